@@ -38,6 +38,12 @@ pub trait Tasks: Clone + Send + Sync + 'static {
         F: Future + Send + 'static,
         F::Output: Send + 'static;
 
+    /// Like `spawn`, but the future may run on the caller's thread until it first waits, which saves a task if it never does. The
+    /// caller must hold no lock, and the future must not block its thread, as a write to a hung disk can.
+    fn spawn_eager(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
+        drop(self.spawn(name, future));
+    }
+
     /// Like `spawn`, for CPU-heavy work. It must not delay tasks started with `spawn`.
     fn spawn_background<F>(&self, name: &'static str, future: F) -> Self::Handle<F::Output>
     where

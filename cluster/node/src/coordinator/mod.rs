@@ -39,7 +39,7 @@ use crate::data_model::DataModel;
 use crate::limits;
 use crate::metrics::Metrics;
 use crate::outcome::ErrorCode;
-use crate::replica::{Replica, serve_replica};
+use crate::replica::{Replica, is_point_read, serve_replica};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
 use crate::swim::DownNodes;
@@ -344,7 +344,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         clock.next(wall, floor).map_err(|error| Failure::not_applied(FailureKind::Refused, error.to_string()))
     }
 
-    /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served in a separate task.
+    /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.
     pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], body: &Body) {
         let frame = wire::encode_to_replica(&self.placement, exchange.number(), body.clone());
         let buggify = self.world.buggify();
@@ -352,14 +352,17 @@ impl<W: ClusterWorld> Coordinator<W> {
         for node in to[first..].iter().chain(&to[..first]) {
             if *node == self.node {
                 let (replica, exchanges, node) = (self.replica.clone(), self.exchanges.clone(), self.node);
-                let (number, body) = (exchange.number(), body.clone());
+                let (number, is_brief, body) = (exchange.number(), is_point_read(body), body.clone());
                 let own_part = async move {
                     let world = replica.world();
                     linger(world, "a node does its own part late").await;
                     let reply = serve_replica(&replica, body).await;
                     exchanges.deliver(number, node, reply);
                 };
-                drop(self.world.tasks().spawn("own replica", own_part));
+                match is_brief {
+                    true => self.world.tasks().spawn_eager("own replica", own_part),
+                    false => drop(self.world.tasks().spawn("own replica", own_part)),
+                }
             } else {
                 self.world.network().send(Peer::Node(*node), frame.clone());
                 if buggify.fires("a replica is asked twice") {

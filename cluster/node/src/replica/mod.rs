@@ -31,6 +31,7 @@ mod tombstones;
 mod update;
 mod watermarks;
 
+use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{self, AtomicBool, AtomicU64};
 use std::time::Duration;
@@ -59,7 +60,7 @@ pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};
 pub(crate) use owner::{OF_GROUP, is_of_group, system_key};
 pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
-pub(crate) use serve::{outdated, serve_replica};
+pub(crate) use serve::{is_point_read, outdated, serve_replica};
 pub(crate) use time::NodeTime;
 pub(crate) use watermarks::Floors;
 
@@ -133,9 +134,21 @@ impl Refusal {
     }
 }
 
-/// The rows of one node.
+/// The rows of one node. Each request clones it.
 #[derive(Clone)]
-pub(crate) struct Replica<W: World> {
+pub(crate) struct Replica<W: World>(Arc<Parts<W>>);
+
+impl<W: World> Deref for Replica<W> {
+    type Target = Parts<W>;
+
+    fn deref(&self) -> &Parts<W> {
+        &self.0
+    }
+}
+
+/// What a replica has under one placement and data model.
+#[derive(Clone)]
+pub(crate) struct Parts<W: World> {
     world: W,
     db: Db<W>,
     node: NodeId,
@@ -171,7 +184,7 @@ impl<W: World> Replica<W> {
     ) -> Self {
         let life = if is_durable { 0 } else { world.clock().wall().micros };
         let (epochs, disk, is_another) = (Arc::new(epochs), Arc::new(AtomicU64::new(disk)), Arc::default());
-        Self {
+        Self(Arc::new(Parts {
             world,
             db,
             node,
@@ -189,17 +202,17 @@ impl<W: World> Replica<W> {
             model: Arc::new(KeyValue),
             index_usage: Arc::default(),
             metrics,
-        }
+        }))
     }
 
     /// This replica under the placement of another epoch or keyspace.
     pub(crate) fn placed_by(&self, placement: Arc<Placement>) -> Self {
-        Self { placement, ..self.clone() }
+        Self(Arc::new(Parts { placement, ..Parts::clone(self) }))
     }
 
     /// This replica for a keyspace with another data model.
     pub(crate) fn with_model(self, model: Arc<dyn DataModel>) -> Self {
-        Self { model, ..self }
+        Self(Arc::new(Parts { model, ..Arc::unwrap_or_clone(self.0) }))
     }
 
     pub(crate) fn model(&self) -> &Arc<dyn DataModel> {

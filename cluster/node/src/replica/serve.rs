@@ -23,6 +23,11 @@ pub(crate) fn outdated(asked: u64, own: u64) -> ReplicaReply {
     ReplicaReply { refused: Some(refused), newer_epoch: own, ..Default::default() }
 }
 
+/// Whether a request is brief and never blocks its thread, so that it needs no task of its own. A write blocks if the disk hangs.
+pub(crate) fn is_point_read(body: &Body) -> bool {
+    matches!(body, Body::ReplicaGet(_))
+}
+
 /// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
 ///
 /// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
@@ -64,7 +69,7 @@ async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<Re
         }
         Body::ReplicaPut(put) => {
             let stored = match Origin::from_wire(put.origin) {
-                Ok(origin) => replica.put(&put.key, put.row, origin).await,
+                Ok(origin) => Box::pin(replica.put(&put.key, put.row, origin)).await,
                 Err(refusal) => Err(refusal),
             };
             let stored = match stored {
@@ -84,7 +89,7 @@ async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<Re
         Body::ReplicaScan(scan) if scan.is_probe => {
             replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| ReplicaReply::default())
         }
-        // Boxed to keep the future of every read and write small.
+        // Boxed to keep the future of every read small.
         Body::ReplicaScan(scan) => {
             let ReplicaScan { from, until, limit, is_agreed, found_by, .. } = scan;
             let page = match found_by {

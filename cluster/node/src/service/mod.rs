@@ -123,7 +123,9 @@ impl<W: ClusterWorld> Service<W> {
         };
         let action = self.context.access.security.get().and_then(|_| decoded.action());
         let (service, audited) = (self.clone(), action.map(|action| Box::new((call.caller.clone(), action))));
-        drop(self.context.world.tasks().spawn("coordinator", async move {
+        // A read that the local replica can answer never waits.
+        let is_brief = matches!(decoded, Request::Get(_));
+        let serving = async move {
             let Response { reply, follow_up } = service.handlers.call(call, decoded).await;
             if let Some(event) = audited.and_then(|audited| service.auditor.event(&audited.0, audited.1, &reply)) {
                 service.context.access.audit(|| event);
@@ -133,7 +135,11 @@ impl<W: ClusterWorld> Service<W> {
             if let Some(follow_up) = follow_up {
                 service.follow_ups.run(follow_up).await;
             }
-        }));
+        };
+        match is_brief {
+            true => self.context.world.tasks().spawn_eager("coordinator", serving),
+            false => drop(self.context.world.tasks().spawn("coordinator", serving)),
+        }
     }
 
     /// Returns the caller, the request and its timeout in microseconds, if the credential allows the request.

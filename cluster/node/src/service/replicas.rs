@@ -17,7 +17,7 @@ use crate::context::NodeContext;
 use crate::metadata::Group;
 use crate::metrics::Metrics;
 use crate::outcome::{Failure, FailureKind};
-use crate::replica::{outdated, serve_replica};
+use crate::replica::{is_point_read, outdated, serve_replica};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::rpc::RecentRequests;
 use crate::wire::{self, Body, Message, ReplicaReply};
@@ -55,12 +55,16 @@ impl<W: ClusterWorld> ReplicaService<W> {
             Ok(slot) => slot,
             Err(failure) => return self.reply(from, request, self.refusal(&failure)),
         };
-        let service = self.clone();
-        drop(context.world.tasks().spawn("replica", async move {
+        let (service, is_brief) = (self.clone(), is_point_read(&message.body));
+        let serving = async move {
             let reply = service.serve(from, message).await.unwrap_or_else(|failure| service.refusal(&failure));
             service.reply(from, request, reply);
             drop(slot);
-        }));
+        };
+        match is_brief {
+            true => context.world.tasks().spawn_eager("replica", serving),
+            false => drop(context.world.tasks().spawn("replica", serving)),
+        }
     }
 
     async fn serve(&self, from: NodeId, message: Message) -> Result<ReplicaReply, Failure> {

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   spawn              the runtime in which the world was created: short polls, heartbeats, requests
+//!   spawn_eager        the same, after one poll on the caller's thread
 //!   spawn_background   a second, process-wide runtime: compaction, encoding, long scans
 //! ```
 //!
@@ -13,7 +14,9 @@
 
 use std::future::Future;
 use std::mem::size_of;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::OnceLock;
+use std::task::{Context, Poll, Waker};
 use std::thread::available_parallelism;
 
 use tokio::runtime::{Builder, Handle, Runtime};
@@ -56,6 +59,15 @@ impl Tasks for RealTasks {
         F::Output: Send + 'static,
     {
         RealTaskHandle { task: spawn_on(&self.foreground, future) }
+    }
+
+    fn spawn_eager(&self, _name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
+        let (mut future, _runtime) = (Box::pin(future), self.foreground.enter());
+        // A no-op waker is enough: the spawned task polls again. As in a task, a panic ends only this future.
+        let poll = AssertUnwindSafe(|| future.as_mut().poll(&mut Context::from_waker(Waker::noop())));
+        if let Ok(Poll::Pending) = catch_unwind(poll) {
+            drop(self.foreground.spawn(future));
+        }
     }
 
     fn spawn_background<F>(&self, _name: &'static str, future: F) -> RealTaskHandle<F::Output>
