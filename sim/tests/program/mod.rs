@@ -16,6 +16,12 @@ pub(crate) fn build_stormglass() {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["test", "--quiet", "--workspace", "--no-run", "--test", "operator", "--test", "syscalls"]);
     cargo.arg("--target-dir").arg(folder.parent().unwrap()).current_dir(root);
+    // Cargo sets these for this test. The build script of `ring` watches them, so it and all its dependents would be rebuilt.
+    let describes_package =
+        |name: &str| ["CARGO_PKG_", "CARGO_MANIFEST_", "OUT_DIR"].iter().any(|start| name.starts_with(start));
+    for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(describes_package)) {
+        cargo.env_remove(name);
+    }
     if folder.ends_with("release") {
         cargo.arg("--release");
     }
