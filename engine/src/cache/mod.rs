@@ -20,6 +20,7 @@
 //! The cache is not told when a table is deleted. Its blocks age out, which is safe because table numbers are never reused.
 
 mod ghosts;
+mod pinned;
 mod shard;
 mod slots;
 #[cfg(test)]
@@ -30,6 +31,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use pinned::{Charge, Pinned};
 use shard::Shard;
 
 /// Per-block charge for its slot, its index and ghost queue entries, and the spare capacity of those structures.
@@ -66,7 +68,7 @@ pub struct CacheStatistics {
     pub evictions: u64,
     /// Blocks currently cached.
     pub resident_blocks: u64,
-    /// Their total charge: length plus a fixed overhead per block.
+    /// Their total charge: length plus a fixed overhead per block, and the memory for pinned filters.
     pub resident_bytes: u64,
     /// The limit on the total charge.
     pub capacity_bytes: u64,
@@ -97,6 +99,7 @@ impl BlockKey {
 pub(crate) struct BlockCache {
     /// The count is a power of two, fixed at creation.
     shards: Vec<Mutex<Shard>>,
+    pinned: Pinned,
 }
 
 impl BlockCache {
@@ -106,7 +109,17 @@ impl BlockCache {
         let wanted = (capacity_bytes / SHARD_BYTES_MIN).clamp(1, SHARDS_MAX);
         let count = 1 << wanted.ilog2();
         let shards = (0..count).map(|_| Mutex::new(Shard::new(policy, capacity_bytes / count))).collect();
-        Self { shards }
+        Self { shards, pinned: Pinned::new(0) }
+    }
+
+    /// Lets tables pin their filters, up to this many bytes in total.
+    pub(crate) fn pinning_filters(self, bytes: usize) -> Self {
+        Self { pinned: Pinned::new(bytes), ..self }
+    }
+
+    /// The memory that tables hold outside the cache.
+    pub(crate) fn pinned(&self) -> &Pinned {
+        &self.pinned
     }
 
     /// Looks up a block and counts a hit or a miss.
@@ -137,6 +150,9 @@ impl BlockCache {
         for shard in &self.shards {
             lock(shard).add_to(&mut sum);
         }
+        let filter_bytes = self.pinned.filter_bytes() as u64;
+        sum.resident_bytes += filter_bytes;
+        sum.capacity_bytes += filter_bytes;
         sum
     }
 

@@ -228,13 +228,13 @@ impl<W: World> Core<W> {
         self.view.load().frozen.iter().map(|frozen| frozen.memtable.allocated_bytes() as u64).sum()
     }
 
-    /// Sizes the block cache to the memory budget minus memtables and pinned indexes.
+    /// Sizes the block cache to the memory budget minus memtables, pinned indexes and pinned filters.
     pub(super) fn share_out_memory(&self) {
         let view = self.view.load();
         // Charge the active memtable at its full size, since it will grow to that.
         let memtables = view.memtable.allocated_bytes().max(self.options.memtable_bytes)
             + view.frozen.iter().map(|frozen| frozen.memtable.allocated_bytes()).sum::<usize>();
-        let pinned = self.counters.pinned_bytes.load(Ordering::Relaxed) as usize;
+        let pinned = self.cache.pinned().metadata_bytes() + self.cache.pinned().filter_bytes();
         if self.world.buggify().fires("the cache forgets everything") {
             self.cache.set_capacity(0);
         }

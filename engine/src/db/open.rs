@@ -43,6 +43,9 @@ use crate::version::{
 use crate::wal::{self, LogStart, Recovery, Writer};
 use crate::world::{Directory, Disk, DiskErrorKind, World, linger};
 
+/// Pinned filters may take 1/N of the memory that the memtable leaves.
+const FILTER_SHARE: usize = 8;
+
 /// Capacity of the commit queue in encoded bytes. Further writers wait for capacity in FIFO order.
 const QUEUE_BYTES: usize = 64 * 1024 * 1024;
 
@@ -222,7 +225,8 @@ async fn look_through<W: World>(
         Some(content) => VersionState::of(content, &directory.join(version::manifest_name(content.number)))?,
         None => state_without_manifest(directory, &entries)?,
     };
-    let cache = Arc::new(BlockCache::new(options.cache_policy, options.memory_bytes));
+    let filter_bytes = options.memory_bytes.saturating_sub(options.memtable_bytes) / FILTER_SHARE;
+    let cache = Arc::new(BlockCache::new(options.cache_policy, options.memory_bytes).pinning_filters(filter_bytes));
     let files = OpenFiles::new(disk, options.open_files_most);
     let mut placing = Edit::none();
     for added in placing_all(&state.shape).added {
@@ -396,8 +400,6 @@ fn assemble<W: World>(
     let tables = || shape.newest_first().flat_map(|(_, run)| run.iter());
     let covering = tables().filter(|table| table.covers_ranges()).cloned().collect();
     let counters = Counters::default();
-    let pinned: usize = tables().map(|table| table.table.pinned_bytes()).sum();
-    counters.pinned_bytes.store(pinned as u64, std::sync::atomic::Ordering::Relaxed);
     let keyspaces: BTreeMap<String, u16> =
         state.keyspaces.iter().map(|(number, name)| (name.clone(), *number)).collect();
     let numbers: BTreeSet<u16> = keyspaces.values().copied().collect();

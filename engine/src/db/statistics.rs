@@ -203,7 +203,7 @@ pub(super) fn statistics<W: World>(core: &Core<W>) -> Statistics {
         write_latency: core.write_latency.statistics(),
         scan_latency: core.scan_latency.statistics(),
         cache: core.cache.statistics(),
-        pinned_bytes: load(&counters.pinned_bytes),
+        pinned_bytes: core.cache.pinned().metadata_bytes() as u64,
         delayed_writes: load(&counters.delayed_writes),
         delayed_micros: load(&counters.delayed_micros),
         delay_micros_max: load(&counters.delay_micros_max),

@@ -26,6 +26,11 @@ pub(crate) fn may_contain(filter: &[u8], hash: u64) -> bool {
     let count = blocks.len() / BLOCK_BYTES;
     let begin = block_of(hash, count) * BLOCK_BYTES;
     let Some(block) = blocks.get(begin..begin + BLOCK_BYTES) else { return true };
+    has_bits(block, probes, hash)
+}
+
+#[inline]
+fn has_bits(block: &[u8], probes: u8, hash: u64) -> bool {
     let mut bits = hash as u32;
     for _ in 0..probes {
         bits = bits.wrapping_mul(GOLDEN);
@@ -35,6 +40,31 @@ pub(crate) fn may_contain(filter: &[u8], hash: u64) -> bool {
         }
     }
     true
+}
+
+/// A filter in memory, with its blocks aligned to cache lines.
+#[derive(Debug)]
+pub(crate) struct Filter {
+    blocks: Box<[Block]>,
+    probes: u8,
+}
+
+#[derive(Debug)]
+#[repr(align(64))]
+struct Block([u8; BLOCK_BYTES]);
+
+impl Filter {
+    /// Copies an encoded filter.
+    pub(crate) fn copy_of(filter: &[u8]) -> Self {
+        let (&probes, blocks) = filter.split_last().unwrap_or((&0, &[]));
+        Self { blocks: blocks.as_chunks().0.iter().copied().map(Block).collect(), probes }
+    }
+
+    /// The same answer as [`may_contain`] gives for the encoded filter.
+    #[inline]
+    pub(crate) fn may_contain(&self, hash: u64) -> bool {
+        self.blocks.get(block_of(hash, self.blocks.len())).is_none_or(|block| has_bits(&block.0, self.probes, hash))
+    }
 }
 
 /// Validates the filter's length and probe count.
@@ -125,6 +155,15 @@ mod tests {
         assert!(filter.len() <= 50_000 * 10 / 8 + BLOCK_BYTES + 1);
         let found = let_through(&filter);
         assert!((500..=1_200).contains(&found), "{found} of 100000");
+    }
+
+    #[test]
+    fn a_copy_answers_as_the_encoded_filter() {
+        for (keys, millibits) in [(0, 10_000), (1, 10_000), (700, 2_000), (4_000, 10_000)] {
+            let filter = filter(keys, millibits);
+            let copy = Filter::copy_of(&filter);
+            assert!((0..10_000).map(hash).all(|hash| copy.may_contain(hash) == may_contain(&filter, hash)));
+        }
     }
 
     #[test]

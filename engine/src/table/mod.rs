@@ -13,6 +13,7 @@
 mod builder;
 mod cursor;
 mod files;
+mod filters;
 mod quarantine;
 mod reader;
 mod scrub;

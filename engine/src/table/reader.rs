@@ -1,8 +1,8 @@
 //! An open table. Its metadata stays in memory; partitions and data blocks come from the cache or the file.
 //!
 //! ```text
-//!   get   top index (memory) ──▶ partition (cache) ── filter negative ──▶ done
-//!                                     └─ index ──▶ data block (cache) ──▶ newest version at or before the sequence
+//!   get   top index (memory) ──▶ filter (pinned, or in the partition) ── negative ──▶ done
+//!                                   └─▶ partition (cache) ──▶ data block (cache) ──▶ newest version at or before the sequence
 //! ```
 //!
 //! A lookup is a synchronous search that stops at the first cache miss. `try_get` gives up there; `get` reads the block and resumes.
@@ -14,9 +14,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::files::{OpenFiles, TableFile};
+use super::filters::PinnedFilters;
 use super::source::Source;
 use super::top::TopIndex;
-use crate::cache::BlockCache;
+use crate::cache::{BlockCache, Charge};
 use crate::cost::ReadCost;
 use crate::error::Error;
 use crate::format::block::Layout;
@@ -39,6 +40,8 @@ pub(crate) struct Table<F> {
     tombstones: Vec<RangeTombstone>,
     /// An index over `tombstones`, for point lookups.
     tombstone_tree: SegmentTree,
+    filters: PinnedFilters,
+    _metadata: Charge,
 }
 
 /// The state of a resumable lookup.
@@ -105,7 +108,10 @@ impl<F: File> Table<F> {
         };
         let (properties, top, tombstones) = decoded().map_err(|(handle, fault)| source.corrupt(handle, fault))?;
         let tombstone_tree = SegmentTree::new(&tombstones);
-        Ok(Self { source, footer, properties, top, tombstones, tombstone_tree })
+        let pinned = source.cache.pinned();
+        let metadata = pinned.charge_metadata(Self::metadata_bytes(&top, &tombstones, &tombstone_tree));
+        let filters = PinnedFilters::reserve(pinned, top.count(), properties.filter_bytes);
+        Ok(Self { source, footer, properties, top, tombstones, tombstone_tree, filters, _metadata: metadata })
     }
 
     pub(crate) fn properties(&self) -> &Properties {
@@ -127,12 +133,11 @@ impl<F: File> Table<F> {
         self.source.file.keep_open().await
     }
 
-    /// The approximate memory used while the table is open.
-    pub(crate) fn pinned_bytes(&self) -> usize {
+    /// The approximate memory of an open table, without its filters.
+    fn metadata_bytes(top: &TopIndex, tombstones: &[RangeTombstone], tree: &SegmentTree) -> usize {
         let keys =
             |tombstone: &RangeTombstone| size_of::<RangeTombstone>() + tombstone.start.len() + tombstone.end.len();
-        let tombstones: usize = self.tombstones.iter().map(keys).sum();
-        size_of::<Self>() + self.top.memory_bytes() + tombstones + self.tombstone_tree.allocated_bytes()
+        size_of::<Self>() + top.memory_bytes() + tombstones.iter().map(keys).sum::<usize>() + tree.allocated_bytes()
     }
 
     /// Its range tombstones, ordered by start, end and sequence.
@@ -209,9 +214,16 @@ impl<F: File> Table<F> {
             let corrupt = |fault| self.source.corrupt(handle, fault);
             let held = match search.held.take() {
                 Some(held) => held,
+                None if self.filters.excludes(search.partition, search.hash) => {
+                    cost.filters_asked += 1;
+                    cost.filters_negative += 1;
+                    return Ok(Step::Done(None));
+                }
                 None => {
                     let Some(bytes) = take(handle, cost) else { return Ok(Step::Needs(handle)) };
-                    if !search.enter(&bytes, cost).map_err(corrupt)? {
+                    let partition = Partition::parse(&bytes).map_err(corrupt)?;
+                    self.filters.pin(search.partition, partition.filter);
+                    if !search.enter(partition, cost).map_err(corrupt)? {
                         return Ok(Step::Done(None));
                     }
                     bytes
@@ -248,8 +260,7 @@ struct Found {
 
 impl Search<'_> {
     /// Checks a partition's filter and, on a match, finds the data block. Returns false if the filter rules the key out.
-    fn enter(&mut self, bytes: &[u8], cost: &mut ReadCost) -> Result<bool, Fault> {
-        let partition = Partition::parse(bytes)?;
+    fn enter(&mut self, partition: Partition<'_>, cost: &mut ReadCost) -> Result<bool, Fault> {
         if !partition.filter.is_empty() {
             cost.filters_asked += 1;
             if !filter::may_contain(partition.filter, self.hash) {

@@ -46,6 +46,23 @@ fn a_scan_passes_a_key_with_many_versions_in_a_table_by_seeking_the_next() {
 }
 
 #[test]
+fn the_memory_budget_follows_the_tables_that_flushes_add_and_compactions_remove() {
+    run(async {
+        let (db, _) = MemoryWorld::new().open(options()).await.expect("an engine");
+        let empty = db.statistics();
+        for index in 0..20 {
+            db.put(format!("{index:04}"), "value").await.expect("a write");
+            db.flush().await.expect("a flush");
+        }
+        let flushed = db.statistics();
+        assert!(empty.pinned_bytes == 0 && flushed.pinned_bytes > 0);
+        assert!(flushed.cache.capacity_bytes <= empty.cache.capacity_bytes - flushed.pinned_bytes / 2);
+        db.compact().await.expect("a compaction");
+        assert!(db.statistics().pinned_bytes < flushed.pinned_bytes / 10);
+    });
+}
+
+#[test]
 fn an_ordered_read_goes_on_where_it_is_told_and_reads_nothing_in_between() {
     run(async {
         let (db, _) = MemoryWorld::new().open(options()).await.expect("an engine");

@@ -61,7 +61,7 @@ fn run<T>(test: impl Future<Output = T>) -> T {
 }
 
 fn cache() -> Arc<BlockCache> {
-    Arc::new(BlockCache::new(CachePolicy::S3Fifo, 64 << 20))
+    Arc::new(BlockCache::new(CachePolicy::S3Fifo, 64 << 20).pinning_filters(1 << 20))
 }
 
 async fn build(options: TableOptions, entries: &[Owned], tombstones: &[RangeTombstone]) -> (MemoryFile, Properties) {

@@ -124,6 +124,29 @@ fn a_point_read_costs_a_partition_and_a_block_and_an_absent_key_mostly_a_partiti
 }
 
 #[test]
+fn pinned_filters_answer_for_absent_keys_without_the_cache() {
+    run(async {
+        let entries = many(10_000);
+        let (file, properties) = build(uncompressed(), &entries, &[]).await;
+        for (limit, is_pinned) in [(1 << 20, true), (properties.filter_bytes as usize / 2, false)] {
+            let cache = Arc::new(BlockCache::new(CachePolicy::S3Fifo, 0).pinning_filters(limit));
+            let table = open(&file, &cache).await.expect("an intact table");
+            let (at, mut cost) = (Sequence(u64::MAX), ReadCost::default());
+            for entry in &entries[..9_000] {
+                let absent = [&entry.key[..], b"x"].concat();
+                assert_eq!(table.get(&absent, key_hash(&absent), at, &mut cost).await.expect("intact"), None);
+                let found = table.get(&entry.key, key_hash(&entry.key), at, &mut ReadCost::default()).await;
+                assert!(found.expect("intact").is_some());
+            }
+            assert_eq!(cost.filters_negative + cost.filters_false_positive, 9_000);
+            assert_eq!(cost.disk_reads <= 2 * cost.filters_false_positive + properties.partitions, is_pinned);
+            drop(table);
+            assert_eq!((cache.pinned().metadata_bytes(), cache.pinned().filter_bytes()), (0, 0));
+        }
+    });
+}
+
+#[test]
 fn one_key_with_more_versions_than_a_partition_holds_is_found_at_each() {
     run(async {
         let version = |sequence: u64| Owned {
