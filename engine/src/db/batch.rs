@@ -13,7 +13,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-use super::keyspace::{Keyspace, internal_key};
+use super::keyspace::{InternalKey, Keyspace, internal_key};
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::operation::{self, OperationRef};
@@ -63,8 +63,7 @@ pub struct Batch {
     /// Whether its puts encode application-level deletions.
     pub(super) only_deletes: bool,
     /// The first limit violation, returned when the batch is written.
-    refused: Option<Error>,
-    scratch: Vec<u8>,
+    refused: Option<Box<Error>>,
 }
 
 impl Batch {
@@ -156,8 +155,8 @@ impl Batch {
             self.refuse(Error::ValueTooLong { length_bytes: value.len() });
             return;
         }
-        self.keyspace.write_internal_key(key, &mut self.scratch);
-        OperationRef::Put { key: &self.scratch, value, expires_micros }.encode(&mut self.encoded);
+        let key = InternalKey::new(self.keyspace, key);
+        OperationRef::Put { key: key.as_slice(), value, expires_micros }.encode(&mut self.encoded);
         self.count += 1;
     }
 
@@ -166,8 +165,8 @@ impl Batch {
         if !self.takes_key(key) {
             return;
         }
-        self.keyspace.write_internal_key(key, &mut self.scratch);
-        OperationRef::Delete { key: &self.scratch }.encode(&mut self.encoded);
+        let key = InternalKey::new(self.keyspace, key);
+        OperationRef::Delete { key: key.as_slice() }.encode(&mut self.encoded);
         self.count += 1;
     }
 
@@ -205,7 +204,7 @@ impl Batch {
     /// Checks the size limits and returns the encoded size.
     pub(super) fn check(&self) -> Result<usize, Error> {
         if let Some(refused) = &self.refused {
-            return Err(refused.clone());
+            return Err(Error::clone(refused));
         }
         match self.encoded_bytes() {
             length_bytes if length_bytes > MAX_BATCH_BYTES => Err(Error::BatchTooLarge { length_bytes }),
@@ -229,6 +228,6 @@ impl Batch {
     }
 
     fn refuse(&mut self, error: Error) {
-        self.refused.get_or_insert(error);
+        self.refused.get_or_insert_with(|| Box::new(error));
     }
 }

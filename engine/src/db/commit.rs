@@ -6,9 +6,9 @@
 //!              └── writes that arrive meanwhile form the next group ◀──┘
 //! ```
 //!
-//! There is one committer, driven by the writer that finds it idle. That writer polls the commit once on its own thread, which usually
-//! completes it, because an append only reaches the page cache. A commit that must wait (for a sync) continues as a task that only
-//! a crash can cancel, because a dropped write would poison its file.
+//! There is one committer, started by the writer that finds it idle. It runs as a task that only a crash can cancel, because a dropped
+//! write would poison its file. Without syncs, the first poll on the writer's own thread usually completes it, because an append only
+//! reaches the page cache. Its future is allocated for every such write, so the rare paths in it are boxed.
 //!
 //! Writes are published after the sync, so with `Always` a reader never sees a write that a power loss could undo. A failed append
 //! or sync returns `CommitFailed` to its group and poisons the engine: later writes fail with the cause, nothing is retried, and
@@ -64,7 +64,7 @@ pub(super) struct WriteRequest {
     pub(super) encoded_bytes: usize,
     pub(super) reply: oneshot::Sender<Result<Sequence, Error>>,
     /// Its share of the queue capacity, released with the reply.
-    pub(super) permit: OwnedSemaphorePermit,
+    pub(super) _permit: OwnedSemaphorePermit,
 }
 
 /// Pending requests, and the committer while it is idle.
@@ -86,7 +86,7 @@ impl<W: World> Queue<W> {
         if !matches!(self.requests.front()?, Request::Write(_)) {
             return self.requests.pop_front().map(Work::Other);
         }
-        let (mut group, mut bytes) = (Vec::new(), 0);
+        let (mut group, mut bytes) = (Vec::with_capacity(1), 0);
         while bytes < group_bytes_max {
             match self.requests.pop_front() {
                 Some(Request::Write(request)) => {
@@ -140,6 +140,9 @@ pub(super) fn send<W: World>(core: &Arc<Core<W>>, request: Request) {
             abandon(&driven);
         }
     });
+    if core.options.durability == Durability::Always {
+        return core.world.tasks().spawn_io("commit", driving);
+    }
     // A no-op waker is enough: the spawned task polls again.
     if driving.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {
         core.world.tasks().spawn("commit", driving);
@@ -163,7 +166,7 @@ async fn drive<W: World>(core: &Arc<Core<W>>, mut committer: Box<Committer<W>>) 
         let timed = core.watchdog.commit.start(core.world.clock().now());
         match work {
             Work::Group(group) => committer.commit(core, group).await,
-            Work::Other(request) => committer.serve(core, request).await,
+            Work::Other(request) => Box::pin(committer.serve(core, request)).await,
         }
         drop(timed);
         // The driving writer already has its reply. Yield so that it does not wait for other writers' syncs.
@@ -255,13 +258,16 @@ impl<W: World> Committer<W> {
         if let Err(error) = self.make_room(core).await {
             return refuse(&error, group);
         }
-        let (before, group) = look_up(core, &self.recent, group).await;
+        let mut before = StateBefore::default();
+        if group.iter().any(|request| !request.batch.requirements.is_empty()) {
+            (before, group) = Box::pin(look_up(core, &self.recent, group)).await;
+        }
         let next_sequence = core.published().plus(1);
         let admissions = admit(group.iter().map(|request| &request.batch), next_sequence, &before);
         match self.append(core, &group, &admissions).await {
             Ok(()) => self.succeed(core, group, admissions),
             // The append was rolled back. If releasing the reserve freed space, requeue so that delete-only batches are retried.
-            Err(cause) if self.is_only_full(&cause) => match core.run_out_of_space(&cause).await {
+            Err(cause) if self.is_only_full(&cause) => match Box::pin(core.run_out_of_space(&cause)).await {
                 true => group
                     .into_iter()
                     .rev()
@@ -286,7 +292,7 @@ impl<W: World> Committer<W> {
         if frozen_bytes > core.options.memory_bytes.saturating_mul(2).max(core.options.memtable_bytes * 8) as u64 {
             return Err(Error::Overloaded { frozen_bytes });
         }
-        self.freeze_or_say_why(core).await
+        Box::pin(self.freeze_or_say_why(core)).await
     }
 
     /// Whether a write failed for lack of space and left the WAL intact.
@@ -346,7 +352,7 @@ impl<W: World> Committer<W> {
         admissions: &[Admission],
     ) -> Result<(), DiskError> {
         if core.world.buggify().fires("the log goes on in a new segment early") {
-            self.writer.rotate(core.published().plus(1)).await?;
+            Box::pin(self.writer.rotate(core.published().plus(1))).await?;
         }
         let appends: Vec<Append<'_>> = group
             .iter()
@@ -379,27 +385,16 @@ impl<W: World> Committer<W> {
         let before = core.published();
         let (mut published, mut user_bytes, mut committed) = (before, 0, 0);
         let is_watched = core.range_watchers.load(Ordering::Acquire) > 0;
-        let mut answers = Vec::with_capacity(group.len());
-        for (request, admission) in group.into_iter().zip(admissions) {
-            let WriteRequest { batch, reply, permit, .. } = request;
-            let answer = match admission {
-                Admission::Refused(key) => {
-                    core.counters.batches_refused.fetch_add(1, Ordering::Relaxed);
-                    Err(Error::PreconditionFailed { key: user_key(&key) })
+        for (request, admission) in group.iter().zip(&admissions) {
+            let Admission::Admitted(first_sequence) = admission else { continue };
+            committed += u64::from(!request.batch.is_empty());
+            for (index, operation) in request.batch.operations().enumerate() {
+                published = first_sequence.plus(index as u64);
+                user_bytes += insert(&self.memtable, published, &operation);
+                if is_watched {
+                    self.recent.note(published, &operation);
                 }
-                Admission::Admitted(first_sequence) => {
-                    committed += u64::from(!batch.is_empty());
-                    for (index, operation) in batch.operations().enumerate() {
-                        published = first_sequence.plus(index as u64);
-                        user_bytes += insert(&self.memtable, published, &operation);
-                        if is_watched {
-                            self.recent.note(published, &operation);
-                        }
-                    }
-                    Ok(published)
-                }
-            };
-            answers.push((reply, permit, answer));
+            }
         }
         assert!(published >= before, "sequences are published in order");
         if !is_watched {
@@ -410,8 +405,15 @@ impl<W: World> Committer<W> {
         core.counters.operations_committed.fetch_add(published.0 - before.0, Ordering::Relaxed);
         core.counters.user_bytes.fetch_add(user_bytes, Ordering::Relaxed);
         self.report(core);
-        for (reply, _permit, answer) in answers {
-            let _ = reply.send(answer);
+        for (request, admission) in group.into_iter().zip(admissions) {
+            let answer = match admission {
+                Admission::Admitted(first) => Ok(Sequence(first.plus(u64::from(request.batch.count())).0 - 1)),
+                Admission::Refused(key) => {
+                    core.counters.batches_refused.fetch_add(1, Ordering::Relaxed);
+                    Err(Error::PreconditionFailed { key: user_key(&key) })
+                }
+            };
+            let _ = request.reply.send(answer);
         }
     }
 
@@ -504,9 +506,6 @@ async fn look_up<W: World>(
     group: Vec<WriteRequest>,
 ) -> (StateBefore, Vec<WriteRequest>) {
     let mut before = StateBefore::default();
-    if group.iter().all(|request| request.batch.requirements.is_empty()) {
-        return (before, group);
-    }
     let mut readable = Vec::with_capacity(group.len());
     'next: for request in group {
         for requirement in &request.batch.requirements {

@@ -41,7 +41,7 @@ impl Keyspace {
     }
 
     /// Writes the internal key of `key` into `buffer`, which is emptied first.
-    pub(super) fn write_internal_key(self, key: &[u8], buffer: &mut Vec<u8>) {
+    fn write_internal_key(self, key: &[u8], buffer: &mut Vec<u8>) {
         buffer.clear();
         buffer.extend_from_slice(&self.0.to_be_bytes());
         buffer.extend_from_slice(key);
@@ -117,7 +117,7 @@ pub(super) fn user_key(internal: &Bytes) -> Bytes {
     internal.slice(KEYSPACE_BYTES.min(internal.len())..)
 }
 
-/// An internal key for lookups, stored on the stack if it is short, as most are.
+/// An internal key, stored on the stack if it is short, as most are.
 pub(super) struct InternalKey {
     short: [u8; Self::SHORT_BYTES],
     long: Vec<u8>,

@@ -265,7 +265,7 @@ impl<W: World> Db<W> {
         let room = Arc::clone(&self.core.queue_room);
         let permit = room.acquire_many_owned(weight).await.map_err(|_| Error::Closed)?;
         let (reply, answer) = oneshot::channel();
-        commit::send(&self.core, Request::Write(WriteRequest { batch, encoded_bytes, reply, permit }));
+        commit::send(&self.core, Request::Write(WriteRequest { batch, encoded_bytes, reply, _permit: permit }));
         let written = answer.await.unwrap_or_else(|_| Err(self.core.lost_answer()));
         if let Some(began) = began {
             self.core.write_latency.record(self.now().saturating_since(began));

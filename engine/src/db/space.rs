@@ -202,7 +202,7 @@ impl<W: World> Core<W> {
             return full_disk;
         }
         let cause = no_tables.filter(|_| self.view.load().frozen.len() > 1)?;
-        self.run_out_of_space(&cause).await;
+        Box::pin(self.run_out_of_space(&cause)).await;
         Some(cause)
     }
 

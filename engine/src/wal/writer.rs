@@ -12,6 +12,7 @@
 //! The exception is an append that runs out of space. The writer durably truncates the partial append, and
 //! [`Writer::is_intact`] reports that the log is unchanged. A sync that runs out of space is fatal.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use bytes::{Bytes, BytesMut};
@@ -23,6 +24,9 @@ use crate::format::operation;
 use crate::format::record::{self, HEADER_BYTES, Kind, Place};
 use crate::format::segment::{self, BEGINNING_BYTES, Start};
 use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
+
+/// Unsynced records are written back in chunks of this size, so that a rotation does not wait for a whole segment.
+const WRITEBACK_BYTES: u64 = 1024 * 1024;
 
 /// An atomic batch, ready to be written.
 #[derive(Debug, Clone, Copy)]
@@ -91,7 +95,7 @@ impl<D: Disk> Writer<D> {
         let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
         let is_full = self.length > BEGINNING_BYTES && self.length + group_bytes as u64 > self.segment_bytes;
         if is_full || self.is_sealed {
-            self.rotate(first.first_sequence).await?;
+            Box::pin(self.rotate(first.first_sequence)).await?;
         }
         let mut buffer = BytesMut::with_capacity(group_bytes);
         for batch in group {
@@ -187,7 +191,7 @@ impl<D: Disk> Writer<D> {
         self.is_intact = false;
         let offset = match self.file.append(vec![bytes]).await {
             Err(error) if error.kind == DiskErrorKind::NoSpace => {
-                self.is_intact = self.take_back().await.is_ok();
+                self.is_intact = Box::pin(self.take_back()).await.is_ok();
                 return Err(error);
             }
             appended => appended?,
@@ -198,6 +202,9 @@ impl<D: Disk> Writer<D> {
         }
         self.is_intact = true;
         self.length += appended;
+        if let Some(range) = completed_chunks(offset, self.length).filter(|range| range.start >= self.synced) {
+            self.file.start_writeback(range);
+        }
         self.counters.bytes += appended;
         self.counters.bytes_written += appended;
         Ok(())
@@ -231,6 +238,11 @@ impl Append<'_> {
     fn record_bytes(&self) -> usize {
         HEADER_BYTES + operation::payload_bytes(self.count, self.encoded.len())
     }
+}
+
+/// The writeback chunks that an append of `start..end` completes, if any.
+fn completed_chunks(start: u64, end: u64) -> Option<Range<u64>> {
+    Some(start - start % WRITEBACK_BYTES..end - end % WRITEBACK_BYTES).filter(|range| !range.is_empty())
 }
 
 /// Creates an empty WAL that starts at `log`.
@@ -270,4 +282,18 @@ async fn begin_segment<D: Disk>(
 async fn settle_segment<D: Disk>(disk: &D, directory: &Path, file: &D::File) -> Result<(), DiskError> {
     file.sync().await?;
     disk.sync_dir(directory).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_chunk_is_written_back_by_the_append_that_completes_it() {
+        const CHUNK: u64 = WRITEBACK_BYTES;
+        assert_eq!(completed_chunks(10, CHUNK - 1), None);
+        assert_eq!(completed_chunks(CHUNK - 1, CHUNK), Some(0..CHUNK));
+        assert_eq!(completed_chunks(CHUNK, CHUNK + 1), None);
+        assert_eq!(completed_chunks(CHUNK + 1, 3 * CHUNK + 7), Some(CHUNK..3 * CHUNK));
+    }
 }

@@ -14,6 +14,7 @@
 use std::fmt;
 use std::future::Future;
 use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
@@ -155,7 +156,6 @@ pub struct Space {
 /// call order.
 ///
 /// Dropping a pending call neither cancels nor undoes it.
-/// Dropping a pending call neither stops nor undoes it.
 pub trait Disk: Clone + Send + Sync + 'static {
     /// An open file.
     type File: File;
@@ -215,4 +215,7 @@ pub trait File: Send + Sync + 'static {
     fn truncate(&self, length: u64) -> impl Future<Output = Result<(), DiskError>> + Send;
     /// Makes what was appended or truncated before this call durable.
     fn sync(&self) -> impl Future<Output = Result<(), DiskError>> + Send;
+    /// Hints that these bytes will be synced later and are unlikely to be read, so that writing them out can start now. It makes
+    /// nothing durable, and a failed write is reported by the next `sync`.
+    fn start_writeback(&self, _range: Range<u64>) {}
 }

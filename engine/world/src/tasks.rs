@@ -4,6 +4,8 @@
 //! shutting down cleanly.
 
 use std::future::Future;
+use std::pin::Pin;
+use std::task::{Context, Waker};
 
 /// Why a joined task has no result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -42,6 +44,15 @@ pub trait Tasks: Clone + Send + Sync + 'static {
     /// caller must hold no lock, and the future must not block its thread, as a write to a hung disk can.
     fn spawn_eager(&self, name: &'static str, future: impl Future<Output = ()> + Send + 'static) {
         drop(self.spawn(name, future));
+    }
+
+    /// Like `spawn_eager`, for a future that mostly waits for the disk. It may get a thread of its own, on which its disk calls
+    /// block instead of each switching to an I/O thread and back.
+    fn spawn_io(&self, name: &'static str, mut future: impl Future<Output = ()> + Unpin + Send + 'static) {
+        // A no-op waker is enough: the spawned task polls again.
+        if Pin::new(&mut future).poll(&mut Context::from_waker(Waker::noop())).is_pending() {
+            drop(self.spawn(name, future));
+        }
     }
 
     /// Like `spawn`, for CPU-heavy work. It must not delay tasks started with `spawn`.

@@ -8,6 +8,7 @@
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module wraps real threads")]
 
+use std::cell::Cell;
 use std::future::Future;
 use std::hint::spin_loop;
 use std::pin::{Pin, pin};
@@ -16,8 +17,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 
+use tokio::runtime::Handle;
+
 /// Spins before parking: a few microseconds, about the cost of parking and unparking.
-const SPINS: u32 = 2_000;
+const SPINS: u32 = 200;
+
+thread_local! {
+    /// Set while an I/O thread runs a future. Tokio's context does not distinguish that thread from a worker.
+    static IS_IO_THREAD: Cell<bool> = const { Cell::new(false) };
+}
 
 struct Parked {
     thread: Thread,
@@ -58,6 +66,25 @@ pub fn block_on<F: Future>(future: F) -> F::Output {
             }
         }
     }
+}
+
+/// Whether blocking this thread delays no other task.
+pub(super) fn may_block() -> bool {
+    IS_IO_THREAD.get() || Handle::try_current().is_err()
+}
+
+/// [`block_on`] on one of the runtime's I/O threads. The future's disk calls run inline.
+pub(super) fn block_on_io_thread(future: impl Future<Output = ()>) {
+    /// Tokio may later use the same thread as a worker.
+    struct Reset;
+    impl Drop for Reset {
+        fn drop(&mut self) {
+            IS_IO_THREAD.set(false);
+        }
+    }
+    let _reset = Reset;
+    IS_IO_THREAD.set(true);
+    block_on(future);
 }
 
 /// [`block_on`] for a future without a result. [`crate::blocking`] uses it.

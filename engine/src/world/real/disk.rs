@@ -24,6 +24,7 @@ use rustix::fs::{FlockOperation, OFlags};
 use rustix::process::{Resource, getrlimit};
 use tokio::runtime::Handle;
 
+use super::blocking::may_block;
 use super::file::RealFile;
 use crate::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, Space};
 
@@ -59,14 +60,14 @@ impl RealDisk {
     }
 }
 
-/// Runs `call` on an I/O thread, to completion even if this future is dropped. Outside a runtime, blocking delays no other task,
-/// so the call runs inline and saves two context switches.
+/// Runs `call` on an I/O thread, to completion even if this future is dropped. Where blocking delays no other task, the call
+/// runs inline and saves two context switches.
 pub(super) async fn on_io_thread<T, F>(threads: &Handle, call: F) -> io::Result<T>
 where
     T: Send + 'static,
     F: FnOnce() -> io::Result<T> + Send + 'static,
 {
-    if Handle::try_current().is_err() {
+    if may_block() {
         return call();
     }
     match threads.spawn_blocking(call).await {

@@ -3,7 +3,7 @@
 //! ```text
 //!   read_at   preadv2(RWF_NOWAIT) ── fully cached ──▶ done inline (0.45 microseconds)
 //!                  └── a page is missing ──▶ I/O thread: pread until full or end of file
-//!   append    up to 256 KiB ──▶ pwritev into the page cache, inline;   larger ──▶ I/O thread: pwritev
+//!   append    up to 256 KiB ──▶ pwrite into the page cache, inline;   larger ──▶ I/O thread: pwrite
 //!   sync      I/O thread: fdatasync          truncate   I/O thread: ftruncate
 //! ```
 //!
@@ -193,6 +193,16 @@ impl File for RealFile {
         guard.done();
         Ok(())
     }
+
+    /// `POSIX_FADV_DONTNEED` starts writing the dirty pages without waiting for them, and evicts only clean ones.
+    #[cfg(target_os = "linux")]
+    fn start_writeback(&self, range: std::ops::Range<u64>) {
+        use rustix::fs::{Advice, fadvise};
+
+        let Some(length) = std::num::NonZeroU64::new(range.end.saturating_sub(range.start)) else { return };
+        let file = Arc::clone(&self.file);
+        drop(self.threads.spawn_blocking(move || fadvise(&*file, range.start, Some(length), Advice::DontNeed)));
+    }
 }
 
 /// How many bytes of a read the page cache served.
@@ -273,6 +283,9 @@ fn read_waiting(file: &fs::File, buffer: &mut [u8], mut filled: usize, offset: u
 
 /// Writes all chunks at `offset`, continuing after short writes.
 fn write_all_at(file: &fs::File, chunks: &[Bytes], offset: u64) -> io::Result<()> {
+    if let [chunk] = chunks {
+        return file.write_all_at(chunk, offset);
+    }
     let mut slices: Vec<IoSlice<'_>> =
         chunks.iter().filter(|chunk| !chunk.is_empty()).map(|chunk| IoSlice::new(chunk)).collect();
     let mut remaining = slices.as_mut_slice();

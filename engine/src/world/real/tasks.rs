@@ -3,6 +3,7 @@
 //! ```text
 //!   spawn              the runtime in which the world was created: short polls, heartbeats, requests
 //!   spawn_eager        the same, after one poll on the caller's thread
+//!   spawn_io           an I/O thread, after one poll on the caller's thread if that may block
 //!   spawn_background   a second, process-wide runtime: compaction, encoding, long scans
 //! ```
 //!
@@ -15,6 +16,7 @@
 use std::future::Future;
 use std::mem::size_of;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
 use std::sync::OnceLock;
 use std::task::{Context, Poll, Waker};
 use std::thread::available_parallelism;
@@ -22,6 +24,7 @@ use std::thread::available_parallelism;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::task::JoinHandle;
 
+use super::blocking::{block_on_io_thread, may_block};
 use crate::world::{TaskEnd, TaskHandle, Tasks};
 
 /// Futures larger than this are boxed first, because tokio moves a task about six times while starting and finishing it.
@@ -68,6 +71,13 @@ impl Tasks for RealTasks {
         if let Ok(Poll::Pending) = catch_unwind(poll) {
             drop(self.foreground.spawn(future));
         }
+    }
+
+    fn spawn_io(&self, _name: &'static str, mut future: impl Future<Output = ()> + Unpin + Send + 'static) {
+        if may_block() && Pin::new(&mut future).poll(&mut Context::from_waker(Waker::noop())).is_ready() {
+            return;
+        }
+        drop(self.foreground.spawn_blocking(move || block_on_io_thread(future)));
     }
 
     fn spawn_background<F>(&self, _name: &'static str, future: F) -> RealTaskHandle<F::Output>

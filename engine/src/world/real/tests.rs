@@ -245,6 +245,22 @@ async fn a_busy_background_task_does_not_hold_up_the_foreground() {
 }
 
 #[tokio::test]
+async fn an_io_task_syncs_on_its_own_thread_and_leaves_the_worker_free() {
+    let (folder, world) = (tempfile::tempdir().unwrap(), RealWorld::new());
+    let file = world.disk().create(&folder.path().join("log")).await.unwrap();
+    let ((resume, resumed), (report, reported)) = (channel(), tokio::sync::oneshot::channel());
+    let task = async move {
+        // This runtime has one thread, which must be free to send the message.
+        resumed.recv_timeout(Duration::from_secs(10)).unwrap();
+        let mut sync = pin!(file.sync());
+        report.send(poll_fn(|context| Poll::Ready(sync.as_mut().poll(context))).await).unwrap();
+    };
+    world.tasks().spawn_io("sync", Box::pin(task));
+    resume.send(()).unwrap();
+    assert!(matches!(reported.await.unwrap(), Poll::Ready(Ok(()))));
+}
+
+#[tokio::test]
 async fn errors_name_both_files_of_a_rename() {
     let folder = tempfile::tempdir().unwrap();
     let (from, to) = (folder.path().join("from"), folder.path().join("to"));
