@@ -23,7 +23,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use engine::world::{Clock, Instant, World};
+use engine::world::{Clock, Instant, Rng, World};
 use hdrhistogram::Histogram;
 use recorder::{Event, Kind, Recorder};
 use serde_json::json;
@@ -158,7 +158,7 @@ async fn run_client(
             keys => format!("bench-{:010}", random.below(keys)),
         };
         let kind = if read { Kind::Read } else { Kind::Write };
-        let value = (!read).then(|| value(plan, number));
+        let value = (!read).then(|| value(plan, number, &mut random));
         if let (Some(ledger), Some(value)) = (&shared.ledger, &value) {
             ledger.sent(&key, value);
         }
@@ -202,12 +202,12 @@ async fn run_client(
     }
 }
 
-/// A unique value, padded to the requested length.
-fn value(plan: &BenchPlan, number: u64) -> String {
+/// A unique value, padded to the requested length with random letters, which the engine's LZ4 cannot compress.
+fn value(plan: &BenchPlan, number: u64, random: &mut Rng) -> String {
     let mut value = format!("v{}-{number}-", plan.run);
-    while value.len() < plan.value_bytes {
-        value.push('x');
-    }
+    let missing = plan.value_bytes.saturating_sub(value.len());
+    let words = std::iter::repeat_with(|| random.next_u64());
+    value.extend(words.flat_map(u64::to_le_bytes).take(missing).map(|byte| char::from(b'A' + byte % 26)));
     value
 }
 
