@@ -99,14 +99,16 @@ async fn await_confirmations(laboratory: &Laboratory, cluster: &Cluster) {
     }
 }
 
-/// Runs `scrub --accept-loss` on the damaged nodes if no other node can heal them: there is one replica, or another node has lost its
-/// disk. Returns whether that removed a corrupt block.
+/// Runs `scrub --accept-loss` on the damaged nodes if no other node can heal them: the workload's or the default keyspace has one
+/// replica, or another node has lost its disk. Returns whether that removed a corrupt block.
 async fn give_up_corrupt_blocks(cluster: &Cluster) -> bool {
     let placement = cluster.placement();
     let is_rebuilding = |node: NodeId| status(cluster, node).is_some_and(|it| placement.is_filling(node, it.disk));
+    // A block can span partitions of the default keyspace even if that has no rows.
+    let has_one_replica = placement.replication() == 1 || cluster.newest().is_some_and(|it| it.replication() == 1);
     let mut has_removed = false;
     for node in cluster.ledger.damaged_nodes() {
-        if (placement.replication() == 1 || cluster.nodes().any(|other| other != node && is_rebuilding(other)))
+        if (has_one_replica || cluster.nodes().any(|other| other != node && is_rebuilding(other)))
             && let Some(serving) = cluster.member(node).serving()
         {
             let mut client = Client::within(&serving);
