@@ -489,12 +489,18 @@ pub(super) fn judge(answers: &Answers) -> Option<ExpectationFact> {
 /// Compares the reported table statistics with the disk. Other checks cover unreadable disks.
 fn miscounted(told: &Told) -> Option<String> {
     let NodeAtRest { node, image } = &told.disk;
-    let tables_in = |state: Survivor| {
+    let verified = |state: Survivor| {
         let machine = SoloMachine::found(image, &state, DiskSettings::default(), 0);
         let look = async |world: SoloWorld| verify(world.disk(), Path::new(DATA), |_, _| ()).await;
-        machine.run(0, look).ok().filter(Report::is_sound).map(|found| (found.tables, found.table_bytes))
+        machine.run(0, look).ok().filter(Report::is_sound)
     };
-    let (there, said) = (tables_in(image.everything())?, (told.tables, told.bytes));
+    let tables_in = |state| verified(state).map(|found| (found.tables, found.table_bytes));
+    let found = verified(image.everything())?;
+    // An edit that fills the manifest is durable at once, but readers see it only when the manifest has been replaced.
+    if found.harmless.iter().any(|spare| spare.file.to_string_lossy().contains("manifest-")) {
+        return None;
+    }
+    let (there, said) = ((found.tables, found.table_bytes), (told.tables, told.bytes));
     // A flush or compaction counts only once its manifest edit is synced, and that sync may be in progress.
     let synced = Survivor { files: vec![Fate::Lost; image.unsynced_files()], ..image.everything() };
     (there != said && tables_in(synced) != Some(said)).then(|| {
