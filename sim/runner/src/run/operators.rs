@@ -10,6 +10,9 @@
 //! Each run gets a random subset, chosen from a separate random stream. A scenario with `at_least` minimums or listed operations gets
 //! none, because its own faults might hit a node that an operator has just stopped.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use cluster::coordinator::Level;
 use cluster::metadata::{Balance, Command};
 use cluster::world::NodeId;
@@ -92,12 +95,17 @@ pub(super) fn newcomer(laboratory: &Laboratory, plan: &Plan) -> Option<NodeId> {
 }
 
 /// The running operator task, if any.
-pub(super) struct Operators(Option<SimulatedTask<Vec<String>>>);
+#[derive(Default)]
+pub(super) struct Operators {
+    task: Option<SimulatedTask<Vec<String>>>,
+    faults_ended: Arc<AtomicBool>,
+}
 
 impl Operators {
-    /// Waits for the operators to finish and returns the violations found.
+    /// Waits for the operators to finish and returns the violations found. Call it once all faults have ended.
     pub(super) async fn finish(self) -> Vec<String> {
-        match self.0 {
+        self.faults_ended.store(true, Ordering::Relaxed);
+        match self.task {
             Some(task) => task.join().await.unwrap_or_default(),
             None => Vec::new(),
         }
@@ -105,7 +113,7 @@ impl Operators {
 
     /// Whether operators may move data or restart nodes, in addition to the declared faults.
     pub(super) fn are_at_work(&self) -> bool {
-        self.0.is_some()
+        self.task.is_some()
     }
 }
 
@@ -131,16 +139,19 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
     let moves =
         |fault: &FaultPlan| matches!(fault.action, Action::Metadata(MetadataFault::Drain | MetadataFault::Rebalance));
     if chores.is_empty() && !(has_operators(plan) && plan.faults.iter().any(moves)) {
-        return Operators(None);
+        return Operators::default();
     }
     let (laboratory_of_all, cluster, plan) = (laboratory.clone(), cluster.clone(), plan.clone());
-    Operators(Some(laboratory.spawn(async move {
+    let mut operators = Operators::default();
+    let faults_ended = operators.faults_ended.clone();
+    operators.task = Some(laboratory.spawn(async move {
         let (laboratory, end) = (&laboratory_of_all, zero + plan.workload.duration_micros);
         let operator = Operator { laboratory, cluster: &cluster };
         let rng = laboratory.rng("chores");
-        let mut shift = Shift { laboratory, cluster: &cluster, plan: &plan, operator, end, rng };
+        let mut shift = Shift { laboratory, cluster: &cluster, plan: &plan, operator, end, rng, faults_ended };
         tokio::join!(handover::watch(laboratory, &cluster, &plan, end), shift.work(chores)).0
-    })))
+    }));
+    operators
 }
 
 struct Shift<'l> {
@@ -148,6 +159,7 @@ struct Shift<'l> {
     cluster: &'l Cluster,
     plan: &'l Plan,
     operator: Operator<'l>,
+    faults_ended: Arc<AtomicBool>,
     end: u64,
     rng: Rng,
 }
@@ -335,14 +347,15 @@ impl Shift<'_> {
         };
         member.lock().is_outside = false;
         let mut deadline = self.end;
-        // The group may be down for all of the first period: a node that failed to start is restarted only after all faults have ended.
-        for _ in 0..2 {
+        // A node that failed to start is restarted only after all faults have ended, so the group may be down until then.
+        loop {
+            let is_last = self.faults_ended.load(Ordering::Relaxed);
             deadline += LATE_MICROS;
             // Rejected if an earlier attempt succeeded and its response was lost, or if the leader's disk is full.
             while !self.operator.ask(add.clone(), deadline).await && self.is_absent(node, deadline).await {
                 self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
             }
-            if self.laboratory.now_micros() < deadline {
+            if is_last || self.laboratory.now_micros() < deadline {
                 break;
             }
         }
