@@ -26,7 +26,7 @@ const BEHIND_MAX: u64 = 64;
 
 /// The next membership change towards the desired voters; `None` if none is needed.
 ///
-/// `strangers` are the members that lost their disks. A member that `is_silent` never replaces a voter for the sake of zones.
+/// `strangers` are the members that lost their disks. A member that `is_silent` is never promoted.
 pub(super) fn next_membership(
     members: &BTreeMap<NodeId, Member>,
     strangers: &BTreeSet<NodeId>,
@@ -44,7 +44,9 @@ pub(super) fn next_membership(
     let stays = |node: &&NodeId| !members[node].is_draining;
     // Prefer current voters, to avoid needless changes.
     let voting: Vec<NodeId> = usable.iter().filter(stays).filter(|node| now.voters.contains(node)).copied().collect();
-    let ready = usable.iter().filter(stays).filter(|node| !now.voters.contains(node) && has_log(node)).copied();
+    // In an idle group, a learner still has the log long after it has died.
+    let is_ready = |node: &&NodeId| !now.voters.contains(node) && has_log(node) && !is_silent(**node);
+    let ready = usable.iter().filter(stays).filter(is_ready).copied();
     let mut candidates: Vec<NodeId> = voting.iter().copied().chain(ready).collect();
     let mut most = odd(members.keys().filter(stays).count().min(VOTERS_MAX));
     let staying = most.min(candidates.len());
@@ -175,6 +177,18 @@ mod tests {
         let grown = status(&[1, 2, 3], &[4, 5, 6, 7], &held);
         assert_eq!(next(&seven, &[], &grown), Some((vec![1, 2, 3, 4, 5], vec![6, 7])));
         assert_eq!(next(&seven, &[], &status(&[3, 4, 5, 6, 7], &[1, 2], &held)), None, "existing voters are kept");
+    }
+
+    #[test]
+    fn a_learner_that_is_down_is_not_promoted() {
+        let (mut all, held) = (members(&[1, 2, 3, 4]), [(2, 1_000), (3, 1_000), (4, 1_000)]);
+        let voters = |all: &BTreeMap<NodeId, Member>, strangers: &[u16], status: Status| {
+            next_membership(all, &set(strangers), |node| node.0 == 3, &status).unwrap_or(status.membership).voters
+        };
+        assert_eq!(voters(&all, &[4], status(&[1, 2, 4], &[3], &held)), set(&[1, 2]), "n4 lost its disk");
+        assert_eq!(voters(&all, &[], status(&[1, 2], &[3, 4], &held)), set(&[1, 2, 4]), "n4 is back");
+        all.entry(NodeId(4)).and_modify(|member| member.is_draining = true);
+        assert_eq!(voters(&all, &[], status(&[1, 2, 4], &[3], &held)), set(&[1, 2, 4]), "n4 has no successor");
     }
 
     /// n1, n2, ... in these zones.
