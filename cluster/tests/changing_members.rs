@@ -371,6 +371,28 @@ fn members_that_come_back_at_other_addresses_are_found_there() {
 }
 
 #[test]
+fn a_corrected_advertised_address_replaces_one_that_the_node_never_saw_recorded() {
+    let folder = tempfile::tempdir().unwrap();
+    let nodes = Nodes::new(folder.path(), 5);
+    let mut servers: Vec<Server> = (1..=4).map(|node| nodes.serve(node)).collect();
+    done(&nodes.found(&[1, 2, 3, 4]));
+    wait_until("every start is known", || nodes.ask("metadata get start/").out.lines().count() == 4);
+
+    // First the learner, then a voter. Nothing listens at the fifth address.
+    for node in [4, 3] {
+        let recorded = || nodes.document(&format!("member/n{node}"))["address"].clone();
+        servers.remove(node - 1).kill();
+        wait_until("the wrong address is recorded", || {
+            nodes.ask(&format!("cluster move n{node} {}", nodes.address(5)));
+            recorded() == nodes.address(5)
+        });
+        let addresses = format!("listen: {0}\nadvertise: {0}", nodes.address(node));
+        servers.push(nodes.serve_as(node, &format!("data-n{node}"), &addresses));
+        wait_until("the advertised address is recorded", || recorded() == nodes.address(node));
+    }
+}
+
+#[test]
 fn a_new_member_catches_up_from_a_leader_whose_disk_and_address_it_does_not_know_yet() {
     let folder = tempfile::tempdir().unwrap();
     let mut nodes = Nodes::new(folder.path(), 4);

@@ -93,6 +93,7 @@ struct Shared<W: ClusterWorld> {
     is_restored: bool,
     /// Whether the member has stopped because it could not write.
     has_disk_failed: AtomicBool,
+    is_advertised: AtomicBool,
 }
 
 /// A handle to the metadata group. Clones share one member.
@@ -159,6 +160,7 @@ impl<W: ClusterWorld> Group<W> {
             starts: AtomicU64::new(starts),
             is_restored,
             has_disk_failed: AtomicBool::new(false),
+            is_advertised: AtomicBool::new(false),
         });
         drop(world.tasks().spawn("metadata group", task::run(shared.clone(), participant, events)));
         Ok(Self { shared })
@@ -350,7 +352,13 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Makes this node's configured address replace the one in the metadata, whatever that is.
     pub(crate) fn advertise(&self) {
+        self.shared.is_advertised.store(true, Ordering::Release);
         let _ = self.shared.inbox.try_send(Event::Advertise);
+    }
+
+    /// Whether [`Self::advertise`] was called.
+    pub(crate) fn is_advertised(&self) -> bool {
+        self.shared.is_advertised.load(Ordering::Acquire)
     }
 
     /// The current listen address and the one in the metadata, if the node has moved.

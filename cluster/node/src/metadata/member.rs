@@ -281,7 +281,7 @@ impl<W: ClusterWorld> Participant<W> {
                 self.found_by_file();
             }
             Event::Addresses(addresses) => self.read_file(addresses),
-            Event::Advertise => self.addresses.is_advertised = true,
+            Event::Advertise => self.addresses.advertise(),
             Event::Ask(ask) => self.ask(*ask),
             Event::Keep(done) => self.copying.push(done),
             Event::Close(_) => unreachable!("the group task handles `Close`"),

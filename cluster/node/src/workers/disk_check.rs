@@ -15,11 +15,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::world::Clock;
+use serde::de::DeserializeOwned;
 
 use super::incarnation::Incarnation;
 use super::{Next, Worker};
 use crate::context::NodeContext;
-use crate::metadata::{Answer, Command, Group, Request, Started};
+use crate::metadata::{Answer, Command, Group, Member, Request, Started};
 use crate::outcome::{Failure, FailureKind};
 use crate::wire::SPEAK_VERSION;
 use crate::world::ClusterWorld;
@@ -76,20 +77,42 @@ impl<W: ClusterWorld> DiskCheck<W> {
 
     /// Reports a changed listen address, if there is one.
     async fn report_address(&mut self) -> Result<(), Failure> {
+        self.report_move(self.group.moved().as_deref().cloned()).await
+    }
+
+    /// Compares the advertised address, if there is one, with the leader's record, and corrects that. Returns false if it must be retried.
+    /// The local metadata will not do: a node that advertised an unreachable address never received the entry that recorded it.
+    async fn confirm_advertised(&mut self) -> bool {
+        let config = &self.context.config;
+        let Some(address) = config.nodes.get(&config.node).filter(|_| self.group.is_advertised()).cloned() else {
+            return true;
+        };
+        let Some(recorded) = self.read_own::<Member>("member").await else { return false };
+        recorded.address == address || self.report_move(Some((address, recorded.address))).await.is_ok()
+    }
+
+    /// Reads this node's document of a kind through the leader.
+    async fn read_own<T: DeserializeOwned>(&self, kind: &str) -> Option<T> {
+        let name = format!("{kind}/{}", self.context.config.node);
+        let read = Request::Read { prefix: name.clone(), after: String::new(), stale: false };
+        match self.group.request(read, (self.client, 0), REQUEST_TIMEOUT).await {
+            Ok(Answer::Documents { mut documents, .. }) => serde_json::from_value(documents.remove(&name)?).ok(),
+            _ => None,
+        }
+    }
+
+    /// `moved` is the new address and the recorded one.
+    async fn report_move(&mut self, moved: Option<(String, String)>) -> Result<(), Failure> {
         // Each address change is a new request: it may be refused while another node is still registered at that address.
         self.moves += 1;
-        let Some((address, instead_of)) = self.group.moved().as_deref().cloned() else { return Ok(()) };
+        let Some((address, instead_of)) = moved else { return Ok(()) };
         let command = Command::MoveNode { node: self.context.config.node, address, instead_of };
         self.group.request(Request::Change(command), (self.client ^ MOVE, self.moves), REQUEST_TIMEOUT).await.map(drop)
     }
 
     /// Takes a new disk id if the group has recorded a later incarnation of this disk.
     async fn replace_if_stale(&mut self, Incarnation { disk, number: starts, token: by, .. }: Incarnation) {
-        let name = format!("start/{}", self.context.config.node);
-        let read = Request::Read { prefix: name.clone(), after: String::new(), stale: false };
-        if let Ok(Answer::Documents { mut documents, .. }) =
-            self.group.request(read, (self.client, 0), REQUEST_TIMEOUT).await
-            && let Some(known) = documents.remove(&name).and_then(|known| serde_json::from_value::<Started>(known).ok())
+        if let Some(known) = self.read_own::<Started>("start").await
             && known.is_later(disk, starts, by)
         {
             tracing::warn!(
@@ -162,7 +185,7 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
             // If the write fails, the next start announces this incarnation again.
             let _ = Incarnation { is_recorded: true, ..start }.store(&self.context.db()).await;
             // The node may have learned its listen address only just now.
-            if is_known_here && self.group.moved().is_none() {
+            if is_known_here && self.group.moved().is_none() && self.confirm_advertised().await {
                 self.is_done = true;
                 return Next::Continue;
             }

@@ -37,7 +37,15 @@ pub(super) struct Addresses {
     /// This node's entry at its previous start.
     listened: String,
     /// Whether this node's entry is from `advertise` or was confirmed by its backup, and the cluster has not recorded it since the start.
-    pub(super) is_advertised: bool,
+    is_advertised: bool,
+    /// Whether to announce the address while no leader is heard. The group may have recorded another one that this node never learned of.
+    announces_when_lost: bool,
+}
+
+impl Addresses {
+    pub(super) fn advertise(&mut self) {
+        (self.is_advertised, self.announces_when_lost) = (true, true);
+    }
 }
 
 /// A node with no recorded address is found through its peers' files: its own listen address may be unreachable for them. A wildcard
@@ -200,8 +208,9 @@ impl<W: ClusterWorld> Participant<W> {
             routes.tick(now);
             self.reach_members();
         }
-        match self.moved() {
-            Some((address, _)) => {
+        let announces = self.moved().is_some() || (is_lost && self.addresses.announces_when_lost);
+        match announces.then(|| self.address()) {
+            Some(address) => {
                 self.addresses.introduced.retain(|node| !self.members.contains_key(node));
                 let others = self.members.keys().chain(&self.addresses.introduced).filter(|node| **node != self.node);
                 others.for_each(|node| self.probe(*node, address.clone(), 0));
