@@ -393,6 +393,22 @@ fn a_corrected_advertised_address_replaces_one_that_the_node_never_saw_recorded(
 }
 
 #[test]
+fn a_restore_finds_the_backups_that_the_configuration_names() {
+    let folder = tempfile::tempdir().unwrap();
+    let nodes = Nodes::new(folder.path(), 1);
+    let settings = format!("listen: {}\nbackups: elsewhere", nodes.address(1));
+    let server = nodes.serve_as(1, "data-n1", &settings);
+    done(&nodes.found(&[1]));
+    done(&nodes.ask("put a b"));
+    done(&nodes.ask("cluster backup"));
+    server.kill();
+    std::fs::remove_dir_all(folder.path().join("data-n1")).unwrap();
+    done(&stormglass(&["cluster", "restore", folder.path().join("data-n1.yaml").to_str().unwrap()]));
+    let _server = nodes.serve_as(1, "data-n1", &settings);
+    wait_until("the value is back", || nodes.ask("get a").out.starts_with('b'));
+}
+
+#[test]
 fn a_new_member_catches_up_from_a_leader_whose_disk_and_address_it_does_not_know_yet() {
     let folder = tempfile::tempdir().unwrap();
     let mut nodes = Nodes::new(folder.path(), 4);

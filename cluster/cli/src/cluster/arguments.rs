@@ -152,7 +152,8 @@ pub(crate) struct RestoreCluster {
     /// The configuration files of the nodes.
     #[arg(required_unless_present = "into", value_name = "CONFIG")]
     pub(crate) configs: Vec<PathBuf>,
-    /// The folder with one backup folder per node, as given to `serve --backups` [default: `backups` next to the data directory].
+    /// The folder with one backup folder per node, as given to `serve --backups` [default: the file's `backups` key, or
+    /// `backups` next to the data directory].
     #[arg(long, value_name = "DIR")]
     pub(crate) backups: Option<PathBuf>,
     /// The backup to restore [default: the latest complete one that all of these nodes have].

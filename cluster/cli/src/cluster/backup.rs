@@ -17,14 +17,14 @@ use indicatif::ProgressBar;
 use serde_json::{Value, json};
 use stormglass_node::backup::Manifest;
 use stormglass_node::client::{ClusterBackup, back_up_cluster};
-use stormglass_node::config::NodeConfig;
+use stormglass_node::config::{NodeConfig, ServeConfig};
 use stormglass_node::node::usual_backups_folder;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::BackupState;
 use stormglass_node::world::NodeId;
 
 use super::arguments::{BackupCluster, RestoreCluster};
-use crate::arguments::load_config;
+use crate::arguments::load_serve_config;
 use crate::connection::{Grant, connect, connect_with};
 use crate::error::{Failed, checked};
 use crate::output::{print, say};
@@ -156,7 +156,7 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
 
 /// Lists a node's backups. Fails if its data directory is not empty, before anything is restored.
 async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed> {
-    let config = load_config(file)?;
+    let ServeConfig { node: config, backups: configured, .. } = load_serve_config(file)?;
     if std::fs::read_dir(&config.data).is_ok_and(|mut entries| entries.next().is_some()) {
         let (node, data) = (config.node, config.data.display());
         return Err(Failed::new(
@@ -164,7 +164,7 @@ async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed
             format!("{data} is not empty: stop {node} and move the directory away; nothing was restored"),
         ));
     }
-    let backups = restore.backups.clone().unwrap_or_else(|| usual_backups_folder(&config.data));
+    let backups = restore.backups.clone().or(configured).unwrap_or_else(|| usual_backups_folder(&config.data));
     let backups = backups.join(config.node.to_string());
     let listed = stormglass_node::backup::list(&RealWorld::new(), &backups, false).await.map_err(checked)?;
     let mut numbers = BTreeSet::new();
