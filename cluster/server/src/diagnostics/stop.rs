@@ -95,8 +95,9 @@ impl Cluster<'_> {
         if let Some(failure) = &self.metadata_failure {
             reasons.push(format!("the metadata group has no quorum now: {failure}"));
         } else if left < needed {
-            reasons
-                .push(format!("without {node}, the metadata group has {left} of {voters} voters, and needs {needed}"));
+            reasons.push(format!(
+                "without {node}, the metadata group has {left} of {voters} voters ready, and needs {needed}"
+            ));
         }
         if !reasons.is_empty() {
             reasons.extend(unfit.iter().map(|(other, why)| format!("{other} {why}")));
@@ -158,7 +159,10 @@ mod tests {
         assert!(reasons(&[1, 2, 3], &[]).is_empty() && reasons(&[1, 3, 4], &hung).is_empty());
         assert_eq!(
             reasons(&[1, 2, 3], &hung),
-            ["without n1, the metadata group has 1 of 3 voters, and needs 2", "n2 is not ready: the disk is hung"]
+            [
+                "without n1, the metadata group has 1 of 3 voters ready, and needs 2",
+                "n2 is not ready: the disk is hung"
+            ]
         );
     }
 
