@@ -16,7 +16,6 @@ use super::{NodeContext, Target};
 use crate::coordinator::{Coordinator, Late, Tried};
 use crate::metrics::Metrics;
 use crate::outcome::{Completed, Failure, Level};
-use crate::ring::DATA_KEYSPACE;
 use crate::world::ClusterWorld;
 
 /// A request that can be attempted once in each epoch.
@@ -99,10 +98,6 @@ impl<W: ClusterWorld> NodeContext<W> {
             () = self.world.clock().sleep_until(deadline) => return None,
         }
         Metrics::add(&self.metrics.operations_begun_again, 1);
-        let placement = coordinator.placement();
-        match placement.keyspace() {
-            DATA_KEYSPACE => Some(self.coordinator()),
-            keyspace => self.coordinator_of(keyspace, placement.replication()).ok(),
-        }
+        self.successor(coordinator.placement()).ok()
     }
 }

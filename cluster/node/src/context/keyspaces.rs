@@ -17,7 +17,7 @@ use crate::coordinator::Coordinator;
 use crate::data_model::{DataModel, Provisional, Rules};
 use crate::metadata::{Conflict, Keyspaces, Kind};
 use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
-use crate::ring::{DATA_KEYSPACE, has_partitioner};
+use crate::ring::{DATA_KEYSPACE, Placement, has_partitioner};
 use crate::world::ClusterWorld;
 
 /// The polling interval while waiting for metadata.
@@ -91,10 +91,13 @@ pub(super) struct Coordinators<W: ClusterWorld> {
 
 struct Cached<W: ClusterWorld> {
     coordinator: Arc<Coordinator<W>>,
-    /// The kind that it was created for; `None` if the keyspace was unknown.
-    kind: Option<Kind>,
-    /// The last catalog in which `kind` was confirmed.
+    /// The last catalog that had the definition for which it was created.
     catalog: Arc<Keyspaces>,
+}
+
+/// What a keyspace's data model is created from; `None` if the keyspace is unknown.
+fn definition(catalog: &Keyspaces, keyspace: u32) -> Option<(Kind, Option<&str>, &[Former])> {
+    catalog.name_of(keyspace).map(|name| (catalog.kind(name), catalog.model(name), catalog.former_limits(name)))
 }
 
 impl<W: ClusterWorld> Coordinators<W> {
@@ -111,18 +114,15 @@ impl<W: ClusterWorld> Coordinators<W> {
     ) -> Result<Arc<Coordinator<W>>, Failure> {
         let (epoch, mut cached) =
             (base.placement().epoch(), self.cached.lock().unwrap_or_else(PoisonError::into_inner));
-        let kind = || catalog.name_of(keyspace).map(|name| catalog.kind(name));
         if let Some(found) = cached.get_mut(&keyspace).filter(|found| found.coordinator.placement().epoch() == epoch)
-            && (Arc::ptr_eq(&found.catalog, &catalog) || found.kind == kind())
+            && (Arc::ptr_eq(&found.catalog, &catalog)
+                || definition(&found.catalog, keyspace) == definition(&catalog, keyspace))
         {
             found.catalog = catalog;
             return Ok(found.coordinator.clone());
         }
-        let (kind, registered) = (kind(), catalog.name_of(keyspace).and_then(|name| catalog.model(name)));
-        let model = match &kind {
-            Some(kind) => {
-                self.model(kind, registered, catalog.name_of(keyspace).map_or(&[], |name| catalog.former_limits(name)))?
-            }
+        let model = match definition(&catalog, keyspace) {
+            Some((kind, registered, history)) => self.model(&kind, registered, history)?,
             None if has_partitioner(keyspace) => {
                 let reason = format!("{} has not learned of the keyspace yet; try again", base.node());
                 return Err(Failure::not_applied(FailureKind::Refused, reason));
@@ -138,7 +138,7 @@ impl<W: ClusterWorld> Coordinators<W> {
         };
         let coordinator = Arc::new(base.of_keyspace((keyspace, replication), model).map_err(behind)?);
         cached.retain(|_, other| other.coordinator.placement().epoch() == epoch);
-        cached.insert(keyspace, Cached { coordinator: coordinator.clone(), kind, catalog });
+        cached.insert(keyspace, Cached { coordinator: coordinator.clone(), catalog });
         Ok(coordinator)
     }
 
@@ -207,6 +207,37 @@ impl<W: ClusterWorld> NodeContext<W> {
             self.world.clock().sleep_until(deadline.min(now + POLL)).await;
         }
         Ok(())
+    }
+
+    /// The current coordinator of the same keyspace, for work that applies the retention of cells.
+    ///
+    /// A node can learn of an epoch from a peer before it has applied the change of retention that started it. Until then it would
+    /// leave out cells that the new limits keep, so this waits.
+    pub(crate) async fn with_current_retention(
+        &self,
+        coordinator: &Coordinator<W>,
+        deadline: Instant,
+    ) -> Result<Arc<Coordinator<W>>, Failure> {
+        let placement = coordinator.placement();
+        loop {
+            // The epoch is read first, because another thread may advance it.
+            let epoch = self.coordinator().placement().epoch();
+            if coordinator.replica().layout().is_some() {
+                self.wait_for_metadata(deadline).await?;
+            }
+            let current = self.successor(placement)?;
+            if current.placement().epoch() == epoch {
+                return Ok(current);
+            }
+        }
+    }
+
+    /// The coordinator of a placement's keyspace in the current epoch.
+    pub(super) fn successor(&self, placement: &Placement) -> Result<Arc<Coordinator<W>>, Failure> {
+        match placement.keyspace() {
+            DATA_KEYSPACE => Ok(self.coordinator()),
+            keyspace => self.coordinator_of(keyspace, placement.replication()),
+        }
     }
 
     /// The coordinator of a locally known keyspace, by name; the empty name is the default keyspace.

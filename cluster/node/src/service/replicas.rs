@@ -10,7 +10,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use engine::world::{Tasks, linger};
+use engine::world::{Clock, Tasks, linger};
 
 use super::Admission;
 use crate::context::NodeContext;
@@ -88,10 +88,14 @@ impl<W: ClusterWorld> ReplicaService<W> {
             let keyspace = message.keyspace.map_or(DATA_KEYSPACE, |(keyspace, _)| keyspace);
             self.repairs.hasten(hints.beyond.iter().map(|partition| (keyspace, PartitionId(*partition as u16))));
         }
-        let coordinator = match message.keyspace {
+        let mut coordinator = match message.keyspace {
             Some((keyspace, count)) if message.epoch == own_epoch => context.coordinator_of(keyspace, count)?,
             _ => coordinator,
         };
+        if message.epoch == own_epoch && applies_retention(&message.body) {
+            let deadline = context.world.clock().now() + METADATA_TIMEOUT;
+            coordinator = Box::pin(context.with_current_retention(&coordinator, deadline)).await?;
+        }
         // Compare with the coordinator that serves: another thread may have advanced the epoch just now.
         let own_epoch = coordinator.placement().epoch();
         if message.epoch != own_epoch {
@@ -134,6 +138,11 @@ impl<W: ClusterWorld> ReplicaService<W> {
         let frame = wire::encode_in(cluster, request, epoch.max(reply.newer_epoch), Body::ReplicaReply(reply));
         self.context.world.network().send(Peer::Node(to), frame);
     }
+}
+
+/// Whether the reply leaves out expired cells.
+fn applies_retention(body: &Body) -> bool {
+    matches!(body, Body::ReplicaCells(_) | Body::ReplicaCompare(_) | Body::ReplicaMissing(_))
 }
 
 /// Whether the sender knows of a cluster, an epoch or a keyspace that this node does not.

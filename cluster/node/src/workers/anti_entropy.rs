@@ -98,7 +98,15 @@ impl<W: ClusterWorld> AntiEntropy<W> {
                     self.repairs.is_led_by_another(keyspace, partition);
                     break;
                 }
-                if let Some(pass) = self.make_equal(&coordinator, (partition, leads), &mut heard, begun).await {
+                let deadline = self.context.world.clock().now() + PROBE_TIMEOUT;
+                let pass = match self.context.with_current_retention(&coordinator, deadline).await {
+                    Ok(current) if current.placement().epoch() == coordinator.placement().epoch() => {
+                        self.make_equal(&current, (partition, leads), &mut heard, begun).await
+                    }
+                    Ok(_) => None,
+                    Err(failure) => Some(self.blocked(&coordinator, partition, failure.message())),
+                };
+                if let Some(pass) = pass {
                     self.repairs.note(keyspace, partition, pass);
                     break;
                 }
@@ -106,18 +114,19 @@ impl<W: ClusterWorld> AntiEntropy<W> {
                     return;
                 }
                 if tried == EPOCHS_MAX {
-                    let equal_micros = self.repairs.equal_micros(&coordinator, partition);
-                    let obstacle = "interrupted by a rebalance or a disk replacement; run the repair again".to_string();
-                    let ended_micros = coordinator.replica().guarded_time().micros;
-                    self.repairs.note(
-                        keyspace,
-                        partition,
-                        Pass { equal_micros, ended_micros, obstacle, ..Pass::default() },
-                    );
+                    let obstacle = "interrupted by a rebalance or a disk replacement; run the repair again";
+                    self.repairs.note(keyspace, partition, self.blocked(&coordinator, partition, obstacle));
                 }
             }
             self.repairs.done();
         }
+    }
+
+    /// The record of a repair that could not run.
+    fn blocked(&self, coordinator: &Coordinator<W>, partition: PartitionId, obstacle: &str) -> Pass {
+        let equal_micros = self.repairs.equal_micros(coordinator, partition);
+        let ended_micros = coordinator.replica().guarded_time().micros;
+        Pass { equal_micros, ended_micros, obstacle: obstacle.to_string(), ..Pass::default() }
     }
 
     /// Every partition that this node holds, of each keyspace.

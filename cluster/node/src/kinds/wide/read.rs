@@ -113,10 +113,15 @@ pub(crate) async fn read_cells<W: ClusterWorld>(
     target: &Target<W>,
     selection: &Selection,
 ) -> Outcome<CellsFound, W> {
-    context.across_epochs(target, selection).await
+    context.across_epochs(target, CellRead { context, selection }).await
 }
 
-impl<W: ClusterWorld> Operation<W> for &Selection {
+struct CellRead<'r, W: ClusterWorld> {
+    context: &'r NodeContext<W>,
+    selection: &'r Selection,
+}
+
+impl<W: ClusterWorld> Operation<W> for CellRead<'_, W> {
     type Output = CellsFound;
 
     async fn attempt(
@@ -125,14 +130,19 @@ impl<W: ClusterWorld> Operation<W> for &Selection {
         level: Level,
         timeout: Duration,
     ) -> (Tried<CellsFound>, Option<Late>) {
+        let tried = |result, newer_epoch| (Tried { completed: Completed { result, report: None }, newer_epoch }, None);
+        let deadline = coordinator.world().clock().now() + timeout;
+        let coordinator = &*match self.context.with_current_retention(coordinator, deadline).await {
+            Ok(current) => current,
+            Err(failure) => return tried(Err(failure), None),
+        };
         let (world, placement, node) = (coordinator.world(), &**coordinator.placement(), coordinator.node());
-        let deadline = world.clock().now() + timeout;
         coordinator.refresh_clocks(deadline).await;
         let (mut newer_epoch, now_micros) = (None, coordinator.time_of_most().micros);
         let (reader, terms) =
             (CellReader { coordinator, world, placement, node }, Terms { level, deadline, now_micros });
-        let result = reader.cells_in_epoch(Selection::clone(self).ordered(), terms, &mut newer_epoch).await;
-        (Tried { completed: Completed { result, report: None }, newer_epoch }, None)
+        let result = reader.cells_in_epoch(self.selection.clone().ordered(), terms, &mut newer_epoch).await;
+        tried(result, newer_epoch)
     }
 }
 
