@@ -135,6 +135,16 @@ impl BlockCache {
         self.shard(hash).insert(hash, key, block);
     }
 
+    /// Like `insert`, for a block that a scan passes through. A full cache takes only a sample of these, because few are read again
+    /// and an eviction costs about as much as a read from the page cache.
+    pub(crate) fn insert_scanned(&self, key: BlockKey, block: Bytes) {
+        let hash = key.hash();
+        let mut shard = self.shard(hash);
+        if shard.admits_scanned(hash, &block) {
+            shard.insert(hash, key, block);
+        }
+    }
+
     /// Changes the capacity and evicts the excess before returning, in small batches so that readers can take the lock in between.
     pub(crate) fn set_capacity(&self, capacity_bytes: usize) {
         let count = self.shards.len();

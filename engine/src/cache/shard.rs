@@ -24,6 +24,8 @@ const FREQUENCY_KEPT: u8 = 2;
 const SPARED_MAX: usize = 128;
 /// The small queue gets 1/N of the capacity.
 const SMALL_SHARE: usize = 10;
+/// A full shard admits one in this many blocks that scans pass through.
+const SCANNED_ONE_IN: u64 = 8;
 
 /// One shard of the cache, inside its lock.
 pub(super) struct Shard {
@@ -83,6 +85,13 @@ impl Shard {
         while self.slots.bytes() > self.capacity_bytes {
             self.evict();
         }
+    }
+
+    /// Whether to insert a block that a scan passes through. The choice differs with each scan, so a popular range still gets cached.
+    pub(super) fn admits_scanned(&self, hash: u64, block: &Bytes) -> bool {
+        self.policy == CachePolicy::Lru
+            || self.slots.bytes() + charge(block) <= self.capacity_bytes
+            || BlockKey { table: hash, offset: self.misses }.hash().is_multiple_of(SCANNED_ONE_IN)
     }
 
     /// Changes the capacity; `evict_excess` must follow.

@@ -41,6 +41,21 @@ fn within_capacity(cache: &BlockCache) {
 }
 
 #[test]
+fn a_full_cache_samples_scanned_blocks_and_still_learns_a_popular_range() {
+    let cache = BlockCache::new(CachePolicy::S3Fifo, 1_000 * (4096 + BLOCK_OVERHEAD_BYTES));
+    let misses = |range: std::ops::Range<u64>| {
+        let missed = range.filter(|number| cache.get(key(*number)).is_none());
+        missed.inspect(|number| cache.insert_scanned(key(*number), block(*number, 4096))).count()
+    };
+    assert_eq!([misses(0..500), misses(0..500)], [500, 0], "free space is filled at once");
+    misses(500..9_000);
+    assert!((500..1_500).contains(&cache.statistics().evictions), "{:?}", cache.statistics());
+    let passes = (0..200).position(|_| misses(10_000..10_300) < 15);
+    assert!(passes.is_some_and(|passes| passes < 40), "{passes:?}");
+    within_capacity(&cache);
+}
+
+#[test]
 fn what_is_found_is_what_was_inserted_last_and_the_charges_stay_within_the_capacity() {
     for policy in POLICIES {
         let mut rng = Rng::from_seed(11);

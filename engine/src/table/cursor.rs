@@ -356,8 +356,11 @@ impl<F: File> TableCursor<F> {
         if partition_handle == Some(handle) || readahead <= u64::from(handle.length_bytes) {
             let table = Arc::clone(&self.table);
             let block = table.source.load(handle, &mut self.cost).await?;
-            if self.settings.fill_cache {
-                table.source.keep(handle, block.clone());
+            let is_sought = partition_handle == Some(handle) || route.choice == Choice::Holding;
+            match self.settings.fill_cache {
+                true if is_sought => table.source.keep(handle, block.clone()),
+                true => table.source.keep_scanned(handle, block.clone()),
+                false => {}
             }
             return Ok(block);
         }

@@ -50,6 +50,11 @@ impl<F: File> Source<F> {
         self.cache.insert(BlockKey { table: self.number, offset: handle.offset }, block);
     }
 
+    /// Offers the cache a block that a scan passes through.
+    pub(super) fn keep_scanned(&self, handle: Handle, block: Bytes) {
+        self.cache.insert_scanned(BlockKey { table: self.number, offset: handle.offset }, block);
+    }
+
     /// Reads a block from the file, bypassing the cache.
     pub(super) async fn load(&self, handle: Handle, cost: &mut ReadCost) -> Result<Bytes, Error> {
         let sealed = self.read(handle, cost).await?;
