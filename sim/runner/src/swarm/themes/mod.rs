@@ -8,6 +8,7 @@ mod backups;
 mod bit_rot;
 mod data_centres;
 mod failing_writes;
+mod lagging_metadata;
 mod leaders;
 mod lost_disks;
 mod moves;
@@ -43,6 +44,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         31..34 => failing_writes::lose_power(plan, rng),
         34..36 => failing_writes::fail_logs(plan, rng),
         36..38 => moves::interrupt(plan, rng),
+        38..40 => lagging_metadata::draw(plan, rng),
         _ => {}
     }
 }
