@@ -29,6 +29,7 @@ use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 
 use super::disk::on_io_thread;
+use super::tasks::background;
 use crate::world::{Access, DiskError, DiskErrorKind, File};
 
 /// An append of at most this many bytes is copied into the page cache on the caller's thread.
@@ -136,7 +137,9 @@ impl File for RealFile {
             Cached::All(filled) => filled,
             Cached::Part(filled) => {
                 let file = Arc::clone(&self.file);
-                let read = on_io_thread(&self.threads, move || {
+                // Reads have their own pool. A burst of them starts many threads, and tokio uses idle threads in turn: commits
+                // would keep them all alive, and grow a heap on each.
+                let read = on_io_thread(background(&self.threads), move || {
                     let filled = read_waiting(&file, &mut buffer, filled, offset)?;
                     Ok((buffer, filled))
                 });

@@ -40,17 +40,17 @@ impl RealTasks {
     pub(super) fn new(foreground: Handle) -> Self {
         Self { foreground }
     }
+}
 
-    /// The background runtime. Falls back to the foreground runtime if it cannot be started.
-    fn background(&self) -> &Handle {
-        static BACKGROUND: OnceLock<Option<Runtime>> = OnceLock::new();
-        let runtime = BACKGROUND.get_or_init(|| {
-            let threads = available_parallelism().map_or(1, usize::from);
-            let mut builder = Builder::new_multi_thread();
-            builder.worker_threads(threads).thread_name("stormglass-background").enable_all().build().ok()
-        });
-        runtime.as_ref().map_or(&self.foreground, Runtime::handle)
-    }
+/// The background runtime. Falls back to `foreground` if it cannot be started.
+pub(super) fn background(foreground: &Handle) -> &Handle {
+    static BACKGROUND: OnceLock<Option<Runtime>> = OnceLock::new();
+    let runtime = BACKGROUND.get_or_init(|| {
+        let threads = available_parallelism().map_or(1, usize::from);
+        let mut builder = Builder::new_multi_thread();
+        builder.worker_threads(threads).thread_name("stormglass-background").enable_all().build().ok()
+    });
+    runtime.as_ref().map_or(foreground, Runtime::handle)
 }
 
 impl Tasks for RealTasks {
@@ -85,7 +85,7 @@ impl Tasks for RealTasks {
         F: Future + Send + 'static,
         F::Output: Send + 'static,
     {
-        RealTaskHandle { task: spawn_on(self.background(), future) }
+        RealTaskHandle { task: spawn_on(background(&self.foreground), future) }
     }
 }
 

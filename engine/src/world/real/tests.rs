@@ -81,6 +81,22 @@ fn keep_io_thread_busy() -> Sender<()> {
 }
 
 #[test]
+fn a_read_from_the_device_does_not_use_the_threads_of_writes() {
+    runtime_with_one_io_thread().block_on(async {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("file");
+        let file = RealWorld::new().disk().create(&path).await.unwrap();
+        file.append(vec![Bytes::from(vec![7; 1 << 20])]).await.unwrap();
+        file.sync().await.unwrap();
+        #[cfg(target_os = "linux")]
+        rustix::fs::fadvise(std::fs::File::open(&path).unwrap(), 0, None, rustix::fs::Advice::DontNeed).unwrap();
+        let _gate = keep_io_thread_busy();
+        let read = tokio::time::timeout(std::time::Duration::from_secs(30), file.read_at(0, 1 << 20)).await;
+        assert_eq!(read.unwrap().unwrap(), vec![7; 1 << 20]);
+    });
+}
+
+#[test]
 fn a_write_that_waits_its_turn_is_refused_when_the_one_before_fails() {
     runtime_with_one_io_thread().block_on(async {
         let full = RealWorld::new().disk().open(Path::new("/dev/full"), Access::Append).await.unwrap();
