@@ -75,8 +75,11 @@ impl Index {
             return;
         }
         let larger = empty(slots.len() * 2);
-        for pointer in slots.iter().filter_map(Slot::load) {
-            place(&larger, pointer, pointer.of(arena).hash());
+        // Reading a node's hash misses the processor's cache. In a loop of their own, those misses overlap.
+        let pointers: Vec<NodePointer> = slots.iter().filter_map(Slot::load).collect();
+        let hashes: Vec<u64> = pointers.iter().map(|pointer| pointer.of(arena).hash()).collect();
+        for (pointer, hash) in pointers.into_iter().zip(hashes) {
+            place(&larger, pointer, hash);
         }
         place(&larger, NodePointer::new(node, tag(hash)), hash);
         shard.allocated_slots.fetch_add(larger.len(), Ordering::Relaxed);
