@@ -38,9 +38,16 @@ pub struct LatencyStatistics {
 /// The latencies of one kind of operation.
 #[derive(Debug, Default)]
 pub(super) struct Latency {
-    /// Allocated on the first sample, because the buckets take tens of kilobytes.
-    histogram: Mutex<Option<Histogram<u64>>>,
+    samples: Mutex<Samples>,
     asked: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+struct Samples {
+    /// Allocated on the first sample, because the buckets take tens of kilobytes.
+    histogram: Option<Histogram<u64>>,
+    /// Kept until the next sample, because each percentile takes a pass over the buckets.
+    summary: Option<LatencyStatistics>,
 }
 
 impl Latency {
@@ -57,22 +64,23 @@ impl Latency {
     pub(super) fn record(&self, took: Duration) {
         let nanos = u64::try_from(took.as_nanos()).unwrap_or(NANOS_MAX).clamp(1, NANOS_MAX);
         let make = || Histogram::new_with_bounds(1, NANOS_MAX, 2).expect("the histogram bounds are valid");
-        let mut histogram = self.histogram.lock().unwrap_or_else(PoisonError::into_inner);
-        histogram.get_or_insert_with(make).saturating_record(nanos);
+        let mut samples = self.samples.lock().unwrap_or_else(PoisonError::into_inner);
+        samples.summary = None;
+        samples.histogram.get_or_insert_with(make).saturating_record(nanos);
     }
 
     pub(super) fn statistics(&self) -> LatencyStatistics {
-        let histogram = self.histogram.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(histogram) = &*histogram else { return LatencyStatistics::default() };
+        let Samples { histogram, summary } = &mut *self.samples.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(histogram) = histogram else { return LatencyStatistics::default() };
         let at = |quantile| histogram.value_at_quantile(quantile);
-        LatencyStatistics {
+        *summary.get_or_insert_with(|| LatencyStatistics {
             samples: histogram.len(),
             p50_nanos: at(0.5),
             p90_nanos: at(0.9),
             p99_nanos: at(0.99),
             p999_nanos: at(0.999),
             max_nanos: histogram.max(),
-        }
+        })
     }
 }
 
@@ -90,6 +98,8 @@ mod tests {
         let close = |found: u64, expected: u64| found.abs_diff(expected) * 50 <= expected;
         assert!(close(found.p50_nanos, 500_000) && close(found.p99_nanos, 990_000), "{found:?}");
         assert!(close(found.max_nanos, 1_000_000), "{found:?}");
+        latency.record(Duration::from_secs(1));
+        assert_eq!(latency.statistics().samples, 1_001);
         assert_eq!((0..160).filter(|_| latency.is_next_sampled()).count(), 10);
     }
 }
