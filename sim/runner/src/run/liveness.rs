@@ -151,15 +151,22 @@ impl Judge<'_> {
         let working = self.working(samples, during);
         let count = |nodes: &[NodeId]| nodes.iter().filter(|node| working.contains(node)).count();
         let has_majority = |nodes: &[NodeId]| count(nodes) >= majority(nodes.len());
+        let is_local = level == Some(Level::LocalQuorum);
         let suffice = |nodes: &[NodeId]| {
-            let required = level.and_then(|level| level.required(nodes.len()).ok()).unwrap_or(nodes.len());
+            let global = level.filter(|_| !is_local);
+            let required = global.and_then(|level| level.required(nodes.len()).ok()).unwrap_or(nodes.len());
             count(nodes) >= required.max(majority(nodes.len()))
         };
         let is_served = |placement: &Placement| {
             let mut needed = placement.all().filter(|one| partition.is_none_or(|partition| partition == *one));
+            // Without a local replica a request cannot succeed. If its refusal is lost, the client only sees a timeout.
+            let is_near = |other: &NodeId| placement.data_centre_of(*other) == placement.data_centre_of(node);
+            let is_possible = |one| !is_local || placement.replicas(one).iter().any(is_near);
             has_majority(placement.members())
                 && placement.pending_sources().keys().all(|source| working.contains(source))
-                && needed.all(|one| suffice(placement.replicas(one)) && suffice(placement.next_replicas(one)))
+                && needed.all(|one| {
+                    is_possible(one) && suffice(placement.replicas(one)) && suffice(placement.next_replicas(one))
+                })
         };
         let mut epochs = samples.chunk_by(|one, next| one.placement.epoch() == next.placement.epoch());
         working.contains(&node)
@@ -174,7 +181,7 @@ impl Judge<'_> {
         let needs_all = may_scan && operation.kind == OperationKind::Read;
         let partition = (!needs_all).then(|| workload.partition_of(placement, &operation.key));
         let is_as_stated = workload.needs_only_recorded_level(self.plan);
-        let level = operation.consistency.parse().ok().filter(|level| is_as_stated && *level != Level::LocalQuorum);
+        let level = operation.consistency.parse().ok().filter(|level| is_as_stated || *level == Level::LocalQuorum);
         (partition, level)
     }
 }

@@ -258,7 +258,7 @@ impl Placement {
     }
 
     /// A node's data centre. Nodes without a zone share the one with the empty name.
-    pub(crate) fn data_centre_of(&self, node: NodeId) -> &str {
+    pub fn data_centre_of(&self, node: NodeId) -> &str {
         self.zones.names().get(&node).map_or("", |zone| data_centre(zone))
     }
 
