@@ -112,7 +112,7 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     let mut restless: Vec<u32> = (0..plan.workload.key_count).collect();
     // Repair does not cover the metadata group.
     let mut must_be_read = !is_in_keyspace;
-    let mut lacks_quorum = false;
+    let (mut lacks_quorum, mut repair_rounds) = (false, 0);
     while !restless.is_empty() {
         if must_be_read {
             for key in &restless {
@@ -120,9 +120,11 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
                 readers.read(*key, *key as usize).await;
             }
             readers.laboratory.sleep_micros(REPAIR_MICROS).await;
+            repair_rounds += 1;
         }
         must_be_read = true;
-        let late = readers.laboratory.now_micros() >= deadline;
+        // Read repair is best effort, and the final reads of the other keys may have used up the time.
+        let late = repair_rounds >= READS_LEAST && readers.laboratory.now_micros() >= deadline;
         let mut still = Vec::new();
         for key in restless {
             let (rows, unreadable) = rows(&readers.cluster, workload, key).await;
