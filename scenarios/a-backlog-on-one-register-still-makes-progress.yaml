@@ -8,7 +8,7 @@ network: { latency: 20ms }
 workload:
   target: registers
   clients: 16
-  duration: 10s
+  duration: 15s
   rate: 60/s
   timeout: 300ms
   keys: { count: 1 }
