@@ -6,6 +6,8 @@ about: >-
   way. See all-nodes-lose-power-at-once for the same failure at `always`.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: interval 500ms, memtable_bytes: 1048576 }
+# A backup just before the power loss would flush every write.
+operator: { backups: false }
 network: { latency: { median: 1ms, p99: 5ms } }
 disk: { survival: nothing }
 workload:
