@@ -421,6 +421,9 @@ fn the_acknowledged_writes_of_a_benchmark_are_verified_in_every_kind_of_keyspace
         let (name, ledger) = (format!("k{number}"), cluster.files.folder.join(format!("acked-{number}")));
         cluster.does(1, &format!("keyspace create {name} {kind}"));
         cluster.does(1, &format!("bench --keyspace {name} --operations 50 --timeout 10s --acked {}", text(&ledger)));
+        if kind.contains("wide") {
+            cluster.does(1, &format!("keyspace alter {name} --family a"));
+        }
         let verified = cluster.does(1, &format!("bench --keyspace {name} --verify {}", text(&ledger)));
         assert!(verified.starts_with("50 keys sent, 50 acknowledged, 50 found by scanning"), "{kind}: {verified}");
         assert_eq!(cluster.ask(1, &format!("bench --verify {}", text(&ledger))).code, 1, "{kind}: another keyspace");

@@ -3,10 +3,12 @@
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
+use crate::arguments::unused;
 use crate::bench::arguments::Bench;
 use crate::cluster::arguments::Cluster;
 use crate::cluster::metadata::Metadata;
 use crate::data::arguments::{Delete, Get, Put};
+use crate::data::keys::warn;
 use crate::data::scan::Scan;
 use crate::diagnose::health::Health;
 use crate::diagnose::ring::Ring;
@@ -39,9 +41,13 @@ const GROUPS: [(&str, &[&str]); 9] = [
 /// The column at which a command's description starts.
 const INDENT: usize = 14;
 
-/// Parses the arguments of this process.
+/// Parses the arguments of this process, and warns of those that have no effect.
 pub(crate) fn parse() -> Result<Arguments, clap::Error> {
-    Arguments::from_arg_matches(&with_groups(Arguments::command()).try_get_matches()?)
+    let mut command = with_groups(Arguments::command());
+    let matches = command.try_get_matches_from_mut(std::env::args_os())?;
+    let arguments = Arguments::from_arg_matches(&matches)?;
+    unused::warnings(&command, &matches).iter().for_each(|warning| warn(warning, arguments.json));
+    Ok(arguments)
 }
 
 fn with_groups(command: clap::Command) -> clap::Command {

@@ -2,6 +2,7 @@
 //! Values are parsed without I/O where possible; clap rejects invalid ones with exit code 2.
 
 pub(crate) mod engine;
+pub(crate) mod unused;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

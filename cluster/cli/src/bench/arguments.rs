@@ -17,6 +17,7 @@ use crate::arguments::engine::{EngineArguments, parse_bytes};
     stormglass bench --node 127.0.0.1:7101 --verify acked.tsv\n  \
     stormglass bench --time 30s --keys 1000 --reads 90\n  \
     stormglass bench --keyspace people --time 30s\n\n\
+    Rate and latency include failed operations. The exit code is 1 if none succeeded, or if --verify finds a violation.\n\n\
     On a directory, without a server:\n  \
     stormglass bench --data ./b --workload fill-random --keys 1000000\n  \
     stormglass bench --data ./b --workload read-random --keys 1000000 --time 10s --threads 2\n  \
@@ -29,8 +30,8 @@ pub(crate) struct Bench {
     /// A node to connect to; repeat to spread the clients over several nodes [env: STORMGLASS_NODE] [default: 127.0.0.1:7101].
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) node: Vec<String>,
-    /// The keyspace, of any kind. A document is {"value": TEXT}; a cell is the column `bench` of the first family [default: the default
-    /// keyspace].
+    /// The keyspace, of any kind. A document is {"value": TEXT}; a cell is the column `bench` of the alphabetically first family.
+    /// A keyspace with siblings takes only writes of new keys [default: the default keyspace].
     #[arg(long, value_name = "NAME", conflicts_with = "data")]
     pub(crate) keyspace: Option<String>,
     /// Total number of operations; 10,000 unless --time is given.
@@ -45,13 +46,13 @@ pub(crate) struct Bench {
     /// Number of distinct keys. Against nodes, 0 gives every write a new key; with --data, 0 means 100,000.
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) keys: u64,
-    /// Value size in bytes.
+    /// Value size in bytes. Against nodes, a value has at least about 20.
     #[arg(long, value_name = "N", default_value_t = 100)]
     pub(crate) value_bytes: usize,
     /// Percentage of operations that are reads (requires --keys).
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub(crate) reads: u8,
-    /// Consistency level: one, quorum, local_quorum, all, or a number.
+    /// Consistency level: one, quorum, local_quorum, all, or a number. The keyspace's default levels do not apply.
     #[arg(long, value_name = "LEVEL", default_value = "quorum")]
     pub(crate) consistency: Level,
     /// Request timeout at the coordinator.
@@ -63,7 +64,7 @@ pub(crate) struct Bench {
     /// Instead of writing, check that every write acknowledged in this file exists, and that no unsent write does.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["acked", "history"])]
     pub(crate) verify: Option<PathBuf>,
-    /// Write the operation history as JSON lines, in the format that `storm check` reads.
+    /// Write the operation history as JSON lines, in the format that `storm check` reads. The run then uses keys of its own.
     #[arg(long, value_name = "FILE")]
     pub(crate) history: Option<PathBuf>,
     #[command(flatten)]

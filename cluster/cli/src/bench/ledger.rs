@@ -2,16 +2,14 @@
 //! program or the nodes crash.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::Write;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 
+use super::line_file::LineFile;
 use crate::error::Failed;
 
 /// A ledger that is being written.
 pub(super) struct Ledger {
-    file: Mutex<File>,
+    file: LineFile,
 }
 
 /// A key that was sent once: its value, and whether that was acknowledged.
@@ -23,25 +21,15 @@ pub(super) struct Sent {
 
 impl Ledger {
     pub(super) fn create(path: &Path) -> Result<Self, Failed> {
-        let file = File::create(path).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))?;
-        Ok(Self { file: Mutex::new(file) })
+        Ok(Self { file: LineFile::create(path)? })
     }
 
-    pub(super) fn sent(&self, key: &str, value: &str) {
-        self.line("sent", key, value);
+    pub(super) fn sent(&self, key: &str, value: &str) -> Result<(), Failed> {
+        self.file.append(format!("sent\t{key}\t{value}"))
     }
 
-    pub(super) fn acked(&self, key: &str, value: &str) {
-        self.line("acked", key, value);
-    }
-
-    fn line(&self, what: &str, key: &str, value: &str) {
-        let line = format!("{what}\t{key}\t{value}\n");
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Err(error) = file.write_all(line.as_bytes()) {
-            // Missing entries would be blamed on the database, so stop.
-            panic!("cannot write the ledger: {error}");
-        }
+    pub(super) fn acked(&self, key: &str, value: &str) -> Result<(), Failed> {
+        self.file.append(format!("acked\t{key}\t{value}"))
     }
 }
 

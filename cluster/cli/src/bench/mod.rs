@@ -11,6 +11,7 @@ mod ack_log;
 pub(crate) mod arguments;
 mod embedded;
 mod ledger;
+mod line_file;
 mod recorder;
 mod report;
 mod store;
@@ -89,6 +90,12 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
     if bench.clients == 0 {
         return Err(Failed::usage("invalid --clients 0: the minimum is 1"));
     }
+    if bench.operations == Some(0) {
+        return Err(Failed::usage("invalid --operations 0: the minimum is 1"));
+    }
+    if bench.acked.is_some() && bench.acked == bench.history {
+        return Err(Failed::usage("--acked and --history need different files"));
+    }
     let (mut clients, nodes) = (Vec::new(), nodes(bench));
     for number in 0..bench.clients {
         clients.push(crate::connection::dial(&nodes[number as usize % nodes.len()]).await?);
@@ -125,7 +132,7 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
         .collect();
     let mut total = Tally::new();
     for task in tasks {
-        total.add(&task.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))?);
+        total.add(&task.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??);
     }
     let seconds = clock.now().saturating_since(started).as_secs_f64();
     shared.progress.finish_and_clear();
@@ -139,7 +146,7 @@ async fn run_client(
     node: stormglass_node::world::NodeId,
     shared: &Shared,
     started: Instant,
-) -> Tally {
+) -> Result<Tally, Failed> {
     let plan = &shared.arguments;
     let mut random = world.rng("bench").fork(&format!("client {session}"));
     let clock = *world.clock();
@@ -150,22 +157,24 @@ async fn run_client(
     loop {
         let number = shared.next.fetch_add(1, Ordering::Relaxed);
         if number >= plan.operations || plan.until.is_some_and(|until| clock.now() >= until) {
-            return tally;
+            return Ok(tally);
         }
         let read = plan.reads_percent > 0 && random.chance(plan.reads_percent, 100);
         let key = match plan.keys {
             0 => format!("bench-{}-{number:010}", plan.run),
+            // A checker assumes that every key starts without a value.
+            keys if shared.recorder.is_some() => format!("bench-{}-{:010}", plan.run, random.below(keys)),
             keys => format!("bench-{:010}", random.below(keys)),
         };
         let kind = if read { Kind::Read } else { Kind::Write };
         let value = (!read).then(|| value(plan, number, &mut random));
         if let (Some(ledger), Some(value)) = (&shared.ledger, &value) {
-            ledger.sent(&key, value);
+            ledger.sent(&key, value)?;
         }
         let event = Event { process, kind, key: key.clone(), node, level: plan.store.level };
         let begun = clock.now();
         if let Some(recorder) = &shared.recorder {
-            recorder.invoked(&event, value.as_deref(), begun.saturating_since(started));
+            recorder.invoked(&event, value.as_deref(), begun.saturating_since(started))?;
         }
         let (result, seen) = match &value {
             None => plan
@@ -178,7 +187,7 @@ async fn run_client(
         let ended = clock.now();
         if let Some(recorder) = &shared.recorder {
             let value = if read { seen.as_deref() } else { value.as_deref() };
-            recorder.completed(&event, value, &result, ended.saturating_since(started));
+            recorder.completed(&event, value, &result, ended.saturating_since(started))?;
         }
         if let Err(failure) = &result {
             tally.failure.get_or_insert_with(|| failure.message().to_string());
@@ -187,7 +196,7 @@ async fn run_client(
             Ok(()) => {
                 tally.ok += 1;
                 if let (Some(ledger), Some(value)) = (&shared.ledger, &value) {
-                    ledger.acked(&key, value);
+                    ledger.acked(&key, value)?;
                 }
             }
             Err(failure) if failure.unknown => {

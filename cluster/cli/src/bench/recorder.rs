@@ -5,21 +5,19 @@
 //!   {"type":"ok" | "fail" | "info", ...}
 //! ```
 
-use std::fs::File;
-use std::io::{BufWriter, Write};
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use serde_json::json;
 use stormglass_node::coordinator::{Failure, Level};
 use stormglass_node::world::NodeId;
 
+use super::line_file::LineFile;
 use crate::error::Failed;
 
 /// Writes the history.
 pub(super) struct Recorder {
-    file: Mutex<BufWriter<File>>,
+    file: LineFile,
 }
 
 /// The fields shared by an operation's two lines.
@@ -40,24 +38,36 @@ pub(super) enum Kind {
 
 impl Recorder {
     pub(super) fn create(path: &Path) -> Result<Self, Failed> {
-        let file = File::create(path).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))?;
-        Ok(Self { file: Mutex::new(BufWriter::new(file)) })
+        Ok(Self { file: LineFile::create(path)? })
     }
 
-    pub(super) fn invoked(&self, event: &Event, value: Option<&str>, at: Duration) {
-        self.line(event, "invoke", value, None, at);
+    pub(super) fn invoked(&self, event: &Event, value: Option<&str>, at: Duration) -> Result<(), Failed> {
+        self.line(event, "invoke", value, None, at)
     }
 
-    pub(super) fn completed(&self, event: &Event, value: Option<&str>, result: &Result<(), Failure>, at: Duration) {
+    pub(super) fn completed(
+        &self,
+        event: &Event,
+        value: Option<&str>,
+        result: &Result<(), Failure>,
+        at: Duration,
+    ) -> Result<(), Failed> {
         let (kind, error) = match result {
             Ok(()) => ("ok", None),
             Err(failure) if failure.unknown => ("info", Some(failure.message())),
             Err(failure) => ("fail", Some(failure.message())),
         };
-        self.line(event, kind, value, error, at);
+        self.line(event, kind, value, error, at)
     }
 
-    fn line(&self, event: &Event, kind: &str, value: Option<&str>, error: Option<&str>, at: Duration) {
+    fn line(
+        &self,
+        event: &Event,
+        kind: &str,
+        value: Option<&str>,
+        error: Option<&str>,
+        at: Duration,
+    ) -> Result<(), Failed> {
         let function = match event.kind {
             Kind::Read => "read",
             Kind::Write => "write",
@@ -67,9 +77,6 @@ impl Recorder {
             "time_micros": u64::try_from(at.as_micros()).unwrap_or(u64::MAX), "node": event.node.to_string(),
             "consistency": event.level.to_string(), "error": error,
         });
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Err(error) = writeln!(file, "{line}") {
-            panic!("cannot write the history: {error}");
-        }
+        self.file.append(line.to_string())
     }
 }

@@ -11,14 +11,13 @@ use serde_json::{Value, json};
 use stormglass_node::cells::{Address, Column, Rows, Selection};
 use stormglass_node::client::Client;
 use stormglass_node::coordinator::{Failure, Level};
-use stormglass_node::metadata::{self, Conflict, Kind};
-use stormglass_node::outcome::ErrorCode;
+use stormglass_node::metadata::{Conflict, Kind};
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::render::readable;
 
 use super::arguments::Bench;
 use crate::arguments::Asked;
-use crate::connection::document;
+use crate::connection::admin;
 use crate::error::Failed;
 
 const QUALIFIER: Bytes = Bytes::from_static(b"bench");
@@ -34,7 +33,11 @@ type Connection = Client<RealClusterWorld>;
 enum Model {
     Values,
     Documents,
-    Cells { family: String },
+    /// `columns` are those that reads select; all if it is empty.
+    Cells {
+        family: String,
+        columns: Vec<Column>,
+    },
 }
 
 /// A keyspace, and the options of every request to it.
@@ -53,19 +56,19 @@ impl Store {
             return Ok(Self { keyspace, model: Model::Values, level, timeout });
         }
         let asked = Asked { address: address.to_string(), timeout };
-        let settings: metadata::Keyspace =
-            document(&format!("keyspace/{keyspace}"), &asked).await?.ok_or_else(|| {
-                let reason =
-                    format!("keyspace `{keyspace}` does not exist; create it with `stormglass keyspace create`");
-                Failed::new(ErrorCode::KeyspaceNotFound, reason)
-            })?;
-        if settings.conflict == Conflict::Siblings && bench.keys > 0 {
+        let found = admin(&asked).await?.checked_keyspace(&keyspace, |_| Ok(())).await?;
+        if found.settings.conflict == Conflict::Siblings && bench.keys > 0 {
             return Err(Failed::usage("a keyspace with siblings needs --keys 0: each overwrite would add a sibling"));
         }
-        let model = match document(&format!("kind/{keyspace}"), &asked).await?.unwrap_or_default() {
+        let model = match found.kind {
             Kind::Kv => Model::Values,
             Kind::Document => Model::Documents,
-            Kind::Wide(layout) => Model::Cells { family: layout.families.into_keys().next().unwrap_or_default() },
+            Kind::Wide(layout) => {
+                let family = layout.families.into_keys().next().unwrap_or_default();
+                let written = Column { family: family.clone(), qualifier: Some(QUALIFIER) };
+                // Another family may have been the first when the rows to verify were written.
+                Model::Cells { family, columns: if bench.verify.is_some() { Vec::new() } else { vec![written] } }
+            }
         };
         Ok(Self { keyspace, model, level, timeout })
     }
@@ -75,7 +78,7 @@ impl Store {
         let (key, value) = match &self.model {
             Model::Values => (row, text_bytes()),
             Model::Documents => (row, json!({ "value": text }).to_string().into()),
-            Model::Cells { family } => (
+            Model::Cells { family, .. } => (
                 Address { row, family: family.clone(), qualifier: QUALIFIER, timestamp: client.timestamp() }.key(),
                 text_bytes(),
             ),
@@ -85,8 +88,8 @@ impl Store {
 
     pub(super) async fn get(&self, client: &mut Connection, key: &str) -> Result<Option<String>, Failure> {
         let key = Bytes::from(key.to_string());
-        if let Model::Cells { family } = &self.model {
-            let page = client.cells(&latest(&Rows::One(key), family), self.level, self.timeout).await.result?;
+        if let Model::Cells { columns, .. } = &self.model {
+            let page = client.cells(&latest(&Rows::One(key), columns), self.level, self.timeout).await.result?;
             return Ok(page.cells.first().map(|cell| readable(&cell.value)));
         }
         let value = client.get(key, self.level, self.timeout).await.result?.value;
@@ -100,8 +103,8 @@ impl Store {
     /// The keys from `from` until `until`. Each page is retried.
     pub(super) async fn keys(&self, client: &mut Connection, from: Bytes, until: Bytes) -> Result<Vec<Bytes>, Failure> {
         let mut keys = Vec::new();
-        if let Model::Cells { family } = &self.model {
-            let all = Selection { limit: PAGE as _, ..latest(&Rows::Between(from, until), family) };
+        if let Model::Cells { columns, .. } = &self.model {
+            let all = Selection { limit: PAGE as _, ..latest(&Rows::Between(from, until), columns) };
             let mut next = Some(all.clone());
             while let Some(selection) = next {
                 let page = patiently(async || client.cells(&selection, self.level, self.timeout).await.result).await?;
@@ -121,10 +124,9 @@ impl Store {
     }
 }
 
-/// The latest cell that the benchmark wrote in each row.
-fn latest(rows: &Rows, family: &str) -> Selection {
-    let column = Column { family: family.to_string(), qualifier: Some(QUALIFIER) };
-    Selection { latest: 1, ..Selection::of(rows, &[column]) }
+/// The latest cell of each column.
+fn latest(rows: &Rows, columns: &[Column]) -> Selection {
+    Selection { latest: 1, ..Selection::of(rows, columns) }
 }
 
 /// Retries a read a few times: reads are idempotent, and a lost frame says nothing about the data.

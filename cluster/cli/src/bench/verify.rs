@@ -12,6 +12,7 @@ use super::arguments::Bench;
 use super::ledger::{self, Sent};
 use super::store::{Store, patiently};
 use crate::connection::connect;
+use crate::data::keys::warn;
 use crate::error::Failed;
 use crate::output::print;
 
@@ -35,6 +36,13 @@ pub(super) async fn verify(file: &Path, bench: &Bench, json: bool) -> Result<Exi
         }
     }
     let scanned = scan_for_strangers(&mut client, &store, &sent, &mut violations).await?;
+    if scanned == 0 {
+        let why = match acknowledged {
+            0 => "the file has no acknowledged write to verify",
+            _ => "no key was found at all; is --keyspace that of the load, and has nothing expired?",
+        };
+        warn(why, json);
+    }
     if json {
         let facts = json!({
             "sent": sent.len(), "acknowledged": acknowledged, "found_unacknowledged": found_unacknowledged,
