@@ -111,6 +111,13 @@ impl Seen {
 }
 
 impl Siblings {
+    /// Whether this very update has been applied: its value has this dot, and its context has nothing left to replace.
+    pub(crate) fn has_applied(&self, knowing: &Seen, value: &Bytes, dot: (Actor, u64)) -> bool {
+        self.values.get(&dot) == Some(value)
+            && knowing.0.iter().all(|(actor, time)| self.seen.covers((*actor, *time)))
+            && !self.values.keys().any(|dot| knowing.covers(*dot))
+    }
+
     /// Replaces the siblings covered by `knowing` with `value`, or deletes them if it is `None`.
     pub(crate) fn update(
         &mut self,
@@ -118,10 +125,6 @@ impl Siblings {
         value: Option<Bytes>,
         (actor, time): (Actor, u64),
     ) -> Result<(), TooMany> {
-        if value.is_some() && self.values.get(&(actor, time)) == value.as_ref() {
-            // A retry of an update whose reply was lost.
-            return Ok(());
-        }
         self.values.retain(|dot, _| !knowing.covers(*dot));
         let bytes: usize = self.values.values().map(Bytes::len).sum();
         if value.is_some() && (self.values.len() >= KEPT_MAX || bytes > KEPT_BYTES_MAX) {
@@ -223,13 +226,18 @@ mod tests {
     }
 
     #[test]
-    fn a_retried_write_adds_no_sibling() {
-        let mut row = Siblings::default();
-        put(&mut row, &Seen::default(), "milk", 1, 5);
-        put(&mut row, &Seen::default(), "milk", 1, 5);
+    fn a_retry_has_the_same_value_dot_and_context() {
+        let (mut row, milk, nothing) = (Siblings::default(), Bytes::from("milk"), Seen::default());
+        put(&mut row, &nothing, "milk", 1, 5);
+        put(&mut row, &nothing, "tea", 2, 9);
+        assert!(row.has_applied(&nothing, &milk, (actor(1), 5)));
+        assert!(!row.has_applied(&nothing, &milk, (actor(1), 6)));
+        for other in [actor(2), actor(3)] {
+            assert!(!row.has_applied(&Seen([(other, 9)].into()), &milk, (actor(1), 5)));
+        }
+        let knowing = row.seen().clone();
+        put(&mut row, &knowing, "milk", 1, 5);
         assert_eq!(texts(&row), ["milk"]);
-        put(&mut row, &Seen::default(), "milk", 1, 6);
-        assert_eq!(texts(&row), ["milk", "milk"]);
     }
 
     #[test]
