@@ -47,7 +47,7 @@ pub(super) fn keep(
     };
     let first = |findings: &Findings| findings.anomalies.first().map(|anomaly| anomaly.explanation.clone());
     let demands_losses = own(|expectation| matches!(expectation, Expectation::LostWrites(_)));
-    judge(budget.keeps() && in_step && !demands_losses, "no lost writes", first(lost));
+    judge(budget.keeps_in(plan) && in_step && !demands_losses, "no lost writes", first(lost));
     let demands_stale = own(|expectation| matches!(expectation, Expectation::StaleReads(_)));
     judge(budget.is_fresh() && in_step && !demands_stale, "no stale reads", first(stale));
     // This guarantee does not depend on clocks.

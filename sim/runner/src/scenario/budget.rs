@@ -123,6 +123,13 @@ impl Budget {
         self.damaged < self.write
     }
 
+    /// Like [`Self::keeps`], but under consensus one surviving copy is not enough. After an undetected rollback, a majority may lack a
+    /// chosen value, and its next ballot overwrites that copy. The durability ledger still checks the writes that did not need the disk.
+    pub(crate) fn keeps_in(&self, plan: &Plan) -> bool {
+        let rolls_back = plan.faults.iter().any(|fault| matches!(fault.action, Action::RestoreBackup { .. }));
+        self.keeps() && !(rolls_back && self.forgetful > 0 && plan.workload.target.uses_consensus())
+    }
+
     /// Whether no read may be stale.
     pub fn is_fresh(&self) -> bool {
         // With W or more replicas damaged, a rebuild may miss acknowledged writes.

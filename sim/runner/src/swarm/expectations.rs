@@ -70,7 +70,7 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     synced.cluster.durability = Durability::Always;
     let budget = budget(if kind == Some(KeyspaceKind::Linearizable) { &synced } else { plan });
     let in_step = plan.keeps_true_time() || plan.needs_no_clocks();
-    let (keeps, fresh) = (budget.keeps() && in_step, budget.is_fresh() && budget.keeps());
+    let (keeps, fresh) = (budget.keeps_in(plan) && in_step, budget.is_fresh() && budget.keeps());
     let locally_fresh = keeps && budget.forgetful == 0 && local_quorums_intersect(plan);
     let majority = budget.copies / 2 + 1;
     let writes_back = fresh && budget.read >= majority;

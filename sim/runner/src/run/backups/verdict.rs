@@ -75,7 +75,7 @@ pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<Expectat
     let levels = plan.workload.consistency;
     let is_covered =
         [levels.write, levels.delete].into_iter().all(|level| made.covers(workloads::of(plan).keyspace(), level));
-    let keeps = Budget::of_damage(plan, &budget::damaged(observed)).keeps() && in_step && is_covered;
+    let keeps = Budget::of_damage(plan, &budget::damaged(observed)).keeps_in(plan) && in_step && is_covered;
     // A cell that outlives its deletion is reported as a stale read: that is a lost delete.
     let is_wrong = |kind: AnomalyKind| keeps || !matches!(kind, AnomalyKind::LostWrite | AnomalyKind::StaleRead);
     let anomalies = lost.anomalies.iter().chain(&phantom.anomalies).filter(|anomaly| is_wrong(anomaly.kind));
