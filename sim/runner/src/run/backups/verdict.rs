@@ -10,7 +10,7 @@ use crate::check::{AnomalyKind, Index, lost_writes};
 use crate::history::{History, Operation, Outcome};
 use crate::run::workloads;
 use crate::run::{Observed, budget};
-use crate::scenario::{Budget, Plan};
+use crate::scenario::{Budget, Expectation, Plan};
 
 /// The reason given to operations that overlap the backup, which may or may not contain them.
 const LATER: &str = "it completed after the backup started";
@@ -75,7 +75,10 @@ pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<Expectat
     let levels = plan.workload.consistency;
     let is_covered =
         [levels.write, levels.delete].into_iter().all(|level| made.covers(workloads::of(plan).keyspace(), level));
-    let keeps = Budget::of_damage(plan, &budget::damaged(observed)).keeps_in(plan) && in_step && is_covered;
+    let budget = Budget::of_damage(plan, &budget::damaged(observed));
+    // The damage does not show whether a rollback is detectable, but the plan's expectations do.
+    let counts_losses = plan.expect.iter().any(|expectation| matches!(expectation, Expectation::LostWrites(_)));
+    let keeps = (budget.keeps_in(plan) || (counts_losses && budget.keeps())) && in_step && is_covered;
     // A cell that outlives its deletion is reported as a stale read: that is a lost delete.
     let is_wrong = |kind: AnomalyKind| keeps || !matches!(kind, AnomalyKind::LostWrite | AnomalyKind::StaleRead);
     let anomalies = lost.anomalies.iter().chain(&phantom.anomalies).filter(|anomaly| is_wrong(anomaly.kind));
