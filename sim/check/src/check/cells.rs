@@ -13,7 +13,7 @@
 //! Operations are ordered by true time. A write concurrent with a read or a delete may be present or absent. A cell's timestamp is
 //! the invocation time of its write.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::carts::Carts;
 use super::describe::{mutation, seconds};
@@ -195,7 +195,9 @@ impl Changes<'_> {
                 && ended(newer) < read.from_micros
                 && !self.may_be_deleted(newer, read)
         });
-        newer.count() >= LATEST as usize && !is_aged(read.key)
+        // Writes with the same timestamp replace each other, and are one version.
+        let versions: BTreeSet<u64> = newer.map(|newer| newer.invoked_micros).collect();
+        versions.len() >= LATEST as usize && !is_aged(read.key)
     }
 
     fn may_be_deleted(&self, write: &Operation, read: &Read<'_>) -> bool {
@@ -223,6 +225,7 @@ impl Changes<'_> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::tests::operation;
     use super::*;
 
     /// One write after the other, `v1` at 10 to 19 ms and so on; `-` deletes. Then a read.
@@ -277,5 +280,18 @@ mod tests {
         assert_eq!(judged("k3", &five, 3_100, ""), (0, 0));
         assert_eq!(judged("k3", &five, 9_000, "v5"), (1, 0));
         assert_eq!(judged("k3", &five, 9_000, ""), (0, 0));
+    }
+
+    #[test]
+    fn two_writes_with_one_timestamp_evict_as_one_version() {
+        let stale = |third_at| {
+            let write =
+                |id, at, item| operation(id, OperationKind::Write, (at, at + 1), Some(item), Outcome::acknowledged());
+            let read = operation(4, OperationKind::Read, (50, 51), None, Outcome::Ok { value: Some("d b a".into()) });
+            let operations =
+                vec![write(0, 1, "a"), write(1, 10, "b"), write(2, third_at, "c"), write(3, 30, "d"), read];
+            check(&History { operations }, &FinalValues::new(), 99).stale.anomalies.len()
+        };
+        assert_eq!([stale(30), stale(20)], [0, 2]);
     }
 }
