@@ -5,8 +5,8 @@ mechanism: >-
 check: lost writes
 campaign: storm fuzz swarm
 edits:
-  - item: Replica::update
+  - item: Siblings::apply
     replace: |-
-      let time = time.max(self.floors.of((self.placement.keyspace(), partition)).promised);
+      let time = time.max(promised);
     with: |-
       let time = time;

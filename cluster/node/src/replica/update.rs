@@ -43,14 +43,9 @@ impl<W: World> Replica<W> {
             let actor = Actor { node: self.node, disk: self.disk.load(std::sync::atomic::Ordering::Acquire), life };
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
             let mut siblings = held.and_then(|held| held.siblings).map(|held| *held).unwrap_or_default();
-            // Only the coordinator's own time identifies a retry: all writes from a slow clock are raised to the same watermark.
-            if value.as_ref().is_some_and(|value| siblings.has_applied(&knowing, value, (actor, time))) {
-                return Ok(ReadRow::of_siblings(siblings).stored);
-            }
-            // Other replicas would mistake a dot below the GC watermark for one that was deleted long ago.
-            let time = time.max(self.floors.of((self.placement.keyspace(), partition)).promised);
+            let promised = self.floors.of((self.placement.keyspace(), partition)).promised;
             siblings
-                .update(&knowing, value.clone(), (actor, time))
+                .apply(&knowing, value.clone(), (actor, time), promised)
                 .map_err(|too_many| Refusal::invalid(ErrorCode::InvalidState, too_many.to_string()))?;
             let row = ReadRow::of_siblings(siblings);
             let expected = entry.map_or(Expected::Absent, |entry| Expected::At(entry.sequence));

@@ -111,8 +111,25 @@ impl Seen {
 }
 
 impl Siblings {
+    /// Applies a client's write, unless it is a retry. `time` is the coordinator's hybrid time, and `promised` the GC watermark.
+    pub(crate) fn apply(
+        &mut self,
+        knowing: &Seen,
+        value: Option<Bytes>,
+        (actor, time): (Actor, u64),
+        promised: u64,
+    ) -> Result<(), TooMany> {
+        // Only the coordinator's own time identifies a retry: all writes from a slow clock are raised to the same watermark.
+        if value.as_ref().is_some_and(|value| self.has_applied(knowing, value, (actor, time))) {
+            return Ok(());
+        }
+        // Other replicas would mistake a dot below the GC watermark for one that was deleted long ago.
+        let time = time.max(promised);
+        self.update(knowing, value, (actor, time))
+    }
+
     /// Whether this very update has been applied: its value has this dot, and its context has nothing left to replace.
-    pub(crate) fn has_applied(&self, knowing: &Seen, value: &Bytes, dot: (Actor, u64)) -> bool {
+    fn has_applied(&self, knowing: &Seen, value: &Bytes, dot: (Actor, u64)) -> bool {
         self.values.get(&dot) == Some(value)
             && knowing.0.iter().all(|(actor, time)| self.seen.covers((*actor, *time)))
             && !self.values.keys().any(|dot| knowing.covers(*dot))
@@ -208,7 +225,7 @@ mod tests {
     }
 
     fn put(siblings: &mut Siblings, knowing: &Seen, value: &str, node: u16, time: u64) {
-        siblings.update(knowing, Some(Bytes::from(value.to_string())), (actor(node), time)).unwrap();
+        siblings.apply(knowing, Some(Bytes::from(value.to_string())), (actor(node), time), 0).unwrap();
     }
 
     #[test]
@@ -223,6 +240,26 @@ mod tests {
         let knowing = both.seen().clone();
         put(&mut both, &knowing, "milk tea rum", 3, 9);
         assert_eq!(texts(&both.merge(&one, 0).merge(&other, 0).merge(&first, 0)), ["milk tea rum"]);
+    }
+
+    #[test]
+    fn a_retried_write_adds_no_sibling() {
+        let mut row = Siblings::default();
+        put(&mut row, &Seen::default(), "milk", 1, 5);
+        put(&mut row, &Seen::default(), "milk", 1, 5);
+        assert_eq!(texts(&row), ["milk"]);
+        put(&mut row, &Seen::default(), "milk", 1, 6);
+        assert_eq!(texts(&row), ["milk", "milk"]);
+    }
+
+    #[test]
+    fn equal_writes_that_are_raised_to_the_watermark_are_no_retries() {
+        let mut row = Siblings::default();
+        for time in [5, 6] {
+            row.apply(&Seen::default(), Some("milk".into()), (actor(1), time), 50).unwrap();
+        }
+        assert_eq!(texts(&row), ["milk", "milk"]);
+        assert!(!row.has_value_within(0..50));
     }
 
     #[test]
