@@ -44,6 +44,8 @@ fn options_that_do_not_apply_get_a_warning() {
                 "--clients has no effect with --data",
             ),
         ];
+        let no_node = stormglass(&["bench", "--verify", &format!("{folder}/missing"), "--workload", "c"]);
+        assert!(no_node.err.contains("--workload has no effect"), "{no_node:?}");
         for (printed, warning) in cases {
             assert!(printed.code == 0 && printed.err.contains(warning), "{printed:?}");
         }

@@ -22,7 +22,7 @@ pub(crate) fn warnings(command: &Command, matches: &ArgMatches) -> Vec<String> {
     let has = |id: &str| given.iter().any(|option| option.get_id() == id);
     let warning = |option: &&Arg| {
         let (id, name) = (option.get_id().as_str(), option.get_long()?);
-        if has("node") && !has("data") && option.get_help_heading().is_some_and(|it| it.ends_with("with --data")) {
+        if !has("data") && option.get_help_heading().is_some_and(|it| it.ends_with("with --data")) {
             return Some(format!("--{name} has no effect without --data"));
         }
         let (mode, _) = OF_BENCH.iter().find(|(mode, unused)| has(mode) && unused.contains(&id))?;
