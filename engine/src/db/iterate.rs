@@ -49,7 +49,8 @@ pub enum Direction {
 /// Cache and readahead options for a range scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IterateOptions {
-    /// Whether to add the blocks read to the block cache. Turn this off for one-off full scans.
+    /// Whether to add the blocks read to the block cache. Turn this off for one-off full scans. Without readahead, a full
+    /// S3-FIFO cache admits only a sample of the blocks that a scan passes through.
     pub fill_cache: bool,
     /// Bytes to read at once from each sorted run; 0 for one block.
     pub readahead_bytes: usize,

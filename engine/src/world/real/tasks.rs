@@ -8,8 +8,8 @@
 //! ```
 //!
 //! Tokio does not preempt, so enough CPU-heavy tasks would occupy all worker threads and delay heartbeats. With a separate runtime the
-//! kernel's scheduler shares the CPUs between the two. That runtime starts with the first background task and runs until the process
-//! exits, as `Tasks` requires.
+//! kernel's scheduler shares the CPUs between the two. That runtime starts on first use and runs until the process exits, as `Tasks`
+//! requires. Its I/O threads serve the reads that miss the page cache.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module wraps real threads")]
 
