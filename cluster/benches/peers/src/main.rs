@@ -10,6 +10,8 @@
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "a program that measures the real world")]
 
+#[path = "../../../../engine/benches/peers/src/chart.rs"]
+mod chart;
 mod loads;
 mod measure;
 mod report;

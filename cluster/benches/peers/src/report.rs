@@ -5,20 +5,12 @@
 use std::fmt;
 use std::path::Path;
 
-use plotters::prelude::*;
-use plotters::style::text_anchor::{HPos, Pos, VPos};
 use serde::Serialize;
 
 use crate::Failure;
+use crate::chart::{Bar, draw};
 
 pub(crate) const HEADER: &str = "load       clients system        ops/s  ratio  CPU us  at ops/s  p50 us  p99 us";
-
-const ROW_PIXELS: i32 = 18;
-const WIDTH: i32 = 720;
-
-/// Where a ratio of 1 is drawn, and the length of a factor of 2.
-const EVEN: i32 = 420;
-const DOUBLING: f64 = 55.0;
 
 #[derive(Debug, Serialize)]
 pub(crate) struct Row {
@@ -44,30 +36,13 @@ impl fmt::Display for Row {
     }
 }
 
-/// Draws one bar for each ratio, on a logarithmic scale.
+/// Draws one bar for each ratio, grouped by peer.
 pub(crate) fn chart(rows: &[Row], file: &Path) -> Result<(), Failure> {
-    let mut bars: Vec<(&Row, f64)> = rows.iter().filter_map(|row| Some((row, row.ratio?))).collect();
-    bars.sort_by_key(|(row, _)| row.system);
-    let height = ROW_PIXELS * (bars.len() as i32 + 3);
-    let area = SVGBackend::new(file, (WIDTH as u32, height as u32)).into_drawing_area();
-    let text = |side| TextStyle::from(("sans-serif", 15)).pos(Pos::new(side, VPos::Center));
-    area.fill(&WHITE)?;
-    area.draw_text(
-        "Throughput of Stormglass, as a multiple of each peer's (log scale)",
-        &text(HPos::Left),
-        (10, ROW_PIXELS),
-    )?;
-    for ((row, ratio), line) in bars.into_iter().zip(2..) {
-        let (y, end) = (ROW_PIXELS * line + ROW_PIXELS / 2, EVEN + (ratio.log2().clamp(-2.5, 4.5) * DOUBLING) as i32);
-        let (colour, side, gap) =
-            if ratio < 1.0 { (RGBColor(213, 94, 0), HPos::Right, -5) } else { (RGBColor(0, 114, 178), HPos::Left, 5) };
-        area.draw_text(row.system, &text(HPos::Left), (10, y))?;
-        area.draw_text(&row.load, &text(HPos::Left), (80, y))?;
+    let bar = |row: &Row| {
         let clients = format!("{} client{}", row.clients, if row.clients == 1 { "" } else { "s" });
-        area.draw_text(&clients, &text(HPos::Left), (165, y))?;
-        area.draw(&Rectangle::new([(EVEN.min(end), y - 6), (EVEN.max(end), y + 6)], colour.filled()))?;
-        area.draw_text(&format!("{ratio:.2}"), &text(side), (end + gap, y))?;
-    }
-    area.draw(&PathElement::new([(EVEN, 2 * ROW_PIXELS), (EVEN, height - ROW_PIXELS)], BLACK))?;
-    Ok(area.present()?)
+        Some(Bar { labels: vec![row.system.to_owned(), row.load.clone(), clients], ratio: row.ratio? })
+    };
+    let mut bars: Vec<Bar> = rows.iter().filter_map(bar).collect();
+    bars.sort_by(|one, other| one.labels[0].cmp(&other.labels[0]));
+    Ok(draw("Throughput of Stormglass, as a multiple of each peer's", &bars, file)?)
 }

@@ -50,6 +50,10 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
 
+    /// Also writes an SVG chart of the ratios to the fastest peer to this file.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "amplification"])]
+    pub(crate) chart: Option<PathBuf>,
+
     /// Prints the rows that would run, with what they do, and ends.
     #[arg(long)]
     pub(crate) list: bool,

@@ -43,6 +43,7 @@
 
 mod amplification;
 mod arguments;
+mod chart;
 mod child;
 mod data;
 mod engines;

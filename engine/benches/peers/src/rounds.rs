@@ -18,6 +18,7 @@ use std::time::Instant;
 use serde::Serialize;
 
 use crate::arguments::Arguments;
+use crate::chart;
 use crate::child::{Job, Outcome};
 use crate::engines::{Failure, Name};
 use crate::glob;
@@ -73,6 +74,9 @@ pub(crate) fn run(arguments: &Arguments, groups: &[Group]) -> Result<ExitCode, F
     if !(arguments.seconds > 0.0 && arguments.seconds <= 3600.0) {
         return Err("invalid --seconds: expected more than 0 and at most 3600".into());
     }
+    if arguments.chart.is_some() && (arguments.engines.len() < 2 || !arguments.engines.contains(&Name::Stormglass)) {
+        return Err("--chart needs stormglass and at least one peer in --engines".into());
+    }
     let folder = arguments.dir.join("peers-data");
     fs::create_dir(&folder)
         .map_err(|error| format!("cannot create {}: {error}; if no run is in progress, remove it", folder.display()))?;
@@ -110,6 +114,10 @@ pub(crate) fn run(arguments: &Arguments, groups: &[Group]) -> Result<ExitCode, F
     }
     for failure in &failures {
         eprintln!("peers: {failure}");
+    }
+    if let Some(path) = &arguments.chart {
+        let bars = table::bars(&arguments.engines, groups, &outcomes);
+        chart::draw("Throughput of the engine, as a multiple of the fastest peer's", &bars, path)?;
     }
     Ok(if failures.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

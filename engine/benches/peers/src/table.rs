@@ -9,6 +9,7 @@
 //! Nothing is wider than 80 columns.
 
 use crate::arguments::Arguments;
+use crate::chart::Bar;
 use crate::child::Outcome;
 use crate::engines::Name;
 use crate::machine::{Machine, versions};
@@ -103,6 +104,16 @@ pub(crate) fn figures(engines: &[Name], groups: &[Group], outcomes: &[Outcome]) 
     table.one("peak memory", median, &bytes, &|outcome| Some(outcome.memory_bytes as f64));
 }
 
+/// The ratio of each row to its fastest peer.
+pub(crate) fn bars(engines: &[Name], groups: &[Group], outcomes: &[Outcome]) -> Vec<Bar> {
+    let table = Table { engines, rows: &[], outcomes };
+    let bar = |row: &Row| {
+        let ratio = table.speed(row, Name::Stormglass)? / table.fastest_peer(row)?;
+        Some(Bar { labels: vec![row.name.clone()], ratio })
+    };
+    groups.iter().flat_map(|group| &group.rows).filter_map(bar).collect()
+}
+
 /// Prints how long each load took: not a row, and not to be compared as one.
 pub(crate) fn loads(engines: &[Name], loads: &[Load]) {
     if loads.is_empty() {
@@ -129,17 +140,23 @@ struct Table<'a> {
 }
 
 impl Table<'_> {
+    fn speed(&self, row: &Row, engine: Name) -> Option<f64> {
+        self.figure(row, engine, median, &|outcome| Some(outcome.operations as f64 / outcome.seconds))
+    }
+
+    fn fastest_peer(&self, row: &Row) -> Option<f64> {
+        fastest(Name::ALL.into_iter().filter(|name| *name != Name::Stormglass).filter_map(|name| self.speed(row, name)))
+    }
+
     fn speeds(&self) {
         let ratios = self.engines.contains(&Name::Stormglass);
         self.title("operations per second", if ratios { &["lsm", "all"] } else { &[] });
         for row in self.rows {
-            let speed =
-                |engine| self.figure(row, engine, median, &|outcome| Some(outcome.operations as f64 / outcome.seconds));
+            let speed = |engine| self.speed(row, engine);
             let mut line = self.line(&row.name, &|engine| speed(engine).map(count));
             if let (true, Some(ours)) = (ratios, speed(Name::Stormglass)) {
                 let lsm = fastest([Name::Rocksdb, Name::Fjall].into_iter().filter_map(&speed));
-                let all = fastest(Name::ALL.into_iter().filter(|name| *name != Name::Stormglass).filter_map(&speed));
-                for peer in [lsm, all] {
+                for peer in [lsm, self.fastest_peer(row)] {
                     let ratio = peer.map_or("-".to_owned(), |peer| format!("{:.2}", ours / peer));
                     line.push_str(&format!("{ratio:>RATIO_WIDTH$}"));
                 }
