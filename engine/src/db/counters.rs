@@ -1,19 +1,26 @@
 //! Engine counters, cheap enough to update on every read.
 //!
 //! ```text
-//!   point read ─▶ stripe (by key hash) ─▶ relaxed atomic adds, which avoids cache line contention
+//!   point read ─▶ stripe (by thread) ─▶ relaxed atomic adds, which avoids cache line contention
 //!   statistics ◀─ sum over the stripes
 //! ```
 //!
 //! The counters are meant for reporting, and reading several of them does not give a consistent snapshot.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use super::statistics::MergeStatistics;
 use crate::compaction::Books;
 use crate::cost::ReadCost;
 
 const STRIPES: usize = 16;
+
+static THREADS_SEEN: AtomicUsize = AtomicUsize::new(0);
+
+thread_local! {
+    /// This thread's stripe. Only sums are ever read, so the choice cannot affect a simulated run.
+    static STRIPE: usize = THREADS_SEEN.fetch_add(1, Ordering::Relaxed) % STRIPES;
+}
 
 /// One stripe of read counters, aligned to avoid false sharing.
 #[derive(Debug, Default)]
@@ -95,9 +102,13 @@ pub(super) struct Counters {
 }
 
 impl Counters {
-    /// Counts a point read of the key with this hash.
-    pub(super) fn get(&self, hash: u64, found: bool, cost: &ReadCost) {
-        let stripe = &self.stripes[(hash as usize >> 7) % STRIPES];
+    fn stripe(&self) -> &Stripe {
+        &self.stripes[STRIPE.with(|stripe| *stripe)]
+    }
+
+    /// Counts a point read.
+    pub(super) fn get(&self, found: bool, cost: &ReadCost) {
+        let stripe = self.stripe();
         stripe.gets.fetch_add(1, Ordering::Relaxed);
         let add = |counter: &AtomicU64, count: u64| {
             if count > 0 {
@@ -121,7 +132,7 @@ impl Counters {
     pub(super) fn scan(&self, entries: u64, cost: &ReadCost) {
         self.scans.fetch_add(1, Ordering::Relaxed);
         self.scan_entries.fetch_add(entries, Ordering::Relaxed);
-        let stripe = &self.stripes[0];
+        let stripe = self.stripe();
         stripe.blocks.fetch_add(cost.blocks, Ordering::Relaxed);
         stripe.blocks_cached.fetch_add(cost.blocks_cached, Ordering::Relaxed);
         stripe.bytes_cached.fetch_add(cost.bytes_cached, Ordering::Relaxed);

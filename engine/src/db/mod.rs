@@ -177,18 +177,15 @@ impl<W: World> Db<W> {
             let (view, published) = self.core.read_view();
             let lookup = Lookup::hashed(internal.as_slice(), hash, published);
             // Clone the `Arc` only if the view must be held across an await.
-            (lookup, read::try_newest(&view, lookup, &mut cost).ok_or_else(|| Arc::clone(&view)))
+            (lookup, read::try_newest(&view, lookup, &mut cost).map_err(|paused| (Arc::clone(&view), paused)))
         };
         let found = match tried {
             Ok(found) => found?,
-            Err(view) => {
-                cost = ReadCost::default();
-                // Boxed, so that reads that need no I/O do not carry this 1 KB future.
-                Box::pin(read::newest_waiting(&view, lookup, &mut cost)).await?
-            }
+            // Boxed, so that reads that need no I/O do not carry this 1 KB future.
+            Err((view, paused)) => Box::pin(read::resume(&view, lookup, paused, &mut cost)).await?,
         };
         let value = found.and_then(|version| read::value_of(version, || self.core.world.clock().wall()));
-        self.core.counters.get(hash, value.is_some(), &cost);
+        self.core.counters.get(value.is_some(), &cost);
         if let Some(began) = began {
             self.core.get_latency.record(self.now().saturating_since(began));
         }
@@ -211,7 +208,7 @@ impl<W: World> Db<W> {
         // The snapshot may have expired during the lookup.
         snapshot.check(self.core.world.clock().now())?;
         let value = found.and_then(|version| read::value_of(version, || snapshot.wall()));
-        self.core.counters.get(lookup.hash(), value.is_some(), &cost);
+        self.core.counters.get(value.is_some(), &cost);
         Ok(value.map(|(value, sequence)| Entry { value, sequence }))
     }
 

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A key's versions in newer sources are always newer than those in older sources, so the first match is final, whether it is a
-//! value, a tombstone or a range tombstone. A read first tries a synchronous path, and restarts asynchronously on a cache miss.
+//! value, a tombstone or a range tombstone. A read first tries a synchronous path, and continues asynchronously after a cache miss.
 
 use std::sync::Arc;
 
@@ -22,6 +22,7 @@ use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::entry::{Version, key_hash};
 use crate::memtable::Memtable;
+use crate::table::Miss;
 use crate::version::OpenTable;
 use crate::world::{Clock, File, WallTime, World};
 
@@ -45,10 +46,13 @@ impl<'a> Lookup<'a> {
     pub(super) fn hashed(key: &'a [u8], hash: u64, at: Sequence) -> Self {
         Self { key, hash, at }
     }
+}
 
-    pub(super) fn hash(&self) -> u64 {
-        self.hash
-    }
+/// A read that stopped at a cache miss. It can be resumed only in the same view.
+pub(super) struct Paused<'a> {
+    /// The number of newer runs, which do not contain the key.
+    runs_passed: usize,
+    miss: Miss<'a>,
 }
 
 /// The key hash used by memtables and filters.
@@ -62,16 +66,14 @@ pub(super) async fn newest<W: World>(
     lookup: Lookup<'_>,
     cost: &mut ReadCost,
 ) -> Result<Option<Version>, Error> {
-    let before = *cost;
-    if let Some(found) = try_newest(view, lookup, cost) {
-        return found;
+    match try_newest(view, lookup, cost) {
+        Ok(found) => found,
+        Err(paused) => resume(view, lookup, paused, cost).await,
     }
-    *cost = before;
-    newest_waiting(view, lookup, cost).await
 }
 
-/// The asynchronous path of `newest`, used after a cache miss.
-pub(super) async fn newest_waiting<W: World>(
+/// Like `newest`, as a plain loop. The simulator uses it for some preconditions, which must see the same versions as reads.
+async fn newest_waiting<W: World>(
     view: &View<W>,
     lookup: Lookup<'_>,
     cost: &mut ReadCost,
@@ -88,26 +90,56 @@ pub(super) async fn newest_waiting<W: World>(
     Ok(None)
 }
 
-/// The synchronous path of `newest`. Returns `None` if a block must be read from disk.
-pub(super) fn try_newest<W: World>(
+/// The synchronous part of `newest`. It pauses if a block must be read from disk.
+pub(super) fn try_newest<'a, W: World>(
     view: &View<W>,
-    lookup: Lookup<'_>,
+    lookup: Lookup<'a>,
     cost: &mut ReadCost,
-) -> Option<Result<Option<Version>, Error>> {
-    if let Some(found) = newest_in_memory(view, lookup, cost) {
-        return Some(Ok(Some(found)));
+) -> Result<Result<Option<Version>, Error>, Paused<'a>> {
+    match newest_in_memory(view, lookup, cost) {
+        Some(found) => Ok(Ok(Some(found))),
+        None => try_runs(view, lookup, 0, cost),
     }
-    for table in candidates(view, lookup.key) {
-        match table.table.try_get(lookup.key, lookup.hash, lookup.at, cost)? {
-            Err(error) => return Some(Err(error)),
-            Ok(found) => {
-                if let Some(found) = first(covering_in_table(table, lookup), found) {
-                    return Some(Ok(Some(found)));
-                }
-            }
+}
+
+/// The asynchronous part of `newest`.
+pub(super) async fn resume<'a, W: World>(
+    view: &View<W>,
+    lookup: Lookup<'a>,
+    mut paused: Paused<'a>,
+    cost: &mut ReadCost,
+) -> Result<Option<Version>, Error> {
+    loop {
+        let table = view.shape.newest_first().nth(paused.runs_passed).and_then(|(_, run)| run.find(lookup.key));
+        let table = table.expect("a read resumes in the view in which it paused");
+        let found = table.table.resume(paused.miss, cost).await?;
+        if let Some(found) = first(covering_in_table(table, lookup), found) {
+            return Ok(Some(found));
+        }
+        match try_runs(view, lookup, paused.runs_passed + 1, cost) {
+            Ok(found) => return found,
+            Err(again) => paused = again,
         }
     }
-    Some(Ok(None))
+}
+
+/// Searches all runs but the newest `skipped`, without I/O.
+fn try_runs<'a, W: World>(
+    view: &View<W>,
+    lookup: Lookup<'a>,
+    skipped: usize,
+    cost: &mut ReadCost,
+) -> Result<Result<Option<Version>, Error>, Paused<'a>> {
+    for (runs_passed, (_, run)) in view.shape.newest_first().enumerate().skip(skipped) {
+        let Some(table) = run.find(lookup.key) else { continue };
+        let found = table.table.try_get(lookup.key, lookup.hash, lookup.at, cost);
+        let found = found.map_err(|miss| Paused { runs_passed, miss })?;
+        match found.map(|found| first(covering_in_table(table, lookup), found)) {
+            Ok(None) => {}
+            decided => return Ok(decided),
+        }
+    }
+    Ok(Ok(None))
 }
 
 fn newest_in_memory<W: World>(view: &View<W>, lookup: Lookup<'_>, cost: &mut ReadCost) -> Option<Version> {
@@ -138,7 +170,7 @@ pub(super) fn covering_in_table<F: File>(table: &OpenTable<F>, lookup: Lookup<'_
 }
 
 /// The tables whose key range holds `key`, from the newest to the oldest.
-pub(super) fn candidates<'a, W: World>(
+fn candidates<'a, W: World>(
     view: &'a View<W>,
     key: &'a [u8],
 ) -> impl Iterator<Item = &'a Arc<OpenTable<FileOf<W>>>> + Send {

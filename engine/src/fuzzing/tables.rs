@@ -142,7 +142,7 @@ fn found_again(table: &Arc<Table<Content>>, entry: &Owned, all: &[Owned]) {
     let same = (found.sequence, value, found.expires_micros);
     assert_eq!(same, (entry.sequence, entry.value.clone(), entry.expires_micros), "get agrees with the cursor");
     let cached = table.try_get(&entry.key, hash, entry.sequence, &mut ReadCost::default());
-    assert!(cached.is_none_or(|cached| cached.is_ok_and(|again| again.as_ref() == Some(&found))));
+    assert!(cached.ok().is_none_or(|cached| cached.is_ok_and(|again| again.as_ref() == Some(&found))));
     let begin = all.partition_point(|other| other.key < entry.key);
     let mut cursor = table.cursor(CursorSettings::default());
     cursor.seek(Seek::AtOrBehind(&entry.key));

@@ -26,7 +26,7 @@ pub(crate) use builder::Builder;
 pub(crate) use cursor::{CursorSettings, TableCursor};
 pub(crate) use files::OpenFiles;
 pub(crate) use quarantine::Gap;
-pub(crate) use reader::Table;
+pub(crate) use reader::{Miss, Table};
 pub(crate) use survey::{PartKind, Survey, survey};
 
 use crate::format::Compression;

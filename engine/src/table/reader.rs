@@ -5,7 +5,7 @@
 //!                                   └─▶ partition (cache) ──▶ data block (cache) ──▶ newest version at or before the sequence
 //! ```
 //!
-//! A lookup is a synchronous search that stops at the first cache miss. `try_get` gives up there; `get` reads the block and resumes.
+//! A lookup is a synchronous search that stops at the first cache miss. `try_get` returns there; `resume` reads the block and continues.
 //! The versions of one key may span several blocks or partitions, which a separator equal to that key indicates.
 
 use std::path::{Path, PathBuf};
@@ -57,6 +57,12 @@ struct Search<'a> {
     block: usize,
     filter_said_perhaps: bool,
     key_seen: bool,
+}
+
+/// A lookup that stopped at a block that is not cached.
+pub(crate) struct Miss<'a> {
+    search: Search<'a>,
+    needs: Handle,
 }
 
 /// How far a search got.
@@ -158,38 +164,42 @@ impl<F: File> Table<F> {
         at: Sequence,
         cost: &mut ReadCost,
     ) -> Result<Option<Version>, Error> {
-        cost.tables += 1;
-        let mut search = self.search(key, hash, at)?;
-        let mut loaded = None;
-        loop {
-            match self.step(&mut search, loaded.take(), cost)? {
-                Step::Done(version) => return Ok(version),
-                Step::Needs(handle) => {
-                    let block = self.source.load(handle, cost).await?;
-                    self.source.keep(handle, block.clone());
-                    loaded = Some(block);
-                }
-            }
+        match self.try_get(key, hash, at, cost) {
+            Ok(found) => found,
+            Err(miss) => self.resume(miss, cost).await,
         }
     }
 
-    /// Like `get`, without I/O. On a cache miss it returns `None` and leaves `cost` unchanged.
-    pub(crate) fn try_get(
+    /// Like `get`, without I/O: it stops at the first cache miss.
+    pub(crate) fn try_get<'a>(
         &self,
-        key: &[u8],
+        key: &'a [u8],
         hash: u64,
         at: Sequence,
         cost: &mut ReadCost,
-    ) -> Option<Result<Option<Version>, Error>> {
-        let mut own_cost = ReadCost { tables: 1, ..ReadCost::default() };
-        let step = self.search(key, hash, at).and_then(|mut search| self.step(&mut search, None, &mut own_cost));
-        let found = match step {
-            Ok(Step::Needs(_)) => return None,
-            Ok(Step::Done(version)) => Ok(version),
-            Err(error) => Err(error),
+    ) -> Result<Result<Option<Version>, Error>, Miss<'a>> {
+        cost.tables += 1;
+        let mut search = match self.search(key, hash, at) {
+            Ok(search) => search,
+            Err(error) => return Ok(Err(error)),
         };
-        cost.add(&own_cost);
-        Some(found)
+        match self.step(&mut search, None, cost) {
+            Ok(Step::Needs(needs)) => Err(Miss { search, needs }),
+            Ok(Step::Done(version)) => Ok(Ok(version)),
+            Err(error) => Ok(Err(error)),
+        }
+    }
+
+    /// Completes a lookup that `try_get` began in this table.
+    pub(crate) async fn resume(&self, mut miss: Miss<'_>, cost: &mut ReadCost) -> Result<Option<Version>, Error> {
+        loop {
+            let block = self.source.load(miss.needs, cost).await?;
+            self.source.keep(miss.needs, block.clone());
+            match self.step(&mut miss.search, Some(block), cost)? {
+                Step::Done(version) => return Ok(version),
+                Step::Needs(handle) => miss.needs = handle,
+            }
+        }
     }
 
     /// The top index.

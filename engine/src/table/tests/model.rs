@@ -80,12 +80,12 @@ async fn check_gets(table: &Table<MemoryFile>, entries: &[Owned], strangers: &[V
         for at in [0, 1, 7, 15, 29, u64::MAX] {
             let expected = model_get(entries, key, at);
             let hash = key_hash(key);
-            if let Some(found) = table.try_get(key, hash, Sequence(at), &mut cost) {
+            if let Ok(found) = table.try_get(key, hash, Sequence(at), &mut cost) {
                 assert_eq!(found.expect("an intact table"), expected);
             }
             let found = table.get(key, hash, Sequence(at), &mut cost).await;
             assert_eq!(found.expect("an intact table"), expected, "{key:?} at {at}");
-            let found = table.try_get(key, hash, Sequence(at), &mut cost).expect("all is cached now");
+            let found = table.try_get(key, hash, Sequence(at), &mut cost).ok().expect("all is cached now");
             assert_eq!(found.expect("an intact table"), expected);
         }
     }

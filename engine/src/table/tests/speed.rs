@@ -110,7 +110,7 @@ fn a_table_in_the_cache() {
                     order.iter().map(|index| [&entries[*index].key[..], suffix].concat()).collect();
                 let began = Instant::now();
                 for key in &keys {
-                    let found = table.try_get(key, key_hash(key), Sequence(u64::MAX), &mut cost).expect("cached");
+                    let found = table.try_get(key, key_hash(key), Sequence(u64::MAX), &mut cost).ok().expect("cached");
                     black_box(found.expect("a table"));
                 }
                 report(&format!("{compression:?}: get, {what}"), keys.len() as u64, began);

@@ -217,7 +217,7 @@ fn reading_ahead_takes_few_reads_and_leaves_the_cache_alone() {
             assert_eq!(cursor.take_cost(), ReadCost::default());
             let key = &entries[0].key;
             let found = table.try_get(key, key_hash(key), Sequence(9), &mut ReadCost::default());
-            assert!(found.is_none(), "nothing was cached");
+            assert!(found.is_err(), "nothing was cached");
         }
     });
 }
