@@ -136,12 +136,13 @@ impl BlockCache {
     }
 
     /// Like `insert`, for a block that a scan passes through. A full cache takes only a sample of these, because few are read again
-    /// and an eviction costs about as much as a read from the page cache.
-    pub(crate) fn insert_scanned(&self, key: BlockKey, block: Bytes) {
+    /// and an eviction costs about as much as a read from the page cache. It stores a copy, because the block may be a slice of a
+    /// readahead buffer.
+    pub(crate) fn insert_scanned(&self, key: BlockKey, block: &Bytes) {
         let hash = key.hash();
         let mut shard = self.shard(hash);
-        if shard.admits_scanned(hash, &block) {
-            shard.insert(hash, key, block);
+        if shard.admits_scanned(hash, block) {
+            shard.insert(hash, key, Bytes::copy_from_slice(block));
         }
     }
 

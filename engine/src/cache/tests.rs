@@ -45,7 +45,7 @@ fn a_full_cache_samples_scanned_blocks_and_still_learns_a_popular_range() {
     let cache = BlockCache::new(CachePolicy::S3Fifo, 1_000 * (4096 + BLOCK_OVERHEAD_BYTES));
     let misses = |range: std::ops::Range<u64>| {
         let missed = range.filter(|number| cache.get(key(*number)).is_none());
-        missed.inspect(|number| cache.insert_scanned(key(*number), block(*number, 4096))).count()
+        missed.inspect(|number| cache.insert_scanned(key(*number), &block(*number, 4096))).count()
     };
     assert_eq!([misses(0..500), misses(0..500)], [500, 0], "free space is filled at once");
     misses(500..9_000);

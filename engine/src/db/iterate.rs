@@ -52,7 +52,8 @@ pub struct IterateOptions {
     /// Whether to add the blocks read to the block cache. Turn this off for one-off full scans. Without readahead, a full
     /// S3-FIFO cache admits only a sample of the blocks that a scan passes through.
     pub fill_cache: bool,
-    /// Bytes to read at once from each sorted run; 0 for one block.
+    /// Bytes to read at once from each sorted run. With 0, a scan waits for one block at a time, and reads ahead only what the
+    /// page cache holds.
     pub readahead_bytes: usize,
 }
 

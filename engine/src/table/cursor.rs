@@ -9,6 +9,9 @@
 //!               [═ block ═ block ═ partition ═ block ═]    the window is checked before the cache
 //! ```
 //!
+//! Without `readahead_bytes`, a cursor that keeps missing the cache fills a small window from the page cache alone. That saves system
+//! calls, and never waits for or fails on a block that the scan does not need.
+//!
 //! Moving within a block allocates only to grow the key buffer. If a synchronous move hits a fault, the cursor reports `Unloaded`
 //! and `load` returns the error.
 
@@ -29,6 +32,9 @@ use crate::world::File;
 
 /// The upper limit on readahead.
 const READAHEAD_BYTES_MAX: u64 = 64 * 1024 * 1024;
+
+/// The window that is filled from the page cache.
+const SPECULATIVE_BYTES: u64 = 16 * 1024;
 
 /// Cache and readahead settings for a cursor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -105,6 +111,8 @@ pub(crate) struct TableCursor<F> {
     /// The readahead buffer, which starts at `window_offset` in the file.
     window: Bytes,
     window_offset: u64,
+    /// Whether the last block read from the file was reached by stepping, not by a seek.
+    is_scanning: bool,
     /// Offsets of the blocks that count as empty.
     skipped: Vec<u64>,
     cost: ReadCost,
@@ -123,6 +131,7 @@ impl<F: File> Table<F> {
             target: Vec::new(),
             window: Bytes::new(),
             window_offset: 0,
+            is_scanning: false,
             skipped: Vec::new(),
             cost: ReadCost { tables: 1, ..ReadCost::default() },
         }
@@ -326,13 +335,7 @@ impl<F: File> TableCursor<F> {
         if let Some(block) = loaded.take() {
             return Ok(Some(block));
         }
-        if let Some(sealed) = self.in_window(handle) {
-            self.cost.blocks += 1;
-            let block = self.table.source.open(handle, &sealed)?;
-            self.keep(handle, &block);
-            return Ok(Some(block));
-        }
-        Ok(self.table.source.cached(handle, &mut self.cost))
+        Ok(self.take_from_window(handle)?.or_else(|| self.table.source.cached(handle, &mut self.cost)))
     }
 
     fn in_window(&self, handle: Handle) -> Option<Bytes> {
@@ -341,37 +344,45 @@ impl<F: File> TableCursor<F> {
         (end <= self.window.len()).then(|| self.window.slice(begin..end))
     }
 
-    fn keep(&self, handle: Handle, block: &Bytes) {
-        if self.settings.fill_cache {
+    /// Verifies a block that lies in the window, and offers it to the cache.
+    fn take_from_window(&mut self, handle: Handle) -> Result<Option<Bytes>, Error> {
+        let Some(sealed) = self.in_window(handle) else { return Ok(None) };
+        self.cost.blocks += 1;
+        let block = self.table.source.open(handle, &sealed)?;
+        match self.settings.fill_cache {
+            true if self.settings.readahead_bytes == 0 => self.table.source.keep_scanned(handle, &block),
             // Copy the block: a slice of the window would pin the whole window in the cache.
-            let own = if self.window.is_empty() { block.clone() } else { Bytes::copy_from_slice(block) };
-            self.table.source.keep(handle, own);
+            true => self.table.source.keep(handle, Bytes::copy_from_slice(&block)),
+            false => {}
         }
+        Ok(Some(block))
     }
 
-    /// Reads a block, with readahead in the direction of travel if enabled.
+    /// Reads a block, with readahead in the direction of travel where it applies.
     async fn read(&mut self, handle: Handle, route: Route) -> Result<Bytes, Error> {
-        let partition_handle = self.table.top().handle(route.partition);
+        let is_partition = self.table.top().handle(route.partition) == Some(handle);
+        let is_sought = is_partition || route.choice == Choice::Holding;
+        let keeps_scanning = std::mem::replace(&mut self.is_scanning, !is_sought) && !is_sought;
         let readahead = (self.settings.readahead_bytes as u64).min(READAHEAD_BYTES_MAX);
-        if partition_handle == Some(handle) || readahead <= u64::from(handle.length_bytes) {
-            let table = Arc::clone(&self.table);
-            let block = table.source.load(handle, &mut self.cost).await?;
-            let is_sought = partition_handle == Some(handle) || route.choice == Choice::Holding;
-            match self.settings.fill_cache {
-                true if is_sought => table.source.keep(handle, block.clone()),
-                true => table.source.keep_scanned(handle, block.clone()),
-                false => {}
-            }
+        let length = u64::from(handle.length_bytes);
+        if !is_partition && readahead > length {
+            let ahead = self.ahead(handle, route.place, readahead);
+            self.window = self.table.source.read(ahead, &mut self.cost).await?;
+            self.window_offset = ahead.offset;
+        } else if readahead == 0 && keeps_scanning && 2 * length <= SPECULATIVE_BYTES {
+            let ahead = self.ahead(handle, route.place, SPECULATIVE_BYTES);
+            self.window = self.table.source.read_if_cached(ahead, &mut self.cost).await?;
+            self.window_offset = ahead.offset;
+        }
+        if let Some(block) = self.take_from_window(handle)? {
             return Ok(block);
         }
-        let ahead = self.ahead(handle, route.place, readahead);
-        let table = Arc::clone(&self.table);
-        self.window = table.source.read(ahead, &mut self.cost).await?;
-        self.window_offset = ahead.offset;
-        self.cost.blocks += 1;
-        let sealed = self.in_window(handle).expect("the read-ahead window contains the block");
-        let block = table.source.open(handle, &sealed)?;
-        self.keep(handle, &block);
+        let block = self.table.source.load(handle, &mut self.cost).await?;
+        match self.settings.fill_cache {
+            true if is_sought => self.table.source.keep(handle, block.clone()),
+            true => self.table.source.keep_scanned(handle, &block),
+            false => {}
+        }
         Ok(block)
     }
 

@@ -51,7 +51,7 @@ impl<F: File> Source<F> {
     }
 
     /// Offers the cache a block that a scan passes through.
-    pub(super) fn keep_scanned(&self, handle: Handle, block: Bytes) {
+    pub(super) fn keep_scanned(&self, handle: Handle, block: &Bytes) {
         self.cache.insert_scanned(BlockKey { table: self.number, offset: handle.offset }, block);
     }
 
@@ -66,6 +66,14 @@ impl<F: File> Source<F> {
     pub(super) fn open(&self, handle: Handle, sealed: &Bytes) -> Result<Bytes, Error> {
         self.quarantine.check(handle.offset)?;
         seal::open(self.number, handle.offset, sealed).map_err(|fault| self.corrupt(handle, fault))
+    }
+
+    /// Reads as much of the start of `range` as the page cache holds.
+    pub(super) async fn read_if_cached(&self, range: Handle, cost: &mut ReadCost) -> Result<Bytes, Error> {
+        let bytes = self.file.get().await?.read_if_cached(range.offset, range.length_bytes as usize);
+        cost.disk_reads += u64::from(!bytes.is_empty());
+        cost.bytes_read += bytes.len() as u64;
+        Ok(bytes)
     }
 
     /// Reads exactly the bytes at `handle`.

@@ -218,4 +218,9 @@ pub trait File: Send + Sync + 'static {
     /// Hints that these bytes will be synced later and are unlikely to be read, so that writing them out can start now. It makes
     /// nothing durable, and a failed write is reported by the next `sync`.
     fn start_writeback(&self, _range: Range<u64>) {}
+    /// Returns a prefix of what `read_at` would, as far as it is available without waiting for the device. The prefix may be empty.
+    /// This is for speculative reads, so errors are left for `read_at` to report.
+    fn read_if_cached(&self, _offset: u64, _length: usize) -> Bytes {
+        Bytes::new()
+    }
 }

@@ -79,6 +79,15 @@ impl File for MemoryFile {
         Ok(Bytes::copy_from_slice(&state.bytes[begin..end]))
     }
 
+    /// Depending on the offset, the page cache holds nothing, a few bytes or everything.
+    fn read_if_cached(&self, offset: u64, length: usize) -> Bytes {
+        let Ok(mut state) = self.working("read") else { return Bytes::new() };
+        let cached = [0, 100].get(offset as usize % 11).map_or(length, |cached| length.min(*cached));
+        let bytes: Bytes = state.bytes.iter().skip(offset as usize).take(cached).copied().collect();
+        state.reads += u64::from(!bytes.is_empty());
+        bytes
+    }
+
     async fn append(&self, chunks: Vec<Bytes>) -> Result<u64, DiskError> {
         let mut state = self.working("append")?;
         state.appends += 1;

@@ -191,6 +191,30 @@ fn a_table_is_written_in_few_appends_and_synced_once_whole() {
 }
 
 #[test]
+fn a_default_scan_reads_ahead_from_the_page_cache_and_fills_the_block_cache() {
+    run(async {
+        let entries = many(20_000);
+        let (file, properties) = build(uncompressed(), &entries, &[]).await;
+        for (seek, backwards) in [(Seek::First, false), (Seek::Last, true)] {
+            let table = open(&file, &cache()).await.expect("an intact table");
+            for reads_max in [properties.data_blocks * 2 / 3, 0] {
+                let (before, mut cursor) = (file.reads(), table.cursor(CursorSettings::default()));
+                cursor.seek(seek);
+                for step in 0..entries.len() {
+                    cursor.load().await.expect("an intact table");
+                    let index = if backwards { entries.len() - 1 - step } else { step };
+                    assert_eq!(Owned::of(cursor.entry()), entries[index]);
+                    if backwards { cursor.previous() } else { cursor.next() }
+                }
+                let cost = cursor.take_cost();
+                assert_eq!(cost.disk_reads, file.reads() - before);
+                assert!(cost.disk_reads <= reads_max, "{cost:?}");
+            }
+        }
+    });
+}
+
+#[test]
 fn reading_ahead_takes_few_reads_and_leaves_the_cache_alone() {
     run(async {
         let entries = many(20_000);

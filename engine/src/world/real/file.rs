@@ -152,6 +152,19 @@ impl File for RealFile {
         Ok(Bytes::from(buffer))
     }
 
+    fn read_if_cached(&self, offset: u64, length: usize) -> Bytes {
+        // To preadv2, an offset of -1 means the file position.
+        if i64::try_from(offset).is_err() || self.always_waits.load(Ordering::Relaxed) {
+            return Bytes::new();
+        }
+        let mut buffer = vec![0; length.min(UNMEASURED_READ_BYTES_MAX)];
+        let Ok(Cached::All(filled) | Cached::Part(filled)) = self.read_cached(&mut buffer, offset) else {
+            return Bytes::new();
+        };
+        buffer.truncate(filled);
+        Bytes::from(buffer)
+    }
+
     async fn append(&self, chunks: Vec<Bytes>) -> Result<u64, DiskError> {
         let (mut end, guard) = self.take_turn(&self.end, "append").await?;
         let offset = *end;

@@ -34,6 +34,17 @@ async fn the_real_world_keeps_the_contract_on_one_thread() {
 }
 
 #[tokio::test]
+async fn a_speculative_read_returns_a_prefix_of_the_range() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = RealWorld::new().disk().create(&folder.path().join("file")).await.unwrap();
+    file.append(vec![Bytes::from_static(b"stormglass")]).await.unwrap();
+    for (offset, length) in [(0, 5), (5, usize::MAX), (10, 1), (3, 0), (u64::MAX, 4)] {
+        let whole = file.read_at(offset, length).await.unwrap();
+        assert!(whole.starts_with(&file.read_if_cached(offset, length)), "{length} bytes at {offset}");
+    }
+}
+
+#[tokio::test]
 async fn join_reports_a_panic() {
     contract::sides::a_panic_is_reported(RealWorld::new().tasks()).await;
 }
