@@ -10,7 +10,8 @@
 //! depends on the nodes whose wall clocks agree with this one, and only if they are a majority:
 //!
 //! - The node takes the median of their guarded times. So a resumed virtual machine or a corrected clock recovers in one round trip,
-//!   and a node that starts while the time server is wrong joins the others in ignoring it.
+//!   and a node that starts while the time server is wrong joins the others in ignoring it. It does not go back from a time
+//!   that a majority shares, because quorum writes carry that time.
 //! - Once its wall clock has been steady for the hold time, the node believes it: it steps forward, or slews back. Stepping back would
 //!   block writes to every key with a newer timestamp.
 
@@ -29,6 +30,9 @@ const SLEW_ONE_IN: u64 = 10;
 
 /// How long a peer's readings stay valid.
 const FRESH: Duration = Duration::from_secs(3);
+
+/// How long the other peers may take to reply after the first.
+const REPLIES_DUE: Duration = Duration::from_secs(1);
 
 /// Both times of a node at one moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,6 +64,8 @@ pub(crate) struct GuardedClock {
     slewed_until: Option<Instant>,
     started: Instant,
     jumped: Option<Instant>,
+    /// When the first peer replied after the last jump, or after the start.
+    first_heard: Option<Instant>,
     samples: BTreeMap<NodeId, Sample>,
 }
 
@@ -81,14 +87,14 @@ impl GuardedClock {
     ) -> Self {
         let held = (reached > wall).then(|| offset(reached, now));
         let (tolerated, wall, samples) = (micros(tolerated), offset(wall, now), BTreeMap::new());
-        Self { tolerated, hold, wall, held, slewed_until: None, started: now, jumped: None, samples }
+        Self { tolerated, hold, wall, held, slewed_until: None, started: now, jumped: None, first_heard: None, samples }
     }
 
     /// The guarded time when the clocks read `now` and `wall`.
     pub(crate) fn read(&mut self, now: Instant, wall: WallTime) -> WallTime {
         let before = std::mem::replace(&mut self.wall, offset(wall, now));
         if before.abs_diff(self.wall) > self.tolerated {
-            (self.jumped, self.slewed_until) = (Some(now), None);
+            (self.jumped, self.slewed_until, self.first_heard) = (Some(now), None, None);
             self.held = self.held.or(Some(before));
             self.samples.clear();
         }
@@ -129,8 +135,17 @@ impl GuardedClock {
     pub(crate) fn hear(&mut self, peer: NodeId, theirs: Readings, asked: Instant, now: Instant) {
         let error = micros(now.saturating_since(asked)) / 2;
         let offset = |time| offset(time, now).saturating_add_unsigned(error);
+        self.first_heard.get_or_insert(now);
         self.samples
             .insert(peer, Sample { at: now, wall: offset(theirs.wall), guarded: offset(theirs.guarded), error });
+    }
+
+    /// Whether a majority has the guarded time `own`, whatever their wall clocks say, or outstanding replies may yet show that.
+    fn may_be_shared(&self, own: i64, members: usize, now: Instant) -> bool {
+        let shares = |sample: &&Sample| sample.guarded.abs_diff(own) <= self.tolerated / 2 + sample.error;
+        let is_early = self.first_heard.is_none_or(|first| now.saturating_since(first) < REPLIES_DUE);
+        let outstanding = if is_early { members.saturating_sub(1 + self.samples.len()) } else { 0 };
+        2 * (1 + self.samples.values().filter(shares).count() + outstanding) > members
     }
 
     /// Applies the two rules of the module, in a cluster of `members` nodes.
@@ -145,7 +160,8 @@ impl GuardedClock {
         times.sort_unstable();
         let middle = [times[(times.len() - 1) / 2], times[times.len() / 2]];
         let (median, error) = middle.into_iter().min_by_key(|(time, _)| time.abs_diff(wall)).expect("there are two");
-        let agreed = if median.abs_diff(own) > near + error { median } else { own };
+        let stays = self.held.is_some() && median < own && self.may_be_shared(own, members, now);
+        let agreed = if median.abs_diff(own) > near + error && !stays { median } else { own };
         let agreed = if agreed != own && agreed.abs_diff(wall) <= self.tolerated + error { wall } else { agreed };
         let is_steady = now.saturating_since(self.jumped.unwrap_or(self.started)) >= self.hold;
         self.held = Some(if is_steady { agreed.max(wall) } else { agreed }).filter(|held| *held != wall);
@@ -239,6 +255,23 @@ mod tests {
             assert_eq!(cluster.after(5), [0, error, 0]);
             cluster.errors[1] = 0;
             assert_eq!(cluster.after(1), [0; 3]);
+        }
+    }
+
+    #[test]
+    fn a_corrected_majority_keeps_its_time_whichever_peer_replies_first() {
+        for (accurate, gap) in (0..3).flat_map(|accurate| [(accurate, 0), (accurate, 5)]) {
+            let (mut cluster, wrong) = (Cluster::new(3), [(accurate + 1) % 3, (accurate + 2) % 3]);
+            for node in wrong {
+                cluster.errors[node] = HOUR;
+                cluster.clocks[node] = cluster.start(node, 0);
+            }
+            cluster.after(5);
+            for node in wrong {
+                cluster.errors[node] = 0;
+                cluster.after(gap);
+            }
+            assert_eq!(cluster.after(3), [HOUR; 3], "node {accurate} was accurate, corrections {gap} s apart");
         }
     }
 
