@@ -64,6 +64,17 @@ pub(in crate::run) async fn restore(
     restored
 }
 
+/// Whether two backups agree on the partition owners, and on the replication factor of each keyspace that both have. A fixed ring has
+/// no manifests.
+fn have_same_replicas(one: Option<&Manifest>, other: Option<&Manifest>) -> bool {
+    let (Some(one), Some(other)) = (one, other) else { return one.is_none() && other.is_none() };
+    let has_new_factor = one.coverage.iter().any(|group| {
+        let differing = other.coverage.iter().filter(|theirs| theirs.replication != group.replication);
+        differing.flat_map(|theirs| &theirs.keyspaces).any(|name| group.keyspaces.contains(name))
+    });
+    one.owners == other.owners && !has_new_factor
+}
+
 impl Keeper {
     /// Forgets the backups from before a wipe, which destroyed a part of each. Returns false after any other damage.
     fn keep_undamaged(&mut self, injected: &[Injected]) -> bool {
@@ -184,8 +195,8 @@ impl Keeper {
         }
     }
 
-    /// The backups that a node can restore, each with its partition owners. One that succeeded must be among them.
-    async fn restorable(&self, node: NodeId) -> Result<BTreeMap<u32, Option<Vec<NodeId>>>, String> {
+    /// The backups that a node can restore, each with its manifest. One that succeeded must be among them.
+    async fn restorable(&self, node: NodeId) -> Result<BTreeMap<u32, Option<Manifest>>, String> {
         let folder = || Path::new(BACKUPS).join(node.to_string());
         let (path, mut found) = (folder(), BTreeMap::new());
         let list = async move |world: NodeWorld| backup::list(&world, &path, false).await;
@@ -197,7 +208,7 @@ impl Keeper {
                 continue;
             }
             listed.backup.map_err(|error| format!("{node}, backup {number}: {error}"))?;
-            found.insert(number, manifest.map(|manifest| manifest.owners));
+            found.insert(number, manifest);
         }
         let mut due =
             self.made.iter().filter(|(_, made)| made.ended_micros.is_some() && !made.excluded.contains(&node));
@@ -207,8 +218,8 @@ impl Keeper {
         }
     }
 
-    /// Picks a backup that excluded nodes, the latest common to all nodes, or a random one per node. Only backups with the same partition
-    /// owners are mixed: one from before a partition arrived and one from after it left would contain no copy of it.
+    /// Picks a backup that excluded nodes, the latest common to all nodes, or a random one per node. Only backups with the same
+    /// replicas are mixed: one from before a partition arrived and one from after it left would contain no copy of it.
     async fn choose(&mut self, nodes: &[NodeId]) -> Result<BTreeMap<NodeId, u32>, String> {
         let mut found = BTreeMap::new();
         for node in nodes {
@@ -226,13 +237,15 @@ impl Keeper {
         let is_full = |number: &u32| self.made.get(number).map_or(!self.has_lost_backups, |made| !is_partial(made));
         found.values_mut().for_each(|backups| backups.retain(|number, _| is_full(number)));
         let is_common = |(number, _): &(&u32, _)| found.values().all(|backups| backups.contains_key(number));
-        let Some((latest, owners)) = found.values().next().and_then(|backups| backups.iter().rev().find(is_common))
+        let Some((latest, manifest)) = found.values().next().and_then(|backups| backups.iter().rev().find(is_common))
         else {
             return Ok(BTreeMap::new());
         };
         let are_apart = !self.cluster.forgets_deletions() && self.rng.chance(1, 2);
-        let choose = |(node, backups): (&NodeId, &BTreeMap<u32, _>)| {
-            let fits = backups.iter().filter(|(number, of)| *of == owners && (are_apart || *number == latest));
+        let choose = |(node, backups): (&NodeId, &BTreeMap<u32, Option<Manifest>>)| {
+            let fits = backups.iter().filter(|(number, of)| {
+                have_same_replicas(of.as_ref(), manifest.as_ref()) && (are_apart || *number == latest)
+            });
             let numbers: BTreeSet<u32> = fits.map(|(number, _)| *number).collect();
             (*node, self.rng.pick(&Vec::from_iter(numbers)).copied().unwrap_or(*latest))
         };
