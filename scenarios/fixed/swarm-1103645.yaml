@@ -1,7 +1,3 @@
-# Found by `storm fuzz` in swarm, seed 1103645; 1 runs failed this way.
-# It fails with: backup
-# Program: storm 0.1.0 69f29b0ed1030208. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 1103645"
 about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
