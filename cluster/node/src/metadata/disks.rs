@@ -10,7 +10,8 @@
 //! rebuilt like any new disk.
 //!
 //! Each transition starts one epoch for all partitions, because a disk holds replicas of most of them. An old disk that returns
-//! before the rebuild ends serves again: it still has every write that it acknowledged.
+//! before the rebuild ends serves again: it still has every write that it acknowledged. A stale copy of it does not, so its
+//! incarnation number is kept during the rebuild.
 
 use std::collections::BTreeMap;
 
@@ -31,11 +32,23 @@ pub(crate) struct Started {
     starts: u64,
     /// Random id of the process that reported it.
     by: u64,
+    /// The latest incarnation of the disk that this one was replacing when it started.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    replaced: Option<Box<Started>>,
 }
 
 impl Started {
+    /// The record of one disk, if there is one.
+    fn of_disk(mut self, disk: u64) -> Option<Box<Self>> {
+        let replaced = self.replaced.take();
+        replaced.into_iter().chain([Box::new(self)]).find(|started| started.disk == disk)
+    }
+
     /// Whether another process has already reported this incarnation of the disk, or a later one.
     pub(crate) fn is_later(&self, disk: u64, starts: u64, by: u64) -> bool {
+        if self.replaced.as_ref().is_some_and(|replaced| replaced.is_later(disk, starts, by)) {
+            return true;
+        }
         self.disk == disk && self.starts >= starts && self.by != by
     }
 }
@@ -126,10 +139,13 @@ impl Metadata {
         }
         let name = format!("start/{node}");
         let before: Option<Started> = self.table.get(&name);
-        if before.is_some_and(|before| before.is_later(disk, starts, by)) {
+        if before.as_ref().is_some_and(|before| before.is_later(disk, starts, by)) {
             return Err(Refused::OldCopy(node));
         }
-        self.table.put(name, &Started { disk, starts, by });
+        // Below cluster version 3, the document must be the one that older builds write.
+        let new = new_disks(&self.table).remove(&node).filter(|_| self.handover().is_some());
+        let replaced = before.zip(new).and_then(|(before, new)| before.of_disk(new.instead_of));
+        self.table.put(name, &Started { disk, starts, by, replaced });
         if self.filling(node).is_err() {
             self.reinstate(node);
         }

@@ -209,3 +209,31 @@ fn a_registered_model_stays_with_its_keyspace_until_the_drop_and_needs_version_3
     log.apply(Command::DropKeyspace { name: "k".to_string() });
     assert_eq!(log.metadata.keyspaces().model("k"), None);
 }
+
+#[test]
+fn a_stale_copy_of_a_disk_is_rejected_while_its_replacement_is_rebuilt() {
+    let (node, speaks) = (NodeId(2), SPEAK_VERSION);
+    let start = |disk, starts, by| Command::DiskStarted { node, disk, starts, by, speaks };
+    for last in [2, 3] {
+        let mut log = Log::new(3, 3, speaks);
+        log.apply(start(1, 5, 10));
+        for disk in 2..=last {
+            log.apply(Command::ReplaceDisk { node, disk, instead_of: disk - 1, speaks });
+            log.apply(start(disk, 1, 11));
+            log.apply(start(disk, 2, 12));
+        }
+        log.apply(Command::ReplaceDisk { node, disk: 1, instead_of: last, speaks });
+        assert!(!log.accepts(start(1, 5, 13)));
+        assert!(log.accepts(start(1, 6, 14)), "the disk itself may return");
+    }
+}
+
+#[test]
+fn below_version_3_an_incarnation_is_recorded_as_older_builds_do() {
+    let (mut log, node, speaks) = (Log::new(3, 3, 4), NodeId(2), 4);
+    log.apply(Command::DiskStarted { node, disk: 1, starts: 5, by: 10, speaks });
+    log.apply(Command::ReplaceDisk { node, disk: 2, instead_of: 1, speaks });
+    log.apply(Command::DiskStarted { node, disk: 2, starts: 1, by: 11, speaks });
+    let recorded = log.metadata.table.get::<serde_json::Value>("start/n2");
+    assert_eq!(recorded, Some(serde_json::json!({ "disk": 2, "starts": 1, "by": 11 })));
+}
