@@ -60,7 +60,9 @@ pub(super) async fn forward<W: ClusterWorld>(
         return None;
     }
     if let Some(report) = &mut completed.report {
-        report.took_micros = (target.waited + clock.now().saturating_since(started)).as_micros() as u64;
+        // This node's clock does not count the time for which its machine was suspended.
+        let took = clock.now().saturating_since(started).max(Duration::from_micros(report.took_micros));
+        report.took_micros = (target.waited + took).as_micros() as u64;
     }
     Some(completed)
 }

@@ -1,7 +1,3 @@
-# Found by `storm fuzz` in swarm, seed 1111252; 1 runs failed this way.
-# It fails with: refused only if need be
-# Program: storm 0.1.0 61984625ac7bc968. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 1111252"
 about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
