@@ -68,6 +68,7 @@ struct Shared<W: ClusterWorld> {
     node: NodeId,
     inbox: mpsc::Sender<Event>,
     view: ArcSwap<View>,
+    outgoing_voters: ArcSwap<Vec<NodeId>>,
     /// The newest known placement. Its epoch never decreases.
     placement: ArcSwap<Placement>,
     /// Wakes all waiters when the placement changes.
@@ -145,6 +146,7 @@ impl<W: ClusterWorld> Group<W> {
             node,
             inbox,
             view,
+            outgoing_voters: ArcSwap::default(),
             placement,
             placement_bell: Notify::new(),
             keyspaces,
@@ -169,6 +171,11 @@ impl<W: ClusterWorld> Group<W> {
     /// The latest published state.
     pub fn view(&self) -> Arc<View> {
         self.shared.view.load_full()
+    }
+
+    /// The former voters during a membership change, otherwise none. Until the change ends, a majority of them is needed too.
+    pub fn outgoing_voters(&self) -> Vec<NodeId> {
+        self.shared.outgoing_voters.load().to_vec()
     }
 
     /// The storage engine that holds the metadata.

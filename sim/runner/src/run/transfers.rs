@@ -74,10 +74,11 @@ pub(super) async fn finish(
 }
 
 /// Whether half of the voters or more have lost their metadata. Without a leader, a voter that is still being rebuilt counts as lost:
-/// the change that gives it its vote back needs a majority of the others.
+/// the change that gives it its vote back needs a majority of the others. During a membership change, the former voters count as well.
 fn is_group_lost(cluster: &Cluster, corrupt: &[NodeId]) -> bool {
     let newest =
         cluster.nodes().filter_map(|node| status(cluster, node)).max_by_key(|status| (status.term, status.last));
+    let outgoing = newest.as_ref().and_then(|it| Some(cluster.member(it.node).serving()?.group()?.outgoing_voters()));
     let (voters, placement) = (newest.map(|status| status.voters).unwrap_or_default(), cluster.placement());
     let is_new = |it: GroupStatus| {
         it.cluster == 0 || (cluster.metadata_leader().is_none() && placement.is_filling(it.node, it.disk))
@@ -85,9 +86,11 @@ fn is_group_lost(cluster: &Cluster, corrupt: &[NodeId]) -> bool {
     let lost = Vec::from_iter(
         cluster.nodes().filter(|node| corrupt.contains(node) || status(cluster, *node).is_some_and(is_new)),
     );
+    let lacks_majority =
+        |voters: &[NodeId]| voters.iter().filter(|voter| lost.contains(voter)).count() * 2 >= voters.len();
     // A group must survive the loss of one disk, whatever its voters are.
     (lost.len() >= 2 || !corrupt.is_empty())
-        && voters.iter().filter(|voter| lost.contains(voter)).count() * 2 >= voters.len()
+        && (lacks_majority(&voters) || outgoing.is_some_and(|voters| !voters.is_empty() && lacks_majority(&voters)))
 }
 
 /// An old copy of a disk looks like a healthy member until the group rejects it. Only then does its rebuild begin.

@@ -68,6 +68,10 @@ pub(super) async fn run<W: ClusterWorld>(
         if !Arc::ptr_eq(&shared.principals.load(), principals) {
             shared.principals.store(principals.clone());
         }
+        let outgoing = participant.outgoing_voters();
+        if outgoing != **shared.outgoing_voters.load() {
+            shared.outgoing_voters.store(Arc::new(outgoing));
+        }
         let waits_for = participant.waits_for();
         if waits_for.as_ref() != shared.waits_for.load().as_deref() {
             shared.waits_for.store(waits_for.map(Arc::new));

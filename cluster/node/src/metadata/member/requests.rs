@@ -172,6 +172,10 @@ impl<W: ClusterWorld> Participant<W> {
         Reply::Done(Answer::Documents { applied: self.applied, documents: documents.collect() })
     }
 
+    pub(in crate::metadata) fn outgoing_voters(&self) -> Vec<NodeId> {
+        self.machine.log().membership().0.outgoing.iter().copied().collect()
+    }
+
     /// This node's view of the group.
     pub(in crate::metadata) fn status(&self) -> GroupStatus {
         let status = self.machine.status();

@@ -1,7 +1,3 @@
-# Found by `storm fuzz` in swarm, seed 1110631; 1 runs failed this way.
-# It fails with: comes to rest: n# was not readmitted with its new disk + comes to rest: n# was not readmitted with its new disk (n#: pre-candidate, term #, entry # of #, voters [n# n# n#], learners [], n#: follower, term #, entry # o
-# Program: storm 0.1.0 61984625ac7bc968. Another build may need another seed.
-# Replay it with: storm run THIS-FILE
 name: "generated from seed 1110631"
 about: >-
   Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
