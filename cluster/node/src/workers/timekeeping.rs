@@ -3,13 +3,14 @@
 //! ```text
 //!   unless recent replies confirm the time   compare with all other nodes, so that an idle node notices skew and recovers too
 //!   every 5 s, unless the node is idle       store the time reached
+//!   when the wall clock has jumped back      store it at once: a new or idle node has no recent record to restart from
 //! ```
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Sequence;
-use engine::world::WallTime;
+use engine::world::{Clock, WallTime};
 
 use super::{Next, Worker};
 use crate::context::NodeContext;
@@ -30,6 +31,16 @@ impl<W: ClusterWorld> ClockComparison<W> {
     pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
         Self { context, was_held: false, was_out_of_step: false }
     }
+
+    /// A failed or hung disk is reported elsewhere, and must not stop the comparisons.
+    async fn store_time(&self) {
+        let (coordinator, clock) = (self.context.coordinator(), self.context.world.clock());
+        tokio::select! {
+            biased;
+            _ = coordinator.replica().time().store(coordinator.replica().db(), clock) => {}
+            () = clock.sleep_until(clock.now() + COMPARISON_INTERVAL) => {}
+        }
+    }
 }
 
 impl<W: ClusterWorld> Worker for ClockComparison<W> {
@@ -41,7 +52,10 @@ impl<W: ClusterWorld> Worker for ClockComparison<W> {
         let ignored = coordinator.replica().time().ignored_micros(self.context.world.clock()) as f64 / 1e6;
         match (std::mem::replace(&mut self.was_held, ignored != 0.0), self.was_held) {
             (false, true) => {
-                tracing::warn!("the wall clock has jumped by {ignored:+.1} s; the node keeps its earlier time")
+                tracing::warn!("the wall clock has jumped by {ignored:+.1} s; the node keeps its earlier time");
+                if ignored < 0.0 {
+                    self.store_time().await;
+                }
             }
             (true, false) => tracing::info!("the node follows the wall clock again"),
             _ => {}
