@@ -11,7 +11,7 @@ use cluster::config::NodeConfig;
 use cluster::coordinator::{Failure, Level};
 use cluster::metadata::{Command, Request};
 use cluster::world::NodeId;
-use engine::world::{TaskHandle as _, World as _};
+use engine::world::{Disk as _, TaskHandle as _, World as _};
 
 use super::{Keeper, Made, TIMEOUT};
 use crate::check::lost_writes::FinalValues;
@@ -255,6 +255,12 @@ impl Keeper {
     /// Restores a backup into a new data directory. Sometimes a power loss interrupts it, and it is retried in another directory.
     async fn restore_one(&mut self, node: NodeId, number: u32) -> Result<PathBuf, String> {
         let interruptions = if self.rng.chance(1, 4) { 1 } else { 0 };
+        if interruptions > 0 && self.made.get(&number).is_none_or(|made| made.ended_micros.is_none()) {
+            // A backup that was killed before its last sync is listed, but was never acknowledged, and need not survive a power loss.
+            let folder = Path::new(BACKUPS).join(node.to_string());
+            let sync = async move |world: NodeWorld| world.disk().sync_dir(&folder).await;
+            self.run_on(node, sync).await.map_err(|error| format!("{node}: {error}"))?;
+        }
         for attempt in 0.. {
             let (folder, data) = (Path::new(BACKUPS).join(node.to_string()), format!("/restored-{attempt}"));
             let (data, directory) = (PathBuf::from(&data), PathBuf::from(data));
