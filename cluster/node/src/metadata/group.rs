@@ -132,6 +132,7 @@ impl<W: ClusterWorld> Group<W> {
         };
         let mut participant = Participant::new(world.clone(), node, (identity, is_new), stored, state, store);
         participant.remember_address(found.listened);
+        participant.remember_acknowledgements(&found.acknowledged);
         restored.into_iter().for_each(|restored| participant.was_restored(restored));
         participant.keep_founding().await?;
         let (inbox, events) = mpsc::channel(INBOX_EVENTS_MAX);
@@ -334,7 +335,11 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Delivers a message from another member. Drops it if the inbox is full, which Raft tolerates.
     pub fn hear(&self, from: NodeId, message: Box<GroupMessage>) {
-        let _ = self.shared.inbox.try_send(Event::Message(from, message));
+        self.hear_acknowledged(from, message, wire::Acknowledgements::default());
+    }
+
+    pub(crate) fn hear_acknowledged(&self, from: NodeId, message: Box<GroupMessage>, disks: wire::Acknowledgements) {
+        let _ = self.shared.inbox.try_send(Event::Message(from, message, disks));
     }
 
     /// Delivers the identity that a node returned for a probe or a misaddressed message.

@@ -17,6 +17,7 @@ mod recovery;
 mod rejoin;
 mod requests;
 mod restored;
+mod rollback;
 mod routes;
 mod strangers;
 
@@ -34,6 +35,7 @@ use self::disk::Writing;
 use self::rejoin::Successors;
 use self::requests::refused;
 pub(super) use self::restored::Restored;
+use super::acknowledged::Acknowledged;
 use super::outcome::RULES;
 use super::records::{Answer, Command, Founding, Member, Proposal, Reply, Request, Stranger};
 use super::state::{Diverged, Metadata, NotDone};
@@ -57,7 +59,7 @@ const COMPARED_EVERY: u64 = 1_024;
 /// An input to the member.
 pub(super) enum Event {
     /// A message from another member.
-    Message(NodeId, Box<GroupMessage>),
+    Message(NodeId, Box<GroupMessage>, wire::Acknowledgements),
     /// A node's identity, returned for a probe or a misaddressed message.
     Stranger(NodeId, wire::Stranger, wire::Responder),
     /// This disk is a stale copy: discard its state and return a new disk id.
@@ -157,6 +159,7 @@ pub(super) struct Participant<W: ClusterWorld> {
     /// A pending request to recover from quorum loss.
     recovering: Option<oneshot::Sender<Reply>>,
     successors: Successors,
+    acknowledged: Acknowledged,
     /// Whether this disk has lost log entries that it acknowledged.
     pub(super) is_rolled_back: bool,
     /// A pending request to reset this disk, which is a stale copy.
@@ -229,6 +232,7 @@ impl<W: ClusterWorld> Participant<W> {
             founding: None,
             recovering: None,
             successors: Successors::default(),
+            acknowledged: Acknowledged::default(),
             is_rolled_back: false,
             beginning_anew: None,
             copying: Vec::new(),
@@ -262,7 +266,7 @@ impl<W: ClusterWorld> Participant<W> {
     /// Processes an event. `carry_out` performs the resulting work.
     pub(super) fn take(&mut self, event: Event) {
         match event {
-            Event::Message(from, message) => self.hear(from, *message),
+            Event::Message(from, message, acknowledgements) => self.hear(from, *message, &acknowledgements),
             // The response is for another process with this node's name.
             Event::Stranger(_, _, responder) if ![0, self.identity.disk].contains(&responder.to_disk) => {}
             Event::Stranger(from, wire::Stranger { cluster, disk, speaks, founding, restored }, responder) => {
@@ -288,7 +292,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    fn hear(&mut self, from: NodeId, message: GroupMessage) {
+    fn hear(&mut self, from: NodeId, message: GroupMessage, acknowledgements: &wire::Acknowledgements) {
         if !self.hear_address(from, &message) {
             return;
         }
@@ -333,6 +337,7 @@ impl<W: ClusterWorld> Participant<W> {
             Some(Said::Campaign(_)) => self.is_called = true,
             _ => {}
         }
+        self.hear_acknowledgements(acknowledgements);
         if let Some(message) = message.into_message(from, self.node).and_then(|message| self.screen(message)) {
             let outputs = self.machine.receive(message);
             self.outputs.and_then(outputs);
@@ -352,6 +357,7 @@ impl<W: ClusterWorld> Participant<W> {
         self.found_by_file();
         self.ask_restored();
         self.look_for_members();
+        self.record_acknowledgements();
         let outputs = self.machine.tick(&mut self.rng);
         self.outputs.and_then(outputs);
         if !self.machine.is_leader() {
@@ -462,6 +468,7 @@ impl<W: ClusterWorld> Participant<W> {
                 body.address = self.address();
             }
             let frame = wire::encode(0, 0, wire::Body::Group(Box::new(body)));
+            let frame = self.acknowledgements_for(&message, to_disk).append_to(frame);
             self.world.network().send(Peer::Node(message.to), frame);
         }
     }

@@ -17,6 +17,7 @@
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
 
+mod acknowledged;
 mod check;
 mod disks;
 mod error_codes;

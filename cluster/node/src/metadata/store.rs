@@ -6,6 +6,7 @@
 //!   starts          incarnation number
 //!   restored        the backed-up disk's id; deleted with the next snapshot
 //!   listened        the last listen address
+//!   acknowledged    an index per disk, in wire format; from cluster version 3
 //!   vote            term, vote                 state/ member/n1           a metadata document
 //!   snapshot        index, term, members,      applied                    applied index; 0 during a multi-batch write
 //!                   and the metadata           piece/ 00000000 0000001f   part of a snapshot too large for one value
@@ -26,7 +27,7 @@ use super::state::Metadata;
 use super::steps::{PIECE_BYTES, Steps};
 use super::table::Unreadable;
 use crate::raft::{HardState, Persist, Snapshot, Stored};
-use crate::wire::{Entry, Members};
+use crate::wire::{Acknowledgements, Entry, Members};
 use crate::world::NodeId;
 
 /// The subdirectory of the node's data directory.
@@ -64,6 +65,7 @@ pub(super) struct Found {
     pub(super) listened: String,
     /// The backed-up disk's id, if this is a restored backup that has not rejoined a cluster.
     pub(super) restored: Option<u64>,
+    pub(super) acknowledged: Acknowledgements,
     pub(super) stored: Stored,
     pub(super) metadata: Metadata,
     pub(super) applied: u64,
@@ -83,6 +85,7 @@ pub(super) struct Write {
     pub(super) persist: Option<Persist>,
     /// Changed documents and the applied index.
     pub(super) documents: Option<(Changed, u64)>,
+    pub(super) acknowledged: Option<Acknowledgements>,
 }
 
 fn options() -> Options {
@@ -139,6 +142,7 @@ impl<W: World> Store<W> {
             starts: 0,
             listened: String::new(),
             restored: None,
+            acknowledged: Acknowledgements::default(),
             stored: Stored::default(),
             metadata: Metadata::default(),
             applied: 0,
@@ -215,6 +219,9 @@ impl<W: World> Store<W> {
         }
         if let Some(documents) = write.documents {
             put_documents(&mut steps, documents);
+        }
+        if let Some(acknowledged) = write.acknowledged {
+            steps.put("acknowledged", acknowledged.encode_to_vec());
         }
         steps
     }
@@ -319,6 +326,7 @@ impl Found {
                 self.restored = Some(u64::from_be_bytes(value.as_ref().try_into().map_err(|_| broken())?));
             }
             b"listened" => self.listened = String::from_utf8_lossy(&value).into_owned(),
+            b"acknowledged" => self.acknowledged = Acknowledgements::decode(value).map_err(|_| broken())?,
             b"vote" => self.stored.hard_state = decode_vote(&value).ok_or_else(broken)?,
             b"pieces" => self.pieces = two_numbers(&value).ok_or_else(broken)?,
             _ if key.starts_with(b"piece/") => self.found_pieces.push((key.to_vec(), value)),

@@ -37,7 +37,7 @@ fn everything(metadata: &mut Metadata, index: u64, log: Vec<LogEntry>) -> Write 
     let snapshot = Some(snapshot(metadata, index));
     let persist = Persist { hard_state: HardState { term: 1, vote: None }, snapshot, entries: Some((index, log)) };
     let identity = Some(Identity { cluster: 7, disk: 7 });
-    Write { identity, persist: Some(persist), documents: Some((metadata.take_changed(), index)) }
+    Write { identity, persist: Some(persist), documents: Some((metadata.take_changed(), index)), acknowledged: None }
 }
 
 /// Reopens a small store after `most` steps of a multi-step write.

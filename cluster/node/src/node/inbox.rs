@@ -112,7 +112,7 @@ impl<W: ClusterWorld> Inbox<W> {
     fn serve_group(&self, group: &Group<W>, node: NodeId, message: Message, frame: &[u8]) {
         let metrics = &self.context.metrics;
         match message.body {
-            Body::Group(said) => group.hear(node, said),
+            Body::Group(said) => group.hear_acknowledged(node, said, wire::Acknowledgements::of(frame)),
             Body::Stranger(stranger) => group.meet_responder(node, stranger, wire::Responder::of(frame)),
             Body::MetadataReply(reply) => {
                 if !group.hear_reply(message.request, node, reply) {

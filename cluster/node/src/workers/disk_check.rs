@@ -8,7 +8,7 @@
 //!
 //! Requests wait briefly for the confirmation and are then rejected until it arrives, because a stale copy must not count in any quorum.
 //!
-//! A snapshot taken since the last start has the current incarnation. It is replaced likewise, at any time, if the metadata leader shows
+//! A snapshot taken since the last start has the current incarnation. It is replaced likewise, at any time, if another member shows
 //! that it lacks log entries that the disk acknowledged.
 
 use std::sync::Arc;

@@ -58,9 +58,10 @@ impl<W: ClusterWorld> Participant<W> {
         let is_due = std::mem::take(&mut self.is_urgent) || is_due || persist.is_some();
         let documents = (is_due && self.metadata.has_changed()).then(|| (self.metadata.take_changed(), self.applied));
         let replies = std::mem::take(&mut self.outputs.replies);
-        if persist.is_some() || documents.is_some() {
+        let acknowledged = is_due.then(|| self.acknowledged.take_unsaved()).flatten();
+        if persist.is_some() || documents.is_some() || acknowledged.is_some() {
             let identity = (persist.is_some() && std::mem::take(&mut self.is_new)).then_some(self.identity);
-            let done = Box::pin(self.store.write(Write { identity, persist, documents }));
+            let done = Box::pin(self.store.write(Write { identity, persist, documents, acknowledged }));
             self.writing = Some(Writing { done, mark, replies, began: self.world.clock().now() });
             return Ok(());
         }
@@ -102,7 +103,7 @@ impl<W: ClusterWorld> Participant<W> {
             entries: None,
         });
         let documents = Some((self.metadata.take_changed(), self.applied));
-        self.store.write(Write { identity: Some(self.identity), persist, documents }).await
+        self.store.write(Write { identity: Some(self.identity), persist, documents, acknowledged: None }).await
     }
 
     /// Takes a snapshot and compacts the log if it has grown too long.
@@ -149,9 +150,10 @@ impl<W: ClusterWorld> Participant<W> {
         while self.writing.is_some() {
             self.written().await?;
         }
-        if self.metadata.has_changed() {
-            let documents = Some((self.metadata.take_changed(), self.applied));
-            self.store.write(Write { documents, ..Write::default() }).await?;
+        let documents = self.metadata.has_changed().then(|| (self.metadata.take_changed(), self.applied));
+        let acknowledged = self.acknowledged.take_unsaved();
+        if documents.is_some() || acknowledged.is_some() {
+            self.store.write(Write { documents, acknowledged, ..Write::default() }).await?;
         }
         Ok(())
     }

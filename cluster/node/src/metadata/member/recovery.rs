@@ -18,7 +18,7 @@ use crate::metadata::records::{Answer, Reply};
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
 use crate::outcome::ErrorCode;
-use crate::raft::{HardState, Machine, Membership, Message, MessageBody, Outputs, Snapshot, Stored};
+use crate::raft::{HardState, Machine, Membership, Outputs, Snapshot, Stored};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Time allowed for an election. Recovering sooner could replace a healthy group.
@@ -78,19 +78,6 @@ impl<W: ClusterWorld> Participant<W> {
         self.strangers.clear();
         self.meet_members();
         Ok(self.keep_founding().await?)
-    }
-
-    /// Notices a rollback of this disk. From then on the member neither votes nor commits. It only tracks the leader, through which
-    /// the node reports its address before it takes a new disk id.
-    pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
-        self.is_rolled_back |= self.machine.is_rolled_back(&message);
-        match message.body {
-            _ if !self.is_rolled_back => Some(message),
-            MessageBody::Heartbeat { round, .. } => {
-                Some(Message { body: MessageBody::Heartbeat { committed: 0, round }, ..message })
-            }
-            _ => None,
-        }
     }
 
     /// Discards the Raft state and rejoins as a new disk. The original may have voted or acknowledged entries since it was copied.

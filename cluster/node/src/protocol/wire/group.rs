@@ -249,6 +249,48 @@ impl Responder {
     }
 }
 
+/// The highest committed index that disks have acknowledged. Appended to a [`GroupMessage`] frame like a [`Responder`], and stored.
+#[derive(Clone, PartialEq, prost::Message)]
+pub(crate) struct Acknowledgements {
+    /// The cluster whose log the indexes refer to.
+    #[prost(fixed64, tag = "103")]
+    pub(crate) cluster: u64,
+    #[prost(message, repeated, tag = "104")]
+    pub(crate) disks: Vec<Acknowledgement>,
+}
+
+/// One disk of [`Acknowledgements`].
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+pub(crate) struct Acknowledgement {
+    #[prost(uint32, tag = "1")]
+    node: u32,
+    #[prost(fixed64, tag = "2")]
+    disk: u64,
+    #[prost(uint64, tag = "3")]
+    index: u64,
+}
+
+impl Acknowledgement {
+    pub(crate) fn new(node: NodeId, disk: u64, index: u64) -> Self {
+        Self { node: node.0.into(), disk, index }
+    }
+}
+
+impl Acknowledgements {
+    pub(crate) fn append_to(&self, frame: Bytes) -> Bytes {
+        if self.disks.is_empty() { frame } else { [&frame[..], &prost::Message::encode_to_vec(self)].concat().into() }
+    }
+
+    pub(crate) fn of(frame: &[u8]) -> Self {
+        prost::Message::decode(frame).unwrap_or_default()
+    }
+
+    /// Each node, disk and index, without invalid node ids.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (NodeId, u64, u64)> {
+        self.disks.iter().filter_map(|one| Some((NodeId(one.node.try_into().ok()?), one.disk, one.index)))
+    }
+}
+
 /// The state of a node restored from a backup.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct Restored {
@@ -468,6 +510,15 @@ mod tests {
         let responder = Responder { to_disk: 7, address: "h:1".to_string(), peers: [(2, "h:2".to_string())].into() };
         let frame = responder.append_to(&plain);
         assert_eq!((Responder::of(&frame), Responder::of(&plain)), (responder, Responder::default()));
+        assert_eq!(crate::wire::decode(frame), crate::wire::decode(plain));
+    }
+
+    #[test]
+    fn acknowledgements_do_not_disturb_the_frame_that_carries_them() {
+        let plain = crate::wire::encode(0, 0, crate::wire::Body::Group(Box::default()));
+        let sent = Acknowledgements { cluster: 51, disks: vec![Acknowledgement::new(NodeId(1), 7, 40)] };
+        let frame = sent.append_to(plain.clone());
+        assert_eq!((Acknowledgements::of(&frame), Acknowledgements::of(&plain)), (sent, Acknowledgements::default()));
         assert_eq!(crate::wire::decode(frame), crate::wire::decode(plain));
     }
 
