@@ -22,8 +22,8 @@ use crate::world::{FileKind, FileOperation};
 /// Each change of a document is read and written as text several times: larger ones take minutes.
 const DOCUMENT_BYTES_MOST: u32 = 256 << 10;
 
-/// Time for an undisturbed group to elect a leader and record a restart.
-const RECORDING_MICROS: u64 = 3_000_000;
+/// Time for an undisturbed group to elect a leader and record a restart or a change.
+pub(super) const RECORDING_MICROS: u64 = 3_000_000;
 
 /// Time for an undisturbed group to get a voter back that has lost its disk.
 pub(super) const REBUILD_MICROS: u64 = 8_000_000;
@@ -161,19 +161,25 @@ pub(super) fn relax_durability(plan: &mut Plan, rng: &mut Rng) {
     }
 }
 
-/// Whether a fault puts back a disk copy that the group must recognise as old: its node restarted after the copy was taken, and no
-/// other fault began until the group had time to record that.
+/// Whether a fault puts back a disk copy that the group must recognise as old: its node restarted or the metadata changed after the
+/// copy was taken, and no other fault began until the group had time to record that.
 pub(super) fn is_recognisably_old_copy(plan: &Plan, fault: &FaultPlan) -> bool {
     let Action::RestoreBackup { node: node @ NodeChoice::Named(_), taken_micros, .. } = fault.action else {
         return false;
     };
     let Some((first, others)) = plan.faults.split_first() else { return false };
-    let (Times::At { micros }, Action::Crash { victims, down, .. }) = (first.times, &first.action) else {
-        return false;
+    let Times::At { micros } = first.times else { return false };
+    let recorded = match &first.action {
+        Action::Crash { victims, down, .. } if *victims == Victims::One(node) => {
+            micros + down.most_micros + RECORDING_MICROS
+        }
+        Action::Metadata(MetadataFault::NewEpoch) if first.lasts == Some(TimeRange::fixed(RECORDING_MICROS)) => {
+            micros + RECORDING_MICROS
+        }
+        _ => return false,
     };
-    let recorded = micros + down.most_micros + RECORDING_MICROS;
     let is_later = |other: &FaultPlan| matches!(other.times, Times::At { micros } if micros > recorded);
-    plan.cluster.metadata && *victims == Victims::One(node) && micros > taken_micros && others.iter().all(is_later)
+    plan.cluster.metadata && micros > taken_micros && others.iter().all(is_later)
 }
 
 /// Removes the faults that a Raft group cannot survive.

@@ -8,6 +8,7 @@
 use cluster::world::NodeId;
 use engine::world::Rng;
 
+use super::old_copies::outdate;
 use super::outages::TARGETS;
 use super::parts::{SECOND, at, during, reset, run_through_gc, shuffled};
 use crate::fault::dice::{Dice, one_of};
@@ -58,7 +59,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     }
     let (nodes, mut micros) = (shuffled(plan, rng), rng.within(3 * SECOND..6 * SECOND));
     if kind.is_none() || key == "restore_backup" {
-        // The cluster first records the new addresses, or the restart that makes the copy recognisably old.
+        // The cluster first records the new addresses, or the change that makes the copy recognisably old.
         (plan.workload.duration_micros, micros) = (16 * SECOND, 10 * SECOND);
     }
     let Some(kind) = kind else {
@@ -72,7 +73,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         (*node, *file) = (NodeChoice::Named(nodes[0]), Some(FileKind::Table));
     } else if let Action::RestoreBackup { node, .. } = &mut action {
         *node = NodeChoice::Named(nodes[0]);
-        plan.faults.push(at(SECOND / 2, kill(nodes[0], SECOND / 10)));
+        plan.faults.push(outdate(SECOND / 2, kill(nodes[0], SECOND / 10), rng));
     }
     let micros = provoke(plan, feature, (&nodes, micros));
     if feature == Feature::TombstoneGc && matches!(action, Action::BitRot { .. } | Action::ClockStep { .. }) {
