@@ -51,6 +51,8 @@ pub(super) struct Healer {
     known: BTreeSet<(PathBuf, u64)>,
     served_in: u64,
     fences: u64,
+    /// Whether all marked indexes have been swept. Marks outlast a restart.
+    is_swept: bool,
 }
 
 /// One pass over all quarantined ranges.
@@ -84,6 +86,7 @@ impl Healer {
             return Ok(());
         }
         self.fence(context, group).await?;
+        self.is_swept = false;
         // In key order: rows need the system records, and index entries need the rows.
         ranges.sort();
         let mut pass =
@@ -108,6 +111,22 @@ impl Healer {
             }
         }
         result
+    }
+
+    /// Deletes the index entries that were unreadable when their rows were rebuilt. After a failure, the next call tries again.
+    pub(super) async fn sweep_indexes<W: ClusterWorld>(&mut self, context: &NodeContext<W>) {
+        let Some(group) = &context.group else { return };
+        if self.is_swept || group.view().status.epoch == 0 {
+            return;
+        }
+        let mut is_swept = true;
+        for keyspace in document_keyspaces(&group.keyspaces()) {
+            is_swept &= match context.coordinator_for(keyspace) {
+                Some(coordinator) => coordinator.replica().sweep_entries().await == Ok(true),
+                None => false,
+            };
+        }
+        self.is_swept = is_swept;
     }
 
     /// Ensures that this node has applied and stored an epoch after `served_in`.
@@ -138,15 +157,16 @@ impl Healer {
     }
 }
 
-impl<W: ClusterWorld> Pass<'_, W> {
-    fn document_keyspaces(&self) -> impl Iterator<Item = u32> {
-        let names = self.keyspaces.names().filter(|name| self.keyspaces.kind(name) == Kind::Document);
-        names.filter_map(|name| Some(self.keyspaces.get(name)?.id))
-    }
+fn document_keyspaces(keyspaces: &Keyspaces) -> impl Iterator<Item = u32> {
+    let names = keyspaces.names().filter(|name| keyspaces.kind(name) == Kind::Document);
+    names.filter_map(|name| Some(keyspaces.get(name)?.id))
+}
 
+impl<W: ClusterWorld> Pass<'_, W> {
     fn layout(&self) -> BTreeMap<u32, Content> {
         let rows = self.keyspaces.numbers().map(|(id, _)| id).chain([DATA_KEYSPACE]).map(|id| (id, Content::Rows(id)));
-        let entries = self.document_keyspaces().map(|id| (Replica::<W>::index_prefix(id), Content::IndexEntries(id)));
+        let entries =
+            document_keyspaces(&self.keyspaces).map(|id| (Replica::<W>::index_prefix(id), Content::IndexEntries(id)));
         rows.chain(entries).chain([(SYSTEM_KEYSPACE, Content::System)]).collect()
     }
 
@@ -159,7 +179,9 @@ impl<W: ClusterWorld> Pass<'_, W> {
         match region {
             Some((Content::System, _)) => return self.rebuild_system(range).await,
             Some((Content::Rows(keyspace), partition)) => {
-                let entries = self.coordinator(keyspace)?.replica().entries_of_rows(partition, &range).await;
+                let coordinator = self.coordinator(keyspace)?;
+                coordinator.replica().mark_unreadable_entries(partition).await.map_err(|refusal| refusal.reason)?;
+                let entries = coordinator.replica().entries_of_rows(partition, &range).await;
                 let entries = entries.map_err(|error| error.to_string())?;
                 while !range.is_empty() {
                     range.start =
@@ -271,7 +293,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
         records.extend(placement.all().map(|partition| (generation::key(partition), generation.clone())));
         records.push((system_key(b"owner"), ownership::of_group(self.context.config.node).into()));
         let mut candidates: Candidates = records.into_iter().map(|(key, value)| (key, vec![value])).collect();
-        let catalogues = self.document_keyspaces().map(|keyspace| (catalogue_key(keyspace), keyspace));
+        let catalogues = document_keyspaces(&self.keyspaces).map(|keyspace| (catalogue_key(keyspace), keyspace));
         let catalogues: BTreeMap<_, _> = catalogues.filter(|(key, _)| range.contains(key)).collect();
         candidates.extend(catalogues.keys().map(|key| (key.clone(), Vec::new())));
         let reset_indexes = |key: &Bytes, batch| match catalogues.get(key) {

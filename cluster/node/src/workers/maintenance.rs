@@ -144,6 +144,7 @@ impl<W: ClusterWorld> Maintenance<W> {
         let (mut healer, db) = (self.healer.lock().await, self.context.db());
         db.recheck_quarantined().await;
         let blocks = self.observe();
+        Box::pin(healer.sweep_indexes(&self.context)).await;
         if blocks.is_empty() {
             return true;
         }

@@ -10,6 +10,7 @@
 //!
 //! After a restart, a build resumes from the last page. Rows that arrive later are indexed when written, even in completed partitions.
 
+use std::collections::BTreeSet;
 use std::ops::Bound;
 
 use bytes::Bytes;
@@ -48,7 +49,12 @@ impl<W: World> Replica<W> {
         let is_new = |id: u64| catalogue.indexes.iter().all(|index| index.id != id);
         if wanted.iter().any(|(id, _)| is_new(*id)) {
             let new = wanted.iter().filter(|(id, _)| is_new(*id));
-            let new = new.map(|(id, on)| KeptIndex { id: *id, on: on.clone(), stage: Stage::Building });
+            let new = new.map(|(id, on)| KeptIndex {
+                id: *id,
+                on: on.clone(),
+                stage: Stage::Building,
+                unswept: BTreeSet::new(),
+            });
             let indexes = catalogue.indexes.iter().cloned().chain(new).collect();
             return self.write_catalogue(catalogue, indexes, Batch::new()).await.map(|()| Work::More);
         }
@@ -61,7 +67,12 @@ impl<W: World> Replica<W> {
         }
     }
 
-    async fn write_catalogue(&self, before: Catalogue, indexes: Vec<KeptIndex>, batch: Batch) -> Result<(), Refusal> {
+    pub(super) async fn write_catalogue(
+        &self,
+        before: Catalogue,
+        indexes: Vec<KeptIndex>,
+        batch: Batch,
+    ) -> Result<(), Refusal> {
         let bytes = serde_json::to_vec(&indexes).expect("the index catalogue serializes to JSON");
         let batch = batch.put(&before.key, bytes).require(before.key, before.at);
         self.db.write(batch).await.map(drop).map_err(|error| Refusal::of_write(&error))
@@ -89,7 +100,7 @@ impl<W: World> Replica<W> {
         Ok(())
     }
 
-    fn bounds(&self, partition: PartitionId, index: u64) -> (Bytes, Bytes) {
+    pub(super) fn bounds(&self, partition: PartitionId, index: u64) -> (Bytes, Bytes) {
         let of = |index| prefix(self.placement.keyspace(), partition, index);
         (of(index), of(index + 1))
     }

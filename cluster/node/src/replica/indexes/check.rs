@@ -17,7 +17,7 @@ use crate::replica::{PREFIX_BYTES, Refusal, Replica, keys_of};
 const FAULTS_MAX: usize = 10;
 
 impl<W: World> Replica<W> {
-    /// Returns the number of entries checked and the faults found, or `None` while an index is being built or dropped. For tests and
+    /// Returns the number of entries checked and the faults found, or `None` while an index is being built, swept or dropped. For tests and
     /// tools only: it holds all entries in memory.
     pub(crate) async fn check_indexes(&self) -> Result<Option<(usize, Vec<String>)>, Refusal> {
         let snapshot = self.db.snapshot();
@@ -40,6 +40,10 @@ impl<W: World> Replica<W> {
             }
             let entries = self.db.scan(keys_of(keyspace | ENTRIES, partition, &[], &[]), all, &snapshot).await;
             found.extend(entries.map_err(|error| Refusal::of_read(&error))?.entries.into_iter().map(|(key, _)| key));
+        }
+        // After the scans, so that corruption which blocks a sweep is reported as such.
+        if indexes.iter().any(|index| !index.unswept.is_empty()) {
+            return Ok(None);
         }
         let told = |what: &str, entry: &Bytes| format!("{what} {}", entry[PREFIX_BYTES..].escape_ascii());
         let missing = expected.difference(&found).map(|entry| told("missing index entry:", entry));

@@ -46,6 +46,9 @@ pub(crate) struct KeptIndex {
     #[serde(flatten)]
     pub(crate) on: IndexOn,
     pub(crate) stage: Stage,
+    /// Partitions that may hold entries of rows which were rebuilt (`recover.rs`). Older builds ignore it.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    unswept: BTreeSet<PartitionId>,
 }
 
 /// The lifecycle stage of an index.

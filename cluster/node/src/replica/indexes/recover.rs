@@ -1,15 +1,18 @@
 //! Keeps indexes exact when a corrupt block held rows or index entries.
 //!
 //! Lost entries are derived from the rows, and the entries of lost rows are found in the indexes. Each takes a scan of one partition.
+//!
+//! If a row and its entry are both quarantined, the entry cannot be deleted with the row, and it returns if its block becomes readable
+//! again. Queries skip it. The catalogue marks the partition before the row changes, and a later sweep deletes such entries.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{Bound, Range};
 
 use bytes::Bytes;
-use engine::Direction;
 use engine::world::World;
+use engine::{Batch, Direction, Expected};
 
-use super::{ENTRIES, Stage, prefix};
+use super::{ENTRIES, KeptIndex, Stage, prefix};
 use crate::documents::key_of;
 use crate::replica::{PREFIX_BYTES, Refusal, Replica, engine_key, keys_of};
 use crate::ring::PartitionId;
@@ -61,5 +64,70 @@ impl<W: World> Replica<W> {
             }
         }
         Ok(derived)
+    }
+
+    fn are_entries_quarantined(&self, partition: PartitionId, index: u64) -> bool {
+        let (from, until) = self.bounds(partition, index);
+        let mut ranges = self.db.quarantined().into_iter().flat_map(|block| block.ranges);
+        ranges.any(|(start, end)| start < until && end.is_none_or(|end| from < end))
+    }
+
+    /// Marks the indexes in which [`Self::entries_of_rows`] may miss entries of a partition.
+    pub(crate) async fn mark_unreadable_entries(&self, partition: PartitionId) -> Result<(), Refusal> {
+        if !self.model.has_indexes() {
+            return Ok(());
+        }
+        let catalogue = self.catalogue().await?;
+        let mut indexes = catalogue.indexes.clone();
+        for index in indexes.iter_mut().filter(|index| self.are_entries_quarantined(partition, index.id)) {
+            index.unswept.insert(partition);
+        }
+        if indexes == catalogue.indexes {
+            return Ok(());
+        }
+        self.write_catalogue(catalogue, indexes, Batch::new()).await
+    }
+
+    /// Deletes the stale entries of the marked partitions that are readable. Returns whether no mark is left.
+    pub(crate) async fn sweep_entries(&self) -> Result<bool, Refusal> {
+        let catalogue = self.catalogue().await?;
+        let mut indexes = catalogue.indexes.clone();
+        for index in &mut indexes {
+            for partition in index.unswept.clone() {
+                if !self.are_entries_quarantined(partition, index.id) {
+                    self.sweep_partition(index, partition).await?;
+                    index.unswept.remove(&partition);
+                }
+            }
+        }
+        let is_done = indexes.iter().all(|index| index.unswept.is_empty());
+        if indexes != catalogue.indexes {
+            self.write_catalogue(catalogue, indexes, Batch::new()).await?;
+        }
+        Ok(is_done)
+    }
+
+    async fn sweep_partition(&self, index: &KeptIndex, partition: PartitionId) -> Result<(), Refusal> {
+        let (from, until) = self.bounds(partition, index.id);
+        let (prefix_bytes, range) = (from.len(), (Bound::Included(from), Bound::Excluded(until)));
+        let of_read = |error| Refusal::of_read(&error);
+        let mut entries = self.db.iterate(range, Direction::Forward, &self.db.snapshot()).map_err(of_read)?;
+        while let Some((entry_key, _)) = entries.next().await.map_err(of_read)? {
+            let entry = entry_key.slice(prefix_bytes..);
+            let Some(key) = key_of(&entry) else { continue };
+            let row_key = engine_key(self.placement.keyspace(), partition, &key);
+            let (document, unchanged) = match self.db.get(&row_key).await.map_err(of_read)? {
+                Some(row) => (self.decode(row.value)?.row.value, Expected::At(row.sequence)),
+                None => (None, Expected::Absent),
+            };
+            let is_stale = document.is_none_or(|document| !index.on.entries(&key, &document).contains_key(&entry));
+            // A client write may have deleted the entry since the snapshot.
+            if is_stale && self.db.get(&entry_key).await.map_err(of_read)?.is_some() {
+                let batch = Batch::new().delete(entry_key).require(row_key, unchanged);
+                self.db.write(batch).await.map_err(|error| Refusal::of_write(&error))?;
+                tracing::debug!("deleted a stale entry of index {} in partition {partition}", index.id);
+            }
+        }
+        Ok(())
     }
 }

@@ -1,0 +1,35 @@
+name: "generated from seed 1141074"
+about: >-
+  Cluster, workload and faults are generated from the seed; expectations follow from the consistency levels,
+  disk damage and clocks.
+seed: 1141074
+cluster: { nodes: 4, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 4096, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false, gc_grace: 4s }
+models: [keys, documents, cells]
+operator: { backups: false, foreign_node: false, accepts_loss: false, reopens: true }
+network: { latency: { median: 5ms, p99: 10ms }, loss: 0.1%, duplicate: 0% }
+disk: { latency: { median: 80us, p99: 4ms }, survival: random }
+workload:
+  clients: 4
+  duration: 10s
+  timeout: 2s
+  consistency: { read: quorum, write: quorum, delete: quorum }
+  target: documents
+  remembers: true
+  rate: 60/s
+  keys: { count: 200, distribution: uniform }
+  mix: { read: 35, write: 60, delete: 5 }
+  value_bytes: 16..16
+  coordinators: any
+faults:
+  - { at: 4.834587s, for: 1s, metadata: transfer_leader }
+  - { at: 4.493924s, for: 2.869932s, misdirected_read: { node: n3 } }
+expect:
+  lost_writes: 0
+  stale_reads: 0
+  resurrections: 0
+  monotonic_reads: 0
+  read_your_writes: 0
+  linearizable: true
+  converged: true
+  recovers_within: 4s
+at_least: { read: 0, write: 0, delete: 0, torn_tails: 0, interrupted_recoveries: 0 }
