@@ -158,6 +158,8 @@ pub(super) struct Participant<W: ClusterWorld> {
     founding: Option<(Founding, oneshot::Sender<Reply>)>,
     /// A pending request to recover from quorum loss.
     recovering: Option<oneshot::Sender<Reply>>,
+    /// Requests that have changed the cluster id. Their callers read it next, so the reply waits until the status is published.
+    pub(super) awaiting_view: Vec<oneshot::Sender<Reply>>,
     successors: Successors,
     acknowledged: Acknowledged,
     /// Whether this disk has lost log entries that it acknowledged.
@@ -231,6 +233,7 @@ impl<W: ClusterWorld> Participant<W> {
             compared_every,
             founding: None,
             recovering: None,
+            awaiting_view: Vec::new(),
             successors: Successors::default(),
             acknowledged: Acknowledged::default(),
             is_rolled_back: false,

@@ -9,6 +9,7 @@ use tokio::sync::mpsc;
 
 use super::{Shared, view};
 use crate::metadata::member::{Event, Participant, Stopped, TICK};
+use crate::metadata::records::{Answer, Reply};
 use crate::world::ClusterWorld;
 
 pub(super) async fn run<W: ClusterWorld>(
@@ -92,6 +93,9 @@ pub(super) async fn run<W: ClusterWorld>(
             tracing::info!("{leader} is the metadata leader in term {}", next.status.term);
         }
         shared.view.store(Arc::new(next));
+        for reply in participant.awaiting_view.drain(..) {
+            let _ = reply.send(Reply::Done(Answer::Founded));
+        }
         if let Some(closed) = closing {
             let _ = closed.send(participant.close().await);
             return;

@@ -125,7 +125,7 @@ impl<W: ClusterWorld> Participant<W> {
                 self.meet_members();
                 self.keep_founding().await?;
                 self.tell_of_founding();
-                let _ = reply.send(Reply::Done(Answer::Founded));
+                self.awaiting_view.push(reply);
             }
             Err(error) => drop(reply.send(Reply::refused(ErrorCode::InvalidRequest, &error.to_string()))),
         }

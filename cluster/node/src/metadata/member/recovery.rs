@@ -14,7 +14,7 @@ use std::time::Duration;
 use engine::world::Clock;
 
 use super::{Participant, Stopped};
-use crate::metadata::records::{Answer, Reply};
+use crate::metadata::records::Reply;
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
 use crate::outcome::ErrorCode;
@@ -55,7 +55,7 @@ impl<W: ClusterWorld> Participant<W> {
         } else {
             self.go_on_alone(|_| ()).await?;
         }
-        let _ = reply.send(Reply::Done(Answer::Founded));
+        self.awaiting_view.push(reply);
         Ok(())
     }
 

@@ -14,7 +14,7 @@ use engine::world::{Clock, Instant};
 use tokio::sync::oneshot;
 
 use super::{Participant, Stopped};
-use crate::metadata::records::{Answer, Founding, Reply, Request};
+use crate::metadata::records::{Founding, Reply, Request};
 use crate::outcome::ErrorCode;
 use crate::raft::{Machine, Outputs, Stored};
 use crate::wire::GroupMessage;
@@ -103,7 +103,7 @@ impl<W: ClusterWorld> Participant<W> {
             self.successors = Successors { is_joining: true, ..Successors::default() };
             self.reads.clear();
         }
-        let _ = reply.send(Reply::Done(Answer::Founded));
+        self.awaiting_view.push(reply);
         Ok(())
     }
 }
