@@ -164,6 +164,8 @@ pub(super) struct Participant<W: ClusterWorld> {
     acknowledged: Acknowledged,
     /// Whether this disk has lost log entries that it acknowledged.
     pub(super) is_rolled_back: bool,
+    /// An applied entry that the leader has replaced.
+    contradicted: Option<u64>,
     /// A pending request to reset this disk, which is a stale copy.
     beginning_anew: Option<oneshot::Sender<u64>>,
     /// Callers waiting for all applied state to be persisted.
@@ -237,6 +239,7 @@ impl<W: ClusterWorld> Participant<W> {
             successors: Successors::default(),
             acknowledged: Acknowledged::default(),
             is_rolled_back: false,
+            contradicted: None,
             beginning_anew: None,
             copying: Vec::new(),
             addresses: Addresses::default(),
@@ -410,6 +413,9 @@ impl<W: ClusterWorld> Participant<W> {
     ///
     /// If `is_due`, applied state is persisted now instead of with the next write.
     pub(super) async fn carry_out(&mut self, is_due: bool) -> Result<(), Stopped> {
+        if let Some(index) = self.contradicted {
+            return Err(Diverged::State { index }.into());
+        }
         self.found().await?;
         self.keep_address().await?;
         self.recover().await?;

@@ -99,6 +99,16 @@ impl Machine {
             && message.term >= self.hard_state.term
     }
 
+    /// The first entry up to `applied` that a current leader's `message` would replace. Raft rules that out unless a disk lost entries.
+    pub(crate) fn first_contradiction(&self, message: &Message, applied: u64) -> Option<u64> {
+        let MessageBody::Append { previous_index, previous_term, entries, .. } = &message.body else { return None };
+        let mut terms = [(*previous_index, *previous_term)]
+            .into_iter()
+            .chain(entries.iter().map(|entry| (entry.index, entry.term)));
+        let (index, _) = terms.find(|(index, term)| self.log.term_at(*index).is_some_and(|own| own != *term))?;
+        (index <= applied && message.term >= self.hard_state.term).then_some(index)
+    }
+
     pub(super) fn on_append(
         &mut self,
         from: NodeId,
@@ -216,5 +226,24 @@ impl Machine {
                 self.send_entries(node, true);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::raft::{Body, HardState, Settings, Stored};
+
+    #[test]
+    fn only_a_current_leader_that_replaces_an_applied_entry_is_a_contradiction() {
+        let entry = |index, term| Entry { index, term, body: Body::Empty };
+        let (hard_state, entries) = (HardState { term: 3, vote: None }, vec![entry(1, 1), entry(2, 3)]);
+        let machine = Machine::new(NodeId(1), Settings::default(), Stored { hard_state, entries, ..Stored::default() });
+        let found = |term, applied| {
+            let entries = vec![entry(2, term)];
+            let body = MessageBody::Append { previous_index: 1, previous_term: 1, entries, committed: 1 };
+            machine.first_contradiction(&Message { from: NodeId(2), to: NodeId(1), term, body }, applied)
+        };
+        assert_eq!([found(4, 2), found(4, 1), found(3, 2), found(2, 2)], [Some(2), None, None, None]);
     }
 }

@@ -60,9 +60,13 @@ impl<W: ClusterWorld> Participant<W> {
 
     /// Notices a rollback of this disk. From then on the member neither votes nor commits. It only tracks the leader, through which
     /// the node reports its address before it takes a new disk id.
+    ///
+    /// Also notices a leader that was elected with the vote of a rolled-back disk, and lacks entries that this member has applied.
     pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
         self.is_rolled_back |= self.machine.is_rolled_back(&message);
+        self.contradicted = self.contradicted.or(self.machine.first_contradiction(&message, self.applied));
         match message.body {
+            _ if self.contradicted.is_some() => None,
             _ if !self.is_rolled_back => Some(message),
             MessageBody::Heartbeat { round, .. } => {
                 Some(Message { body: MessageBody::Heartbeat { committed: 0, round }, ..message })
