@@ -106,8 +106,8 @@ pub enum NotDone {
 pub enum Diverged {
     /// The same entries produced a different state hash.
     #[error(
-        "the metadata at index {index} differs from the leader's; keep this disk for investigation, and \
-             restart the node with an empty one"
+        "the metadata at index {index} differs from the leader's; stop the node, move the `metadata` folder out of \
+             its data directory, and start it again"
     )]
     State {
         /// The log index.
