@@ -36,7 +36,7 @@ use crate::kinds::{self, wide::CellReclaimer};
 use crate::metadata::{Founding, Group};
 use crate::metrics::Metrics;
 use crate::outcome::{Failure, FailureKind};
-use crate::replica::{Epochs, Floors, NodeTime, Replica};
+use crate::replica::{Epochs, Floors, LoadError, NodeTime, Replica};
 use crate::ring::Placement;
 pub use crate::service::usual_folder as usual_backups_folder;
 use crate::service::{Admission, ReplicaService, ReplyTo, Service};
@@ -56,7 +56,10 @@ const DRAIN_POLL: Duration = Duration::from_millis(2);
 /// Loads the tombstone GC watermarks and the guarded time.
 async fn times<W: ClusterWorld>(world: &W, db: &Db<W>, config: &NodeConfig) -> Result<(Floors, NodeTime), StartError> {
     let floors = Floors::load(db, world.clock().now()).await;
-    let floors = floors.map_err(|refusal| StartError::PlacementRecord { reason: refusal.reason })?;
+    let floors = floors.map_err(|error| match error {
+        LoadError::Engine(error) => StartError::Engine(error),
+        LoadError::Malformed(_) => StartError::PlacementRecord { reason: error.to_string() },
+    })?;
     Ok((floors, NodeTime::load(world, db, config.max_clock_offset).await))
 }
 

@@ -62,7 +62,7 @@ pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
 pub(crate) use serve::{is_point_read, outdated, serve_replica};
 pub(crate) use time::NodeTime;
-pub(crate) use watermarks::Floors;
+pub(crate) use watermarks::{Floors, LoadError};
 
 /// A clock that stepped back across a restart can give two rows the same stamp. The row with the greater bytes wins everywhere.
 const TWICE: &str = "another write has the same timestamp because a clock was set back; write again";

@@ -99,16 +99,24 @@ impl Default for Floors {
     }
 }
 
+/// Why the stored watermarks cannot be loaded.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum LoadError {
+    #[error(transparent)]
+    Engine(#[from] engine::Error),
+    #[error("malformed GC watermark record {0}")]
+    Malformed(String),
+}
+
 impl Floors {
     /// Loads the persisted watermarks.
-    pub(crate) async fn load<W: World>(db: &Db<W>, now: Instant) -> Result<Self, Refusal> {
+    pub(crate) async fn load<W: World>(db: &Db<W>, now: Instant) -> Result<Self, LoadError> {
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
         let floors = Self::default();
-        let stored = db.scan(records, limits, &db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+        let stored = db.scan(records, limits, &db.snapshot()).await?;
         for (key, record) in stored.entries {
-            let unreadable =
-                || Refusal::definite(format!("malformed GC watermark record {}", super::readable_key(&key)));
+            let unreadable = || LoadError::Malformed(super::readable_key(&key));
             let (of, floor) = read(&key, &record.value, now).ok_or_else(unreadable)?;
             floors.put(of, floor);
         }

@@ -34,7 +34,7 @@ pub(super) struct Replica<W: World> {
 impl<W: World> Replica<W> {
     pub(super) async fn new(world: &W, db: Db<W>) -> Result<Self, RestoreError> {
         let watermarks = Floors::load(&db, world.clock().now()).await;
-        Ok(Self { watermarks: watermarks.map_err(|refusal| RestoreError::Unusable(refusal.reason))?, db })
+        Ok(Self { watermarks: watermarks.map_err(|error| RestoreError::Unusable(error.to_string()))?, db })
     }
 }
 
