@@ -4,7 +4,7 @@ origin: >-
   nothing had happened
 mechanism: >-
   A data directory restored from a copy serves its stale data, and forms a quorum with a replica that missed later
-  writes. The check of acknowledged indexes is off too, because it detects most of the same copies.
+  writes.
 check: lost writes; stale reads
 campaign: storm run over the library
 edits:
@@ -13,8 +13,3 @@ edits:
       self.disk == disk && self.starts >= starts && self.by != by
     with: |-
       self.disk == disk && self.starts >= starts && self.by == by
-  - item: Participant::hear_acknowledgements
-    replace: |-
-      index > self.machine.log().last_index()
-    with: |-
-      index == u64::MAX

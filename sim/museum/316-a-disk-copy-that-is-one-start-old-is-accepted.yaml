@@ -3,8 +3,7 @@ origin: "this design: incarnation numbers of disks"
 mechanism: >-
   A copy from just before the node's last start announces the incarnation that is already recorded, and an off-by-one
   accepts it. If the metadata leader has changed meanwhile, Raft does not detect the rollback either. The copy counts in
-  quorums without the writes that the disk acknowledged since. The check of acknowledged indexes is off too, because it
-  detects most of the same copies.
+  quorums without the writes that the disk acknowledged since.
 check: stale reads and durability
 campaign: ""
 blind: true
@@ -14,8 +13,3 @@ edits:
       self.starts >= starts
     with: |-
       self.starts > starts
-  - item: Participant::hear_acknowledgements
-    replace: |-
-      index > self.machine.log().last_index()
-    with: |-
-      index == u64::MAX
