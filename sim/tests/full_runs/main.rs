@@ -6,6 +6,7 @@
 //!   transactions   isolation levels hold, and write skew is observed where it is allowed
 //!   soundness      a disk image is verified, and a flipped bit is located
 //!   ledger         writes of every keyspace kind are found on disk, and excused when their only disk is wiped
+//!   forks          a rollback that forks the metadata costs no later write
 //!   expiry         expired values are purged from the disk
 //!   system         the database passes under the general harness
 //!   shrinking      a plan with its random choices made explicit gives the same run
@@ -21,6 +22,7 @@ mod cap;
 mod crashes;
 mod expiry;
 mod faults;
+mod forks;
 mod ledger;
 mod predictions;
 mod shrinking;

@@ -157,6 +157,7 @@ impl<W: ClusterWorld> NodeContext<W> {
             Level::OF_KEYSPACE => None,
             level => Some(Level::from_wire(level).map_err(invalid_level)?),
         };
+        self.check_not_diverged()?;
         // Both futures are boxed to keep the future of every other request small.
         let waited = match self.coordinator().placement().epoch() {
             0 => Box::pin(self.wait_for_cluster(route.timeout)).await?,

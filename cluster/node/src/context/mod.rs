@@ -95,12 +95,12 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// Observes a peer's epoch, and fetches its placement if it is a newer epoch of this cluster. Returns whether the peer is in this
-    /// cluster.
+    /// cluster. None is, once this node's metadata has diverged.
     pub(crate) fn observe_epoch(&self, node: NodeId, cluster: u64, epoch: u64) -> bool {
         let Some(group) = &self.group else { return cluster == 0 };
         let known = group.placement();
         // A node without a cluster does not join this way: its disk may be new and must be admitted first.
-        let is_ours = cluster != 0 && cluster == known.cluster();
+        let is_ours = cluster != 0 && cluster == known.cluster() && group.check_not_diverged().is_ok();
         if is_ours
             && epoch > known.epoch()
             && let Some(learning) = group.learn_placement(node)
@@ -108,6 +108,11 @@ impl<W: ClusterWorld> NodeContext<W> {
             drop(self.world.tasks().spawn("a newer placement", learning));
         }
         is_ours
+    }
+
+    /// See [`Group::check_not_diverged`].
+    pub(crate) fn check_not_diverged(&self) -> Result<(), Failure> {
+        self.group.as_ref().map_or(Ok(()), Group::check_not_diverged)
     }
 
     /// Whether this node has applied the metadata of the epoch in which it serves.

@@ -346,6 +346,10 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.
     pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], body: &Body) {
+        // The others would accept this node's hints and repairs as soon as they reach the same epoch number.
+        if self.replica.epochs().have_diverged() {
+            return;
+        }
         let frame = wire::encode_to_replica(&self.placement, exchange.number(), body.clone());
         let buggify = self.world.buggify();
         let first = if buggify.fires("replicas are asked in another order") { to.len() / 2 } else { 0 };

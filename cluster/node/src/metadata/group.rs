@@ -10,14 +10,15 @@
 //! A change is applied at most once, however often it is retried. If the request times out after a leader may have accepted it,
 //! the outcome is `unknown`.
 
+mod rollback;
 mod task;
 
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::path::Path;
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
@@ -88,6 +89,11 @@ struct Shared<W: ClusterWorld> {
     /// Whether this node's disk has lost log entries that it acknowledged.
     is_rolled_back: AtomicBool,
     rollback_bell: Notify,
+    /// Whether the metadata has matched a leader's since the node started.
+    matches_leader: AtomicBool,
+    match_bell: Notify,
+    /// How the metadata differs from the leader's, if it does.
+    diverged: Arc<OnceLock<String>>,
     /// Incarnation number of this node's disk.
     starts: AtomicU64,
     /// Whether the node started from a restored backup that had not rejoined a cluster yet.
@@ -160,6 +166,9 @@ impl<W: ClusterWorld> Group<W> {
             moved: ArcSwapOption::empty(),
             is_rolled_back: AtomicBool::new(false),
             rollback_bell: Notify::new(),
+            matches_leader: AtomicBool::new(false),
+            match_bell: Notify::new(),
+            diverged: Arc::default(),
             starts: AtomicU64::new(starts),
             is_restored,
             has_disk_failed: AtomicBool::new(false),
@@ -273,15 +282,22 @@ impl<W: ClusterWorld> Group<W> {
         documents.remove(name).map(serde_json::from_value).transpose().map_err(unreadable)
     }
 
-    /// Fetches the placement from a node in a newer epoch, unless a fetch is already in flight.
+    /// Fetches the placement because `from` is in a newer epoch, unless a fetch is already in flight. The leader is asked first, since
+    /// the metadata of `from` may have diverged.
     pub(crate) fn learn_placement(&self, from: NodeId) -> Option<impl Future<Output = ()> + Send + use<W>> {
         if self.shared.is_learning.swap(true, Ordering::Relaxed) {
             return None;
         }
         let group = self.clone();
         Some(async move {
-            let request = Request::Read { prefix: PLACEMENT_PREFIX.to_string(), after: String::new(), stale: true };
-            let reply = group.ask_other(from, &request, ((0, 0), 0), PATIENCE).await;
+            let read = |stale| Request::Read { prefix: PLACEMENT_PREFIX.to_string(), after: String::new(), stale };
+            let reply = if group.view().status.leader.is_some()
+                && let Ok(answer) = group.request(read(false), (0, 0), PATIENCE).await
+            {
+                Reply::Done(answer)
+            } else {
+                group.ask_other(from, &read(true), ((0, 0), 0), PATIENCE).await
+            };
             group.shared.is_learning.store(false, Ordering::Relaxed);
             if let Reply::Done(answer) = reply {
                 group.hear_placement_documents(answer);
@@ -381,29 +397,6 @@ impl<W: ClusterWorld> Group<W> {
     /// The current incarnation number of this node's disk.
     pub(crate) fn starts(&self) -> u64 {
         self.shared.starts.load(Ordering::Acquire)
-    }
-
-    /// Whether this node's disk has lost log entries that it acknowledged, and so may have lost rows too.
-    pub(crate) fn is_rolled_back(&self) -> bool {
-        self.shared.is_rolled_back.load(Ordering::Acquire)
-    }
-
-    /// Waits until [`Self::is_rolled_back`]. Only one task may wait.
-    pub(crate) async fn rolled_back(&self) {
-        while !self.is_rolled_back() {
-            self.shared.rollback_bell.notified().await;
-        }
-    }
-
-    /// Discards the cluster state and takes a new disk id, which it returns. Used when the disk is a stale copy, whose metadata
-    /// may be far out of date.
-    pub(crate) async fn begin_anew(&self) -> Option<u64> {
-        let (done, disk) = oneshot::channel();
-        self.shared.inbox.send(Event::BeginAnew(done)).await.ok()?;
-        let disk = disk.await.ok()?;
-        self.shared.starts.store(1, Ordering::Release);
-        self.shared.is_rolled_back.store(false, Ordering::Release);
-        Some(disk)
     }
 
     /// Whether this node started from a restored backup, so that the placement on its disk cannot be trusted.

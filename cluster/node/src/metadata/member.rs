@@ -36,6 +36,7 @@ use self::rejoin::Successors;
 use self::requests::refused;
 pub(super) use self::restored::Restored;
 use super::acknowledged::Acknowledged;
+use super::comparison::Comparison;
 use super::outcome::RULES;
 use super::records::{Answer, Command, Founding, Member, Proposal, Reply, Request, Stranger};
 use super::state::{Diverged, Metadata, NotDone};
@@ -164,8 +165,7 @@ pub(super) struct Participant<W: ClusterWorld> {
     acknowledged: Acknowledged,
     /// Whether this disk has lost log entries that it acknowledged.
     pub(super) is_rolled_back: bool,
-    /// An applied entry that the leader has replaced.
-    contradicted: Option<u64>,
+    comparison: Comparison,
     /// A pending request to reset this disk, which is a stale copy.
     beginning_anew: Option<oneshot::Sender<u64>>,
     /// Callers waiting for all applied state to be persisted.
@@ -239,7 +239,7 @@ impl<W: ClusterWorld> Participant<W> {
             successors: Successors::default(),
             acknowledged: Acknowledged::default(),
             is_rolled_back: false,
-            contradicted: None,
+            comparison: Comparison::default(),
             beginning_anew: None,
             copying: Vec::new(),
             addresses: Addresses::default(),
@@ -344,7 +344,8 @@ impl<W: ClusterWorld> Participant<W> {
             _ => {}
         }
         self.hear_acknowledgements(acknowledgements);
-        if let Some(message) = message.into_message(from, self.node).and_then(|message| self.screen(message)) {
+        let message = message.into_message(from, self.node);
+        if let Some(message) = message.and_then(|message| self.screen(message, acknowledgements.leader)) {
             let outputs = self.machine.receive(message);
             self.outputs.and_then(outputs);
         }
@@ -413,7 +414,7 @@ impl<W: ClusterWorld> Participant<W> {
     ///
     /// If `is_due`, applied state is persisted now instead of with the next write.
     pub(super) async fn carry_out(&mut self, is_due: bool) -> Result<(), Stopped> {
-        if let Some(index) = self.contradicted {
+        if let Some(index) = self.comparison.differs_at {
             return Err(Diverged::State { index }.into());
         }
         self.found().await?;
@@ -544,6 +545,7 @@ impl<W: ClusterWorld> Participant<W> {
             }
             self.metadata.sweep(index);
             self.applied = index;
+            self.comparison.applied(self.state_hash());
             self.hashes.insert(index, self.metadata.hash());
             if self.hashes.len() as u64 > 2 * COMPARED_EVERY {
                 self.hashes.pop_first();

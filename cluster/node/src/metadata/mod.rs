@@ -19,6 +19,7 @@
 
 mod acknowledged;
 mod check;
+mod comparison;
 mod disks;
 mod error_codes;
 mod gates;

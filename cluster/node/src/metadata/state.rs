@@ -106,8 +106,8 @@ pub enum NotDone {
 pub enum Diverged {
     /// The same entries produced a different state hash.
     #[error(
-        "the metadata at index {index} differs from the leader's; stop the node, move the `metadata` folder out of \
-             its data directory, and start it again"
+        "the metadata at index {index} differs from the leader's, so this node has stopped serving; keep its data \
+         directory, and follow the runbook \"Diverged metadata\""
     )]
     State {
         /// The log index.

@@ -102,10 +102,12 @@ impl Machine {
     /// The first entry up to `applied` that a current leader's `message` would replace. Raft rules that out unless a disk lost entries.
     pub(crate) fn first_contradiction(&self, message: &Message, applied: u64) -> Option<u64> {
         let MessageBody::Append { previous_index, previous_term, entries, .. } = &message.body else { return None };
-        let mut terms = [(*previous_index, *previous_term)]
-            .into_iter()
-            .chain(entries.iter().map(|entry| (entry.index, entry.term)));
-        let (index, _) = terms.find(|(index, term)| self.log.term_at(*index).is_some_and(|own| own != *term))?;
+        let index = if self.log.term_at(*previous_index).is_some_and(|own| own != *previous_term) {
+            *previous_index
+        } else {
+            // Compare whole entries: a rolled-back voter can elect a second leader in the same term.
+            entries.iter().find(|entry| self.log.entry(entry.index).is_some_and(|own| own != *entry))?.index
+        };
         (index <= applied && message.term >= self.hard_state.term).then_some(index)
     }
 
@@ -245,5 +247,8 @@ mod tests {
             machine.first_contradiction(&Message { from: NodeId(2), to: NodeId(1), term, body }, applied)
         };
         assert_eq!([found(4, 2), found(4, 1), found(3, 2), found(2, 2)], [Some(2), None, None, None]);
+        let entries = vec![Entry { body: Body::Command("other".into()), ..entry(2, 3) }];
+        let body = MessageBody::Append { previous_index: 1, previous_term: 1, entries, committed: 1 };
+        assert_eq!(machine.first_contradiction(&Message { from: NodeId(2), to: NodeId(1), term: 3, body }, 2), Some(2));
     }
 }

@@ -69,6 +69,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
 
     async fn serve(&self, from: NodeId, message: Message) -> Result<ReplicaReply, Failure> {
         let context = &self.context;
+        context.check_not_diverged()?;
         if let Some(group) = context.group.as_ref().filter(|group| is_behind(group, &message)) {
             // Boxed to keep the future of every other request small.
             Box::pin(self.catch_up(group, from, &message)).await;

@@ -7,6 +7,7 @@
 //! ```
 //!
 //! Requests wait briefly for the confirmation and are then rejected until it arrives, because a stale copy must not count in any quorum.
+//! Nor must a node whose metadata has diverged, so the confirmation also waits for a comparison with the leader's.
 //!
 //! A snapshot taken since the last start has the current incarnation. It is replaced likewise, at any time, if another member shows
 //! that it lacks log entries that the disk acknowledged.
@@ -180,6 +181,11 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
             if let Some(own) = start.successor(self.client) {
                 self.start = Some(persist(&self.context, own).await);
                 return Next::Continue;
+            }
+            tokio::select! {
+                biased;
+                () = self.group.rolled_back() => return Next::Continue,
+                () = self.group.matches_leader() => {}
             }
             self.context.coordinator().replica().epochs().is_known();
             // If the write fails, the next start announces this incarnation again.

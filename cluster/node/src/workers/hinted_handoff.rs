@@ -74,6 +74,10 @@ impl<W: ClusterWorld> Worker for HintReplay<W> {
     const NAME: &str = "replaying hints";
 
     async fn step(&mut self) -> Next {
+        // Until then the disk may be an old copy, or have rows of a diverged epoch.
+        if !self.context.coordinator().replica().epochs().is_confirmed() {
+            return Next::Sleep(REPLAY_INTERVAL);
+        }
         for (node, _) in self.hints.nodes() {
             let _ = self.give_to(node).await;
         }

@@ -122,6 +122,8 @@ async fn offer<W: ClusterWorld>(
         let (coordinator, began) = (context.coordinator_for(keyspace)?, context.world.clock().now());
         let (page, _) = coordinator.replica().stored_page(partition, from).await.ok()?;
         if !page.rows.is_empty() {
+            // The rows of an unconfirmed disk may be of a diverged epoch.
+            coordinator.replica().enter().await.ok()?;
             let rows = page.rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
             let heal = Body::ReplicaHeal(ReplicaHeal { rows });
             for replica in coordinator.placement().concerned(partition).iter() {

@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 use super::{Shared, view};
 use crate::metadata::member::{Event, Participant, Stopped, TICK};
 use crate::metadata::records::{Answer, Reply};
+use crate::metadata::state::Diverged;
 use crate::world::ClusterWorld;
 
 pub(super) async fn run<W: ClusterWorld>(
@@ -86,6 +87,11 @@ pub(super) async fn run<W: ClusterWorld>(
         if participant.is_rolled_back {
             shared.is_rolled_back.store(true, Ordering::Release);
             shared.rollback_bell.notify_one();
+        }
+        if let Err(Stopped::Diverged(diverged @ Diverged::State { .. })) = &done {
+            let _ = shared.diverged.set(diverged.to_string());
+        } else if participant.matches_leader() && !shared.matches_leader.swap(true, Ordering::AcqRel) {
+            shared.match_bell.notify_one();
         }
         next.status.stopped = done.err().map(|stopped| stopped.reason());
         let is_over = next.status.stopped.is_some();

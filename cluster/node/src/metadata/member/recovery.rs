@@ -14,6 +14,7 @@ use std::time::Duration;
 use engine::world::Clock;
 
 use super::{Participant, Stopped};
+use crate::metadata::comparison::Comparison;
 use crate::metadata::records::Reply;
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
@@ -74,6 +75,7 @@ impl<W: ClusterWorld> Participant<W> {
         let stored = Stored { hard_state: HardState { term, vote: None }, snapshot, entries: Vec::new() };
         self.machine = Machine::new(self.node, self.settings, stored);
         (self.applied, self.is_new, self.asked, self.compared) = (index, true, 0, 0);
+        self.comparison = Comparison::default();
         self.hashes.clear();
         self.strangers.clear();
         self.meet_members();
@@ -96,6 +98,7 @@ impl<W: ClusterWorld> Participant<W> {
         self.restored = None;
         self.machine = Machine::new(self.node, self.settings, Stored::default());
         (self.metadata, self.applied, self.asked, self.compared) = (Metadata::default(), 0, 0, 0);
+        self.comparison = Comparison::default();
         self.hashes.clear();
         self.heard.clear();
         self.strangers.clear();

@@ -14,6 +14,7 @@ use engine::world::{Clock, Instant};
 use tokio::sync::oneshot;
 
 use super::{Participant, Stopped};
+use crate::metadata::comparison::Comparison;
 use crate::metadata::records::{Founding, Reply, Request};
 use crate::outcome::ErrorCode;
 use crate::raft::{Machine, Outputs, Stored};
@@ -102,6 +103,7 @@ impl<W: ClusterWorld> Participant<W> {
             (self.identity.cluster, self.is_new, self.outputs) = (cluster, false, Outputs::default());
             self.successors = Successors { is_joining: true, ..Successors::default() };
             self.reads.clear();
+            self.comparison = Comparison::default();
         }
         self.awaiting_view.push(reply);
         Ok(())

@@ -5,7 +5,7 @@ use super::Participant;
 use crate::metadata::CLUSTER_VERSION;
 use crate::metadata::acknowledged::Acknowledged;
 use crate::raft::{Message, MessageBody};
-use crate::wire::Acknowledgements;
+use crate::wire::{Acknowledgements, StateHash};
 use crate::world::ClusterWorld;
 
 impl<W: ClusterWorld> Participant<W> {
@@ -32,7 +32,7 @@ impl<W: ClusterWorld> Participant<W> {
     /// The acknowledgements to send with a message.
     pub(super) fn acknowledgements_for(&self, message: &Message, to_disk: u64) -> Acknowledgements {
         let is_to_voter = self.machine.log().membership().0.is_voter(message.to);
-        match message.body {
+        let disks = match message.body {
             MessageBody::PreVoted { .. } | MessageBody::Voted { .. } => self.acknowledged.of_all(),
             MessageBody::Heartbeat { .. } if is_to_voter && self.acknowledged.is_due() => self.acknowledged.of_all(),
             MessageBody::Heartbeat { .. }
@@ -41,7 +41,19 @@ impl<W: ClusterWorld> Participant<W> {
             | MessageBody::PreVote { .. }
             | MessageBody::Vote { .. } => self.acknowledged.of_disk(message.to, to_disk),
             _ => Acknowledgements::default(),
-        }
+        };
+        let has_hash =
+            matches!(message.body, MessageBody::Heartbeat { .. }) && self.metadata.version() >= CLUSTER_VERSION;
+        Acknowledgements { leader: has_hash.then(|| self.state_hash()), ..disks }
+    }
+
+    pub(super) fn state_hash(&self) -> StateHash {
+        StateHash { index: self.applied, hash: self.metadata.hash() }
+    }
+
+    /// Whether this member's metadata is known to be of the same history as the leader's.
+    pub(in crate::metadata) fn matches_leader(&self) -> bool {
+        self.comparison.has_matched || self.machine.is_leader()
     }
 
     /// Must precede the message that carried them, whose entries would hide the rollback.
@@ -62,11 +74,18 @@ impl<W: ClusterWorld> Participant<W> {
     /// the node reports its address before it takes a new disk id.
     ///
     /// Also notices a leader that was elected with the vote of a rolled-back disk, and lacks entries that this member has applied.
-    pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
+    pub(super) fn screen(&mut self, message: Message, leader: Option<StateHash>) -> Option<Message> {
         self.is_rolled_back |= self.machine.is_rolled_back(&message);
-        self.contradicted = self.contradicted.or(self.machine.first_contradiction(&message, self.applied));
+        // These members are about to replace their metadata.
+        let is_replaced = self.is_rolled_back || self.restored.is_some() || self.successors.is_joining;
+        if matches!(message.body, MessageBody::Heartbeat { .. }) && !is_replaced {
+            self.comparison.hear(leader, self.state_hash());
+        }
+        if let Some(index) = self.machine.first_contradiction(&message, self.applied) {
+            self.comparison.differs_at = Some(index);
+        }
         match message.body {
-            _ if self.contradicted.is_some() => None,
+            _ if self.comparison.differs_at.is_some() => None,
             _ if !self.is_rolled_back => Some(message),
             MessageBody::Heartbeat { round, .. } => {
                 Some(Message { body: MessageBody::Heartbeat { committed: 0, round }, ..message })

@@ -257,6 +257,18 @@ pub(crate) struct Acknowledgements {
     pub(crate) cluster: u64,
     #[prost(message, repeated, tag = "104")]
     pub(crate) disks: Vec<Acknowledgement>,
+    /// In a heartbeat: what the leader has applied. Not stored.
+    #[prost(message, optional, tag = "105")]
+    pub(crate) leader: Option<StateHash>,
+}
+
+/// The hash of a member's metadata at an applied index.
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+pub(crate) struct StateHash {
+    #[prost(uint64, tag = "1")]
+    pub(crate) index: u64,
+    #[prost(fixed64, tag = "2")]
+    pub(crate) hash: u64,
 }
 
 /// One disk of [`Acknowledgements`].
@@ -278,7 +290,8 @@ impl Acknowledgement {
 
 impl Acknowledgements {
     pub(crate) fn append_to(&self, frame: Bytes) -> Bytes {
-        if self.disks.is_empty() { frame } else { [&frame[..], &prost::Message::encode_to_vec(self)].concat().into() }
+        let is_empty = self.disks.is_empty() && self.leader.is_none();
+        if is_empty { frame } else { [&frame[..], &prost::Message::encode_to_vec(self)].concat().into() }
     }
 
     pub(crate) fn of(frame: &[u8]) -> Self {
@@ -516,7 +529,8 @@ mod tests {
     #[test]
     fn acknowledgements_do_not_disturb_the_frame_that_carries_them() {
         let plain = crate::wire::encode(0, 0, crate::wire::Body::Group(Box::default()));
-        let sent = Acknowledgements { cluster: 51, disks: vec![Acknowledgement::new(NodeId(1), 7, 40)] };
+        let leader = Some(StateHash { index: 41, hash: 9 });
+        let sent = Acknowledgements { cluster: 51, disks: vec![Acknowledgement::new(NodeId(1), 7, 40)], leader };
         let frame = sent.append_to(plain.clone());
         assert_eq!((Acknowledgements::of(&frame), Acknowledgements::of(&plain)), (sent, Acknowledgements::default()));
         assert_eq!(crate::wire::decode(frame), crate::wire::decode(plain));

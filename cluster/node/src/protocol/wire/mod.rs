@@ -28,7 +28,7 @@ use crate::ring::{DATA_KEYSPACE, Placement};
 
 pub use cells::*;
 pub use documents::*;
-pub(crate) use group::{Acknowledgement, Acknowledgements, Responder};
+pub(crate) use group::{Acknowledgement, Acknowledgements, Responder, StateHash};
 pub use group::{Entry, GroupMessage, Members, Restored, Said, Stranger};
 pub use messages::*;
 pub use operators::*;

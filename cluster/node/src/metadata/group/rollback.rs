@@ -1,0 +1,56 @@
+//! What the rest of the node learns about rollbacks: of its own disk, or of a voter that has forked the metadata log.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, OnceLock};
+
+use tokio::sync::oneshot;
+
+use super::Group;
+use crate::metadata::member::Event;
+use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::world::ClusterWorld;
+
+impl<W: ClusterWorld> Group<W> {
+    /// Whether this node's disk has lost log entries that it acknowledged, and so may have lost rows too.
+    pub(crate) fn is_rolled_back(&self) -> bool {
+        self.shared.is_rolled_back.load(Ordering::Acquire)
+    }
+
+    /// Waits until [`Self::is_rolled_back`]. Only one task may wait.
+    pub(crate) async fn rolled_back(&self) {
+        while !self.is_rolled_back() {
+            self.shared.rollback_bell.notified().await;
+        }
+    }
+
+    /// Discards the cluster state and takes a new disk id, which it returns. Used when the disk is a stale copy, whose metadata
+    /// may be far out of date.
+    pub(crate) async fn begin_anew(&self) -> Option<u64> {
+        let (done, disk) = oneshot::channel();
+        self.shared.inbox.send(Event::BeginAnew(done)).await.ok()?;
+        let disk = disk.await.ok()?;
+        self.shared.starts.store(1, Ordering::Release);
+        self.shared.is_rolled_back.store(false, Ordering::Release);
+        Some(disk)
+    }
+
+    /// Waits until this node's metadata has matched the leader's. Only one task may wait.
+    pub(crate) async fn matches_leader(&self) {
+        while !self.shared.matches_leader.load(Ordering::Acquire) {
+            self.shared.match_bell.notified().await;
+        }
+    }
+
+    /// The cell that is set when this node's metadata diverges.
+    pub(crate) fn divergence(&self) -> Arc<OnceLock<String>> {
+        self.shared.diverged.clone()
+    }
+
+    /// Fails if this node's metadata has diverged from the leader's. Its epochs and keyspace ids then mean something else to the other
+    /// nodes, and its ballots could outrank their later writes, so it must exchange no rows with them.
+    pub(crate) fn check_not_diverged(&self) -> Result<(), Failure> {
+        self.shared.diverged.get().map_or(Ok(()), |reason| {
+            Err(Failure::not_applied(FailureKind::Refused, reason.clone()).with_code(ErrorCode::NoCluster))
+        })
+    }
+}

@@ -1,0 +1,42 @@
+//! A rolled-back voter and a lagging one form a majority, while the only voter that knows better is away.
+//!
+//! The two cannot notice it, so they serve without what the rollback destroyed, and the metadata forks. When the third returns, its
+//! rows have ballots of a higher epoch. They must not replace what was written meanwhile.
+
+use reports::facts::{ExpectationFact, Held};
+
+const CRASH: &str = "{ at: 9s, crash: { node: n1, down: 7s } }";
+const PARTITION: &str = "{ at: 9s, for: 7s, partition: [[n1], [n2, n3]] }";
+
+/// Runs `faults` on a cluster whose n3 is down from 3 s to 9.5 s.
+fn run(faults: &[&str], expect: &str, seed: u64) -> Vec<ExpectationFact> {
+    let text = format!(
+        "name: a\nabout: b\ncluster: {{ nodes: 3, replication: 3, partitions: 8, metadata: true }}\n\
+         network: {{ latency: {{ median: 1ms, p99: 5ms }} }}\n\
+         workload: {{ clients: 10, duration: 22s, rate: 100/s, target: registers,\n\
+           keys: {{ count: 200, distribution: uniform }}, mix: {{ read: 50, write: 50 }} }}\n\
+         faults: [{{ at: 3s, crash: {{ node: n3, down: 6500ms }} }}, {}]\nexpect: {{ {expect} }}\n",
+        faults.join(", ")
+    );
+    sim::run::run(&sim::scenario::parse("x.yaml", &text).expect("a valid scenario"), seed).facts.expectations
+}
+
+#[test]
+fn the_returning_voter_replaces_no_later_write() {
+    for (away, seed) in [(CRASH, 1), (CRASH, 2), (PARTITION, 1), (PARTITION, 4), (PARTITION, 7)] {
+        let rollback = "{ at: 9s, restore_backup: { node: n2, taken: 2500ms, down: 100ms } }";
+        let runbook = "{ at: 20s, wipe: { node: n1, down: 100ms } }";
+        let rows = run(&["{ at: 5s, metadata: new_epoch }", away, rollback, runbook], "converged: true", seed);
+        let failed: Vec<_> = rows.iter().filter(|row| row.held != Held::Yes).map(|row| row.name.as_str()).collect();
+        assert_eq!(failed, ["metadata agrees"], "{away}, seed {seed}: {rows:#?}");
+    }
+}
+
+/// Here n2 and n3 restart with disks of the same age as after the rollback, and hear as little from n1. So no rule can stop them there
+/// without stopping them here.
+#[test]
+fn the_same_two_disks_must_serve_after_a_power_loss() {
+    let expect = r#"lost_writes: 0, linearizable: true, availability: [{ during: 13s..16s, is: ">= 50%" }]"#;
+    let rows = run(&["{ at: 2500ms, crash: { node: n2, down: 6600ms } }", CRASH], expect, 1);
+    assert!(rows.iter().all(|row| row.held == Held::Yes), "{rows:#?}");
+}
