@@ -149,7 +149,7 @@ impl<W: ClusterWorld> Node<W> {
         let stored_epoch = stored.as_ref().map_or(0, Placement::epoch);
         stored.into_iter().for_each(|stored| group.hear_placement(stored));
         let placement = group.placement();
-        let epochs = Epochs::new(placement.epoch(), stored_epoch).with_divergence(group.divergence());
+        let epochs = Epochs::new(placement.epoch(), stored_epoch).of_lineage(group.lineage().clone());
         // A disk cannot be a stale copy on its first start.
         if group.starts() > 1 {
             epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);

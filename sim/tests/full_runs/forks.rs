@@ -7,6 +7,8 @@ use reports::facts::{ExpectationFact, Held};
 
 const CRASH: &str = "{ at: 9s, crash: { node: n1, down: 7s } }";
 const PARTITION: &str = "{ at: 9s, for: 7s, partition: [[n1], [n2, n3]] }";
+/// The other two reach the same epoch number meanwhile.
+const EQUAL_EPOCHS: &str = "{ at: 14s, metadata: new_epoch }";
 
 /// Runs `faults` on a cluster whose n3 is down from 3 s to 9.5 s.
 fn run(faults: &[&str], expect: &str, seed: u64) -> Vec<ExpectationFact> {
@@ -23,10 +25,17 @@ fn run(faults: &[&str], expect: &str, seed: u64) -> Vec<ExpectationFact> {
 
 #[test]
 fn the_returning_voter_replaces_no_later_write() {
-    for (away, seed) in [(CRASH, 1), (CRASH, 2), (PARTITION, 1), (PARTITION, 4), (PARTITION, 7)] {
+    let cases = [
+        (CRASH, None, 1),
+        (PARTITION, None, 4),
+        (PARTITION, Some(EQUAL_EPOCHS), 14),
+        (PARTITION, Some(EQUAL_EPOCHS), 62),
+    ];
+    for (away, meanwhile, seed) in cases {
         let rollback = "{ at: 9s, restore_backup: { node: n2, taken: 2500ms, down: 100ms } }";
         let runbook = "{ at: 20s, wipe: { node: n1, down: 100ms } }";
-        let rows = run(&["{ at: 5s, metadata: new_epoch }", away, rollback, runbook], "converged: true", seed);
+        let faults = [&["{ at: 5s, metadata: new_epoch }", away, rollback], meanwhile.as_slice(), &[runbook]].concat();
+        let rows = run(&faults, "converged: true", seed);
         let failed: Vec<_> = rows.iter().filter(|row| row.held != Held::Yes).map(|row| row.name.as_str()).collect();
         assert_eq!(failed, ["metadata agrees"], "{away}, seed {seed}: {rows:#?}");
     }

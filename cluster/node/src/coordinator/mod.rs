@@ -346,11 +346,12 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.
     pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], body: &Body) {
+        let lineage = self.replica.epochs().lineage();
         // The others would accept this node's hints and repairs as soon as they reach the same epoch number.
-        if self.replica.epochs().have_diverged() {
+        if lineage.divergence().is_some() {
             return;
         }
-        let frame = wire::encode_to_replica(&self.placement, exchange.number(), body.clone());
+        let frame = lineage.stamp(wire::encode_to_replica(&self.placement, exchange.number(), body.clone()));
         let buggify = self.world.buggify();
         let first = if buggify.fires("replicas are asked in another order") { to.len() / 2 } else { 0 };
         for node in to[first..].iter().chain(&to[..first]) {

@@ -3,7 +3,12 @@
 //! Raft assumes that entries with equal index and term are equal. A rolled-back voter can vote twice in a term, so that two leaders
 //! write different entries there. Only the state shows that.
 
+use crate::rpc::Contact;
 use crate::wire::StateHash;
+
+/// For how many ticks a member counts as current after it had all of the leader's state, and as following after any sign of that.
+const CURRENT_TICKS: u32 = 3;
+const FOLLOWING_TICKS: u32 = 10;
 
 /// The result of the comparisons since the member started.
 #[derive(Debug, Default)]
@@ -14,6 +19,9 @@ pub(super) struct Comparison {
     pub(super) has_matched: bool,
     /// An index at which the member differs from a leader.
     pub(super) differs_at: Option<u64>,
+    /// The ticks that remain of [`CURRENT_TICKS`] and [`FOLLOWING_TICKS`].
+    current_for: u32,
+    following_for: u32,
 }
 
 impl Comparison {
@@ -23,11 +31,37 @@ impl Comparison {
         // Keep the lower index, or a member that always lags would never reach it.
         let reachable = [self.pending, leader].into_iter().flatten().filter(|state| state.index >= own.index);
         self.pending = reachable.min_by_key(|state| state.index);
-        self.applied(own);
+        if leader == Some(own) {
+            self.note_current();
+        }
+        self.compare(own);
+    }
+
+    /// Notes that the member has applied everything that the leader has.
+    pub(super) fn note_current(&mut self) {
+        (self.current_for, self.following_for) = (CURRENT_TICKS, FOLLOWING_TICKS);
+    }
+
+    pub(super) fn tick(&mut self) {
+        self.current_for = self.current_for.saturating_sub(1);
+        self.following_for = self.following_for.saturating_sub(1);
+    }
+
+    pub(super) fn contact(&self) -> Contact {
+        match (self.current_for, self.following_for) {
+            (0, 0) => Contact::Detached,
+            (0, _) => Contact::Following,
+            _ => Contact::Current,
+        }
     }
 
     /// Handles the member's state after an entry.
     pub(super) fn applied(&mut self, own: StateHash) {
+        self.following_for = FOLLOWING_TICKS;
+        self.compare(own);
+    }
+
+    fn compare(&mut self, own: StateHash) {
         match self.pending.take_if(|leader| leader.index == own.index) {
             Some(leader) if leader == own => self.has_matched = true,
             Some(_) => self.differs_at = Some(own.index),
@@ -62,7 +96,10 @@ mod tests {
         comparison.hear(Some(state(7, 70)), state(5, 50));
         comparison.hear(Some(state(8, 80)), state(9, 90));
         assert_eq!((comparison.has_matched, comparison.differs_at), (false, None));
+        assert_eq!(comparison.contact(), Contact::Detached);
         comparison.hear(Some(state(9, 90)), state(9, 90));
-        assert!(comparison.has_matched);
+        assert!(comparison.has_matched && comparison.contact() == Contact::Current);
+        (0..FOLLOWING_TICKS).for_each(|_| comparison.tick());
+        assert_eq!(comparison.contact(), Contact::Detached);
     }
 }

@@ -17,8 +17,8 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::path::Path;
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
@@ -41,7 +41,7 @@ use crate::access::Principals;
 use crate::outcome::{ErrorCode, Failure, FailureKind};
 use crate::raft::{HardState, Membership, Snapshot, Stored};
 use crate::ring::Placement;
-use crate::rpc::Exchanges;
+use crate::rpc::{Exchanges, Lineage};
 use crate::wire::{self, Body, GroupMessage, MetadataAsk, MetadataReply};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
@@ -92,8 +92,7 @@ struct Shared<W: ClusterWorld> {
     /// Whether the metadata has matched a leader's since the node started.
     matches_leader: AtomicBool,
     match_bell: Notify,
-    /// How the metadata differs from the leader's, if it does.
-    diverged: Arc<OnceLock<String>>,
+    lineage: Arc<Lineage>,
     /// Incarnation number of this node's disk.
     starts: AtomicU64,
     /// Whether the node started from a restored backup that had not rejoined a cluster yet.
@@ -168,12 +167,13 @@ impl<W: ClusterWorld> Group<W> {
             rollback_bell: Notify::new(),
             matches_leader: AtomicBool::new(false),
             match_bell: Notify::new(),
-            diverged: Arc::default(),
+            lineage: Arc::default(),
             starts: AtomicU64::new(starts),
             is_restored,
             has_disk_failed: AtomicBool::new(false),
             is_advertised: AtomicBool::new(false),
         });
+        participant.publish(&shared.lineage);
         drop(world.tasks().spawn("metadata group", task::run(shared.clone(), participant, events)));
         Ok(Self { shared })
     }
@@ -504,7 +504,7 @@ impl<W: ClusterWorld> Group<W> {
         let mut exchange = self.shared.exchanges.open();
         let ask = MetadataAsk { request: json(request), client: number.0, sequence: number.1, since };
         let frame = wire::encode_in(self.placement().cluster(), exchange.number(), 0, Body::MetadataAsk(ask));
-        self.shared.world.network().send(Peer::Node(leader), frame);
+        self.shared.world.network().send(Peer::Node(leader), self.shared.lineage.stamp(frame));
         let clock = self.shared.world.clock();
         let deadline = clock.sleep_until(clock.now() + patience.max(PATIENCE));
         tokio::pin!(deadline);

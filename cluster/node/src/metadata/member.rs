@@ -365,6 +365,7 @@ impl<W: ClusterWorld> Participant<W> {
         self.ask_restored();
         self.look_for_members();
         self.record_acknowledgements();
+        self.tick_comparison();
         let outputs = self.machine.tick(&mut self.rng);
         self.outputs.and_then(outputs);
         if !self.machine.is_leader() {

@@ -52,6 +52,9 @@ impl<W: ClusterWorld> Inbox<W> {
 
     fn receive_from_node(&self, node: NodeId, message: Message, frame: &[u8]) {
         let context = &self.context;
+        if context.group.as_ref().is_some_and(|group| group.lineage().contradicts(message.cluster, frame)) {
+            return Metrics::add(&context.metrics.frames_malformed, 1);
+        }
         // A node of another cluster may have the same name.
         if context.down.has(node) && [0, context.cluster_and_epoch().0].contains(&message.cluster) {
             context.down.is_there(node, context.world.clock().now());
@@ -132,7 +135,7 @@ impl<W: ClusterWorld> Inbox<W> {
                 let part = async move {
                     let reply = group.answer(ask).await;
                     let frame = wire::encode_in(message.cluster, message.request, 0, Body::MetadataReply(reply));
-                    context.world.network().send(Peer::Node(node), frame);
+                    context.world.network().send(Peer::Node(node), group.lineage().stamp(frame));
                 };
                 drop(self.context.world.tasks().spawn("metadata for another node", part));
             }

@@ -8,14 +8,15 @@
 //! The second check covers requests in progress during an epoch change: a replica rebuilt in epoch 8 may have missed them, so they must
 //! not count in epoch 7.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use engine::world::{Clock, Instant};
 use tokio::sync::Notify;
 
 use super::Refusal;
+use crate::rpc::Lineage;
 
 /// How long a request waits for its epoch to be persisted.
 const PATIENCE: Duration = Duration::from_millis(500);
@@ -35,23 +36,23 @@ pub(crate) struct Epochs {
     /// The deadline in microseconds until which requests wait for the group to confirm that the disk is not a stale copy; 0 once confirmed.
     unknown_until_micros: AtomicU64,
     bell: Notify,
-    /// Set by the metadata group if this node's epochs are not those of the cluster.
-    diverged: Arc<OnceLock<String>>,
+    /// The history of the metadata that these epochs belong to.
+    lineage: Arc<Lineage>,
 }
 
 impl Epochs {
     pub(crate) fn new(newest: u64, stored: u64) -> Self {
         let (newest, stored) = (AtomicU64::new(newest), AtomicU64::new(stored));
         let (has_failed, unknown_until_micros) = (AtomicBool::new(false), AtomicU64::new(0));
-        Self { newest, stored, has_failed, unknown_until_micros, bell: Notify::new(), diverged: Arc::default() }
+        Self { newest, stored, has_failed, unknown_until_micros, bell: Notify::new(), lineage: Arc::default() }
     }
 
-    pub(crate) fn with_divergence(self, diverged: Arc<OnceLock<String>>) -> Self {
-        Self { diverged, ..self }
+    pub(crate) fn of_lineage(self, lineage: Arc<Lineage>) -> Self {
+        Self { lineage, ..self }
     }
 
-    pub(crate) fn have_diverged(&self) -> bool {
-        self.diverged.get().is_some()
+    pub(crate) fn lineage(&self) -> &Lineage {
+        &self.lineage
     }
 
     /// Marks the disk as unconfirmed. Requests wait for the metadata group until `until` and are rejected afterwards.

@@ -173,6 +173,9 @@ impl<W: ClusterWorld> Monitor<W> {
         if coordinator.placement().epoch() == 0 {
             return only(self.context.no_cluster());
         }
+        if let Err(failure) = self.context.check_not_diverged() {
+            return only(failure);
+        }
         let stopped = self.context.group.as_ref().and_then(|group| group.view().status.stopped.clone());
         // The coordinator reports the disk of the rows.
         let of_metadata = self.disk_fault().filter(|_| coordinator.replica().takes_writes().is_ok());

@@ -137,6 +137,10 @@ impl<W: ClusterWorld> ReplicaService<W> {
         let (cluster, epoch) = self.context.cluster_and_epoch();
         // Advertise a newer epoch, so that the coordinator fetches its placement and retries.
         let frame = wire::encode_in(cluster, request, epoch.max(reply.newer_epoch), Body::ReplicaReply(reply));
+        let frame = match &self.context.group {
+            Some(group) => group.lineage().stamp(frame),
+            None => frame,
+        };
         self.context.world.network().send(Peer::Node(to), frame);
     }
 }

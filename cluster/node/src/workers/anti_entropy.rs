@@ -93,6 +93,10 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         for (keyspace, partition) in partitions {
             for tried in 1..=EPOCHS_MAX {
                 let Some(coordinator) = self.context.coordinator_for(keyspace) else { break };
+                if let Err(failure) = self.context.check_not_diverged() {
+                    self.repairs.note(keyspace, partition, self.blocked(&coordinator, partition, failure.message()));
+                    break;
+                }
                 let leads = self.leads(&coordinator, partition, &mut heard).await;
                 if !leads && !self.repairs.is_hasty((keyspace, partition)) {
                     self.repairs.is_led_by_another(keyspace, partition);

@@ -1,13 +1,15 @@
 //! What the rest of the node learns about rollbacks: of its own disk, or of a voter that has forked the metadata log.
+//! The member detects both (`member/rollback.rs`), and its task publishes the result.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, OnceLock};
 
 use tokio::sync::oneshot;
 
 use super::Group;
 use crate::metadata::member::Event;
 use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::rpc::Lineage;
 use crate::world::ClusterWorld;
 
 impl<W: ClusterWorld> Group<W> {
@@ -41,16 +43,15 @@ impl<W: ClusterWorld> Group<W> {
         }
     }
 
-    /// The cell that is set when this node's metadata diverges.
-    pub(crate) fn divergence(&self) -> Arc<OnceLock<String>> {
-        self.shared.diverged.clone()
+    pub(crate) fn lineage(&self) -> &Arc<Lineage> {
+        &self.shared.lineage
     }
 
     /// Fails if this node's metadata has diverged from the leader's. Its epochs and keyspace ids then mean something else to the other
     /// nodes, and its ballots could outrank their later writes, so it must exchange no rows with them.
     pub(crate) fn check_not_diverged(&self) -> Result<(), Failure> {
-        self.shared.diverged.get().map_or(Ok(()), |reason| {
-            Err(Failure::not_applied(FailureKind::Refused, reason.clone()).with_code(ErrorCode::NoCluster))
+        self.shared.lineage.divergence().map_or(Ok(()), |reason| {
+            Err(Failure::not_applied(FailureKind::Refused, reason.to_string()).with_code(ErrorCode::NoCluster))
         })
     }
 }

@@ -11,6 +11,7 @@ use super::{Shared, view};
 use crate::metadata::member::{Event, Participant, Stopped, TICK};
 use crate::metadata::records::{Answer, Reply};
 use crate::metadata::state::Diverged;
+use crate::rpc::Contact;
 use crate::world::ClusterWorld;
 
 pub(super) async fn run<W: ClusterWorld>(
@@ -49,12 +50,14 @@ pub(super) async fn run<W: ClusterWorld>(
             next_tick = clock.now() + TICK;
         }
         if participant.is_held_up() {
+            shared.lineage.set_contact(Contact::Following);
             written = participant.written().await;
         }
         let done = match written {
             Ok(()) => participant.carry_out(is_tick).await,
             Err(error) => Err(error.into()),
         };
+        participant.publish(&shared.lineage);
         let mut next = view(&participant);
         if done.is_ok() && next.status.epoch > shared.placement.load().epoch() {
             participant.placement().into_iter().for_each(|placement| shared.advance(placement));
@@ -89,7 +92,7 @@ pub(super) async fn run<W: ClusterWorld>(
             shared.rollback_bell.notify_one();
         }
         if let Err(Stopped::Diverged(diverged @ Diverged::State { .. })) = &done {
-            let _ = shared.diverged.set(diverged.to_string());
+            shared.lineage.diverge(diverged.to_string());
         } else if participant.matches_leader() && !shared.matches_leader.swap(true, Ordering::AcqRel) {
             shared.match_bell.notify_one();
         }
@@ -107,6 +110,7 @@ pub(super) async fn run<W: ClusterWorld>(
             return;
         }
         if is_over {
+            shared.lineage.set_contact(Contact::Detached);
             return;
         }
     }

@@ -5,6 +5,7 @@ use super::Participant;
 use crate::metadata::CLUSTER_VERSION;
 use crate::metadata::acknowledged::Acknowledged;
 use crate::raft::{Message, MessageBody};
+use crate::rpc::Lineage;
 use crate::wire::{Acknowledgements, StateHash};
 use crate::world::ClusterWorld;
 
@@ -51,6 +52,23 @@ impl<W: ClusterWorld> Participant<W> {
         StateHash { index: self.applied, hash: self.metadata.hash() }
     }
 
+    fn awaits_other_metadata(&self) -> bool {
+        self.is_rolled_back || self.restored.is_some() || self.successors.is_joining
+    }
+
+    pub(in crate::metadata) fn publish(&self, lineage: &Lineage) {
+        let is_comparable = self.metadata.version() >= CLUSTER_VERSION && !self.awaits_other_metadata();
+        lineage.record(is_comparable.then(|| (self.identity.cluster, self.state_hash())), &self.hashes);
+        lineage.set_contact(self.comparison.contact());
+    }
+
+    pub(super) fn tick_comparison(&mut self) {
+        self.comparison.tick();
+        if self.machine.is_leader() && self.applied == self.machine.log().last_index() {
+            self.comparison.note_current();
+        }
+    }
+
     /// Whether this member's metadata is known to be of the same history as the leader's.
     pub(in crate::metadata) fn matches_leader(&self) -> bool {
         self.comparison.has_matched || self.machine.is_leader()
@@ -76,9 +94,7 @@ impl<W: ClusterWorld> Participant<W> {
     /// Also notices a leader that was elected with the vote of a rolled-back disk, and lacks entries that this member has applied.
     pub(super) fn screen(&mut self, message: Message, leader: Option<StateHash>) -> Option<Message> {
         self.is_rolled_back |= self.machine.is_rolled_back(&message);
-        // These members are about to replace their metadata.
-        let is_replaced = self.is_rolled_back || self.restored.is_some() || self.successors.is_joining;
-        if matches!(message.body, MessageBody::Heartbeat { .. }) && !is_replaced {
+        if matches!(message.body, MessageBody::Heartbeat { .. }) && !self.awaits_other_metadata() {
             self.comparison.hear(leader, self.state_hash());
         }
         if let Some(index) = self.machine.first_contradiction(&message, self.applied) {

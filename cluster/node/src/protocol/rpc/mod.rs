@@ -14,6 +14,7 @@
 mod duplicates;
 mod exchange;
 mod join;
+mod lineage;
 mod memory_budget;
 mod recent;
 mod slots;
@@ -21,6 +22,7 @@ mod slots;
 pub(crate) use duplicates::Duplicates;
 pub(crate) use exchange::{Exchange, Exchanges};
 pub(crate) use join::together;
+pub(crate) use lineage::{Contact, Lineage};
 pub(crate) use memory_budget::MemoryBudget;
 pub(crate) use recent::RecentRequests;
 pub(crate) use slots::{Slot, Slots};

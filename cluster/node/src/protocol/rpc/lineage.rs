@@ -1,0 +1,154 @@
+//! Keeps the two sides of a forked metadata log from exchanging rows and placements.
+//!
+//! ```text
+//!   n1, applied 9 ── request: 9, hash a ──▶ n3, applied 8     cannot tell yet
+//!   has hash c at 8: drops it ◀── reply: 8, hash b ──
+//! ```
+//!
+//! Both sides may have the same cluster id and epoch. So frames carry the hash of the sender's metadata, which the node that is further
+//! ahead can check. Reads, ballots, hinted handoff and repair all need such a round trip before a stored row moves. A plain write does not,
+//! but a sender that is ahead of the leader without having heard from it must be of another history too.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+use arc_swap::ArcSwapOption;
+use bytes::Bytes;
+
+use crate::wire::StateHash;
+
+/// A peer that lags by more entries is not checked, nor is one that lags behind the start of this process.
+const HASHES_MAX: usize = 16_384;
+
+/// A further envelope field. Older builds neither send nor read it.
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+struct Trailer {
+    #[prost(message, optional, tag = "106")]
+    sender: Option<StateHash>,
+    #[prost(bool, tag = "107")]
+    is_detached: bool,
+}
+
+/// How closely a node follows the metadata leader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Contact {
+    /// Its state is over a second old, or from before its start.
+    Detached,
+    Following,
+    /// A moment ago it had all that the leader had.
+    Current,
+}
+
+/// The states that this node's metadata has gone through. Only the metadata group's task writes it.
+#[derive(Debug, Default)]
+pub(crate) struct Lineage {
+    /// The cluster id and the latest state. Peers nearly always have the same, so that they need no lock.
+    current: ArcSwapOption<(u64, StateHash)>,
+    hashes: Mutex<BTreeMap<u64, u64>>,
+    /// A [`Contact`].
+    contact: AtomicU8,
+    /// How the metadata differs from the leader's, if it does.
+    diverged: OnceLock<String>,
+}
+
+impl Lineage {
+    /// Records the current state, and those in `recent` since the last call. `None` suspends all checks.
+    pub(crate) fn record(&self, current: Option<(u64, StateHash)>, recent: &BTreeMap<u64, u64>) {
+        let before = self.current.load().as_deref().copied();
+        if before == current {
+            return;
+        }
+        let mut hashes = self.hashes.lock().unwrap_or_else(PoisonError::into_inner);
+        match before.zip(current) {
+            Some(((old_cluster, old), (cluster, new))) if old_cluster == cluster && old.index < new.index => {
+                hashes.extend(recent.range(old.index..new.index));
+            }
+            _ => hashes.clear(),
+        }
+        hashes.extend(current.map(|(_, state)| (state.index, state.hash)));
+        while hashes.len() > HASHES_MAX {
+            hashes.pop_first();
+        }
+        self.current.store(current.map(Arc::new));
+    }
+
+    pub(crate) fn set_contact(&self, contact: Contact) {
+        self.contact.store(contact as u8, Ordering::Release);
+    }
+
+    fn is(&self, contact: Contact) -> bool {
+        self.contact.load(Ordering::Acquire) == contact as u8
+    }
+
+    /// From now on the node only sends refusals, which every peer may read.
+    pub(crate) fn diverge(&self, reason: String) {
+        let _ = self.diverged.set(reason);
+        self.current.store(None);
+    }
+
+    pub(crate) fn divergence(&self) -> Option<&str> {
+        self.diverged.get().map(String::as_str)
+    }
+
+    /// Appends the current state to an outgoing frame.
+    pub(crate) fn stamp(&self, frame: Bytes) -> Bytes {
+        let Some((_, state)) = self.current.load().as_deref().copied() else { return frame };
+        let trailer = Trailer { sender: Some(state), is_detached: self.is(Contact::Detached) };
+        let mut frame = Vec::from(frame);
+        frame.reserve_exact(prost::Message::encoded_len(&trailer));
+        prost::Message::encode(&trailer, &mut frame).expect("a vector grows as needed");
+        frame.into()
+    }
+
+    /// Whether the sender of a frame of `cluster` has metadata of another history.
+    pub(crate) fn contradicts(&self, cluster: u64, frame: &[u8]) -> bool {
+        let Some((own_cluster, own)) = self.current.load().as_deref().copied() else { return false };
+        let Ok(Trailer { sender: Some(sender), is_detached }) = prost::Message::decode(frame) else { return false };
+        if cluster != own_cluster || sender == own {
+            return false;
+        }
+        if sender.index > own.index {
+            return is_detached && self.is(Contact::Current);
+        }
+        let hashes = self.hashes.lock().unwrap_or_else(PoisonError::into_inner);
+        hashes.get(&sender.index).is_some_and(|hash| *hash != sender.hash)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::wire::{self, Body};
+
+    fn frame_at(index: u64, hash: u64) -> Bytes {
+        let (sender, frame) = (Lineage::default(), wire::encode_in(51, 1, 2, Body::ReplicaReply(Default::default())));
+        sender.record(Some((51, StateHash { index, hash })), &BTreeMap::new());
+        let stamped = sender.stamp(frame.clone());
+        assert_eq!(wire::decode(stamped.clone()).unwrap(), wire::decode(frame).unwrap());
+        stamped
+    }
+
+    #[test]
+    fn a_detached_sender_cannot_be_ahead_of_a_current_node() {
+        let own = Lineage::default();
+        own.record(Some((51, StateHash { index: 7, hash: 70 })), &BTreeMap::new());
+        for contact in [Contact::Detached, Contact::Following, Contact::Current] {
+            own.set_contact(contact);
+            assert_eq!(own.contradicts(51, &frame_at(8, 80)), contact == Contact::Current);
+        }
+    }
+
+    #[test]
+    fn only_another_hash_at_a_known_index_of_the_same_cluster_contradicts() {
+        let (own, recent) = (Lineage::default(), BTreeMap::from([(8, 80), (9, 90)]));
+        own.record(Some((51, StateHash { index: 7, hash: 70 })), &BTreeMap::new());
+        own.record(Some((51, StateHash { index: 9, hash: 90 })), &recent);
+        for index in 6..=10 {
+            assert!(!own.contradicts(51, &frame_at(index, index * 10)));
+            assert_eq!(own.contradicts(51, &frame_at(index, 1)), (7..=9).contains(&index));
+        }
+        own.record(Some((87, StateHash { index: 20, hash: 2 })), &recent);
+        assert!(!own.contradicts(51, &frame_at(20, 1)) && !own.contradicts(87, &frame_at(9, 1)));
+    }
+}

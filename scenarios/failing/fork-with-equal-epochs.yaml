@@ -1,0 +1,14 @@
+name: both sides of a metadata fork reach the same epoch
+about: The voter that was cut off exchanges rows with the other two before it hears their leader.
+seed: 62
+cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true }
+network: { latency: { median: 1ms, p99: 5ms } }
+workload: { clients: 10, duration: 22s, rate: 100/s, target: registers, keys: { count: 200, distribution: uniform }, mix: { read: 50, write: 50 } }
+faults:
+  - { at: 3s, crash: { node: n3, down: 6500ms } }
+  - { at: 5s, metadata: new_epoch }
+  - { at: 9s, for: 7s, partition: [[n1], [n2, n3]] }
+  - { at: 9s, restore_backup: { node: n2, taken: 2500ms, down: 100ms } }
+  - { at: 14s, metadata: new_epoch }
+  - { at: 20s, wipe: { node: n1, down: 100ms } }
+expect: { converged: true }
