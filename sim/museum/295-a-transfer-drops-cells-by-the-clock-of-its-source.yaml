@@ -11,5 +11,5 @@ edits:
     with: |-
       let page = {
           let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
-          self.leave_out_dropped(partition, &Bytes::copy_from_slice(from), (self.world.clock().wall().micros, 0), page).await?.0
+          self.leave_out_dropped(partition, &Bytes::copy_from_slice(from), (engine::world::Clock::wall(self.world.clock()).micros, 0), page).await?.0
       };
