@@ -9,11 +9,18 @@ const CRASH: &str = "{ at: 9s, crash: { node: n1, down: 7s } }";
 const PARTITION: &str = "{ at: 9s, for: 7s, partition: [[n1], [n2, n3]] }";
 /// The other two reach the same epoch number meanwhile.
 const EQUAL_EPOCHS: &str = "{ at: 14s, metadata: new_epoch }";
+const ROLLBACK: &str = "{ at: 9s, restore_backup: { node: n2, taken: 2500ms, down: 100ms } }";
+const LOST_CHANGE: &str = "{ at: 5s, metadata: new_epoch }";
 
 /// Runs `faults` on a cluster whose n3 is down from 3 s to 9.5 s.
-fn run(faults: &[&str], expect: &str, seed: u64) -> Vec<ExpectationFact> {
+fn run(faults: &[&str], expect: &str, compacts: bool, seed: u64) -> Vec<ExpectationFact> {
+    let sites = if compacts {
+        r#"buggify_sites: ["the metadata's log is cut early, and its states often compared"]"#
+    } else {
+        ""
+    };
     let text = format!(
-        "name: a\nabout: b\ncluster: {{ nodes: 3, replication: 3, partitions: 8, metadata: true }}\n\
+        "name: a\nabout: b\ncluster: {{ nodes: 3, replication: 3, partitions: 8, metadata: true, buggify: {compacts} }}\n{sites}\n\
          network: {{ latency: {{ median: 1ms, p99: 5ms }} }}\n\
          workload: {{ clients: 10, duration: 22s, rate: 100/s, target: registers,\n\
            keys: {{ count: 200, distribution: uniform }}, mix: {{ read: 50, write: 50 }} }}\n\
@@ -21,6 +28,12 @@ fn run(faults: &[&str], expect: &str, seed: u64) -> Vec<ExpectationFact> {
         faults.join(", ")
     );
     sim::run::run(&sim::scenario::parse("x.yaml", &text).expect("a valid scenario"), seed).facts.expectations
+}
+
+fn assert_only_metadata_forks(faults: &[&str], compacts: bool, seed: u64) {
+    let rows = run(faults, "converged: true", compacts, seed);
+    let failed: Vec<_> = rows.iter().filter(|row| row.held != Held::Yes).map(|row| row.name.as_str()).collect();
+    assert_eq!(failed, ["metadata agrees"], "{faults:?}, seed {seed}: {rows:#?}");
 }
 
 #[test]
@@ -32,12 +45,28 @@ fn the_returning_voter_replaces_no_later_write() {
         (PARTITION, Some(EQUAL_EPOCHS), 62),
     ];
     for (away, meanwhile, seed) in cases {
-        let rollback = "{ at: 9s, restore_backup: { node: n2, taken: 2500ms, down: 100ms } }";
         let runbook = "{ at: 20s, wipe: { node: n1, down: 100ms } }";
-        let faults = [&["{ at: 5s, metadata: new_epoch }", away, rollback], meanwhile.as_slice(), &[runbook]].concat();
-        let rows = run(&faults, "converged: true", seed);
-        let failed: Vec<_> = rows.iter().filter(|row| row.held != Held::Yes).map(|row| row.name.as_str()).collect();
-        assert_eq!(failed, ["metadata agrees"], "{away}, seed {seed}: {rows:#?}");
+        assert_only_metadata_forks(
+            &[&[LOST_CHANGE, away, ROLLBACK], meanwhile.as_slice(), &[runbook]].concat(),
+            false,
+            seed,
+        );
+    }
+}
+
+#[test]
+fn neither_a_restart_of_the_majority_nor_log_compaction_hides_the_fork() {
+    let faults = [
+        LOST_CHANGE,
+        "{ at: 9s, for: 9s, partition: [[n1], [n2, n3]] }",
+        ROLLBACK,
+        "{ at: 12s, metadata: new_epoch }",
+        "{ at: 15500ms, crash: { node: n2, down: 100ms } }",
+        "{ at: 15500ms, crash: { node: n3, down: 100ms } }",
+        "{ at: 21s, wipe: { node: n1, down: 100ms } }",
+    ];
+    for (compacts, seed) in [(false, 73), (false, 79), (true, 2), (true, 4)] {
+        assert_only_metadata_forks(&faults, compacts, seed);
     }
 }
 
@@ -46,6 +75,6 @@ fn the_returning_voter_replaces_no_later_write() {
 #[test]
 fn the_same_two_disks_must_serve_after_a_power_loss() {
     let expect = r#"lost_writes: 0, linearizable: true, availability: [{ during: 13s..16s, is: ">= 50%" }]"#;
-    let rows = run(&["{ at: 2500ms, crash: { node: n2, down: 6600ms } }", CRASH], expect, 1);
+    let rows = run(&["{ at: 2500ms, crash: { node: n2, down: 6600ms } }", CRASH], expect, false, 1);
     assert!(rows.iter().all(|row| row.held == Held::Yes), "{rows:#?}");
 }

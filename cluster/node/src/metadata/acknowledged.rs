@@ -71,13 +71,17 @@ impl Acknowledged {
         let of_node = |(&node, disks): (&NodeId, &BTreeMap<u64, u64>)| {
             disks.iter().map(|(disk, index)| Acknowledgement::new(node, *disk, *index)).collect::<Vec<_>>()
         };
-        Acknowledgements { cluster: self.cluster, disks: self.indexes.iter().flat_map(of_node).collect(), leader: None }
+        Acknowledgements {
+            cluster: self.cluster,
+            disks: self.indexes.iter().flat_map(of_node).collect(),
+            ..Default::default()
+        }
     }
 
     pub(super) fn of_disk(&self, node: NodeId, disk: u64) -> Acknowledgements {
         let index = self.indexes.get(&node).and_then(|disks| disks.get(&disk));
         let disks = index.map(|index| Acknowledgement::new(node, disk, *index)).into_iter().collect();
-        Acknowledgements { cluster: self.cluster, disks, leader: None }
+        Acknowledgements { cluster: self.cluster, disks, ..Default::default() }
     }
 
     /// All indexes, if any has risen since the last call.

@@ -138,6 +138,7 @@ impl<W: ClusterWorld> Group<W> {
         let mut participant = Participant::new(world.clone(), node, (identity, is_new), stored, state, store);
         participant.remember_address(found.listened);
         participant.remember_acknowledgements(&found.acknowledged);
+        participant.remember_history(found.history);
         restored.into_iter().for_each(|restored| participant.was_restored(restored));
         participant.keep_founding().await?;
         let (inbox, events) = mpsc::channel(INBOX_EVENTS_MAX);
@@ -167,13 +168,13 @@ impl<W: ClusterWorld> Group<W> {
             rollback_bell: Notify::new(),
             matches_leader: AtomicBool::new(false),
             match_bell: Notify::new(),
-            lineage: Arc::default(),
+            lineage: participant.lineage.clone(),
             starts: AtomicU64::new(starts),
             is_restored,
             has_disk_failed: AtomicBool::new(false),
             is_advertised: AtomicBool::new(false),
         });
-        participant.publish(&shared.lineage);
+        participant.publish();
         drop(world.tasks().spawn("metadata group", task::run(shared.clone(), participant, events)));
         Ok(Self { shared })
     }

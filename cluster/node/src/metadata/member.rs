@@ -13,6 +13,7 @@
 mod addresses;
 mod bootstrap;
 mod disk;
+mod forks;
 mod recovery;
 mod rejoin;
 mod requests;
@@ -22,6 +23,7 @@ mod routes;
 mod strangers;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -45,7 +47,8 @@ use super::voters::next_membership;
 use crate::outcome::ErrorCode;
 use crate::raft::{Body, Machine, Outputs, Settings, Stored};
 use crate::ring::Placement;
-use crate::wire::{self, GroupMessage, SPEAK_VERSION, Said};
+use crate::rpc::Lineage;
+use crate::wire::{self, GroupMessage, SPEAK_VERSION, Said, StateHash};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// The Raft tick interval. An election starts after 10 to 20 ticks without a leader.
@@ -132,8 +135,7 @@ pub(super) struct Participant<W: ClusterWorld> {
     applied: u64,
     /// The last index at which this node, as leader, proposed a state comparison.
     compared: u64,
-    /// Metadata hashes at recent log indexes.
-    hashes: BTreeMap<u64, u64>,
+    pub(super) lineage: Arc<Lineage>,
     outputs: Outputs,
     /// Changes to be proposed together.
     proposals: Vec<(Bytes, oneshot::Sender<Reply>)>,
@@ -216,7 +218,7 @@ impl<W: ClusterWorld> Participant<W> {
             members: BTreeMap::new(),
             applied,
             compared: 0,
-            hashes: BTreeMap::new(),
+            lineage: Arc::default(),
             outputs: Outputs::default(),
             proposals: Vec::new(),
             proposed: BTreeMap::new(),
@@ -345,7 +347,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
         self.hear_acknowledgements(acknowledgements);
         let message = message.into_message(from, self.node);
-        if let Some(message) = message.and_then(|message| self.screen(message, acknowledgements.leader)) {
+        if let Some(message) = message.and_then(|message| self.screen(message, acknowledgements)) {
             let outputs = self.machine.receive(message);
             self.outputs.and_then(outputs);
         }
@@ -400,7 +402,7 @@ impl<W: ClusterWorld> Participant<W> {
             self.asked = self.machine.status().last_index + 1;
             self.propose_own(Command::Rules { version: self.metadata.rules() + 1 });
         }
-        if self.applied >= self.compared + self.compared_every && self.hashes.contains_key(&self.applied) {
+        if self.applied >= self.compared + self.compared_every {
             self.compared = self.applied;
             self.propose_own(Command::Compare { index: self.applied, hash: self.metadata.hash() });
         }
@@ -524,7 +526,7 @@ impl<W: ClusterWorld> Participant<W> {
                 let proposal: Proposal = serde_json::from_slice(&command)
                     .map_err(|error| Diverged::Unreadable { index, reason: error.to_string() })?;
                 if let Command::Compare { index: at, hash } = &proposal.command
-                    && self.hashes.get(at).is_some_and(|own| own != hash)
+                    && self.lineage.history().contradicts(self.identity.cluster, StateHash { index: *at, hash: *hash })
                 {
                     return Err(Diverged::State { index: *at }.into());
                 }
@@ -547,10 +549,7 @@ impl<W: ClusterWorld> Participant<W> {
             self.metadata.sweep(index);
             self.applied = index;
             self.comparison.applied(self.state_hash());
-            self.hashes.insert(index, self.metadata.hash());
-            if self.hashes.len() as u64 > 2 * COMPARED_EVERY {
-                self.hashes.pop_first();
-            }
+            self.record_state();
         }
         Ok(())
     }

@@ -10,7 +10,7 @@
 //!   vote            term, vote                 state/ member/n1           a metadata document
 //!   snapshot        index, term, members,      applied                    applied index; 0 during a multi-batch write
 //!                   and the metadata           piece/ 00000000 0000001f   part of a snapshot too large for one value
-//!   pieces          snapshot index, count
+//!   pieces          snapshot index, count      hash/ 00000000 00000029    cluster, disk, index, state hash; a ring; from version 3
 //! ```
 //!
 //! Each round of the group writes one batch with one sync, unless it is too large: see `steps`.
@@ -27,7 +27,8 @@ use super::state::Metadata;
 use super::steps::{PIECE_BYTES, Steps};
 use super::table::Unreadable;
 use crate::raft::{HardState, Persist, Snapshot, Stored};
-use crate::wire::{Acknowledgements, Entry, Members};
+use crate::rpc::HISTORY_LENGTH;
+use crate::wire::{Acknowledgements, Entry, Members, StateHash};
 use crate::world::NodeId;
 
 /// The subdirectory of the node's data directory.
@@ -66,6 +67,7 @@ pub(super) struct Found {
     /// The backed-up disk's id, if this is a restored backup that has not rejoined a cluster.
     pub(super) restored: Option<u64>,
     pub(super) acknowledged: Acknowledgements,
+    pub(super) history: StoredHashes,
     pub(super) stored: Stored,
     pub(super) metadata: Metadata,
     pub(super) applied: u64,
@@ -78,6 +80,9 @@ pub(super) struct Found {
 /// Changed documents by name; `None` marks a deletion.
 pub(super) type Changed = Vec<(String, Option<Bytes>)>;
 
+/// State hashes, each with the cluster id and disk id under which it was recorded.
+pub(super) type StoredHashes = Vec<((u64, u64), StateHash)>;
+
 /// The state to persist in one round.
 #[derive(Default)]
 pub(super) struct Write {
@@ -86,6 +91,7 @@ pub(super) struct Write {
     /// Changed documents and the applied index.
     pub(super) documents: Option<(Changed, u64)>,
     pub(super) acknowledged: Option<Acknowledgements>,
+    pub(super) history: StoredHashes,
 }
 
 fn options() -> Options {
@@ -143,6 +149,7 @@ impl<W: World> Store<W> {
             listened: String::new(),
             restored: None,
             acknowledged: Acknowledgements::default(),
+            history: Vec::new(),
             stored: Stored::default(),
             metadata: Metadata::default(),
             applied: 0,
@@ -199,6 +206,7 @@ impl<W: World> Store<W> {
         if let Some(snapshot) = write.persist.as_ref().and_then(|persist| persist.snapshot.as_ref()) {
             put_pieces(&mut steps, snapshot);
         }
+        put_history(&mut steps, write.history);
         if let Some(identity) = write.identity {
             steps.put("identity", [identity.cluster.to_be_bytes(), identity.disk.to_be_bytes()].concat());
         }
@@ -231,9 +239,11 @@ impl<W: World> Store<W> {
         &mut self,
         snapshot: &Snapshot,
         documents: (Changed, u64),
+        history: StoredHashes,
     ) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
         let mut steps = Steps::default();
         put_pieces(&mut steps, snapshot);
+        put_history(&mut steps, history);
         self.put_head(&mut steps, snapshot, snapshot.index);
         put_documents(&mut steps, documents);
         steps.write(self.db.clone())
@@ -291,6 +301,13 @@ fn put_pieces(steps: &mut Steps, snapshot: &Snapshot) {
     steps.next();
 }
 
+fn put_history(steps: &mut Steps, history: StoredHashes) {
+    for ((cluster, disk), StateHash { index, hash }) in history {
+        let key = [b"hash/".as_slice(), &(index % HISTORY_LENGTH).to_be_bytes()].concat();
+        steps.put(key, [cluster, disk, index, hash].map(u64::to_be_bytes).concat());
+    }
+}
+
 fn put_documents(steps: &mut Steps, (documents, applied): (Changed, u64)) {
     let bytes = |(name, document): &(String, Option<Bytes>)| name.len() + document.as_ref().map_or(0, Bytes::len) + 32;
     if !steps.has_room(documents.iter().map(bytes).sum()) {
@@ -333,6 +350,11 @@ impl Found {
             b"snapshot" => self.stored.snapshot = decode_snapshot(value).ok_or_else(broken)?,
             b"applied" => {
                 self.applied = u64::from_be_bytes(value.as_ref().try_into().map_err(|_| broken())?);
+            }
+            _ if key.starts_with(b"hash/") => {
+                let (owner, state) = value.split_at_checked(16).ok_or_else(broken)?;
+                let (owner, (index, hash)) = two_numbers(owner).zip(two_numbers(state)).ok_or_else(broken)?;
+                self.history.push((owner, StateHash { index, hash }));
             }
             _ if key.starts_with(b"log/") => {
                 let entry = Entry::decode(value).ok().and_then(Entry::into_entry).ok_or_else(broken)?;

@@ -37,7 +37,15 @@ fn everything(metadata: &mut Metadata, index: u64, log: Vec<LogEntry>) -> Write 
     let snapshot = Some(snapshot(metadata, index));
     let persist = Persist { hard_state: HardState { term: 1, vote: None }, snapshot, entries: Some((index, log)) };
     let identity = Some(Identity { cluster: 7, disk: 7 });
-    Write { identity, persist: Some(persist), documents: Some((metadata.take_changed(), index)), acknowledged: None }
+    // A full history is the largest that shares a batch with the snapshot header.
+    let history = (index..index + HISTORY_LENGTH).map(|at| ((7, 7), StateHash { index: at, hash: index })).collect();
+    Write {
+        identity,
+        persist: Some(persist),
+        documents: Some((metadata.take_changed(), index)),
+        acknowledged: None,
+        history,
+    }
 }
 
 /// Reopens a small store after `most` steps of a multi-step write.
@@ -77,6 +85,8 @@ async fn a_write_that_was_interrupted_leaves_what_was_before_or_what_comes() {
         let is_new = found.stored.snapshot.index == 201;
         let expected = if is_new { (after, 201) } else { (before, 2) };
         assert_eq!((found.metadata.hash(), found.applied), expected, "after {most} of {count} steps");
+        assert_eq!(found.history.len() as u64, HISTORY_LENGTH);
+        assert!(found.history.iter().all(|(owner, state)| (*owner, state.hash) == ((7, 7), found.applied)));
         assert!(is_new || found.stored.entries.len() == 3, "after {most} steps");
     }
 }

@@ -50,14 +50,14 @@ pub(super) async fn run<W: ClusterWorld>(
             next_tick = clock.now() + TICK;
         }
         if participant.is_held_up() {
-            shared.lineage.set_contact(Contact::Following);
+            shared.lineage.fall_behind();
             written = participant.written().await;
         }
         let done = match written {
             Ok(()) => participant.carry_out(is_tick).await,
             Err(error) => Err(error.into()),
         };
-        participant.publish(&shared.lineage);
+        participant.publish();
         let mut next = view(&participant);
         if done.is_ok() && next.status.epoch > shared.placement.load().epoch() {
             participant.placement().into_iter().for_each(|placement| shared.advance(placement));

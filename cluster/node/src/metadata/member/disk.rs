@@ -53,7 +53,6 @@ impl<W: ClusterWorld> Participant<W> {
             self.restored = None;
             self.is_new |= std::mem::take(&mut self.successors.is_joining);
             self.meet_members();
-            self.hashes.clear();
         }
         let is_due = std::mem::take(&mut self.is_urgent) || is_due || persist.is_some();
         let documents = (is_due && self.metadata.has_changed()).then(|| (self.metadata.take_changed(), self.applied));
@@ -61,7 +60,8 @@ impl<W: ClusterWorld> Participant<W> {
         let acknowledged = is_due.then(|| self.acknowledged.take_unsaved()).flatten();
         if persist.is_some() || documents.is_some() || acknowledged.is_some() {
             let identity = (persist.is_some() && std::mem::take(&mut self.is_new)).then_some(self.identity);
-            let done = Box::pin(self.store.write(Write { identity, persist, documents, acknowledged }));
+            let history = self.unsaved_history();
+            let done = Box::pin(self.store.write(Write { identity, persist, documents, acknowledged, history }));
             self.writing = Some(Writing { done, mark, replies, began: self.world.clock().now() });
             return Ok(());
         }
@@ -103,7 +103,15 @@ impl<W: ClusterWorld> Participant<W> {
             entries: None,
         });
         let documents = Some((self.metadata.take_changed(), self.applied));
-        self.store.write(Write { identity: Some(self.identity), persist, documents, acknowledged: None }).await
+        self.store
+            .write(Write {
+                identity: Some(self.identity),
+                persist,
+                documents,
+                acknowledged: None,
+                history: self.unsaved_history(),
+            })
+            .await
     }
 
     /// Takes a snapshot and compacts the log if it has grown too long.
@@ -129,7 +137,7 @@ impl<W: ClusterWorld> Participant<W> {
         let snapshot = self.machine.compact(self.applied, data).clone();
         // Also write the documents as of the snapshot index, because later entries are applied on top of them.
         let documents = (self.metadata.take_changed(), self.applied);
-        let done = Box::pin(self.store.compact(&snapshot, documents));
+        let done = Box::pin(self.store.compact(&snapshot, documents, self.unsaved_history()));
         self.writing = Some(Writing { done, mark: None, replies: Vec::new(), began: self.world.clock().now() });
     }
 
@@ -153,7 +161,9 @@ impl<W: ClusterWorld> Participant<W> {
         let documents = self.metadata.has_changed().then(|| (self.metadata.take_changed(), self.applied));
         let acknowledged = self.acknowledged.take_unsaved();
         if documents.is_some() || acknowledged.is_some() {
-            self.store.write(Write { documents, acknowledged, ..Write::default() }).await?;
+            self.store
+                .write(Write { documents, acknowledged, history: self.unsaved_history(), ..Write::default() })
+                .await?;
         }
         Ok(())
     }

@@ -76,7 +76,6 @@ impl<W: ClusterWorld> Participant<W> {
         self.machine = Machine::new(self.node, self.settings, stored);
         (self.applied, self.is_new, self.asked, self.compared) = (index, true, 0, 0);
         self.comparison = Comparison::default();
-        self.hashes.clear();
         self.strangers.clear();
         self.meet_members();
         Ok(self.keep_founding().await?)
@@ -99,7 +98,6 @@ impl<W: ClusterWorld> Participant<W> {
         self.machine = Machine::new(self.node, self.settings, Stored::default());
         (self.metadata, self.applied, self.asked, self.compared) = (Metadata::default(), 0, 0, 0);
         self.comparison = Comparison::default();
-        self.hashes.clear();
         self.heard.clear();
         self.strangers.clear();
         self.meet_members();

@@ -5,8 +5,7 @@ use super::Participant;
 use crate::metadata::CLUSTER_VERSION;
 use crate::metadata::acknowledged::Acknowledged;
 use crate::raft::{Message, MessageBody};
-use crate::rpc::Lineage;
-use crate::wire::{Acknowledgements, StateHash};
+use crate::wire::Acknowledgements;
 use crate::world::ClusterWorld;
 
 impl<W: ClusterWorld> Participant<W> {
@@ -43,35 +42,7 @@ impl<W: ClusterWorld> Participant<W> {
             | MessageBody::Vote { .. } => self.acknowledged.of_disk(message.to, to_disk),
             _ => Acknowledgements::default(),
         };
-        let has_hash =
-            matches!(message.body, MessageBody::Heartbeat { .. }) && self.metadata.version() >= CLUSTER_VERSION;
-        Acknowledgements { leader: has_hash.then(|| self.state_hash()), ..disks }
-    }
-
-    pub(super) fn state_hash(&self) -> StateHash {
-        StateHash { index: self.applied, hash: self.metadata.hash() }
-    }
-
-    fn awaits_other_metadata(&self) -> bool {
-        self.is_rolled_back || self.restored.is_some() || self.successors.is_joining
-    }
-
-    pub(in crate::metadata) fn publish(&self, lineage: &Lineage) {
-        let is_comparable = self.metadata.version() >= CLUSTER_VERSION && !self.awaits_other_metadata();
-        lineage.record(is_comparable.then(|| (self.identity.cluster, self.state_hash())), &self.hashes);
-        lineage.set_contact(self.comparison.contact());
-    }
-
-    pub(super) fn tick_comparison(&mut self) {
-        self.comparison.tick();
-        if self.machine.is_leader() && self.applied == self.machine.log().last_index() {
-            self.comparison.note_current();
-        }
-    }
-
-    /// Whether this member's metadata is known to be of the same history as the leader's.
-    pub(in crate::metadata) fn matches_leader(&self) -> bool {
-        self.comparison.has_matched || self.machine.is_leader()
+        self.add_hashes(message, disks)
     }
 
     /// Must precede the message that carried them, whose entries would hide the rollback.
@@ -90,16 +61,9 @@ impl<W: ClusterWorld> Participant<W> {
 
     /// Notices a rollback of this disk. From then on the member neither votes nor commits. It only tracks the leader, through which
     /// the node reports its address before it takes a new disk id.
-    ///
-    /// Also notices a leader that was elected with the vote of a rolled-back disk, and lacks entries that this member has applied.
-    pub(super) fn screen(&mut self, message: Message, leader: Option<StateHash>) -> Option<Message> {
+    pub(super) fn screen(&mut self, message: Message, heard: &Acknowledgements) -> Option<Message> {
         self.is_rolled_back |= self.machine.is_rolled_back(&message);
-        if matches!(message.body, MessageBody::Heartbeat { .. }) && !self.awaits_other_metadata() {
-            self.comparison.hear(leader, self.state_hash());
-        }
-        if let Some(index) = self.machine.first_contradiction(&message, self.applied) {
-            self.comparison.differs_at = Some(index);
-        }
+        self.compare_with_leader(&message, heard);
         match message.body {
             _ if self.comparison.differs_at.is_some() => None,
             _ if !self.is_rolled_back => Some(message),

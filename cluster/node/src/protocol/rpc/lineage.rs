@@ -9,17 +9,14 @@
 //! ahead can check. Reads, ballots, hinted handoff and repair all need such a round trip before a stored row moves. A plain write does not,
 //! but a sender that is ahead of the leader without having heard from it must be of another history too.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 
+use super::history::History;
 use crate::wire::StateHash;
-
-/// A peer that lags by more entries is not checked, nor is one that lags behind the start of this process.
-const HASHES_MAX: usize = 16_384;
 
 /// A further envelope field. Older builds neither send nor read it.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
@@ -45,7 +42,7 @@ pub(crate) enum Contact {
 pub(crate) struct Lineage {
     /// The cluster id and the latest state. Peers nearly always have the same, so that they need no lock.
     current: ArcSwapOption<(u64, StateHash)>,
-    hashes: Mutex<BTreeMap<u64, u64>>,
+    history: Mutex<History>,
     /// A [`Contact`].
     contact: AtomicU8,
     /// How the metadata differs from the leader's, if it does.
@@ -53,24 +50,22 @@ pub(crate) struct Lineage {
 }
 
 impl Lineage {
-    /// Records the current state, and those in `recent` since the last call. `None` suspends all checks.
-    pub(crate) fn record(&self, current: Option<(u64, StateHash)>, recent: &BTreeMap<u64, u64>) {
-        let before = self.current.load().as_deref().copied();
-        if before == current {
-            return;
+    /// Sets the cluster id and the latest state. `None` suspends all checks.
+    pub(crate) fn set_current(&self, current: Option<(u64, StateHash)>) {
+        if self.current.load().as_deref().copied() != current {
+            self.current.store(current.map(Arc::new));
         }
-        let mut hashes = self.hashes.lock().unwrap_or_else(PoisonError::into_inner);
-        match before.zip(current) {
-            Some(((old_cluster, old), (cluster, new))) if old_cluster == cluster && old.index < new.index => {
-                hashes.extend(recent.range(old.index..new.index));
-            }
-            _ => hashes.clear(),
+    }
+
+    pub(crate) fn history(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Notes that the member is about to wait for its disk, during which the leader may move on.
+    pub(crate) fn fall_behind(&self) {
+        if self.is(Contact::Current) {
+            self.set_contact(Contact::Following);
         }
-        hashes.extend(current.map(|(_, state)| (state.index, state.hash)));
-        while hashes.len() > HASHES_MAX {
-            hashes.pop_first();
-        }
-        self.current.store(current.map(Arc::new));
     }
 
     pub(crate) fn set_contact(&self, contact: Contact) {
@@ -111,8 +106,7 @@ impl Lineage {
         if sender.index > own.index {
             return is_detached && self.is(Contact::Current);
         }
-        let hashes = self.hashes.lock().unwrap_or_else(PoisonError::into_inner);
-        hashes.get(&sender.index).is_some_and(|hash| *hash != sender.hash)
+        self.history().contradicts(cluster, sender)
     }
 }
 
@@ -123,7 +117,7 @@ mod tests {
 
     fn frame_at(index: u64, hash: u64) -> Bytes {
         let (sender, frame) = (Lineage::default(), wire::encode_in(51, 1, 2, Body::ReplicaReply(Default::default())));
-        sender.record(Some((51, StateHash { index, hash })), &BTreeMap::new());
+        sender.set_current(Some((51, StateHash { index, hash })));
         let stamped = sender.stamp(frame.clone());
         assert_eq!(wire::decode(stamped.clone()).unwrap(), wire::decode(frame).unwrap());
         stamped
@@ -132,23 +126,25 @@ mod tests {
     #[test]
     fn a_detached_sender_cannot_be_ahead_of_a_current_node() {
         let own = Lineage::default();
-        own.record(Some((51, StateHash { index: 7, hash: 70 })), &BTreeMap::new());
+        own.set_current(Some((51, StateHash { index: 7, hash: 70 })));
         for contact in [Contact::Detached, Contact::Following, Contact::Current] {
             own.set_contact(contact);
             assert_eq!(own.contradicts(51, &frame_at(8, 80)), contact == Contact::Current);
+            own.fall_behind();
+            assert!(own.is(if contact == Contact::Detached { contact } else { Contact::Following }));
         }
     }
 
     #[test]
     fn only_another_hash_at_a_known_index_of_the_same_cluster_contradicts() {
-        let (own, recent) = (Lineage::default(), BTreeMap::from([(8, 80), (9, 90)]));
-        own.record(Some((51, StateHash { index: 7, hash: 70 })), &BTreeMap::new());
-        own.record(Some((51, StateHash { index: 9, hash: 90 })), &recent);
+        let own = Lineage::default();
+        own.history().record((51, 1), (7..=9).map(|index| StateHash { index, hash: index * 10 }));
+        own.set_current(Some((51, StateHash { index: 9, hash: 90 })));
         for index in 6..=10 {
             assert!(!own.contradicts(51, &frame_at(index, index * 10)));
             assert_eq!(own.contradicts(51, &frame_at(index, 1)), (7..=9).contains(&index));
         }
-        own.record(Some((87, StateHash { index: 20, hash: 2 })), &recent);
+        own.set_current(Some((87, StateHash { index: 20, hash: 2 })));
         assert!(!own.contradicts(51, &frame_at(20, 1)) && !own.contradicts(87, &frame_at(9, 1)));
     }
 }

@@ -13,6 +13,7 @@
 
 mod duplicates;
 mod exchange;
+mod history;
 mod join;
 mod lineage;
 mod memory_budget;
@@ -21,6 +22,7 @@ mod slots;
 
 pub(crate) use duplicates::Duplicates;
 pub(crate) use exchange::{Exchange, Exchanges};
+pub(crate) use history::HISTORY_LENGTH;
 pub(crate) use join::together;
 pub(crate) use lineage::{Contact, Lineage};
 pub(crate) use memory_budget::MemoryBudget;

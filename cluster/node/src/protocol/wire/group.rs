@@ -260,6 +260,9 @@ pub(crate) struct Acknowledgements {
     /// In a heartbeat: what the leader has applied. Not stored.
     #[prost(message, optional, tag = "105")]
     pub(crate) leader: Option<StateHash>,
+    /// With the last chunk of a snapshot: the states that led to it. Not stored.
+    #[prost(message, repeated, tag = "108")]
+    pub(crate) history: Vec<StateHash>,
 }
 
 /// The hash of a member's metadata at an applied index.
@@ -290,7 +293,7 @@ impl Acknowledgement {
 
 impl Acknowledgements {
     pub(crate) fn append_to(&self, frame: Bytes) -> Bytes {
-        let is_empty = self.disks.is_empty() && self.leader.is_none();
+        let is_empty = self.disks.is_empty() && self.leader.is_none() && self.history.is_empty();
         if is_empty { frame } else { [&frame[..], &prost::Message::encode_to_vec(self)].concat().into() }
     }
 
@@ -530,7 +533,12 @@ mod tests {
     fn acknowledgements_do_not_disturb_the_frame_that_carries_them() {
         let plain = crate::wire::encode(0, 0, crate::wire::Body::Group(Box::default()));
         let leader = Some(StateHash { index: 41, hash: 9 });
-        let sent = Acknowledgements { cluster: 51, disks: vec![Acknowledgement::new(NodeId(1), 7, 40)], leader };
+        let sent = Acknowledgements {
+            cluster: 51,
+            disks: vec![Acknowledgement::new(NodeId(1), 7, 40)],
+            leader,
+            history: Vec::from_iter(leader),
+        };
         let frame = sent.append_to(plain.clone());
         assert_eq!((Acknowledgements::of(&frame), Acknowledgements::of(&plain)), (sent, Acknowledgements::default()));
         assert_eq!(crate::wire::decode(frame), crate::wire::decode(plain));
