@@ -28,8 +28,10 @@ pub(super) fn find(
     scenarios.sort();
     scenarios.dedup();
     match earlier.map(|earlier| earlier.finder).or_else(|| finder_of(campaign)) {
-        _ if !scenarios.is_empty() => finders.only_scenarios(scenarios).look_with(Finder::Library, time),
-        Some(finder) => finders.look_with(finder, time),
+        _ if !scenarios.is_empty() => finders.only_scenarios(scenarios).look_with(vec![Finder::Library], time),
+        // `storm crashes` runs both.
+        Some(Finder::Crashes) => finders.look_with(vec![Finder::Crashes, Finder::Faults], time),
+        Some(finder) => finders.look_with(vec![finder], time),
         None => Ok(None),
     }
 }

@@ -243,9 +243,9 @@ impl Finders {
         Self { scenarios, ..self.clone() }
     }
 
-    /// Gives one finder all of `time`.
-    pub(super) fn look_with(&self, finder: Finder, time: Duration) -> Result<Option<Finding>, Failed> {
-        Ok(Self { there: vec![finder], ..self.clone() }.search(1, &Patience::of(time))?.found)
+    /// Gives these finders all of `time`.
+    pub(super) fn look_with(&self, finders: Vec<Finder>, time: Duration) -> Result<Option<Finding>, Failed> {
+        Ok(Self { there: finders, ..self.clone() }.search(1, &Patience::of(time))?.found)
     }
 
     /// A command that runs the executable in its source tree, with the mutant switched on.

@@ -19,6 +19,7 @@ source has no such switch. A mutant that changes a constant, a type or a signatu
 Every mutant gets the same search. The scenario library (`storm run`) and generated scenarios (`storm fuzz swarm`) have three shares of the
 CPU time each; crash states and disk faults (`storm crashes`), `storm transactions`, `storm consensus` and `storm threads` have one each.
 A campaign that never executes the mutated files is left out. The unchanged program (`control`) must pass.
+An interrupted run resumes, and a longer `--time` repeats only the searches that found nothing.
 
 If the search misses a mutant, a *directed run* tries its previous failing case and the campaign that its file names. That shows that a
 check detects the bug, but does not count in the score. `storm museum --replay` runs only the failing case that is recorded for each
@@ -187,6 +188,7 @@ mod tests {
                 build_seconds: 1.0,
                 shrunk: None,
                 directed: None,
+                budget: None,
                 searches: vec![search],
             };
             results.add(record).expect("written");

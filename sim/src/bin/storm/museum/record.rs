@@ -16,6 +16,13 @@ use super::mutant::{CONTROL, Mutant};
 use super::shrink::Shrunk;
 use crate::Failed;
 
+/// The `--runs` and `--time` of a mutant's searches.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(super) struct Budget {
+    pub(super) runs: u64,
+    pub(super) seconds: f64,
+}
+
 /// The results of the searches for one mutant.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Record {
@@ -26,6 +33,8 @@ pub(super) struct Record {
     /// The hash of the source tree without it.
     pub(super) source: String,
     pub(super) build_seconds: f64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) budget: Option<Budget>,
     pub(super) searches: Vec<Search>,
     /// How far the failure of the median search was shrunk.
     #[serde(default)]
@@ -36,6 +45,13 @@ pub(super) struct Record {
 }
 
 impl Record {
+    /// Whether searching again with `asked` would add nothing: the budget is the same, or less time was enough.
+    pub(super) fn answers(&self, asked: Budget) -> bool {
+        let was_enough =
+            |used: Budget| used.runs == asked.runs && used.seconds < asked.seconds && self.median().is_some();
+        self.budget.is_some_and(|used| used == asked || was_enough(used))
+    }
+
     /// The median search by CPU time. Searches that found nothing count as the slowest.
     pub(super) fn median(&self) -> Option<&Search> {
         let mut sorted: Vec<&Search> = self.searches.iter().filter(|search| search.found.is_some()).collect();
@@ -188,6 +204,7 @@ mod tests {
             searches: searches.iter().map(|(seconds, is_found)| search(*seconds, *is_found)).collect(),
             shrunk: None,
             directed: None,
+            budget: Some(Budget { runs: 1, seconds: 20.0 }),
         }
     }
 
@@ -240,6 +257,13 @@ mod tests {
         assert!(read(&path).expect("whole lines").of("y").is_some());
         fs::write(&path, format!("nonsense\n{text}")).expect("a file");
         assert!(read(&path).is_err_and(|failed| failed.code == 2 && failed.message.contains(":1:")));
+    }
+
+    #[test]
+    fn more_time_repeats_only_the_misses_and_other_options_repeat_everything() {
+        let budgets = [(1, 20.0), (1, 300.0), (1, 5.0), (3, 20.0)].map(|(runs, seconds)| Budget { runs, seconds });
+        let answers = |is_found| budgets.map(|asked| record("x", &[(9.0, is_found)]).answers(asked));
+        assert_eq!((answers(true), answers(false)), ([true, true, false, false], [true, false, false, false]));
     }
 
     #[test]

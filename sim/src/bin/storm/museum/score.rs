@@ -13,7 +13,7 @@ use serde_json::json;
 use super::finder::{Finders, Patience, Search};
 use super::mutant::Mutant;
 use super::programs::Programs;
-use super::record::{self, Record, Results};
+use super::record::{self, Budget, Record, Results};
 use super::{Museum, directed, progress_bar, shrink};
 use crate::{Failed, print};
 
@@ -33,7 +33,8 @@ impl Scoring<'_> {
         let bar = progress_bar(self.is_json, mutants.len());
         let (mut scored, mut unbuildable) = (Vec::new(), Vec::new());
         for mutant in bar.wrap_iter(mutants.iter()) {
-            let record = match self.results.current(mutant, self.programs.source_hash()) {
+            let earlier = self.results.current(mutant, self.programs.source_hash());
+            let record = match earlier.filter(|record| record.answers(self.budget())) {
                 Some(record) => record.clone(),
                 None => match self.programs.finders(mutant, &bar)? {
                     Ok((finders, build_seconds)) => {
@@ -59,6 +60,10 @@ impl Scoring<'_> {
         Err(Failed::usage(format!("these mutants do not compile; update their edits: {}", unbuildable.join(", "))))
     }
 
+    fn budget(&self) -> Budget {
+        Budget { runs: self.arguments.runs, seconds: self.arguments.time.as_secs_f64() }
+    }
+
     fn look_for(&self, mutant: &Mutant, finders: &Finders, build_seconds: f64) -> Result<Record, Failed> {
         let searches = self.search(finders, mutant)?;
         let (name, title, patch) = (mutant.name.clone(), mutant.definition.title.clone(), mutant.hash());
@@ -68,6 +73,7 @@ impl Scoring<'_> {
             patch,
             source: self.programs.source_hash().to_string(),
             build_seconds,
+            budget: Some(self.budget()),
             searches,
             shrunk: None,
             directed: None,
