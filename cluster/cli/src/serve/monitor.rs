@@ -105,12 +105,12 @@ impl Watch {
             && let Some(cause) = node.poisoned()
         {
             self.has_stopped = true;
-            let remedy = if node.needs_reopening() {
-                ". Free space or fix the disk; the node then recovers by itself"
+            if node.needs_reopening() {
+                let remedy = "Free space or fix the disk; the node then recovers by itself";
+                tracing::error!("this node is now read-only: {cause}. {remedy}");
             } else {
-                ""
-            };
-            tracing::error!("this node is now read-only: {cause}{remedy}");
+                tracing::error!("this node needs an operator: {cause}");
+            }
         }
     }
 
