@@ -70,6 +70,17 @@ fn neither_a_restart_of_the_majority_nor_log_compaction_hides_the_fork() {
     }
 }
 
+#[test]
+fn a_returning_voter_with_a_higher_term_does_not_stop_the_serving_majority() {
+    let elections = "{ every: 500ms, from: 4s, until: 8s, for: 100ms, metadata: transfer_leader }";
+    let faults = [elections, LOST_CHANGE, CRASH, ROLLBACK, "{ at: 21s, wipe: { node: n1, down: 100ms } }"];
+    for (compacts, seed) in [(false, 5), (false, 6), (true, 9)] {
+        let rows = run(&faults, r#"availability: [{ during: 18s..21s, is: ">= 40%" }]"#, compacts, seed);
+        let mut others = rows.iter().filter(|row| row.name != "metadata agrees");
+        assert!(others.all(|row| row.held == Held::Yes), "seed {seed}: {rows:#?}");
+    }
+}
+
 /// Here n2 and n3 restart with disks of the same age as after the rollback, and hear as little from n1. So no rule can stop them there
 /// without stopping them here.
 #[test]

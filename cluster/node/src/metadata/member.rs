@@ -482,7 +482,7 @@ impl<W: ClusterWorld> Participant<W> {
             }
             let frame = wire::encode(0, 0, wire::Body::Group(Box::new(body)));
             let frame = self.acknowledgements_for(&message, to_disk).append_to(frame);
-            self.world.network().send(Peer::Node(message.to), frame);
+            self.world.network().send(Peer::Node(message.to), self.stamp_election(&message, frame));
         }
     }
 

@@ -52,7 +52,8 @@ impl<W: ClusterWorld> Inbox<W> {
 
     fn receive_from_node(&self, node: NodeId, message: Message, frame: &[u8]) {
         let context = &self.context;
-        if context.group.as_ref().is_some_and(|group| group.lineage().contradicts(message.cluster, frame)) {
+        let cluster = if let Body::Group(said) = &message.body { said.cluster } else { message.cluster };
+        if context.group.as_ref().is_some_and(|group| group.lineage().contradicts(cluster, frame)) {
             return Metrics::add(&context.metrics.frames_malformed, 1);
         }
         // A node of another cluster may have the same name.

@@ -1,10 +1,13 @@
 //! Detects a leader that was elected with the vote of a rolled-back disk, and lacks entries that this member has applied.
 //! Also maintains the hashes with which the rest of the node checks its peers (`protocol/rpc/lineage.rs`).
 
+use bytes::Bytes;
+
 use super::Participant;
 use crate::metadata::CLUSTER_VERSION;
 use crate::metadata::store::StoredHashes;
 use crate::raft::{Message, MessageBody};
+use crate::rpc::Contact;
 use crate::wire::{Acknowledgements, StateHash};
 use crate::world::ClusterWorld;
 
@@ -48,18 +51,37 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
+    /// Lets a node of another history drop an election message. A returning node with a longer log or a higher term would otherwise
+    /// take the majority from the nodes that have served meanwhile.
+    pub(super) fn stamp_election(&self, message: &Message, frame: Bytes) -> Bytes {
+        use MessageBody::{PreVote, PreVoted, Vote, Voted};
+        match message.body {
+            PreVote { .. } | PreVoted { .. } | Vote { .. } | Voted { .. } => self.lineage.stamp(frame),
+            _ => frame,
+        }
+    }
+
     pub(super) fn compare_with_leader(&mut self, message: &Message, heard: &Acknowledgements) {
         match message.body {
             MessageBody::Heartbeat { .. } if !self.awaits_other_metadata() => {
-                self.comparison.hear(heard.leader, self.state_hash())
+                self.compare_heartbeat(message.term, heard.leader);
             }
             MessageBody::Piece { .. } if message.term >= self.machine.status().term => {
-                self.adopt_history(&heard.history)
+                self.adopt_history(&heard.history);
             }
             _ => {}
         }
         if let Some(index) = self.machine.first_contradiction(message, self.applied) {
             self.comparison.differs_at = Some(index);
+        }
+    }
+
+    fn compare_heartbeat(&mut self, term: u64, leader: Option<StateHash>) {
+        // A deposed leader must not stop a member that follows a later one.
+        let counts = term >= self.machine.status().term || self.comparison.contact() == Contact::Detached;
+        match leader.filter(|state| counts && self.lineage.history().contradicts(self.identity.cluster, *state)) {
+            Some(state) => self.comparison.differs_at = Some(state.index),
+            None => self.comparison.hear(leader, self.state_hash()),
         }
     }
 
