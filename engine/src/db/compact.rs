@@ -200,8 +200,10 @@ fn next<W: World>(core: &Arc<Core<W>>) -> Option<(u64, Job)> {
     } else {
         let context = core.context(schedule, core.world.clock().now());
         let job = pick(&view.shape, &core.options.strategy, &context)?;
-        // FIFO compaction ignores snapshots when it picks, so defer it while any snapshot is live.
-        if matches!(core.options.strategy, Strategy::Fifo(_)) && core.registry.count().0 > 0 {
+        // FIFO compaction ignores snapshots when it picks, so defer it while any snapshot is live. It runs one job at a time,
+        // because a second one could drop a newer table first and leave a gap in the data.
+        let is_fifo = matches!(core.options.strategy, Strategy::Fifo(_));
+        if is_fifo && (core.registry.count().0 > 0 || !schedule.running.is_empty()) {
             return None;
         }
         job

@@ -37,7 +37,7 @@ const SURVIVORS_DRAWN_FROM: usize = 8;
 const LOOK_ONE_IN: u64 = 64;
 
 /// One in this many plans also runs with FIFO compaction.
-const AGE_ONE_IN: u64 = 64;
+const AGE_ONE_IN: u64 = 16;
 
 /// After one in this many plans, backups are restored and written to.
 const RESTORE_ONE_IN: u64 = 32;

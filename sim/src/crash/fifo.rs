@@ -179,4 +179,11 @@ mod tests {
     fn a_dropped_write_may_be_missing_after_a_crash_although_a_later_one_hid_that_at_the_end() {
         assert_eq!(super::age(90_216), Ok(()));
     }
+
+    #[test]
+    fn two_compaction_jobs_drop_expired_tables_in_order() {
+        for seed in [30, 32, 55, 57, 15_232_409_776_007_573_312] {
+            assert_eq!(super::age(seed), Ok(()), "seed {seed}");
+        }
+    }
 }
