@@ -7,10 +7,14 @@ mechanism: >-
   appear in no page.
 check: >-
   a scan, page by page, returns every key that was there all the time
-campaign: not known
+campaign: storm fuzz scenarios/a-page-ends-where-the-first-of-its-partitions-was-cut.yaml
 edits:
   - item: Replica::scan
     replace: |-
       page.cut(next.slice(PREFIX_BYTES..));
     with: |-
       page.complete_until = Some(next.slice(PREFIX_BYTES..));
+  - item: Replica::scan
+    replace: |-
+      let until = page.complete_until.as_deref().unwrap_or(until);
+    with: ""

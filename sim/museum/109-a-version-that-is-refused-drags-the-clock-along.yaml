@@ -20,3 +20,7 @@ edits:
       assert!(time > self.last, "the hybrid clock went back");
       self.last = time;
     with: ""
+  - item: HybridClock::forget_future
+    replace: |-
+      self.last = 0;
+    with: ""

@@ -7,7 +7,7 @@ mechanism: >-
   flush clears the flag, and without writes no memtable fills. Writes are rejected even after space is freed, until an
   explicit flush or a reopen.
 check: writes are accepted again once space is available
-campaign: not known
+campaign: storm crashes
 edits:
   - item: Core::check_writable
     replace: |-
