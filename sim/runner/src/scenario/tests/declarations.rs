@@ -11,10 +11,9 @@ use crate::fault::*;
 use crate::scenario::{Plan, library, parse, schedule};
 
 /// Faults that no library scenario uses. Do not add names: write a scenario instead.
-const SHOWN_BY_NO_SCENARIO: [&str; 11] = [
+const SHOWN_BY_NO_SCENARIO: [&str; 10] = [
     "bridge",
     "slow_link",
-    "duplicate",
     "corrupt",
     "clog",
     "half_open",
