@@ -223,8 +223,10 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Option<ExpectationFact>
     let (judge, zero) = (Judge { plan, timeline: &observed.timeline, within_micros }, observed.zero_micros);
     let mut streaks = Streaks::default();
     for operation in &observed.history.operations {
+        let has_failed_condition = observed.swaps.get(&operation.id).is_some_and(|swap| swap.found.is_some());
         let failure = match &operation.outcome {
             Outcome::Ok { .. } => None,
+            _ if has_failed_condition => continue,
             Outcome::Fail { reason } | Outcome::Unknown { reason } if is_expected(reason) => continue,
             Outcome::Fail { reason } | Outcome::Unknown { reason } => Some(reason.as_str()),
         };
@@ -262,11 +264,17 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Option<ExpectationFact>
 mod tests {
     use super::super::activity::Disturbance;
     use super::*;
+    use crate::check::linearizable::Swap;
 
     const SECOND: u64 = 1_000_000;
 
     /// The verdict on ten seconds in which writes through n1 fail from the third on, while `impaired` have faults until `until`.
     fn verdict(impaired: &[u16], until: u64, reason: &str) -> Held {
+        verdict_of_swaps(impaired, until, reason, None)
+    }
+
+    /// The same, where every write is the given compare-and-set.
+    fn verdict_of_swaps(impaired: &[u16], until: u64, reason: &str, swap: Option<Swap>) -> Held {
         let plan =
             crate::scenario::parse("x.yaml", "name: a\nabout: b\nexpect: { recovers_within: 3s }\n").expect("a plan");
         let nodes = [1, 2, 3].map(NodeId);
@@ -275,6 +283,7 @@ mod tests {
         for (id, at_micros) in (0..).zip((0..10 * SECOND).step_by(100_000)) {
             let (running, placement) = (nodes.map(|node| (node, 1)).into(), placement.clone());
             observed.timeline.samples.push(Sample { at_micros, running, placement, voters: [nodes.to_vec()].into() });
+            observed.swaps.extend(swap.clone().map(|swap| (id, swap)));
             let failed = Outcome::Fail { reason: reason.to_string() };
             observed.history.operations.push(Operation {
                 id,
@@ -303,5 +312,12 @@ mod tests {
         assert_eq!(verdict(&[2, 3], 6, "timed out"), Held::Yes);
         assert_eq!(verdict(&[1], 10, "timed out"), Held::Yes);
         assert_eq!(verdict(&[3], 10, "the node is overloaded"), Held::Yes);
+    }
+
+    #[test]
+    fn a_compare_and_set_counts_as_an_outage_only_if_it_got_no_result() {
+        let swap = |found| Some(Swap { expected: None, found });
+        assert_eq!(verdict_of_swaps(&[3], 10, "the key held v1", swap(Some(Some("v1".to_string())))), Held::Yes);
+        assert_eq!(verdict_of_swaps(&[3], 10, "timed out", swap(None)), Held::No);
     }
 }
