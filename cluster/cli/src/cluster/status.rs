@@ -56,7 +56,11 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
         return Ok(ExitCode::SUCCESS);
     }
     if own.cluster == 0 {
-        print(&format!("{} is not a member of a cluster yet; initialize one with `stormglass cluster init`", own.node));
+        print(&format!(
+            "{} is not a member of a cluster yet.\nA former member is readmitted automatically.\n\
+             A new node joins with `stormglass cluster add`.\nOnly a new cluster needs `stormglass cluster init`.",
+            own.node
+        ));
         return Ok(ExitCode::SUCCESS);
     }
     let seen = leader.as_ref().unwrap_or(&own);

@@ -205,7 +205,8 @@ async fn ring_of(address: &str) -> Result<Topology, Failed> {
     })?;
     if placement.epoch() == 0 {
         let reason = format!(
-            "the node at {address} is not a member of a cluster yet; initialize one with `stormglass cluster init`"
+            "the node at {address} is not a member of a cluster yet; ask a member, or start a new cluster with \
+             `stormglass cluster init`"
         );
         return Err(Failed::new(ErrorCode::NoCluster, reason));
     }
