@@ -36,9 +36,6 @@ use crate::world::{ClusterWorld, NodeId};
 const PAUSE: Duration = Duration::from_millis(2);
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
-/// The initial retransmission timeout. It doubles each time.
-const SILENCE: Duration = Duration::from_millis(100);
-
 /// The minimum time that a read waits for replicas that may still agree.
 const MOMENT: Duration = Duration::from_millis(1);
 
@@ -55,7 +52,7 @@ pub(crate) struct Agreement {
     beaten: u32,
     /// How long the last ballot took.
     took: Duration,
-    /// The current retransmission timeout.
+    /// The current retransmission timeout. It doubles each time that it expires.
     silence: Duration,
 }
 
@@ -88,7 +85,17 @@ impl Agreement {
     pub(crate) fn new(key: Bytes, wanted: Wanted, level: Level, (started, timeout): (Instant, Duration)) -> Self {
         let deadline = started + timeout;
         let pending = Pending::new(Proposer::new(wanted), deadline);
-        Self { key, level, started, deadline, pending, ahead: None, beaten: 0, took: Duration::ZERO, silence: SILENCE }
+        Self {
+            key,
+            level,
+            started,
+            deadline,
+            pending,
+            ahead: None,
+            beaten: 0,
+            took: Duration::ZERO,
+            silence: Duration::ZERO,
+        }
     }
 
     /// Replaces the operation for the next epoch, and keeps the record of earlier proposals.
@@ -126,6 +133,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         if let Some(failure) = in_vain(&mut report, &asking.counted, Asked::Write, &self.gone.load()) {
             return (Tried::given_up(agreement.failed(failure), report), None);
         }
+        let timeout = agreement.deadline.saturating_since(agreement.started);
+        agreement.silence = agreement.silence.max(self.retransmission_timeout(timeout));
         // Behind a busy queue, a look would rarely find the replicas in agreement.
         let is_busy =
             || self.queues.find(self.placement.keyspace(), &agreement.key).is_some_and(|queue| queue.is_busy());
@@ -162,6 +171,11 @@ impl<W: ClusterWorld> Coordinator<W> {
         let is_live = |node: &NodeId| *node == self.node || self.last_replies.is_recent(*node, now);
         let replicas = self.placement.replicas(self.placement.partition_of(key));
         replicas.iter().copied().find(is_live).filter(|node| *node != self.node)
+    }
+
+    /// How long a request with this timeout waits for votes before it asks again.
+    pub(crate) fn retransmission_timeout(&self, request_timeout: Duration) -> Duration {
+        self.vote_latency.retransmission_timeout(request_timeout)
     }
 
     /// Records a reply from another node, even a late one.
@@ -358,7 +372,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         *report = self.report_of(agreement, asking);
         let clock = self.world.clock();
         let (mut votes, asked) = (Votes::ask(self, asking, ask.clone()), clock.now());
-        let mut silence = asked + agreement.silence;
+        let (mut sent, mut silence) = (asked, asked + agreement.silence);
         loop {
             if !self.next_vote(&mut votes, agreement, report, silence.min(agreement.deadline)).await? {
                 match &ask.row {
@@ -370,11 +384,15 @@ impl<W: ClusterWorld> Coordinator<W> {
                     Some(_) => votes.ask_again(self, asking, ask.clone()),
                 }
                 agreement.silence *= 2;
-                silence = clock.now() + agreement.silence;
+                sent = clock.now();
+                silence = sent + agreement.silence;
                 continue;
             }
             match votes.tally((asking.configuration(), required)).standing() {
-                Standing::Enough => return Ok(votes),
+                Standing::Enough => {
+                    self.vote_latency.note(clock.now().saturating_since(sent));
+                    return Ok(votes);
+                }
                 Standing::InVain if votes.is_beaten => return Err(Round::Beaten),
                 Standing::InVain if report.silent().is_empty() => return Err(Round::Failed(refused(report))),
                 // The rest may be down while the other proposer advances, so wait only as long again.

@@ -23,6 +23,7 @@ mod repair;
 mod scan;
 mod scan_quorum;
 mod siblings;
+mod vote_latency;
 mod write;
 
 use std::borrow::Cow;
@@ -131,6 +132,7 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     gone: Arc<DownNodes>,
     queues: Arc<proposal_queue::Queues>,
     last_replies: Arc<last_replies::LastReplies>,
+    vote_latency: Arc<vote_latency::VoteLatency>,
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
@@ -159,6 +161,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             gone: Arc::default(),
             queues: Arc::default(),
             last_replies: Arc::default(),
+            vote_latency: Arc::default(),
         }
     }
 

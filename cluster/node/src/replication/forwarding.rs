@@ -18,10 +18,6 @@ use crate::outcome::{Completed, Failure, FailureKind};
 use crate::wire;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// How long a read waits for the proposer before this node runs it, if as much time is then left. A ballot without the time to finish
-/// would only preempt the proposer.
-const READ_TIMEOUT: Duration = Duration::from_millis(200);
-
 /// The node to forward to, if any. Older builds do not take forwarded requests.
 pub(super) fn proposer<W: ClusterWorld>(target: &Target<W>, key: &Bytes) -> Option<NodeId> {
     target.coordinator.placement().handover()?;
@@ -36,7 +32,10 @@ pub(super) async fn forward<W: ClusterWorld>(
     command: &RegisterCommand,
 ) -> Option<Completed<RegisterReply>> {
     let (clock, is_read) = (context.world.clock(), matches!(command.operation, RegisterOperation::Read));
-    let timeout = if is_read && target.timeout >= 2 * READ_TIMEOUT { READ_TIMEOUT } else { target.timeout };
+    // A read allows the proposer both phases of a ballot, and then runs here if as much time is left. A ballot without the time to
+    // finish would only preempt the proposer.
+    let ballot = 2 * target.coordinator.retransmission_timeout(target.timeout);
+    let timeout = if is_read && target.timeout >= 2 * ballot { ballot } else { target.timeout };
     let request =
         RegisterRequest { keyspace: target.keyspace.clone(), level: target.level.to_wire(), command: command.clone() };
     let (mut exchange, (cluster, epoch), started) =

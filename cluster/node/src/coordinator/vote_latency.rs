@@ -1,0 +1,49 @@
+//! How long replicas have recently taken to vote, and the retransmission timeout that follows from it.
+//!
+//! A repeated prepare needs a new ballot, so it discards the votes in flight and costs every replica another sync. A timeout below the
+//! usual latency would do that to every request, and overload a disk that is already slow.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+/// The shortest retransmission timeout.
+const TIMEOUT_MIN: Duration = Duration::from_millis(100);
+
+/// Each sample lowers the peak by one part in this many.
+const DECAY: u64 = 16;
+
+/// A decaying peak of the time to a quorum of votes. An average would be too low for the partitions of one slow replica among fast ones.
+#[derive(Debug, Default)]
+pub(super) struct VoteLatency {
+    peak_micros: AtomicU64,
+}
+
+impl VoteLatency {
+    /// Records a sample. It must count from the last transmission, or message loss would raise the timeout.
+    pub(super) fn note(&self, took: Duration) {
+        // A sample that is lost to a concurrent one does no harm.
+        let peak = self.peak_micros.load(Ordering::Relaxed);
+        self.peak_micros.store((peak - peak / DECAY).max(took.as_micros() as u64), Ordering::Relaxed);
+    }
+
+    /// The first retransmission timeout of a request. It leaves time for another attempt.
+    pub(super) fn retransmission_timeout(&self, request_timeout: Duration) -> Duration {
+        let peak = Duration::from_micros(self.peak_micros.load(Ordering::Relaxed));
+        (2 * peak).min(request_timeout / 2).max(TIMEOUT_MIN)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_timeout_rises_at_once_falls_gradually_and_leaves_time_for_a_retry() {
+        let latency = VoteLatency::default();
+        let after = |count, millis| {
+            (0..count).for_each(|_| latency.note(Duration::from_millis(millis)));
+            latency.retransmission_timeout(Duration::from_secs(1)).as_millis()
+        };
+        assert_eq!([after(0, 0), after(1, 160), after(1, 1), after(1, 900), after(50, 1)], [100, 320, 300, 500, 100]);
+    }
+}
