@@ -9,6 +9,7 @@ use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::process::Command;
+use std::sync::mpsc::{self, TryRecvError};
 
 use support::{ClusterFiles, Printed, STORMGLASS, Server, free_ports, stormglass, wait_until};
 
@@ -64,6 +65,7 @@ fn nodes_report_what_clients_would_find() {
     assert_eq!(cluster.run(1, "cluster ok-to-stop n9").code, 2);
     assert_eq!(cluster.run(1, "cluster ok-to-stop n2 --ignore-keyspace unknown").code, 2);
     backups_are_counted(&cluster);
+    readiness_follows_a_new_epoch(&cluster);
     a_hung_disk_counts_in_no_quorum(&cluster);
 
     cluster.until(1, "keyspace create single --replication 1", 0, "");
@@ -96,6 +98,23 @@ fn nodes_report_what_clients_would_find() {
     wait_until("n2 may stop", || cluster.get(3, "/v1/ok-to-stop/n2?ignore_keyspace=single").0 == 200);
     n2.kill();
     cluster.until(3, "get key", 0, "value");
+}
+
+fn readiness_follows_a_new_epoch(cluster: &Cluster) {
+    cluster.until(1, "keyspace create changing", 0, "");
+    let (stop, stopped) = mpsc::channel::<()>();
+    std::thread::scope(|scope| {
+        scope.spawn(move || {
+            for node in (1..=3).cycle().take_while(|_| stopped.try_recv() == Err(TryRecvError::Empty)) {
+                let (_, response) = cluster.get(node, "/ready");
+                assert!(!response.contains("but the replica is in epoch"), "{response}");
+            }
+        });
+        for replication in [2, 3].repeat(10) {
+            cluster.until(1, &format!("keyspace alter changing --replication {replication}"), 0, "");
+        }
+        drop(stop);
+    });
 }
 
 fn backups_are_counted(cluster: &Cluster) {

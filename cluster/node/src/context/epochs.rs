@@ -85,7 +85,7 @@ impl<W: ClusterWorld> NodeContext<W> {
 
     /// Waits until this node knows `newer_epoch`, and returns the keyspace's coordinator in it. `None` if there is no newer epoch, or on
     /// timeout.
-    async fn follow(
+    pub(crate) async fn follow(
         &self,
         coordinator: &Coordinator<W>,
         newer_epoch: Option<u64>,

@@ -24,6 +24,8 @@ pub(crate) struct Obstacles {
     pub(crate) of_named_keyspaces: Vec<String>,
     /// Counted once per keyspace.
     pub(crate) partitions_without_quorum: usize,
+    /// The epoch of a replica that is ahead of this coordinator, and ended the probe.
+    pub(crate) newer_epoch: Option<u64>,
 }
 
 /// The partitions of each demand that the responses so far do not satisfy.
@@ -31,6 +33,7 @@ struct Tally {
     coordinator: NodeId,
     able: BTreeSet<NodeId>,
     lacking: Vec<(Demand, Vec<PartitionId>)>,
+    newer_epoch: Option<u64>,
 }
 
 impl Tally {
@@ -42,7 +45,7 @@ impl Tally {
             let partitions = partitions.collect();
             (demand, partitions)
         };
-        Self { coordinator, lacking: demands.into_iter().map(unmet).collect(), able }
+        Self { coordinator, lacking: demands.into_iter().map(unmet).collect(), able, newer_epoch: None }
     }
 
     fn count(&mut self, node: NodeId) {
@@ -73,6 +76,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let mut tally = Tally::new(self.node, Demand::of_writes(&self.placement, keyspaces));
         let causes = self.probe(&mut tally, own.is_ok(), patience).await;
+        obstacles.newer_epoch = tally.newer_epoch;
         let why = if causes.is_empty() { String::new() } else { format!(": {}", causes.join("; ")) };
         for shortfall in tally.lacking.iter().filter_map(|(demand, partitions)| demand.short_of(partitions.len())) {
             obstacles.partitions_without_quorum += shortfall.partitions * shortfall.keyspaces.len().max(1);
@@ -123,6 +127,10 @@ impl<W: ClusterWorld> Coordinator<W> {
             self.watch_clock(node, &reply, began);
             match reply.refused {
                 None => tally.count(node),
+                Some(refusal) if reply.newer_epoch > self.placement.epoch() => {
+                    tally.newer_epoch = Some(reply.newer_epoch);
+                    return vec![super::refusal_by(node, &refusal.reason)];
+                }
                 Some(refusal) => drop(refused.insert(node, refusal.reason)),
             }
         }

@@ -169,7 +169,7 @@ impl<W: ClusterWorld> Monitor<W> {
             Ok(slot) => slot,
             Err(failure) => return only(failure),
         };
-        let coordinator = self.context.coordinator();
+        let mut coordinator = self.context.coordinator();
         if coordinator.placement().epoch() == 0 {
             return only(self.context.no_cluster());
         }
@@ -185,7 +185,16 @@ impl<W: ClusterWorld> Monitor<W> {
                 "the disk is full: {available} bytes are left for {data}, less than the maximum value size; free some space"
             )
         });
-        let mut obstacles = coordinator.obstacles(keyspaces, timeout).await;
+        let clock = self.context.world.clock();
+        let deadline = clock.now() + timeout;
+        // Like a write, the check starts again in each newer epoch that a replica reports.
+        let mut obstacles = loop {
+            let obstacles = coordinator.obstacles(keyspaces, deadline.saturating_since(clock.now())).await;
+            match self.context.follow(&coordinator, obstacles.newer_epoch, deadline).await {
+                Some(next) => coordinator = next,
+                None => break obstacles,
+            }
+        };
         obstacles.general.splice(..0, [stopped, of_metadata, full].into_iter().flatten());
         obstacles
     }
