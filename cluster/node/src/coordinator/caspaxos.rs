@@ -108,6 +108,10 @@ impl Agreement {
         Failure { unknown: failure.unknown || self.pending.may_have_applied(), ..failure }
     }
 
+    fn timeout(&self) -> Duration {
+        self.deadline.saturating_since(self.started)
+    }
+
     fn looks_first(&self) -> bool {
         let proposer = &self.pending.state().proposer;
         proposer.looks_first() && !proposer.may_have_applied()
@@ -133,8 +137,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         if let Some(failure) = in_vain(&mut report, &asking.counted, Asked::Write, &self.gone.load()) {
             return (Tried::given_up(agreement.failed(failure), report), None);
         }
-        let timeout = agreement.deadline.saturating_since(agreement.started);
-        agreement.silence = agreement.silence.max(self.retransmission_timeout(timeout));
+        agreement.silence = agreement.silence.max(self.retransmission_timeout(agreement.timeout()));
         // Behind a busy queue, a look would rarely find the replicas in agreement.
         let is_busy =
             || self.queues.find(self.placement.keyspace(), &agreement.key).is_some_and(|queue| queue.is_busy());
@@ -180,13 +183,14 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Records a reply from another node, even a late one.
     pub(crate) fn note_reply(&self, node: NodeId) {
-        self.last_replies.note(node, self.world.clock().now());
+        self.last_replies.note(node, self.world.clock().now() + self.vote_latency.proposer_timeout());
     }
 
     /// Prolongs or ends the time in which a key has a [preferred proposer](Self::preferred_proposer).
     pub(crate) fn set_contended(&self, key: &Bytes, is_contended: bool) {
         if let Some(queue) = self.queues.find(self.placement.keyspace(), key) {
-            queue.set_contended(is_contended.then(|| self.world.clock().now()));
+            queue
+                .set_contended(is_contended.then(|| self.world.clock().now() + self.vote_latency.contention_timeout()));
         }
     }
 
@@ -217,7 +221,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             match self.propose(agreement, asking, report, (&place, &mut turn)).await {
                 Round::Beaten => {
                     Metrics::add(&self.metrics.proposals_beaten, 1);
-                    place.queue.set_contended(Some(clock.now()));
+                    place.queue.set_contended(Some(clock.now() + self.vote_latency.contention_timeout()));
                     agreement.beaten += 1;
                 }
                 Round::Silence => agreement.silence *= 2,
@@ -254,14 +258,23 @@ impl<W: ClusterWorld> Coordinator<W> {
         let (epoch, clock) = (self.placement.epoch(), self.world.clock());
         let counted = (asking.configuration(), asking.required);
         let look = ReplicaVote { key: agreement.key.clone(), ..Default::default() };
-        let mut votes = Votes::ask(self, asking, look);
-        let (mut patience, silence) = (None, clock.now() + agreement.silence);
+        let mut votes = Votes::ask(self, asking, look.clone());
+        let (mut patience, mut silence) = (None, clock.now() + agreement.silence);
         loop {
             let until = patience.unwrap_or(silence).min(agreement.deadline);
             match self.next_vote(&mut votes, agreement, report, until).await {
                 Ok(true) => {}
-                Ok(false) if until < agreement.deadline => return None,
-                Ok(false) => return Some(Round::Failed(timed_out(report))),
+                Ok(false) if until.max(clock.now()) >= agreement.deadline => {
+                    return Some(Round::Failed(timed_out(report)));
+                }
+                // A ballot settles a disagreement, and gives a replica that refused another chance.
+                Ok(false) if patience.is_some() || votes.held.values().any(Option::is_none) => return None,
+                Ok(false) => {
+                    votes.ask_again(self, asking, look.clone());
+                    agreement.silence *= 2;
+                    silence = clock.now() + agreement.silence;
+                    continue;
+                }
                 Err(round) => return Some(round),
             }
             let heard = votes.tally(counted).standing();
@@ -404,6 +417,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Standing::InVain | Standing::Open => {}
             }
         }
+        self.vote_latency.note_timeout(agreement.timeout());
         let failure = timed_out(report);
         // A promise alone changes nothing.
         let proposer = &agreement.pending.state().proposer;
@@ -422,7 +436,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let clock = self.world.clock();
         let (from, reply) = tokio::select! {
             biased;
-            reply = votes.exchange.reply() => reply,
+            reply = votes.reply() => reply,
             () = clock.sleep_until(until) => return Ok(false),
         };
         // After a process pause, the reply may be stale.
@@ -473,6 +487,8 @@ fn answer(batch: &[&Pending], results: Vec<Option<Ended>>, report: &ConsistencyR
 /// A request to all replicas of a key and their votes. A refusal is recorded as `None`.
 struct Votes {
     exchange: Exchange,
+    /// The exchange before the first retransmission, whose replies may only be slow.
+    first: Option<Exchange>,
     held: BTreeMap<NodeId, Option<Vote>>,
     /// Whether a replica reported a higher ballot.
     is_beaten: bool,
@@ -482,14 +498,24 @@ impl Votes {
     fn ask<W: ClusterWorld>(coordinator: &Coordinator<W>, asking: &Asking, ask: ReplicaVote) -> Self {
         let exchange = coordinator.exchanges.open();
         coordinator.ask(&exchange, &asking.nodes, &Body::ReplicaVote(ask));
-        Self { exchange, held: BTreeMap::new(), is_beaten: false }
+        Self { exchange, first: None, held: BTreeMap::new(), is_beaten: false }
     }
 
     /// Resends the request to the replicas that have not responded.
     fn ask_again<W: ClusterWorld>(&mut self, coordinator: &Coordinator<W>, asking: &Asking, ask: ReplicaVote) {
         let silent: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !self.held.contains_key(node)).collect();
-        self.exchange = coordinator.exchanges.open();
+        // Replicas drop a repeated request id.
+        self.first.get_or_insert(std::mem::replace(&mut self.exchange, coordinator.exchanges.open()));
         coordinator.ask(&self.exchange, &silent, &Body::ReplicaVote(ask));
+    }
+
+    async fn reply(&mut self) -> (NodeId, ReplicaReply) {
+        let Some(first) = &mut self.first else { return self.exchange.reply().await };
+        tokio::select! {
+            biased;
+            reply = first.reply() => reply,
+            reply = self.exchange.reply() => reply,
+        }
     }
 
     fn tally<'c>(&self, (configuration, required): (&'c Configuration, usize)) -> Tally<'c> {

@@ -2,7 +2,6 @@
 //! It only chooses where to forward a request, and never affects a quorum.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
 use engine::world::Instant;
 
@@ -10,8 +9,6 @@ use crate::world::NodeId;
 
 /// Nodes whose ids are equal modulo this share a slot, so that a reply takes no lock. One of them may then look alive for the other.
 const SLOTS: usize = 256;
-
-const RECENT: Duration = Duration::from_millis(250);
 
 /// For each slot, the time until which its last reply counts as recent.
 #[derive(Debug)]
@@ -24,8 +21,8 @@ impl Default for LastReplies {
 }
 
 impl LastReplies {
-    pub(super) fn note(&self, node: NodeId, now: Instant) {
-        self.slot(node).store((now + RECENT).as_micros(), Ordering::Relaxed);
+    pub(super) fn note(&self, node: NodeId, recent_until: Instant) {
+        self.slot(node).store(recent_until.as_micros(), Ordering::Relaxed);
     }
 
     pub(super) fn is_recent(&self, node: NodeId, now: Instant) -> bool {

@@ -44,8 +44,8 @@ pub(super) struct Queue {
     /// The lock holder may propose.
     last: Arc<tokio::sync::Mutex<Last>>,
     waiting: Mutex<VecDeque<Arc<Pending>>>,
-    /// The last sign that other nodes propose for this key too.
-    contended_at: Mutex<Option<Instant>>,
+    /// Until when other nodes are assumed to propose for this key too.
+    contended_until: Mutex<Option<Instant>>,
 }
 
 /// The state left by the last proposal for a key.
@@ -124,11 +124,11 @@ impl Queue {
     }
 
     pub(super) fn is_contended(&self, now: Instant) -> bool {
-        lock(&self.contended_at).is_some_and(|at| now.saturating_since(at) < SOON)
+        lock(&self.contended_until).is_some_and(|until| now < until)
     }
 
-    pub(super) fn set_contended(&self, at: Option<Instant>) {
-        *lock(&self.contended_at) = at;
+    pub(super) fn set_contended(&self, until: Option<Instant>) {
+        *lock(&self.contended_until) = until;
     }
 }
 

@@ -1,4 +1,4 @@
-//! How long replicas have recently taken to vote, and the retransmission timeout that follows from it.
+//! How long replicas have recently taken to vote, and the timeouts that follow from it.
 //!
 //! A repeated prepare needs a new ballot, so it discards the votes in flight and costs every replica another sync. A timeout below the
 //! usual latency would do that to every request, and overload a disk that is already slow.
@@ -8,6 +8,9 @@ use std::time::Duration;
 
 /// The shortest retransmission timeout.
 const TIMEOUT_MIN: Duration = Duration::from_millis(100);
+
+/// Forwarding ends at the latest when the proposer has been silent for this long.
+const PROPOSER_TIMEOUT_MAX: Duration = Duration::from_secs(1);
 
 /// Each sample lowers the peak by one part in this many.
 const DECAY: u64 = 16;
@@ -24,6 +27,21 @@ impl VoteLatency {
         // A sample that is lost to a concurrent one does no harm.
         let peak = self.peak_micros.load(Ordering::Relaxed);
         self.peak_micros.store((peak - peak / DECAY).max(took.as_micros() as u64), Ordering::Relaxed);
+    }
+
+    /// Records a request that timed out. The next one waits as long as it may, or replicas that are always too slow would yield no sample.
+    pub(super) fn note_timeout(&self, request_timeout: Duration) {
+        self.note(request_timeout / 4);
+    }
+
+    /// How long after its last reply a proposer still counts as live. It must cover a forwarded request.
+    pub(super) fn proposer_timeout(&self) -> Duration {
+        (self.retransmission_timeout(Duration::MAX) * 5 / 2).min(PROPOSER_TIMEOUT_MAX)
+    }
+
+    /// How long after the last sign of competition a key still counts as contended.
+    pub(super) fn contention_timeout(&self) -> Duration {
+        2 * self.proposer_timeout()
     }
 
     /// The first retransmission timeout of a request. It leaves time for another attempt.

@@ -1,7 +1,7 @@
 //! Forwards the requests for a contended linearizable key to its first live replica, which batches them.
 //!
 //! ```text
-//!   n2 is preempted on a key ─▶ its next requests go to n1 ─▶ each reply prolongs that ─▶ no reply for 250 ms: n2 proposes again
+//!   n2 is preempted on a key ─▶ its next requests go to n1 ─▶ each reply prolongs that ─▶ no recent reply: n2 proposes again
 //! ```
 //!
 //! A key without contention is never forwarded, so it costs no extra hop and does not depend on one replica. A forwarded request is not
