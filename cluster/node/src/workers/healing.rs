@@ -17,6 +17,7 @@ use bytes::Bytes;
 use engine::QuarantinedBlock;
 use engine::world::{Clock, Tasks};
 
+use super::recheck::Recheck;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::healing::{Content, region, sources};
@@ -37,8 +38,6 @@ use crate::world::{ClusterWorld, NodeId};
 const TIMEOUT: Duration = Duration::from_secs(2);
 const PAGE_ATTEMPTS: u32 = 3;
 const PAUSE: Duration = Duration::from_millis(100);
-
-const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 const GIVE_UP: &str = "restore a backup or run `stormglass scrub --accept-loss`";
 
@@ -85,28 +84,28 @@ impl Healer {
         if ranges.is_empty() {
             return Ok(());
         }
-        self.fence(context, group).await?;
+        let mut recheck = Recheck::new(blocks.len(), context.world.clock().now());
+        let Some(fenced) = recheck.during(context, self.fence(context, group)).await else { return Ok(()) };
+        fenced?;
+        context.coordinator().replica().enter().await.map_err(|refusal| refusal.reason)?;
         self.is_swept = false;
         // In key order: rows need the system records, and index entries need the rows.
         ranges.sort();
         let mut pass =
             Pass { context, group, hints, keyspaces: group.keyspaces(), accepts_loss, unreachable: BTreeSet::new() };
         let (layout, partitions) = (pass.layout(), context.coordinator().placement().partitions());
-        let (mut result, mut rechecked) = (Ok(()), context.world.clock().now());
+        let mut result = Ok(());
         for (mut start, end) in ranges {
             let end = end.unwrap_or(Bytes::from_static(LAST_KEY));
             while start < end {
-                // The reads may only have failed for a while. A pass over many ranges must not keep those blocks refused.
-                if context.world.clock().now().saturating_since(rechecked) >= RECHECK_INTERVAL {
-                    context.db().recheck_quarantined().await;
-                    if context.db().quarantined().len() < blocks.len() {
-                        return result;
-                    }
-                    rechecked = context.world.clock().now();
-                }
                 let (found, next) = region(&start, &layout, partitions);
                 let next = next.filter(|next| *next < end).unwrap_or(end.clone());
-                result = result.and(pass.rebuild(found, start..next.clone()).await);
+                let rebuilt = pass.rebuild(found, start..next.clone(), &mut recheck).await;
+                recheck.run_if_due(context).await;
+                if recheck.has_released() {
+                    return result;
+                }
+                result = result.and(rebuilt);
                 start = next;
             }
         }
@@ -129,7 +128,7 @@ impl Healer {
         self.is_swept = is_swept;
     }
 
-    /// Ensures that this node has applied and stored an epoch after `served_in`.
+    /// Ensures that this node has applied an epoch after `served_in`.
     async fn fence<W: ClusterWorld>(&mut self, context: &NodeContext<W>, group: &Group<W>) -> Result<(), String> {
         let (clock, after_epoch) = (context.world.clock(), self.served_in);
         if group.placement().epoch() <= after_epoch {
@@ -153,7 +152,7 @@ impl Healer {
             }
             clock.sleep_until(clock.now() + PAUSE).await;
         }
-        context.coordinator().replica().enter().await.map_err(|refusal| refusal.reason)
+        Ok(())
     }
 }
 
@@ -174,7 +173,12 @@ impl<W: ClusterWorld> Pass<'_, W> {
         self.context.coordinator_for(keyspace).ok_or_else(|| format!("keyspace {keyspace} is unavailable"))
     }
 
-    async fn rebuild(&mut self, region: Option<(Content, PartitionId)>, mut range: Range<Bytes>) -> Result<(), String> {
+    async fn rebuild(
+        &mut self,
+        region: Option<(Content, PartitionId)>,
+        mut range: Range<Bytes>,
+        recheck: &mut Recheck,
+    ) -> Result<(), String> {
         let mut candidates = Candidates::new();
         match region {
             Some((Content::System, _)) => return self.rebuild_system(range).await,
@@ -184,8 +188,10 @@ impl<W: ClusterWorld> Pass<'_, W> {
                 let entries = coordinator.replica().entries_of_rows(partition, &range).await;
                 let entries = entries.map_err(|error| error.to_string())?;
                 while !range.is_empty() {
-                    range.start =
-                        self.rebuild_page((keyspace, partition), range.clone(), &entries).await.map_err(|reason| {
+                    range.start = self
+                        .rebuild_page((keyspace, partition), range.clone(), &entries, recheck)
+                        .await
+                        .map_err(|reason| {
                             let name = self.keyspaces.name_of(keyspace).map(|name| format!(" of keyspace `{name}`"));
                             format!("cannot rebuild partition {partition}{}: {reason}", name.unwrap_or_default())
                         })?;
@@ -213,6 +219,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
         (keyspace, partition): (u32, PartitionId),
         mut range: Range<Bytes>,
         index_entries: &Candidates,
+        recheck: &mut Recheck,
     ) -> Result<Bytes, String> {
         let (coordinator, node) = (self.coordinator(keyspace)?, self.context.config.node);
         // A block of a small table spans partitions that this node does not hold.
@@ -227,7 +234,8 @@ impl<W: ClusterWorld> Pass<'_, W> {
         let request = Body::ReplicaFill(ReplicaFill { partition: u32::from(partition.0), from });
         let (mut candidates, mut watermark) = (Candidates::new(), 0);
         for node in nodes {
-            let page = match self.read_page(&coordinator, node, &request).await {
+            let page = recheck.during(self.context, self.read_page(&coordinator, node, &request)).await;
+            let page = match page.ok_or("a quarantined block was released")? {
                 Ok(page) => page,
                 Err(_) if self.accepts_loss => continue,
                 Err(failure) if failure.code() == ErrorCode::CorruptData => {

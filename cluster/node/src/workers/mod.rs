@@ -25,6 +25,7 @@ mod incarnation;
 mod maintenance;
 pub(crate) mod placement_record;
 mod principal_check;
+mod recheck;
 mod release;
 mod streaming;
 mod timekeeping;
