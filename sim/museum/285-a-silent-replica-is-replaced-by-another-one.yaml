@@ -16,6 +16,7 @@ edits:
   - item: Coordinator::begin_update
     replace: |-
       let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left).await else {
+          self.last_replies.forget(node);
           let reason =
               format!("timed out waiting for {node}; read the key to find out whether the write was applied");
           return Err(Failure::unknown(FailureKind::Timeout, reason).into());

@@ -10,6 +10,9 @@ use crate::world::NodeId;
 /// Nodes whose ids are equal modulo this share a slot, so that a reply takes no lock. One of them may then look alive for the other.
 const SLOTS: usize = 256;
 
+/// A node counts as silent once another has replied this much later.
+const LAG_MICROS: u64 = 250_000;
+
 /// For each slot, the time until which its last reply counts as recent.
 #[derive(Debug)]
 pub(super) struct LastReplies([AtomicU64; SLOTS]);
@@ -27,6 +30,17 @@ impl LastReplies {
 
     pub(super) fn is_recent(&self, node: NodeId, now: Instant) -> bool {
         now.as_micros() < self.slot(node).load(Ordering::Relaxed)
+    }
+
+    /// Makes a node count as silent until its next reply.
+    pub(super) fn forget(&self, node: NodeId) {
+        self.slot(node).store(0, Ordering::Relaxed);
+    }
+
+    /// Whether one of `peers` has replied well after `node`. Unlike [`Self::is_recent`], this also tells them apart after an idle period.
+    pub(super) fn is_silent_among(&self, node: NodeId, peers: &[NodeId]) -> bool {
+        let last = |node| self.slot(node).load(Ordering::Relaxed);
+        peers.iter().any(|peer| last(*peer).saturating_sub(last(node)) > LAG_MICROS)
     }
 
     fn slot(&self, node: NodeId) -> &AtomicU64 {

@@ -52,13 +52,16 @@ impl<W: ClusterWorld> Coordinator<W> {
         let (replicas, _) = self.replicas(&key, level)?;
         let is_candidate = |node: &NodeId| pinned.map_or(!self.gone.has(*node), |pinned| *node == pinned);
         let mut candidates: Vec<NodeId> = replicas.iter().copied().filter(is_candidate).collect();
-        candidates.sort_by_key(|node| *node != self.node);
+        // The failure detector takes seconds, during which every write would time out on a dead replica. The keys are cached
+        // because replies arrive during the sort.
+        candidates.sort_by_cached_key(|node| (*node != self.node, self.last_replies.is_silent_among(*node, &replicas)));
         let mut refused = Vec::new();
         let mut invalid = None;
         for node in candidates {
             let update = ReplicaUpdate { key: key.clone(), knowing: knowing.clone(), value: value.clone(), time };
             let left = (started + timeout).saturating_since(self.world.clock().now());
             let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left).await else {
+                self.last_replies.forget(node);
                 let reason =
                     format!("timed out waiting for {node}; read the key to find out whether the write was applied");
                 return Err(Failure::unknown(FailureKind::Timeout, reason).into());
