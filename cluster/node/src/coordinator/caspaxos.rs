@@ -20,7 +20,7 @@ use engine::world::{Clock, Instant};
 
 use super::fail_fast::{Wanted as Asked, in_vain};
 use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
-use super::write::join;
+use super::vote_failures::{not_its_turn, refused, timed_out};
 use super::{
     Completed, ConsistencyReport, Coordinator, Counted, Failure, FailureKind, LateWrite, Level, Said, Tried, majority,
 };
@@ -551,29 +551,4 @@ fn read_vote(reply: ReplicaReply) -> Answer {
             Answer::Given(Vote { row, is_vote }, said)
         }
     }
-}
-
-fn not_its_turn() -> Failure {
-    let reason = "timed out competing with other proposers for this key; try again";
-    Failure::not_applied(FailureKind::Timeout, reason)
-}
-
-fn timed_out(report: &ConsistencyReport) -> Failure {
-    let answered = report.answers.len() - report.silent().len();
-    let silent = join(&report.silent());
-    let reason = format!(
-        "timed out: {answered} of {} replicas responded, no response from {silent}; try again",
-        report.required
-    );
-    Failure::unknown(FailureKind::Timeout, reason)
-}
-
-fn refused(report: &ConsistencyReport) -> Failure {
-    let refusal = |(node, answer): (&NodeId, &crate::outcome::Answer)| match &answer.said {
-        Said::Refused(reason) => Some(super::refusal_by(*node, reason)),
-        _ => None,
-    };
-    let refusals: Vec<String> = report.answers.iter().filter_map(refusal).collect();
-    let reason = format!("no quorum among {} replicas; {}", report.answers.len(), refusals.join("; "));
-    Failure::not_applied(FailureKind::Refused, reason)
 }

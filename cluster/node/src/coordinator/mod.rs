@@ -23,6 +23,7 @@ mod repair;
 mod scan;
 mod scan_quorum;
 mod siblings;
+mod vote_failures;
 mod vote_latency;
 mod write;
 

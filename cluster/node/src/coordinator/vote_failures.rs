@@ -1,0 +1,64 @@
+//! Explains why a linearizable request did not get the votes that it needed.
+//! A response is not always a vote: a replica may refuse, disagree with the others, or have promised a higher ballot.
+
+use super::write::join;
+use super::{ConsistencyReport, Failure, FailureKind, Said, refusal_by};
+use crate::world::NodeId;
+
+pub(super) fn not_its_turn() -> Failure {
+    let reason = "timed out competing with other proposers for this key; try again";
+    Failure::not_applied(FailureKind::Timeout, reason)
+}
+
+pub(super) fn timed_out(report: &ConsistencyReport) -> Failure {
+    let (required, silent) = (report.required, report.silent());
+    let answered = report.answers.values().filter(|answer| answer.has_answered()).count();
+    let mut reason = match answered < required {
+        true => format!("timed out: {answered} of {required} replicas responded"),
+        false => format!("timed out before {required} replicas agreed"),
+    };
+    if !silent.is_empty() {
+        reason += &format!(", no response from {}", join(&silent));
+    }
+    let refusing: Vec<NodeId> = refusals(report).map(|(node, _)| node).collect();
+    if !refusing.is_empty() {
+        reason += &format!(", refused by {}", join(&refusing));
+    }
+    Failure::unknown(FailureKind::Timeout, format!("{reason}; try again"))
+}
+
+pub(super) fn refused(report: &ConsistencyReport) -> Failure {
+    let refusals: Vec<String> = refusals(report).map(|(node, reason)| refusal_by(node, reason)).collect();
+    let reason = format!("no quorum among {} replicas; {}", report.answers.len(), refusals.join("; "));
+    Failure::not_applied(FailureKind::Refused, reason)
+}
+
+fn refusals(report: &ConsistencyReport) -> impl Iterator<Item = (NodeId, &str)> {
+    report.answers.iter().filter_map(|(node, answer)| match &answer.said {
+        Said::Refused(reason) => Some((*node, reason.as_str())),
+        _ => None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::coordinator::Level;
+
+    #[test]
+    fn a_timeout_never_claims_that_a_quorum_responded() {
+        let message = |responses: &[Said]| {
+            let nodes = [1, 2, 3].map(NodeId);
+            let mut report = ConsistencyReport::new(nodes[0], Level::Quorum, 2, &nodes);
+            nodes.iter().zip(responses).for_each(|(node, said)| report.note(*node, said.clone(), 1));
+            timed_out(&report).message().to_string()
+        };
+        let empty = || Said::Holds(None);
+        assert_eq!(
+            message(&[empty(), Said::Refused("the disk is full".to_string())]),
+            "timed out: 1 of 2 replicas responded, no response from n3, refused by n2; try again"
+        );
+        assert_eq!(message(&[empty(), empty()]), "timed out before 2 replicas agreed, no response from n3; try again");
+        assert_eq!(message(&[empty(), empty(), empty()]), "timed out before 2 replicas agreed; try again");
+    }
+}
