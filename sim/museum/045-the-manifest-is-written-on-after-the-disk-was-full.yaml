@@ -2,8 +2,8 @@ title: the manifest is appended to after an out-of-space error
 origin: >-
   RocksDB HISTORY: the disk was full inside a manifest record, and the next was appended behind it
 mechanism: >-
-  An edit that runs out of space fails its job, but the engine continues. A partial record stays in the manifest, and
-  the in-memory state has an edit that is not on disk.
+  An edit whose sync runs out of space fails its job, but the engine continues as if the edit had been rolled back.
+  Its record may still be in the manifest.
 check: no panic; the database reopens after the disk was full
 campaign: storm crashes
 edits:

@@ -46,6 +46,8 @@ pub enum Ending {
 enum Failing {
     Append(u64),
     Sync(u64),
+    /// One sync runs out of space. Unlike an append, it cannot be retried.
+    SyncNoSpace(u64),
     /// One append runs out of space, and the next succeeds.
     RoomOnce(u64),
     Room(u64),
@@ -60,6 +62,7 @@ impl Failing {
         match self {
             Self::Append(_) => "append fails",
             Self::Sync(_) => "sync fails, the page is clean",
+            Self::SyncNoSpace(_) => "no space at a sync",
             Self::RoomOnce(_) => "no space for a moment",
             Self::Room(_) => "no space",
             Self::Read(_) => "read fails",
@@ -72,6 +75,7 @@ impl Failing {
         match self {
             Self::Append(count) => machine.fail_append_after(count),
             Self::Sync(count) => machine.fail_sync_after(count),
+            Self::SyncNoSpace(count) => machine.exhaust_space_at_sync(count),
             Self::RoomOnce(count) => machine.end_room_after(count),
             Self::Room(bytes) => machine.leave_room(bytes),
             Self::Read(ppm) => machine.set(DiskSettings { read_error_ppm: ppm, ..DiskSettings::default() }),
@@ -86,8 +90,8 @@ impl Failing {
 /// Runs every fault trial of a seed. `watch` receives each trial that passed, and can stop the run.
 pub fn try_faults(seed: u64, watch: &mut dyn FnMut(&Trial) -> ControlFlow<()>) -> Vec<Violation> {
     let mut trials = Trials { seed, number: 0, watch, violations: Vec::new() };
-    if trials.failing_calls().is_continue() {
-        let _ = trials.damages();
+    if trials.failing_calls().is_continue() && trials.damages().is_continue() {
+        let _ = trials.full_syncs();
     }
     trials.violations
 }
@@ -181,6 +185,20 @@ impl Trials<'_> {
             for misread in [Failing::ShortRead, Failing::MisdirectedRead] {
                 let ended = caught(|| misread_everything(&plan, seed, &whole, boundary, misread, &mut rng));
                 self.ended(Phase::Recovery, misread.words(), ended.and_then(|ended| ended))?;
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Lets each sync of a lifetime in turn run out of space.
+    fn full_syncs(&mut self) -> ControlFlow<()> {
+        let (plan, seed) = (Arc::new(Plan::one_by_one(self.seed)), self.seed);
+        let mut rng = Rng::from_seed(seed).fork("full syncs");
+        for failing in (0..).map(Failing::SyncNoSpace) {
+            match caught(|| fail_living(&plan, seed, failing, &mut rng)).and_then(|ended| ended) {
+                // The plan has no more syncs.
+                Ok(None) => break,
+                ended => self.ended(Phase::Normal, failing.words(), ended)?,
             }
         }
         ControlFlow::Continue(())

@@ -114,7 +114,7 @@ fn a_failing_call_or_damage_gives_a_right_answer_or_an_error_that_names_the_file
         assert!(violations.is_empty(), "{violations:#?}");
     }
     let kinds: std::collections::BTreeSet<_> = endings.keys().map(|(phase, kind, _)| (*phase, *kind)).collect();
-    assert_eq!(kinds.len(), 14, "some faults had no hits: {endings:?}");
+    assert_eq!(kinds.len(), 15, "some faults had no hits: {endings:?}");
     for ending in [Ending::Right, Ending::Refused, Ending::CutShort] {
         assert!(endings.keys().any(|(_, _, seen)| *seen == ending), "no trial ended {ending:?}: {endings:?}");
     }

@@ -83,9 +83,9 @@ impl FileSystem {
             self.check_mounted_for_writing()?;
         }
         let ruled = self.sync_under_rules(inode);
-        if self.sync_fails() || ruled == Synced::Failed {
+        if let Some(error) = self.sync_error().or((ruled == Synced::Failed).then_some(DiskErrorKind::InputOutput)) {
             self.content_mut(inode)?.doom(unsynced);
-            return Err(DiskErrorKind::InputOutput);
+            return Err(error);
         }
         let sync = self.number();
         let lies_of =

@@ -34,6 +34,8 @@ pub(super) struct Faults {
     room_ends_after: Option<u64>,
     /// Successful file syncs left before one fails.
     sync_fails_after: Option<u64>,
+    /// Successful file syncs left before one runs out of space.
+    sync_lacks_space_after: Option<u64>,
     /// The file and offset to which the next append is redirected.
     pub(super) misdirected_append: Option<(Inode, u64)>,
     /// Faults injected since the last call of `faults_struck`.
@@ -98,6 +100,11 @@ impl FileSystem {
         self.faults.sync_fails_after = Some(count);
     }
 
+    /// After `count` more file syncs, makes one sync run out of space.
+    pub(crate) fn exhaust_space_at_sync(&mut self, count: u64) {
+        self.faults.sync_lacks_space_after = Some(count);
+    }
+
     /// The number of faults injected since the previous call.
     pub(crate) fn faults_struck(&mut self) -> u64 {
         std::mem::take(&mut self.faults.injected)
@@ -152,14 +159,16 @@ impl FileSystem {
         fails
     }
 
-    /// Whether this sync of a file is to fail.
-    pub(super) fn sync_fails(&mut self) -> bool {
+    /// The error with which this sync of a file is to fail, if any.
+    pub(super) fn sync_error(&mut self) -> Option<DiskErrorKind> {
         let is_next = self.faults.syncs_to_fail > 0;
         self.faults.syncs_to_fail -= u32::from(is_next);
         let fails =
             is_next || has_come(&mut self.faults.sync_fails_after) || self.strikes(self.settings.sync_error_ppm);
-        self.faults.injected += u64::from(fails);
-        fails
+        let no_space = has_come(&mut self.faults.sync_lacks_space_after).then_some(DiskErrorKind::NoSpace);
+        let error = no_space.or(fails.then_some(DiskErrorKind::InputOutput));
+        self.faults.injected += u64::from(error.is_some());
+        error
     }
 
     /// Fails if the disk is mounted read-only.

@@ -145,6 +145,11 @@ impl SoloMachine {
         lock(&self.files).fail_sync_after(count);
     }
 
+    /// Like [`Self::fail_sync_after`], but the sync reports that the disk is full, as `fsync` can on NFS or a thinly provisioned volume.
+    pub fn exhaust_space_at_sync(&self, count: u64) {
+        lock(&self.files).exhaust_space_at_sync(count);
+    }
+
     /// Redirects the next append to `offset` of the file at `path`. Returns false if the file does not exist.
     pub fn misdirect_next_append(&self, path: &Path, offset: u64) -> bool {
         lock(&self.files).misdirect_next_append(path, offset)
