@@ -1,8 +1,8 @@
 //! Searches for a mutant's bug. The method is the same for every mutant: all finders run at once, each with a share of the CPU.
 //!
 //! ```text
-//!   library       3   one scenario with one seed at a time                   │
-//!   swarm         3   a few generated scenarios at a time                    │
+//!   library       5   one scenario with one seed at a time                   │
+//!   swarm         2   a few generated scenarios at a time                    │
 //!   crashes       1   one seed of engine crash states at a time              ├─ until one finds a failure, or the
 //!   faults        1   one seed of I/O errors and corruption at a time        │  time is up
 //!   transactions  1   a few transaction histories at a time                  │
@@ -10,7 +10,8 @@
 //!   threads       1   a few seconds of the engine with real threads          │
 //! ```
 //!
-//! Cluster scenarios get larger shares because they have more failure modes and take longer to expose them.
+//! Cluster scenarios get larger shares because they have more failure modes and take longer to expose them. The library's share
+//! of the default time must cover one run of every scenario, or a search misses mutants that a scenario detects with every seed.
 //!
 //! Each finder is an ordinary `storm` command. Exit code 1, a panic, a signal and a hang all count as findings. Finders whose command the
 //! executable lacks are skipped, and so are those that never execute the mutated files.
@@ -87,12 +88,13 @@ impl Finder {
     /// Its relative share of CPU time.
     fn share(self) -> u32 {
         match self {
-            Self::Library | Self::Swarm => 3,
+            Self::Library => 5,
+            Self::Swarm => 2,
             Self::Crashes | Self::Faults | Self::Transactions | Self::Consensus | Self::Threads => 1,
         }
     }
 
-    /// The nice value (at most 19) that gives it its share when CPUs are scarce. Each step multiplies the share by 0.8.
+    /// The nice value (at most 19) that favours cluster scenarios when CPUs are scarce. Each step multiplies the share by 0.8.
     fn niceness(self) -> i32 {
         if self.share() == 1 { child::NICENESS + 5 } else { child::NICENESS }
     }

@@ -16,8 +16,8 @@ scratch copy of the source tree and searches for each as for an unknown bug. The
 Nearly all mutants share one program, in which the environment variable `STORM_MUTANT` switches one on by its number. The production
 source has no such switch. A mutant that changes a constant, a type or a signature gets a build of its own.
 
-Every mutant gets the same search. The scenario library (`storm run`) and generated scenarios (`storm fuzz swarm`) have three shares of the
-CPU time each; crash states and disk faults (`storm crashes`), `storm transactions`, `storm consensus` and `storm threads` have one each.
+Every mutant gets the same search. The scenario library (`storm run`) has five shares of the CPU time, and generated scenarios
+(`storm fuzz swarm`) have two; crash states and disk faults (`storm crashes`), `storm transactions`, `storm consensus` and `storm threads` have one each.
 A campaign that never executes the mutated files is left out. The unchanged program (`control`) must pass.
 An interrupted run resumes, and a longer `--time` repeats only the searches that found nothing.
 
