@@ -9,10 +9,12 @@ mechanism: >-
 check: writes are accepted again once space is available
 campaign: storm crashes
 edits:
-  - item: Core::check_writable
+  - item: Core::lack_of_room
     replace: |-
-      Some(cause) if self.view.load().frozen.len() > 1 => Err(Error::OutOfSpace { cause: Arc::clone(cause) }),
-      _ => Ok(()),
+      let cause = no_tables.filter(|_| self.view.load().frozen.len() > 1)?;
     with: |-
-      Some(cause) => Err(Error::OutOfSpace { cause: Arc::clone(cause) }),
-      None => Ok(()),
+      let cause = no_tables?;
+  - item: run_job
+    replace: |-
+      core.set_out_of_space(None);
+    with: ""
