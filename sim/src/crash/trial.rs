@@ -190,7 +190,7 @@ impl Trials<'_> {
         ControlFlow::Continue(())
     }
 
-    /// Lets each sync of a lifetime in turn run out of space.
+    /// Lets each sync of a lifetime in turn run out of space. These trials come last, so that recorded `--trial` numbers stay valid.
     fn full_syncs(&mut self) -> ControlFlow<()> {
         let (plan, seed) = (Arc::new(Plan::one_by_one(self.seed)), self.seed);
         let mut rng = Rng::from_seed(seed).fork("full syncs");
@@ -275,7 +275,7 @@ fn killed_and_recovered(
     machine.rest(OUTAGE);
     let recovered = recover_recording(machine, rng.next_u64(), &plan.options, log, bounds);
     let (_, interrupted) = recovered.map_err(|unfit| format!("and a restart, {unfit}"))?;
-    if matches!(failing, Failing::Sync(_)) {
+    if matches!(failing, Failing::Sync(_) | Failing::SyncNoSpace(_)) {
         interrupt(plan, &interrupted, rng)?;
     }
     machine.power_loss(Survival::Random);
