@@ -131,6 +131,11 @@ impl Chromium {
 
     /// Calls a method of the protocol; returns its result.
     fn call(&mut self, method: &str, parameters: Value) -> Value {
+        self.try_call(method, parameters).unwrap_or_else(|error| panic!("{method}: {error}"))
+    }
+
+    /// Like `call`, but returns a protocol error.
+    fn try_call(&mut self, method: &str, parameters: Value) -> Result<Value, Value> {
         self.requests_sent += 1;
         let mut request = json!({ "id": self.requests_sent, "method": method, "params": parameters });
         if let Some(session) = &self.session {
@@ -142,8 +147,8 @@ impl Chromium {
             let message = self.messages.recv_timeout(PATIENCE);
             let mut message = message.unwrap_or_else(|error| panic!("{method}: Chromium does not answer: {error}"));
             if message["id"] == self.requests_sent {
-                assert!(message["error"].is_null(), "{method}: {message}");
-                return message["result"].take();
+                let error = message["error"].take();
+                return if error.is_null() { Ok(message["result"].take()) } else { Err(error) };
             }
             self.note(&message);
         }
@@ -163,10 +168,16 @@ impl Chromium {
     /// Evaluates a JavaScript expression in the page; it can use the `FINDERS`.
     #[track_caller]
     pub(crate) fn evaluate(&mut self, expression: &str) -> Value {
+        self.try_evaluate(expression).unwrap_or_else(|error| panic!("{expression}: {error}"))
+    }
+
+    /// Like `evaluate`, but returns a protocol error. An exception in the page still fails the test.
+    #[track_caller]
+    fn try_evaluate(&mut self, expression: &str) -> Result<Value, Value> {
         let code = format!("(() => {{ {FINDERS} return {expression}; }})()");
-        let mut answer = self.call("Runtime.evaluate", json!({ "expression": code, "returnByValue": true }));
+        let mut answer = self.try_call("Runtime.evaluate", json!({ "expression": code, "returnByValue": true }))?;
         assert!(answer["exceptionDetails"].is_null(), "{expression}: {answer}");
-        answer["result"]["value"].take()
+        Ok(answer["result"]["value"].take())
     }
 
     /// Waits until an expression gives something other than `null` and `false`, and returns it.
@@ -174,13 +185,14 @@ impl Chromium {
     fn wait_for(&mut self, what: &str, expression: &str) -> Value {
         let began = Instant::now();
         loop {
-            let value = self.evaluate(expression);
-            if !value.is_null() && value != false {
-                return value;
-            }
+            // A navigation aborts the evaluation with a protocol error; the next one runs in the new page.
+            let last = match self.try_evaluate(expression) {
+                Ok(value) if !value.is_null() && value != false => return value,
+                Ok(last) | Err(last) => last,
+            };
             if began.elapsed() > PATIENCE {
                 let page = self.evaluate("document.body.innerText");
-                panic!("waited in vain for {what}; the page says:\n{}", page.as_str().unwrap_or_default());
+                panic!("timed out waiting for {what} ({last}); the page says:\n{}", page.as_str().unwrap_or_default());
             }
             thread::sleep(Duration::from_millis(20));
         }

@@ -180,7 +180,8 @@ fn the_dashboard_of_a_secured_node_asks_for_a_token() {
         browser.click("button", "Log in");
         browser.says(selector, shown);
     }
-    // The footer moves while the tables above it load, so a click at its position could miss.
-    browser.evaluate("document.querySelector('#logout').click()");
+    // The footer moves while the tables above it load, so a click at its position could miss. The timer lets the evaluation return
+    // before the page reloads.
+    browser.evaluate("setTimeout(() => document.querySelector('#logout').click())");
     browser.says("h1", "Log in");
 }
