@@ -1,10 +1,10 @@
 //! Admission control on a replica: limits request memory, and sheds writes that the disk cannot complete in time.
 //!
 //! ```text
-//!   a write arrives ──▶ the oldest write in progress is recent             ──▶ admit all
+//!   a write arrives ──▶ few writes are in progress, or the oldest is recent ──▶ admit all
 //!                       it is late: queueing delay = writes in progress / writes stored per second
-//!                                   above the target?                      ──▶ admit at or below the completion rate until it drops
-//!                       it was late recently, delay over half the target   ──▶ the same: 100 ms of arrivals can be a second of work
+//!                                   above the target?                       ──▶ admit at or below the completion rate until it drops
+//!                       it was late recently, delay over half the target    ──▶ the same: 100 ms of arrivals can be a second of work
 //! ```
 //!
 //! Admission is decided by a hash of the write's stamp, so all replicas shed the same writes and the admitted ones reach a quorum.
@@ -34,7 +34,7 @@ const PATIENCE: Duration = Duration::from_millis(200);
 /// For this long after a late write, queue length also triggers shedding.
 const WATCHED: Duration = Duration::from_secs(1);
 
-/// Up to this many writes in progress do not count as a queue.
+/// Up to this many writes in progress do not count as a queue, however late they are: shedding would not speed up a slow sync.
 const QUEUE_LEAST: usize = 8;
 
 /// The approximate averaging window for rates.
@@ -158,8 +158,8 @@ impl Share {
         let stored = self.stored.at(now).max(1.0);
         let waits = self.began.len() as f64 / stored / (PATIENCE + slow).as_secs_f64();
         let is_watched = self.late_at.is_some_and(|late_at| now.saturating_since(late_at) < WATCHED);
-        let is_queue = self.began.len() > QUEUE_LEAST && waits > 0.5;
-        let is_busy = is_late || (is_watched && is_queue);
+        let is_queue = self.began.len() > QUEUE_LEAST;
+        let is_busy = is_queue && (is_late || (is_watched && waits > 0.5));
         if !is_busy {
             return ALL;
         }
@@ -259,6 +259,16 @@ mod tests {
                 );
             }
         }
+    }
+
+    #[test]
+    fn a_stalled_sync_sheds_nothing_until_a_queue_forms() {
+        let load = Load::default();
+        let take = |now: u64| load.take(Stamp { time: now << 12, node: NodeId(1) }, Instant::from_micros(now));
+        let writes: Vec<_> = (0..100).map(|write| take(write * 150_000)).collect();
+        let (first, later) = writes.split_at(QUEUE_LEAST + 1);
+        assert!(first.iter().all(Result::is_ok));
+        assert!(later.iter().flatten().count() < 10);
     }
 
     #[test]
