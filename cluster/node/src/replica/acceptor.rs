@@ -41,7 +41,7 @@ impl<W: World> Replica<W> {
     pub(crate) async fn promise(&self, key: &[u8], stamp: Stamp) -> Result<Result<Vote, Refused>, Refusal> {
         let (row_key, promise_key) = self.keys_of_vote(key, Request::Confirm)?;
         self.judge_proposal(key, stamp)?;
-        let taken = self.load.take(stamp, self.world.clock().now())?;
+        let taken = self.load.take_prepare(&promise_key, stamp, self.world.clock().now())?;
         let ballot = Ballot { epoch: self.placement.epoch(), stamp };
         let keys = (row_key, promise_key);
         loop {

@@ -11,11 +11,12 @@
 //! Otherwise each of three replicas would spend half its work on writes that fail. A disk that is slow without queueing, such as one with
 //! 100 ms syncs, is detected from writes that start on an idle disk and is allowed more time.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use engine::world::Instant;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::Refusal;
 use crate::rpc::{Slot, Slots};
@@ -61,9 +62,17 @@ struct Share {
     stored: Rate,
     /// When the writes in progress began, the oldest first.
     began: VecDeque<Instant>,
+    prepares: Prepares,
     quickest: Quickest,
     /// When a write was last seen to be late.
     late_at: Option<Instant>,
+}
+
+/// The Paxos prepares in progress. A coordinator repeats its prepare during a slow sync, which is no sign of more demand.
+#[derive(Debug, Default)]
+struct Prepares {
+    by_key_hash: BTreeMap<u64, usize>,
+    total: usize,
 }
 
 /// Events per second.
@@ -89,6 +98,8 @@ pub(crate) struct Taken {
     /// Whether it started on an idle disk, so that its latency includes no queueing.
     is_alone: bool,
     is_done: bool,
+    /// The hash of the key, if it is a prepare.
+    prepare: Option<u64>,
 }
 
 impl Default for Load {
@@ -122,7 +133,15 @@ impl Load {
         }
         let is_alone = share.began.is_empty();
         share.began.push_back(now);
-        Ok(Taken { share: self.share.clone(), began: now, is_alone, is_done: false })
+        Ok(Taken { share: self.share.clone(), began: now, is_alone, is_done: false, prepare: None })
+    }
+
+    /// Like [`take`](Self::take), for a prepare. All prepares of one key count once towards [`QUEUE_LEAST`].
+    pub(crate) fn take_prepare(&self, key: &[u8], stamp: Stamp, now: Instant) -> Result<Taken, Refusal> {
+        let (mut taken, key_hash) = (self.take(stamp, now)?, xxh3_64(key));
+        self.share.lock().unwrap_or_else(PoisonError::into_inner).prepares.add(key_hash);
+        taken.prepare = Some(key_hash);
+        Ok(taken)
     }
 }
 
@@ -131,7 +150,7 @@ impl Taken {
     pub(crate) fn done(mut self, now: Instant) {
         self.is_done = true;
         let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
-        share.began.pop_front();
+        share.end(self.prepare);
         share.stored.count(now);
         if self.is_alone {
             share.quickest.note(now, now.saturating_since(self.began));
@@ -142,12 +161,19 @@ impl Taken {
 impl Drop for Taken {
     fn drop(&mut self) {
         if !self.is_done {
-            self.share.lock().unwrap_or_else(PoisonError::into_inner).began.pop_front();
+            self.share.lock().unwrap_or_else(PoisonError::into_inner).end(self.prepare);
         }
     }
 }
 
 impl Share {
+    fn end(&mut self, prepare: Option<u64>) {
+        self.began.pop_front();
+        if let Some(key_hash) = prepare {
+            self.prepares.remove(key_hash);
+        }
+    }
+
     /// The share of writes to admit now, out of [`ALL`].
     fn taken(&mut self, now: Instant) -> u64 {
         let slow = self.quickest.of_late().saturating_mul(2);
@@ -158,13 +184,32 @@ impl Share {
         let stored = self.stored.at(now).max(1.0);
         let waits = self.began.len() as f64 / stored / (PATIENCE + slow).as_secs_f64();
         let is_watched = self.late_at.is_some_and(|late_at| now.saturating_since(late_at) < WATCHED);
-        let is_queue = self.began.len() > QUEUE_LEAST;
+        let is_queue = self.began.len() > QUEUE_LEAST + self.prepares.repeated();
         let is_busy = is_queue && (is_late || (is_watched && waits > 0.5));
         if !is_busy {
             return ALL;
         }
         let share = stored / self.asked.at(now).max(1.0) * (2.0 - waits);
         ((share * ALL as f64) as u64).clamp(LEAST, ALL)
+    }
+}
+
+impl Prepares {
+    fn add(&mut self, key_hash: u64) {
+        *self.by_key_hash.entry(key_hash).or_default() += 1;
+        self.total += 1;
+    }
+
+    fn remove(&mut self, key_hash: u64) {
+        match self.by_key_hash.get_mut(&key_hash) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => _ = self.by_key_hash.remove(&key_hash),
+        }
+        self.total -= 1;
+    }
+
+    fn repeated(&self) -> usize {
+        self.total - self.by_key_hash.len()
     }
 }
 
@@ -269,6 +314,22 @@ mod tests {
         let (first, later) = writes.split_at(QUEUE_LEAST + 1);
         assert!(first.iter().all(Result::is_ok));
         assert!(later.iter().flatten().count() < 10);
+    }
+
+    #[test]
+    fn repeated_prepares_form_no_queue() {
+        let (load, mut now) = (Load::default(), 0);
+        let mut admitted = |keys: u8| {
+            let prepares = (0..100).flat_map(|prepare| {
+                now += 150_000;
+                let stamp = Stamp { time: now << 12, node: NodeId(1) };
+                load.take_prepare(&[prepare % keys], stamp, Instant::from_micros(now))
+            });
+            let in_progress: Vec<Taken> = prepares.collect();
+            in_progress.len()
+        };
+        assert_eq!(admitted(8), 100);
+        assert!(admitted(100) < 20);
     }
 
     #[test]
