@@ -19,6 +19,7 @@ use engine::world::Instant;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::Refusal;
+use crate::metrics::Metrics;
 use crate::rpc::{Slot, Slots};
 use crate::versioning::Stamp;
 
@@ -52,6 +53,7 @@ const LEAST: u64 = ALL / 64;
 #[derive(Debug, Clone)]
 pub(crate) struct Load {
     slots: Slots,
+    metrics: Arc<Metrics>,
     share: Arc<Mutex<Share>>,
 }
 
@@ -102,16 +104,19 @@ pub(crate) struct Taken {
     prepare: Option<u64>,
 }
 
-impl Default for Load {
-    fn default() -> Self {
-        Self { slots: Slots::within(REQUESTS_MAX, BYTES_MAX), share: Arc::default() }
-    }
-}
-
 impl Load {
+    pub(crate) fn new(metrics: Arc<Metrics>) -> Self {
+        Self { slots: Slots::within(REQUESTS_MAX, BYTES_MAX), metrics, share: Arc::default() }
+    }
+
+    fn reject(&self, reason: &str) -> Refusal {
+        Metrics::add(&self.metrics.replica_overloaded, 1);
+        Refusal::definite(format!("{reason}; try again later"))
+    }
+
     /// Reserves a slot and `bytes` of memory for a request, or rejects it.
     pub(crate) fn hold(&self, bytes: usize) -> Result<Slot, Refusal> {
-        let full = || Refusal::definite("the replica is overloaded: too many requests in progress; try again later");
+        let full = || self.reject("the replica is overloaded: too many requests in progress");
         self.slots.take_with(bytes).ok_or_else(full)
     }
 
@@ -127,9 +132,7 @@ impl Load {
         let taken = share.taken(now);
         if lot(stamp) >= taken {
             let percent = taken * 100 / ALL;
-            return Err(Refusal::definite(format!(
-                "the replica's disk is overloaded and admits {percent}% of writes; try again later"
-            )));
+            return Err(self.reject(&format!("the replica's disk is overloaded and admits {percent}% of writes")));
         }
         let is_alone = share.began.is_empty();
         share.began.push_back(now);
@@ -253,7 +256,7 @@ mod tests {
     /// Models a replica whose disk commits all waiting writes as a group, with a cost per sync and per write that varies by
     /// `noise_percent`. Returns the writes stored within a second, by arrival time.
     fn stored(asked_a_second: u64, (sync_micros, write_micros): (u64, u64), noise_percent: u64, seed: u64) -> Vec<u64> {
-        let (load, mut rng) = (Load::default(), Rng::from_seed(seed));
+        let (load, mut rng) = (Load::new(Arc::default()), Rng::from_seed(seed));
         let mut noisy = |micros: u64| micros * (100 - noise_percent + rng.below(2 * noise_percent + 1)) / 100;
         let (mut waiting, mut group, mut done_at) = (Vec::new(), Vec::new(), 0);
         let mut stored = Vec::new();
@@ -308,17 +311,19 @@ mod tests {
 
     #[test]
     fn a_stalled_sync_sheds_nothing_until_a_queue_forms() {
-        let load = Load::default();
+        let load = Load::new(Arc::default());
         let take = |now: u64| load.take(Stamp { time: now << 12, node: NodeId(1) }, Instant::from_micros(now));
         let writes: Vec<_> = (0..100).map(|write| take(write * 150_000)).collect();
         let (first, later) = writes.split_at(QUEUE_LEAST + 1);
         assert!(first.iter().all(Result::is_ok));
-        assert!(later.iter().flatten().count() < 10);
+        let shed = later.iter().filter(|write| write.is_err()).count() as u64;
+        assert!(shed > 80);
+        assert_eq!(load.metrics.replica_overloaded.load(std::sync::atomic::Ordering::Relaxed), shed);
     }
 
     #[test]
     fn repeated_prepares_form_no_queue() {
-        let (load, mut now) = (Load::default(), 0);
+        let (load, mut now) = (Load::new(Arc::default()), 0);
         let mut admitted = |keys: u8| {
             let prepares = (0..100).flat_map(|prepare| {
                 now += 150_000;
@@ -334,7 +339,7 @@ mod tests {
 
     #[test]
     fn requests_are_bounded_in_bytes() {
-        let load = Load::default();
+        let load = Load::new(Arc::default());
         let held: Vec<Slot> = (0..8).map(|_| load.hold(4 << 20).unwrap()).collect();
         assert!(load.hold(4 << 20).is_err());
         drop(held);

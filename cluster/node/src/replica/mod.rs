@@ -195,7 +195,7 @@ impl<W: World> Replica<W> {
             life,
             max_clock_offset,
             failures: Arc::default(),
-            load: Load::default(),
+            load: Load::new(metrics.clone()),
             floors: Arc::new(floors),
             time: Arc::new(time),
             newest_write: Arc::default(),

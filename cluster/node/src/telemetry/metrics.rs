@@ -46,7 +46,7 @@ counters! {
     replica_duplicates,
     /// Coordinator requests rejected because of their epoch.
     replica_epoch_refused,
-    /// Coordinator requests rejected because too many were in progress.
+    /// Coordinator requests rejected because too many were in progress or the disk fell behind.
     replica_overloaded,
     /// CASPaxos proposals preempted by a higher ballot.
     proposals_beaten,
