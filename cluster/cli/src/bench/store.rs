@@ -102,13 +102,14 @@ impl Store {
 
     /// The keys from `from` until `until`. Each page is retried.
     pub(super) async fn keys(&self, client: &mut Connection, from: Bytes, until: Bytes) -> Result<Vec<Bytes>, Failure> {
+        // Copies, because a slice would keep its whole page in memory.
         let mut keys = Vec::new();
         if let Model::Cells { columns, .. } = &self.model {
             let all = Selection { limit: PAGE as _, ..latest(&Rows::Between(from, until), columns) };
             let mut next = Some(all.clone());
             while let Some(selection) = next {
                 let page = patiently(async || client.cells(&selection, self.level, self.timeout).await.result).await?;
-                keys.extend(page.cells.into_iter().map(|cell| cell.address.row));
+                keys.extend(page.cells.into_iter().map(|cell| Bytes::copy_from_slice(&cell.address.row)));
                 next = page.next.map(|resume| all.clone().after(resume));
             }
             return Ok(keys);
@@ -117,7 +118,7 @@ impl Store {
         while let Some(from) = next {
             let scan = async || client.scan(from.clone(), until.clone(), PAGE, self.level, self.timeout).await.result;
             let page = patiently(scan).await?;
-            keys.extend(page.rows.into_iter().map(|(key, _)| key));
+            keys.extend(page.rows.into_iter().map(|(key, _)| Bytes::copy_from_slice(&key)));
             next = page.next;
         }
         Ok(keys)

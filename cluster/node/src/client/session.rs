@@ -27,7 +27,8 @@ impl Session {
         if self.now.len() >= KEYS {
             self.before = std::mem::take(&mut self.now);
         }
-        self.now.insert(key.clone(), version);
+        // The key may be a slice of a large reply.
+        self.now.insert(Bytes::copy_from_slice(key), version);
     }
 
     /// The newest version that was seen of a key.

@@ -6,7 +6,8 @@
 //!   loopback     ──offer, never waits────┴──▶ [ (from, frame) ... ] ──▶ recv
 //! ```
 //!
-//! A frame's bytes are released when its last slice is dropped.
+//! On a node, a frame's bytes are released when its last slice is dropped. State that outlives a request must therefore copy what it keeps:
+//! a cached key would hold the budget of its whole frame. A client releases them on receipt, because its caller may keep any number of replies.
 //!
 //! Clients and nodes have separate byte budgets, so that requests waiting on other nodes cannot block those nodes' replies. Slow
 //! processing applies backpressure to the sender.
@@ -46,7 +47,7 @@ impl Drop for Installed<'_> {
 /// The sending half, used by connections.
 #[derive(Clone)]
 pub(super) struct InboxSender {
-    frames: mpsc::Sender<(Peer, Bytes)>,
+    frames: mpsc::Sender<(Peer, Held)>,
     receiver: Arc<ArcSwapOption<Receiver>>,
     of_nodes: Arc<Semaphore>,
     of_clients: Arc<Semaphore>,
@@ -56,7 +57,7 @@ pub(super) struct InboxSender {
 
 /// The receiving half.
 pub(super) struct Inbox {
-    frames: Mutex<mpsc::Receiver<(Peer, Bytes)>>,
+    frames: Mutex<mpsc::Receiver<(Peer, Held)>>,
     receiver: Arc<ArcSwapOption<Receiver>>,
 }
 
@@ -93,9 +94,9 @@ impl InboxSender {
     /// Adds a frame, waiting for space. Drops it if the receiver is gone.
     pub(super) async fn put(&self, from: Peer, frame: Bytes) {
         let Ok(room) = self.room(from).acquire_many_owned(frame.len() as u32).await else { return };
-        let frame = Bytes::from_owner(Held { frame, _room: room });
+        let frame = Held { frame, _room: room };
         if let Some(receiver) = &*self.receiver.load() {
-            return pass(receiver, from, frame);
+            return pass(receiver, from, Bytes::from_owner(frame));
         }
         let _ = self.frames.send((from, frame)).await;
     }
@@ -103,13 +104,24 @@ impl InboxSender {
     /// Adds a frame if there is space now, and returns whether it did.
     pub(super) fn offer(&self, from: Peer, frame: Bytes) -> bool {
         let room = self.room(from).try_acquire_many_owned(frame.len() as u32);
-        room.is_ok_and(|room| self.frames.try_send((from, Bytes::from_owner(Held { frame, _room: room }))).is_ok())
+        room.is_ok_and(|room| self.frames.try_send((from, Held { frame, _room: room })).is_ok())
     }
 }
 
 impl Inbox {
     /// The next frame. Cancel safe.
     pub(super) async fn recv(&self) -> (Peer, Bytes) {
+        let (from, held) = self.next().await;
+        (from, Bytes::from_owner(held))
+    }
+
+    /// Like `recv`, but the frame no longer counts against the budget.
+    pub(super) async fn recv_released(&self) -> (Peer, Bytes) {
+        let (from, held) = self.next().await;
+        (from, held.frame)
+    }
+
+    async fn next(&self) -> (Peer, Held) {
         match self.frames.lock().await.recv().await {
             Some(arrived) => arrived,
             // Every sender is gone: this end of the network was closed, and nothing will ever arrive.

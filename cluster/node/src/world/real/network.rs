@@ -347,7 +347,10 @@ impl Network for TcpNetwork {
     }
 
     async fn recv(&self) -> (Peer, Bytes) {
-        self.end.inbox.recv().await
+        match self.identity() {
+            Peer::Node(_) => self.end.inbox.recv().await,
+            Peer::Client(_) => self.end.inbox.recv_released().await,
+        }
     }
 
     async fn deliver_to(&self, receiver: impl Fn(Peer, Bytes) + Send + Sync + 'static) {

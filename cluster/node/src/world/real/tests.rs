@@ -369,3 +369,16 @@ async fn a_closed_network_is_silent_and_its_port_free() {
     assert!(!received);
     drop(TcpListener::bind(address).await.expect("the port is free"));
 }
+
+#[tokio::test]
+async fn a_client_may_keep_more_replies_than_its_inbox_holds() {
+    let node = lone_node(settings()).await;
+    let client = TcpNetwork::client(CLIENT, at(FIRST, &node), settings());
+    send_until_received(&client, &node, b"hello").await;
+    let (reply, mut kept) = (Bytes::from(vec![7; settings().inbox_bytes_max / 16]), Vec::new());
+    for _ in 0..20 {
+        node.send(Peer::Client(CLIENT), reply.clone());
+        kept.push(recv(&client).await.1);
+    }
+    assert!(kept.iter().all(|frame| *frame == reply));
+}
