@@ -198,7 +198,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     async fn queue_up(&self, agreement: &mut Agreement, asking: &Asking, report: &mut ConsistencyReport) -> Round {
         let (clock, pending) = (self.world.clock(), agreement.pending.clone());
         let terms = (self.placement.epoch(), agreement.level);
-        let Some(place) = self.queues.join(self.placement.keyspace(), agreement.key.clone(), &pending, terms) else {
+        let Some(place) = self.queues.join(self.placement.keyspace(), &agreement.key, &pending, terms) else {
             let reason = format!("{WAITING_MAX} requests are waiting for this key; try again later");
             return Round::Failed(Failure::not_applied(FailureKind::Overloaded, reason));
         };

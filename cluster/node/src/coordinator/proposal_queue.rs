@@ -34,7 +34,7 @@ pub(super) const WAITING_MAX: usize = 2_048;
 /// The lifetime of a cached promise. It bounds the age of the next stamp, and repair excludes only rows younger than two seconds.
 const SOON: Duration = Duration::from_millis(500);
 
-/// A node's proposal queues, by keyspace and key.
+/// A node's proposal queues, by keyspace and key. They outlive requests, so they hold copies and no slices of a frame.
 #[derive(Debug, Default)]
 pub(super) struct Queues(Mutex<BTreeMap<(u32, Bytes), Arc<Queue>>>);
 
@@ -98,12 +98,12 @@ impl Queues {
     }
 
     /// Appends a request to a key's queue; `None` if that is full.
-    pub(super) fn join(&self, keyspace: u32, key: Bytes, pending: &Arc<Pending>, terms: Terms) -> Option<Place> {
+    pub(super) fn join(&self, keyspace: u32, key: &[u8], pending: &Arc<Pending>, terms: Terms) -> Option<Place> {
         let mut queues = lock(&self.0);
         if queues.len() >= KEYS_MAX {
             queues.retain(|_, queue| Arc::strong_count(queue) > 1);
         }
-        let queue = queues.entry((keyspace, key)).or_default().clone();
+        let queue = queues.entry((keyspace, Bytes::copy_from_slice(key))).or_default().clone();
         drop(queues);
         pending.state().terms = Some(terms);
         let place = Place { queue, pending: pending.clone() };
@@ -232,7 +232,7 @@ impl Last {
 
     /// Records an accepted row and the promise for the next ballot, if any, requested at time `at`.
     pub(super) fn note(&mut self, row: ReadRow, next: Option<Stamp>, at: Instant) {
-        (self.at, self.promised) = (Some(at), next.map(|next| (row, next)));
+        (self.at, self.promised) = (Some(at), next.map(|next| (row.detached(), next)));
     }
 
     fn is_soon(&self, now: Instant) -> bool {

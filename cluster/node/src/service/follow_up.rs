@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use bytes::Bytes;
+
 use crate::context::{FollowUp, NodeContext};
 use crate::coordinator::{Coordinator, Late, LateWrite, majority};
 use crate::hints::{Hint, Hints};
@@ -67,7 +69,8 @@ impl<W: ClusterWorld> FollowUps<W> {
         let holders_now = present.map(|coordinator| coordinator.placement().concerned(partition).into_owned());
         let nodes: BTreeSet<NodeId> = missed.into_iter().chain(holders_now.into_iter().flatten()).collect();
         for node in nodes.into_iter().filter(|node| *node != own || (passes > 0 && !has_row)) {
-            let (key, row) = (key.clone(), (passes > 0 || !has_row).then(|| row.clone()));
+            // A slice would hold the whole request until the hint is on disk.
+            let (key, row) = (Bytes::copy_from_slice(&key), (passes > 0 || !has_row).then(|| row.clone()));
             let hint = Hint { keyspace: placement.keyspace(), key, row, passes };
             let is_kept = self.hints.note(node, partition, hint);
             Metrics::add(

@@ -111,7 +111,8 @@ impl Progress {
     /// Advances past a page. The pass ends if there is no `next` page.
     fn advance(&mut self, next: Option<Bytes>, now: Instant) {
         if let Some(next) = next {
-            self.from = next;
+            // A slice would hold a replica's whole reply for as long as the migration is paused.
+            self.from = Bytes::copy_from_slice(&next);
             return;
         }
         self.passes += 1;

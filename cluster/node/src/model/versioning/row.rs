@@ -128,6 +128,11 @@ impl ReadRow {
         Self { stored, row, siblings: None, agreed: Some(Box::new(agreed)), expires }
     }
 
+    /// A copy that shares no buffer with the message that the row came from.
+    pub(crate) fn detached(self) -> Self {
+        Self::decode(Bytes::copy_from_slice(&self.stored)).unwrap_or(self)
+    }
+
     /// The hybrid time from which the row is a tombstone: its stamp, or its expiry if that is later. `None` if it never is.
     pub(crate) fn deleted_at(&self) -> Option<u64> {
         let expires = self.expires.map(|micros| Stamp::time_of_wall(micros.get()));
