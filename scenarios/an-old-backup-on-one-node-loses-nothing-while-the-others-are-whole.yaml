@@ -6,7 +6,8 @@ about: >-
   deleted value is resurrected. Until then, stale reads from a quorum of the restored node and a lagging one are beyond
   the fault budget and do not fail the run.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64 }
+# A fixed ring: a metadata group would detect the old disk and rebuild it.
+cluster: { nodes: 3, replication: 3, partitions: 64, metadata: false }
 network: { latency: { median: 1ms, p99: 10ms } }
 workload:
   clients: 6

@@ -5,7 +5,7 @@ about: >-
   coordinators that do not hold the key, because a replica would timestamp above the newest version that it has seen. No
   quorum prevents this; a `linearizable` or `siblings` keyspace does.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms }
+cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }
 clocks:
   - { node: n1, skew: -200ms }

@@ -5,7 +5,7 @@ about: >-
   ago. In exchange, both sides stay available. See quorum-reads-stay-fresh-under-the-same-partition for the same
   partition at quorum.
 seed: 7
-cluster: { nodes: 5, replication: 3, partitions: 128 }
+cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 80us, p99: 2ms } }
 workload:

@@ -5,7 +5,7 @@ about: >-
   of `none`. See all-nodes-lose-power-at-once for the same power loss at `always`, and kill-nine-loses-nothing-at-none
   for a process kill at `none`.
 seed: 7
-cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, memtable_bytes: 1048576 }
+cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, memtable_bytes: 1048576, metadata: true }
 # A backup just before the power loss would flush every write.
 operator: { backups: false }
 network: { latency: { median: 1ms, p99: 5ms } }
@@ -14,11 +14,11 @@ workload:
   clients: 6
   duration: 15s
   rate: 200/s
-  keys: { count: 64, distribution: uniform }
+  keys: { count: 1000, distribution: uniform }
   mix: { read: 20, write: 80 }
   consistency: { read: quorum, write: quorum }
 faults:
-  - { at: 14500ms, crash: { node: all, power: lost, down: 100ms..300ms } }
+  - { at: 10s, crash: { node: all, power: lost, down: 100ms..300ms } }
 expect:
   lost_writes: ">= 1"
   linearizable: false
