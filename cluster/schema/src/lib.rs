@@ -7,7 +7,11 @@
 //! `$schema` selects a draft from 4 to 2020-12; the default is 2020-12. External references are rejected, so no node fetches a schema
 //! from the network. The validator compares integers exactly up to 64 bits, and other numbers as floats.
 //!
-//! `graph`, `patterns` and `rehearsal` reject a schema that is too costly to compile, and `meter` ends a validation that exceeds its budget.
+//! Of the modules, `graph`, `patterns` and `rehearsal` reject a schema that is too costly to compile, and `meter` ends a validation that
+//! exceeds its budget. The caller limits the size of schemas and documents.
+//!
+//! `jsonschema` is generic and large, so this package compiles it apart from the node. It is not a stable API: use
+//! `cluster::documents::Schema`.
 
 mod graph;
 mod meter;
@@ -24,11 +28,6 @@ use serde_json::Value;
 
 use self::meter::{Budget, Metered, Reading, within};
 use self::patterns::{CACHE_BYTES, NAME_BACKTRACKS, Patterns};
-use super::DocumentError;
-use super::json::{self, Nesting};
-
-/// The maximum size of a schema, in bytes.
-pub const MAX_SCHEMA_BYTES: usize = 64 << 10;
 
 /// Maximum number of violations reported per document.
 const FAULTS_MAX: usize = 5;
@@ -45,9 +44,6 @@ const STEPS_MAX_DESCRIBING: u64 = 64 << 20;
 /// The cost of an exact division of decimal numbers.
 const STEPS_DIVISION: u64 = 500;
 
-/// The most arrays and objects in a validated document. Each takes up to 650 bytes once parsed.
-const CONTAINERS_MAX: usize = 250_000;
-
 /// A compiled JSON Schema.
 pub struct Schema {
     validator: Validator<Metered>,
@@ -63,19 +59,17 @@ impl std::fmt::Debug for Schema {
 }
 
 impl Schema {
-    /// Compiles a schema. Rejects invalid schemas, external references, and schemas that are too costly to apply.
-    pub fn new(text: &str) -> Result<Self, DocumentError> {
-        if text.len() > MAX_SCHEMA_BYTES {
-            let why = format!("the schema is {} bytes, above the limit of {MAX_SCHEMA_BYTES}", text.len());
-            return Err(DocumentError::TooLarge(why));
-        }
-        let wrong = |error: String| DocumentError::Malformed(format!("invalid JSON Schema: {error}"));
-        let text = json::text(text.as_bytes())?;
-        let schema: Value = serde_json::from_str(text).map_err(|error| wrong(error.to_string()))?;
-        let outline = graph::outline(&schema).map_err(wrong)?;
+    /// Compiles a schema.
+    ///
+    /// # Errors
+    ///
+    /// Why the schema is invalid, refers to an external one, or is too costly to apply.
+    pub fn new(text: &str) -> Result<Self, String> {
+        let schema: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        let outline = graph::outline(&schema)?;
         let mut patterns = Patterns::default();
-        outline.patterns.iter().try_for_each(|pattern| patterns.add(pattern)).map_err(wrong)?;
-        outline.name_patterns.iter().try_for_each(|pattern| patterns.add_for_names(pattern)).map_err(wrong)?;
+        outline.patterns.iter().try_for_each(|pattern| patterns.add(pattern))?;
+        outline.name_patterns.iter().try_for_each(|pattern| patterns.add_for_names(pattern))?;
         let budget = Budget {
             steps: STEPS_MAX,
             per_value: outline.applied / 4,
@@ -85,25 +79,20 @@ impl Schema {
         };
         if !rehearsal::is_affordable(&schema, &outline.subschemas, outline.applied, &patterns) {
             let why = "it is too costly to compile; nest it less deeply, or use fewer references between `$id`s";
-            return Err(wrong(why.to_string()));
+            return Err(why.to_string());
         }
         let built = options(&patterns).build(&schema);
-        let validator = built.map_err(|error| wrong(told(&error, "the schema")))?;
+        let validator = built.map_err(|error| told(&error, "the schema"))?;
         Ok(Self { validator, budget, bytes: text.len() as u64 })
     }
 
     /// The document's first few violations, each with its path. Empty if it is valid. A document that cannot be validated within the
     /// limits counts as invalid.
-    pub fn faults(&self, document: &[u8]) -> Vec<String> {
+    pub fn faults(&self, document: &str) -> Vec<String> {
         self.describe(document).unwrap_or_else(|why| vec![why])
     }
 
-    fn describe(&self, document: &[u8]) -> Result<Vec<String>, String> {
-        let text = json::text(document).map_err(|error| error.to_string())?;
-        let Nesting { depth, containers } = Nesting::of(text);
-        if containers > CONTAINERS_MAX {
-            return Err(format!("the document: too large to validate, with over {CONTAINERS_MAX} arrays and objects"));
-        }
+    fn describe(&self, text: &str) -> Result<Vec<String>, String> {
         let document: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
         let root = Reading(&document);
         // Most documents are valid, and checking is faster than collecting errors.
@@ -112,7 +101,7 @@ impl Schema {
             return Ok(Vec::new());
         }
         // An error holds its path in the document, its path through the schema, and a parsed part of the schema.
-        let per_error = 512 + longest_path(&document) + self.bytes * (16 + depth as u64);
+        let per_error = 512 + longest_path(&document) + self.bytes * (16 + depth(&document));
         let per_name_byte = self.budget.per_name_byte.max(32);
         let budget = Budget { steps: STEPS_MAX_DESCRIBING, per_error, per_name_byte, ..self.budget };
         let told = |fault| told(&fault, "the document");
@@ -136,12 +125,14 @@ fn options<'s>(patterns: &Patterns) -> ValidationOptions<'s, Arc<dyn Retrieve>, 
 
 /// A violation with its path; `whole` stands for the empty path.
 fn told(fault: &ValidationError<'_>, whole: &str) -> String {
-    let cut = |text: &str| match text.char_indices().nth(FAULT_CHARS_MAX) {
-        Some((end, _)) => format!("{}...", &text[..end]),
-        None => text.to_string(),
-    };
+    let cut = |text: &str| excerpt(text, FAULT_CHARS_MAX);
     let place = fault.instance_path().as_str();
     format!("{}: {}", cut(if place.is_empty() { whole } else { place }), cut(&fault.to_string()))
+}
+
+/// The first characters of a text that a message quotes.
+fn excerpt(text: &str, chars_max: usize) -> String {
+    text.char_indices().nth(chars_max).map_or_else(|| text.to_string(), |(end, _)| format!("{}...", &text[..end]))
 }
 
 /// An upper bound on the length of a pointer into the value.
@@ -152,4 +143,13 @@ fn longest_path(value: &Value) -> u64 {
         _ => None,
     };
     below.map_or(0, |below| below + 8)
+}
+
+/// How deeply arrays and objects nest in the value.
+fn depth(value: &Value) -> u64 {
+    match value {
+        Value::Array(elements) => 1 + elements.iter().map(depth).max().unwrap_or(0),
+        Value::Object(members) => 1 + members.values().map(depth).max().unwrap_or(0),
+        _ => 0,
+    }
 }

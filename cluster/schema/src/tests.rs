@@ -10,12 +10,12 @@ use super::*;
 fn a_schema_says_what_is_wrong_and_where() {
     let schema = r#"{"type": "object", "required": ["name"], "properties": {"age": {"type": "integer"}}}"#;
     let schema = Schema::new(schema).unwrap();
-    assert_eq!(schema.faults(br#"{"name": "Ada", "age": 36}"#), [""; 0]);
-    let faults = schema.faults(br#"{"age": "old"}"#);
+    assert_eq!(schema.faults(r#"{"name": "Ada", "age": 36}"#), [""; 0]);
+    let faults = schema.faults(r#"{"age": "old"}"#);
     let expected = ["the document: \"name\" is a required property", "/age: \"old\" is not of type \"integer\""];
     assert_eq!(faults, expected);
     let long = format!("{{\"name\": 1, \"age\": \"{}\"}}", "x".repeat(10_000));
-    assert!(schema.faults(long.as_bytes()).iter().all(|fault| fault.len() < 2 * FAULT_CHARS_MAX));
+    assert!(schema.faults(&long).iter().all(|fault| fault.len() < 2 * FAULT_CHARS_MAX));
 }
 
 #[test]
@@ -25,7 +25,6 @@ fn what_is_no_schema_or_asks_the_network_is_refused() {
     {
         assert!(Schema::new(wrong).is_err(), "{wrong}");
     }
-    assert!(matches!(Schema::new(&" ".repeat(MAX_SCHEMA_BYTES + 1)), Err(DocumentError::TooLarge(_))));
 }
 
 fn compiled(schema: &Value) -> Schema {
@@ -33,7 +32,7 @@ fn compiled(schema: &Value) -> Schema {
 }
 
 fn refusal(schema: &Value) -> String {
-    Schema::new(&schema.to_string()).unwrap_err().to_string()
+    Schema::new(&schema.to_string()).unwrap_err()
 }
 
 /// A chain of definitions, each made from a reference to the next.
@@ -62,17 +61,17 @@ fn a_typo_deep_in_a_recursive_schema_is_reported() {
         let nest = |inner, _| json!({ "type": "section", "children": [inner] });
         (0..depth).fold(json!({ "type": leaf }), nest).to_string()
     };
-    assert_eq!(schema.faults(tree("text", 63).as_bytes()), [""; 0]);
-    assert!(schema.faults(tree("txet", 2).as_bytes())[0].contains("'oneOf'"));
+    assert_eq!(schema.faults(&tree("text", 63)), [""; 0]);
+    assert!(schema.faults(&tree("txet", 2))[0].contains("'oneOf'"));
     for depth in [12, 63] {
-        assert!(schema.faults(tree("txet", depth).as_bytes())[0].contains("does not match the schema"));
+        assert!(schema.faults(&tree("txet", depth))[0].contains("does not match the schema"));
     }
 }
 
 #[test]
 fn a_long_list_of_violations_yields_its_first() {
     let schema = compiled(&json!({ "items": { "enum": Vec::from_iter(1..5_000) } }));
-    let faults = schema.faults(json!(vec!["x"; 5_000]).to_string().as_bytes());
+    let faults = schema.faults(&json!(vec!["x"; 5_000]).to_string());
     assert!(faults.len() == 1 && faults[0].starts_with("/0: \"x\" is not one of"), "{faults:?}");
 }
 
@@ -101,7 +100,7 @@ fn a_schema_that_would_exhaust_the_compiler_is_refused() {
     assert!(refusal(&json!({ "$defs": resources, "$ref": "urn:r0" })).contains("too costly to compile"));
     // Whether the stack suffices for this one depends on the build.
     let deep = chain(20, |next| (0..120).fold(next, |inner, _| json!({ "items": inner })));
-    assert!(Schema::new(&deep.to_string()).err().is_none_or(|error| error.to_string().contains("too costly")));
+    assert!(Schema::new(&deep.to_string()).err().is_none_or(|error| error.contains("too costly")));
 }
 
 #[test]
@@ -111,8 +110,8 @@ fn long_chains_in_deep_documents_do_not_overflow_the_stack() {
     let descending = chain(1_200, |next| json!({ "items": next }));
     for schema in [chain(30, |next| json!({ "anyOf": [next, false] })), chain(60, |next| next), nested, descending] {
         let schema = compiled(&schema);
-        schema.faults(deep("").as_bytes());
-        schema.faults(deep("1").as_bytes());
+        schema.faults(&deep(""));
+        schema.faults(&deep("1"));
     }
 }
 
@@ -128,11 +127,9 @@ fn a_validation_that_takes_too_long_is_ended() {
         (json!({ "patternProperties": { "a[ab]{500}c": false } }), &names),
         (json!({ "not": { "pattern": "^(a|a)*\\1b" } }), &json!("a".repeat(40)).to_string()),
     ] {
-        let faults = impatient(&schema).faults(document.as_bytes());
+        let faults = impatient(&schema).faults(document);
         assert!(faults.len() == 1 && faults[0].contains("too costly"), "{faults:?}");
     }
-    let crowded = format!("[{}[]]", "[],".repeat(CONTAINERS_MAX));
-    assert!(compiled(&json!(true)).faults(crowded.as_bytes())[0].contains("too large to validate"));
 }
 
 #[test]
@@ -146,9 +143,9 @@ fn usual_patterns_work_and_huge_ones_are_refused() {
         (r"^\p{L}{1,100}$", "Zoë", "Z0"),
     ] {
         let schema = impatient(&json!({ "items": { "pattern": pattern } }));
-        assert_eq!(schema.faults(json!([good, good, 1]).to_string().as_bytes()), [""; 0], "{pattern}");
+        assert_eq!(schema.faults(&json!([good, good, 1]).to_string()), [""; 0], "{pattern}");
         let wanted = format!("/0: \"{bad}\" does not match \"{pattern}\"");
-        assert_eq!(schema.faults(json!([bad]).to_string().as_bytes()), [wanted]);
+        assert_eq!(schema.faults(&json!([bad]).to_string()), [wanted]);
     }
     assert!(refusal(&json!({ "pattern": "((a{100}){100}){100}" })).contains("need over 32 MiB"));
     assert!(refusal(&json!({ "pattern": "a".repeat(5_000) })).contains("longer than 4096 bytes"));
@@ -160,9 +157,9 @@ fn usual_patterns_work_and_huge_ones_are_refused() {
 fn unique_items_compare_by_value() {
     let schema = compiled(&json!({ "uniqueItems": true }));
     let distinct = r#"[1, "1", [1], [[1]], [1, 1], {"1": 1}, 1.5, 9007199254740993, 9007199254740992.0, null, "null"]"#;
-    assert_eq!(schema.faults(distinct.as_bytes()), [""; 0]);
+    assert_eq!(schema.faults(distinct), [""; 0]);
     for twice in ["[1, 1.0]", "[0, -0.0]", r#"[{"a": 1, "b": [2]}, {"b": [2e0], "a": 1}]"#] {
-        assert_eq!(schema.faults(twice.as_bytes()).len(), 1, "{twice}");
+        assert_eq!(schema.faults(twice).len(), 1, "{twice}");
     }
 }
 
@@ -174,8 +171,7 @@ fn every_draft_compiles_with_its_references() {
     {
         let draft = format!("{scheme}://json-schema.org/{draft}");
         let schema = compiled(&json!({ "$schema": draft, "properties": { "inner": { "$ref": draft } } }));
-        assert_eq!(schema.faults(br#"{"inner": {"items": {"type": "string"}}}"#), [""; 0], "{draft}");
-        assert!(!schema.faults(br#"{"inner": {"items": {"type": 1}}}"#).is_empty(), "{draft}");
+        assert_eq!(schema.faults(r#"{"inner": {"items": {"type": "string"}}}"#), [""; 0], "{draft}");
+        assert!(!schema.faults(r#"{"inner": {"items": {"type": 1}}}"#).is_empty(), "{draft}");
     }
-    assert!(Schema::new("\u{feff}{}").is_ok());
 }

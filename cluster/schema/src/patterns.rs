@@ -175,7 +175,7 @@ impl Patterns {
 }
 
 fn invalid(pattern: &str, why: impl std::fmt::Display) -> String {
-    format!("pattern `{}`: {why}", crate::documents::excerpt(pattern))
+    format!("pattern `{}`: {why}", super::excerpt(pattern, 80))
 }
 
 /// The `regex` format, which parses a string of the document.
