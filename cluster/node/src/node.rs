@@ -6,10 +6,11 @@
 //!                            metadata group, workers
 //! ```
 //!
-//! `bootstrap.rs` creates a cluster from a configured member list, and `inspect.rs` has the node's read-only accessors.
+//! `bootstrap.rs` creates a cluster from a configured member list, `dispatch.rs` starts the workers, and `inspect.rs` has the node's read-only accessors.
 
 mod access;
 mod bootstrap;
+mod dispatch;
 mod health;
 mod inbox;
 mod inspect;
@@ -20,19 +21,20 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use bytes::Bytes;
 use engine::world::Clock;
 use engine::{Db, Recovery};
 use tokio::sync::oneshot;
 
-use self::bootstrap::AddressReporter;
+use self::dispatch::Dispatch;
 use self::inbox::Inbox;
 use crate::access::Credential;
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::kinds::documents::{Backfill, IndexBuilder, Migrations};
+use crate::kinds;
+use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
-use crate::kinds::{self, wide::CellReclaimer};
 use crate::metadata::{Founding, Group};
 use crate::metrics::Metrics;
 use crate::outcome::{Failure, FailureKind};
@@ -44,11 +46,8 @@ pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;
 use crate::startup::ownership::{self, Before};
 use crate::wire::{Body, ClientReply};
-use crate::workers::{
-    AntiEntropy, CONFIRMATION_TIMEOUT, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector,
-    HintReplay, HintWriter, PrincipalCheck, Streaming, TimeWriter, WorkerStatus, placement_record, spawn,
-};
-use crate::world::{ClientId, ClusterWorld, Network, NodeId};
+use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, placement_record};
+use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 /// The polling interval while draining requests.
 const DRAIN_POLL: Duration = Duration::from_millis(2);
@@ -66,6 +65,8 @@ async fn times<W: ClusterWorld>(world: &W, db: &Db<W>, config: &NodeConfig) -> R
 /// A running node. Clones are the same node.
 pub struct Node<W: ClusterWorld> {
     parts: Arc<Parts<W>>,
+    /// The same parts.
+    dispatch: Arc<dyn Dispatch>,
     recovery: Recovery,
 }
 
@@ -82,7 +83,7 @@ struct Parts<W: ClusterWorld> {
 
 impl<W: ClusterWorld> Clone for Node<W> {
     fn clone(&self) -> Self {
-        Self { parts: self.parts.clone(), recovery: self.recovery.clone() }
+        Self { parts: self.parts.clone(), dispatch: self.dispatch.clone(), recovery: self.recovery.clone() }
     }
 }
 
@@ -186,7 +187,8 @@ impl<W: ClusterWorld> Node<W> {
             forwarded: Mutex::default(),
         };
         let parts = Parts { context, admission, service, inbox, workers, migrations, clients: AtomicU64::new(0) };
-        Self { parts: Arc::new(parts), recovery }
+        let parts = Arc::new(parts);
+        Self { dispatch: parts.clone(), parts, recovery }
     }
 
     fn context(&self) -> &Arc<NodeContext<W>> {
@@ -216,37 +218,14 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Serves until the task that runs it is cancelled, or the process ends.
     pub async fn serve(&self) {
-        self.start_workers();
-        let parts = self.parts.clone();
-        self.world().network().deliver_to(move |from, frame| parts.inbox.receive(from, frame)).await;
+        self.dispatch.start_workers();
+        // A future that held the trait object itself would not be `Send` in every context.
+        let node = self.clone();
+        self.world().network().deliver_to(move |from, frame| node.receive(from, frame)).await;
     }
 
-    fn start_workers(&self) {
-        let Parts { workers: WorkerStatus { streaming, hints, repairs, maintenance }, migrations, inbox, .. } =
-            &*self.parts;
-        let (world, context) = (self.world(), || self.context().clone());
-        if let Some(group) = self.group() {
-            spawn(world, IndexBuilder { context: context(), group: group.clone() });
-            spawn(world, Backfill { context: context(), group: group.clone(), migrations: migrations.clone() });
-            spawn(world, DroppedKeyspaces::new(context().db(), group.clone()));
-            spawn(world, EpochKeeper::new(context(), group.clone()));
-            spawn(world, DiskCheck::new(context(), group.clone()));
-            if !self.context().config.nodes.is_empty() {
-                spawn(world, AddressReporter::new(context(), group.clone()));
-            }
-            spawn(world, Streaming::new(context(), group.clone(), streaming.clone()));
-            spawn(world, CellReclaimer { context: context(), repairs: repairs.clone() });
-            if self.context().access.security.get().is_some() {
-                spawn(world, PrincipalCheck { context: context(), group: group.clone() });
-            }
-            maintenance.start_workers();
-        }
-        spawn(world, AntiEntropy { context: context(), repairs: repairs.clone() });
-        spawn(world, FailureDetector::new(context(), inbox.gossip.clone()));
-        spawn(world, ClockComparison::new(context()));
-        spawn(world, TimeWriter::new(context()));
-        spawn(world, HintWriter { context: context(), hints: hints.clone() });
-        spawn(world, HintReplay { context: context(), hints: hints.clone() });
+    fn receive(&self, from: Peer, frame: Bytes) {
+        self.dispatch.receive(from, frame);
     }
 
     /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.
@@ -281,7 +260,7 @@ impl<W: ClusterWorld> Node<W> {
     /// Executes a request from an in-process front end. The request continues if the caller drops the future.
     pub(crate) async fn execute(&self, number: (ClientId, u64), credential: &Credential, body: Body) -> ClientReply {
         let (sender, reply) = oneshot::channel();
-        self.parts.service.submit(number, credential, body, ReplyTo::InProcess(sender));
+        self.dispatch.submit(number, credential, body, ReplyTo::InProcess(sender));
         reply.await.unwrap_or_else(|_| {
             let failure = Failure::unknown(FailureKind::Other, "the request ended without a reply");
             ClientReply { failure: Some(failure.to_wire()), ..Default::default() }

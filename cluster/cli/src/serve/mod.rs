@@ -23,7 +23,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Recovery;
-use stormglass_node::config::NodeConfig;
 use stormglass_node::node::Node;
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::real::RealClusterWorld;
@@ -110,7 +109,7 @@ async fn open(
             tracing::info!("{signal}: {name} is stopping during startup");
             return Ok(Ended::Exit(ExitCode::SUCCESS));
         }
-        node = start(world.clone(), config) => node?,
+        node = stormglass_real_node::start(world.clone(), config) => node?,
     };
     let _attached = security.as_ref().map(|security| security.attach(&node));
     file.backups.iter().for_each(|folder| node.keep_backups_in(folder));
@@ -164,15 +163,6 @@ async fn open(
             Ok(Ended::Exit(ExitCode::SUCCESS))
         }
     }
-}
-
-async fn start(world: RealClusterWorld, config: NodeConfig) -> Result<Node<RealClusterWorld>, Failed> {
-    let started = if config.is_in_group {
-        Node::start_in_group(world, config, None).await
-    } else {
-        Node::start_by_file(world, config).await
-    };
-    Ok(started?)
 }
 
 /// Finishes in-flight requests and closes the data. `serving` is polled meanwhile.

@@ -23,12 +23,13 @@ use engine::world::Rng;
 
 pub(super) use self::restore::{Restored, restore};
 pub(super) use self::verdict::judge;
-use super::machine::{Beginning, Machine, address};
+use super::machine::{Machine, address};
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::operators;
 use super::setup::{config, settings};
 use crate::scenario::{Expectation, Plan};
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
+use stormglass_sim_node::Membership;
 
 /// The first client id of the backup operators.
 const FIRST_CLIENT: u64 = 1 << 44;
@@ -115,7 +116,7 @@ fn start_foreign_node(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -
     let node = NodeId(plan.cluster.node_count + 2);
     let config = NodeConfig { nodes: [(node, address(node, 0))].into(), replication: 1, ..config(plan, node) };
     let machine = laboratory.node(node, settings(plan, node));
-    Machine::new(machine, config, Beginning::Founds(BTreeMap::new()), cluster.gc_grace).start();
+    Machine::new(machine, config, Membership::Bootstrap(BTreeMap::new()), cluster.gc_grace).start();
     node
 }
 

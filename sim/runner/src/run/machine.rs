@@ -13,6 +13,7 @@ use cluster::metadata::GroupStatus;
 use cluster::metadata::OpenError;
 use cluster::node::{Node, StartError};
 use cluster::world::NodeId;
+use stormglass_sim_node::Membership;
 
 use super::{credentials, reopening};
 use crate::scenario::Recoveries;
@@ -74,42 +75,20 @@ pub(super) struct EngineWrites {
     pub(super) held_back: u64,
 }
 
-/// How a node discovers its cluster.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Beginning {
-    /// Static membership.
-    Fixed,
-    /// The configured nodes bootstrap a cluster in these zones, and its metadata Raft group then manages placement.
-    Founds(BTreeMap<NodeId, String>),
-    /// The node is added to an existing cluster.
-    Joins,
-}
-
-impl Beginning {
-    /// Starts a node in the process of `world`.
-    pub(super) async fn start(self, world: NodeWorld, config: NodeConfig) -> Result<Node<NodeWorld>, StartError> {
-        match self {
-            Self::Fixed => Node::start(world, config).await,
-            Self::Founds(zones) => Node::start_in_zones(world, config, zones).await,
-            Self::Joins => Node::start_in_group(world, config, None).await,
-        }
-    }
-}
-
 /// One machine of the cluster.
 #[derive(Clone)]
 pub(super) struct Machine {
     pub(super) machine: SimulatedNode,
     config: NodeConfig,
-    beginning: Beginning,
+    membership: Membership,
     gc_grace: Duration,
     slot: Arc<Mutex<Slot>>,
 }
 
 impl Machine {
-    pub(super) fn new(machine: SimulatedNode, config: NodeConfig, beginning: Beginning, gc_grace: Duration) -> Self {
-        let slot = Slot { is_outside: beginning == Beginning::Joins, ..Slot::default() };
-        Self { machine, config, beginning, gc_grace, slot: Arc::new(Mutex::new(slot)) }
+    pub(super) fn new(machine: SimulatedNode, config: NodeConfig, membership: Membership, gc_grace: Duration) -> Self {
+        let slot = Slot { is_outside: membership == Membership::Join, ..Slot::default() };
+        Self { machine, config, membership, gc_grace, slot: Arc::new(Mutex::new(slot)) }
     }
 
     /// This node's configuration on another machine.
@@ -126,7 +105,7 @@ impl Machine {
 
     /// Starts a process on this machine, which must have none.
     pub(super) fn start(&self) {
-        let (mut config, beginning, slot) = (self.config.clone(), self.beginning.clone(), self.slot.clone());
+        let (mut config, membership, slot) = (self.config.clone(), self.membership.clone(), self.slot.clone());
         let mut own = self.lock();
         (own.failure, own.is_corrupt, own.is_released) = (None, false, false);
         let is_secured = own.is_secured;
@@ -136,7 +115,7 @@ impl Machine {
         let gc_grace = self.gc_grace;
         drop(self.machine.start(move |world| async move {
             let own = world.clone();
-            match beginning.start(world, config).await {
+            match membership.start(world, config).await {
                 Ok(node) => {
                     node.keep_deletions_for(gc_grace);
                     if is_secured {

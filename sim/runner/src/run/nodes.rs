@@ -19,7 +19,7 @@ use cluster::versioning::{MalformedRow, Row};
 use cluster::world::NodeId;
 
 pub(super) use super::machine::EngineWrites;
-use super::machine::{Beginning, Machine, address};
+use super::machine::{Machine, address};
 use super::setup::{config, gc_grace, replication_of_others, set_up_network, settings};
 use super::workloads::{self, cells};
 use super::{cold, models, operators};
@@ -27,6 +27,7 @@ use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
 use crate::scenario::{self, GC_GRACE_MICROS, Plan, Recoveries};
 use crate::world::{Laboratory, Survival};
+use stormglass_sim_node::Membership;
 
 /// How long the nodes of a new cluster may take to start.
 const START_MICROS: u64 = 30_000_000;
@@ -84,15 +85,15 @@ impl Cluster {
         for node in plan.cluster.nodes().chain(newcomer) {
             let machine = laboratory.node(node, settings(plan, node));
             let mut config = NodeConfig { replication, ..config(plan, node) };
-            let beginning = match plan.cluster.metadata {
-                _ if newcomer == Some(node) => Beginning::Joins,
-                true => Beginning::Founds(plan.workload.zones.clone()),
-                false => Beginning::Fixed,
+            let membership = match plan.cluster.metadata {
+                _ if newcomer == Some(node) => Membership::Join,
+                true => Membership::Bootstrap(plan.workload.zones.clone()),
+                false => Membership::Fixed,
             };
-            if beginning == Beginning::Joins {
+            if membership == Membership::Join {
                 config.nodes = BTreeMap::from([(node, address(node, 0))]);
             }
-            let (member, operator) = (Machine::new(machine, config, beginning, gc_grace), plan.extras().operator);
+            let (member, operator) = (Machine::new(machine, config, membership, gc_grace), plan.extras().operator);
             member.lock().address = operator.uses_addresses().then(|| address(node, 0));
             member.lock().reopens = operator.reopens;
             member.lock().is_secured = operator.access;

@@ -14,9 +14,9 @@ use cluster::metadata::Request as MetadataRequest;
 use cluster::node::Node;
 use cluster::outcome::ErrorCode;
 use stormglass_harness::{Error, Host, Model, Operation, Reply, Request, System, Workload};
+use stormglass_sim_node::Membership;
 
 use super::arrivals::Order;
-use super::machine::Beginning;
 use super::setup::config;
 use super::workloads::{self, Context, WRONGLY};
 use crate::history::{OperationKind, Outcome};
@@ -44,7 +44,7 @@ impl System for Stormglass {
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
         let config = config(&plan(host.nodes().len()), host.id());
-        let node = Beginning::Founds(BTreeMap::new()).start(host.world().clone(), config).await?;
+        let node = Membership::Bootstrap(BTreeMap::new()).start(host.world().clone(), config).await?;
         let serving = node.clone();
         drop(host.spawn(async move { serving.serve().await }));
         Ok((host, node))

@@ -12,10 +12,11 @@ use cluster::coordinator::{Failure, Level};
 use cluster::metadata::{Command, Request};
 use cluster::world::NodeId;
 use engine::world::{Disk as _, TaskHandle as _, World as _};
+use stormglass_sim_node::Membership;
 
 use super::{Keeper, Made, TIMEOUT};
 use crate::check::lost_writes::FinalValues;
-use crate::run::machine::{Beginning, Machine};
+use crate::run::machine::Machine;
 use crate::run::nodes::LOOK_MICROS;
 use crate::run::setup::config;
 use crate::run::workloads;
@@ -120,12 +121,12 @@ impl Keeper {
                 None => PathBuf::from("/empty"),
             };
             let config = NodeConfig { data, ..config(&self.plan, node) };
-            let beginning = match self.plan.cluster.metadata {
-                true => Beginning::Founds(self.plan.workload.zones.clone()),
-                false => Beginning::Fixed,
+            let membership = match self.plan.cluster.metadata {
+                true => Membership::Bootstrap(self.plan.workload.zones.clone()),
+                false => Membership::Fixed,
             };
             let machine = self.cluster.member(node).machine.clone();
-            let restored = Machine::new(machine, config, beginning, self.cluster.gc_grace);
+            let restored = Machine::new(machine, config, membership, self.cluster.gc_grace);
             // The backup may record other addresses.
             let address = self.plan.extras().operator.uses_addresses().then(|| restored.address());
             restored.lock().address = address;
