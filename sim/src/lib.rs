@@ -1,39 +1,19 @@
 //! The deterministic simulator and its tools. It runs the real engine and cluster code, and a seed determines every event.
 //!
-//! The modules:
+//! This crate builds `storm` (`src/bin/storm`), and re-exports the library under its released paths. The code is in nested packages:
 //!
 //! ```text
-//!   real           runs a scenario against real node processes behind a proxy, with the same checks
-//!   campaign       runs many seeds on all cores, groups failures by cause and shrinks each to a readable scenario
-//!   cap            measures every choice of N, R and W under every fault type, for the CAP report
-//!   crash          every possible power-loss outcome at every I/O boundary of the engine; corruption and I/O errors
-//!   syscalls       the same for the system calls of the real binary, recorded with strace
-//!   transactions   concurrent engine transactions, checked for dependency cycles
-//!   threads        engine stress tests with real threads and a real disk
-//!   consensus      randomized executions of the Raft state machine, and exhaustive model checking of small groups
-//!   replica_sets   exhaustive model checking of the replica set rules
-//!   amplify        amplification model: the engine's compaction picker over tables without data
-//!   quantity       parses numbers with unit suffixes
-//!   bin/storm      the command line (the separate reports crate renders the results)
+//!   tools     stormglass-tools     campaigns, crash states, model checking, the CAP and amplification reports, real nodes
+//!   runner    stormglass-runner    scenarios, their generator, and one run of the database with its checks
+//!   harness   stormglass-harness   faults
+//!   check     stormglass-check     histories and their checkers
 //! ```
 //!
-//! The other modules are re-exported from packages of their own; see `docs/architecture.md`.
-//! The path of one write is described in `runner/src/lib.rs`.
-
-#![warn(missing_docs, unreachable_pub)]
-
-pub mod amplify;
-pub mod campaign;
-pub mod cap;
-pub mod consensus;
-pub mod crash;
-pub mod quantity;
-pub mod real;
-pub mod replica_sets;
-pub mod syscalls;
-pub mod threads;
-pub mod transactions;
+//! See `docs/architecture.md`. The documentation of [`stormglass_runner`] follows the path of one write.
 
 pub use stormglass_check::{history, journal};
 pub use stormglass_harness::fault;
 pub use stormglass_runner::{check, run, scenario, swarm, workload, world};
+pub use stormglass_tools::{
+    amplify, campaign, cap, consensus, crash, quantity, real, replica_sets, syscalls, threads, transactions,
+};

@@ -15,7 +15,7 @@ use clap::Args;
 use engine::world::real::{RealWorld, wait};
 use indicatif::ProgressBar;
 use serde_json::json;
-use sim::syscalls::{Exploration, Failure, Reality, Settings, Violation, explore};
+use sim::syscalls::{Exploration, Failure, Reality, Settings, Violation, explore_real};
 
 use crate::{Failed, print, progress};
 
@@ -161,7 +161,7 @@ impl Campaign<'_> {
         let reality = Reality { world: &world, wait, stormglass: &self.stormglass, starts: &self.starts };
         while !self.is_over() {
             let seed = self.next_seed.fetch_add(1, Ordering::Relaxed);
-            let explored = explore(seed, &reality, &self.settings, &mut |_hash| self.see());
+            let explored = explore_real(seed, &reality, &self.settings, &mut |_hash| self.see());
             let mut found = self.found();
             match explored {
                 Err(failure) => {

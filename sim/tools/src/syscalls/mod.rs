@@ -15,12 +15,14 @@
 mod check;
 mod explore;
 mod ledger;
+mod real;
 mod record;
 
 use std::path::PathBuf;
 
 pub use self::check::Reality;
 pub use self::explore::{Exploration, explore};
+pub use self::real::explore_real;
 
 /// Exploration limits and working directories.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -328,9 +328,13 @@ fn way(seen: &BTreeMap<u128, Option<(u128, Event)>>, mut state: u128, last: &Eve
 mod tests {
     use super::*;
 
+    /// `.ci/night` sets `THOROUGH`.
     #[test]
     fn the_papers_properties_hold_in_every_state_of_the_smallest_scopes() {
-        for scope in &Scope::ALL[..2] {
+        let election = Scope { name: "an election", ..Scope::NOTHING }.with(1, 0, 0, 0);
+        let explored = explore(election, &mut |_| ()).unwrap_or_else(|broken| panic!("{broken}"));
+        assert!(explored.states > 100 && explored.led > 0 && explored.committed_most >= 1, "{explored:?}");
+        for scope in Scope::ALL[..2].iter().filter(|_| std::env::var_os("THOROUGH").is_some()) {
             let explored = explore(*scope, &mut |_| ()).unwrap_or_else(|broken| panic!("{}: {broken}", scope.name));
             assert!(explored.states > 20_000 && explored.committed_most >= 2, "{}: {explored:?}", scope.name);
         }

@@ -19,11 +19,17 @@ fn removing_any_rule_violates_a_guarantee() {
 }
 
 #[test]
-fn hand_over_keeps_every_write_and_needs_each_of_its_rules() {
+fn hand_over_keeps_every_write() {
     for scope in handover::SCOPES {
         handover::explore(scope, None).unwrap_or_else(|steps| panic!("{scope}:\n{steps}"));
     }
-    for rule in handover::RULES {
+}
+
+/// Later rules need larger scopes to fail, so only `.ci/night`, which sets `THOROUGH`, tries them all.
+#[test]
+fn hand_over_needs_each_of_its_rules() {
+    let count = if std::env::var_os("THOROUGH").is_some() { handover::RULES.len() } else { 3 };
+    for rule in &handover::RULES[..count] {
         assert!(handover::counterexample(*rule).is_some(), "{rule}");
     }
 }
