@@ -1,7 +1,4 @@
 //! Invalid arguments, files and network input: each must give a clear error and the right exit code, without data loss or a panic.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -11,7 +8,8 @@ use std::time::Duration;
 use cluster::ring::Placement;
 use cluster::versioning::{Row, Stamp};
 use cluster::world::NodeId;
-use support::{ClusterFiles, Printed, free_ports, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Printed, free_ports, stormglass, wait_until};
 
 fn says(printed: &Printed, code: i32, words: &[&str]) {
     assert_eq!(printed.code, code, "{printed:?}");

@@ -1,14 +1,11 @@
 //! `stormglass bench` on a node.
 //! Its records stay valid across runs, and no option is ignored silently.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::fs;
 
 use serde_json::Value;
-use support::{ClusterFiles, Printed, stormglass};
+
+use crate::support::{ClusterFiles, Printed, stormglass};
 
 /// Gives `test` a way to run commands on one node, and a folder.
 fn with_node(test: impl FnOnce(&dyn Fn(&str) -> Printed, &str)) {

@@ -1,8 +1,4 @@
 //! Batches, imports and exports against three real nodes, which all checks share.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -21,7 +17,8 @@ use cluster::world::{ClientId, Network, NodeId};
 use engine::world::real::RealWorld;
 use engine::world::{Rng, World};
 use serde_json::{Value, json};
-use support::{ClusterFiles, Printed, STORMGLASS, printed, wait_until};
+
+use crate::support::{ClusterFiles, Printed, STORMGLASS, printed, wait_until};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -1,7 +1,4 @@
 //! Membership changes on real processes: initialization, adding and removing nodes, recovery from lost disks, and node identity.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::ops::Bound;
 use std::path::Path;
@@ -9,7 +6,8 @@ use std::path::Path;
 use bytes::Bytes;
 use engine::ScanLimits;
 use serde_json::Value;
-use support::{Printed, STORMGLASS, Server, free_ports, stormglass, wait_until};
+
+use crate::support::{Printed, STORMGLASS, Server, free_ports, stormglass, wait_until};
 
 /// Nodes configured with only a name, a directory and an address.
 struct Nodes<'f> {

@@ -1,21 +1,18 @@
 //! The data commands on a node and on a directory: exact bytes, binary keys, resuming scans, and the choice of node.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Command, Output};
 
 use serde_json::{Value, json};
-use support::{ClusterFiles, Printed, STORMGLASS, stormglass};
+
+use crate::support::{ClusterFiles, Printed, STORMGLASS, stormglass};
 
 /// A node and a directory, which must behave the same.
 struct Places {
     folder: tempfile::TempDir,
     cluster: ClusterFiles,
-    _server: support::Server,
+    _server: crate::support::Server,
 }
 
 impl Places {
@@ -140,14 +137,14 @@ fn output_lost_to_a_full_disk_is_a_failure() {
 
 /// Runs a command for which the environment names a node.
 fn with_node(node: &str, words: &[&str]) -> Printed {
-    support::printed(Command::new(STORMGLASS).args(words).env("STORMGLASS_NODE", node).output().unwrap())
+    crate::support::printed(Command::new(STORMGLASS).args(words).env("STORMGLASS_NODE", node).output().unwrap())
 }
 
 #[test]
 fn the_environment_names_the_node_and_a_flag_wins() {
     let places = Places::new();
     let [[_, node], [_, data]] = &places.flags();
-    let nobody = format!("127.0.0.1:{}", support::free_ports(1)[0]);
+    let nobody = format!("127.0.0.1:{}", crate::support::free_ports(1)[0]);
     let ledger = places.folder.path().join("ledger");
     assert_eq!(with_node(node, &["put", "k", "v"]).code, 0);
     let load = ["bench", "--operations", "5", "--acked", ledger.to_str().unwrap()];

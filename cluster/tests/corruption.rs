@@ -1,21 +1,14 @@
 //! Real nodes with corrupt table blocks, and the maintenance commands.
 //!
 //! Tables are damaged in place while their nodes run.
-#![allow(
-    clippy::unwrap_used,
-    clippy::disallowed_methods,
-    clippy::disallowed_types,
-    reason = "a failed step is a failed test"
-)]
-
-mod support;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use bytes::Bytes;
 use engine::{ScanLimits, all_keys};
-use support::{ClusterFiles, Printed, Server, listed, rot, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Printed, Server, listed, rot, stormglass, wait_until};
 
 fn run(files: &ClusterFiles, node: usize, words: &str) -> Printed {
     stormglass(&words.split(' ').chain(["--node", &files.address(node)]).collect::<Vec<_>>())

@@ -1,8 +1,4 @@
 //! `stormglass demo`, driven as its page drives it: nodes are cut off, killed and restarted, and clients see what they should.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -10,7 +6,8 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value, json};
-use support::{STORMGLASS, signal, stormglass, wait_until};
+
+use crate::support::{STORMGLASS, signal, stormglass, wait_until};
 
 /// The program, with three nodes.
 struct Demo {

@@ -11,10 +11,6 @@
 //! ```
 //!
 //! A kill preserves the page cache, so it loses nothing at any durability setting. Power loss is tested in the simulator.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -23,10 +19,13 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use serde_json::Value;
-use support::{ClusterFiles, Printed, STORMGLASS, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Printed, STORMGLASS, quick_or_thorough, stormglass, wait_until};
 
 /// Acknowledged writes to wait for before the kill.
-const ACKNOWLEDGED_LEAST: usize = 10_000;
+fn acknowledged_before_the_kill() -> usize {
+    quick_or_thorough(2_000, 10_000)
+}
 
 /// A load generator that runs until it is dropped.
 struct Load {
@@ -72,12 +71,12 @@ struct Killed {
     ledger: PathBuf,
 }
 
-/// Writes until at least 10,000 keys are acknowledged, then kills the node in the middle of more.
+/// Writes until enough keys are acknowledged, then kills the node in the middle of more.
 fn kill_while_writing(folder: &Path, durability: &str) -> Killed {
     let cluster = ClusterFiles::new(folder, 1, &format!("durability: {durability}\n"));
     let mut server = cluster.serve(1);
     let mut load = Load::start(&cluster);
-    load.wait_for(ACKNOWLEDGED_LEAST);
+    load.wait_for(acknowledged_before_the_kill());
     assert!(server.is_running());
     server.kill();
     let ledger = load.ledger.clone();
@@ -96,7 +95,7 @@ fn nothing_is_lost_or_made_up(killed: &Killed) {
     let (printed, facts) = verify(&killed.cluster, &killed.ledger);
     assert_eq!((printed.code, &facts["violations"]), (0, &Value::Array(Vec::new())), "{printed:?}");
     let number = |name: &str| facts[name].as_u64().unwrap() as usize;
-    assert!(number("acknowledged") >= ACKNOWLEDGED_LEAST, "{facts}");
+    assert!(number("acknowledged") >= acknowledged_before_the_kill(), "{facts}");
     assert!(number("sent") > number("acknowledged"), "the kill came in the middle of writes: {facts}");
     assert_eq!(number("keys_scanned"), number("acknowledged") + number("found_unacknowledged"), "{facts}");
 }
@@ -164,7 +163,7 @@ fn a_tail_cut_behind_the_proven_offset_is_set_aside_and_takes_nothing_that_was_p
     assert_eq!(printed.code, 0, "{printed:?}");
     let kept = log.rows.iter().filter(|row| row.offset < torn.offset && row.bench_key().is_some()).count();
     assert_eq!(facts["keys_scanned"].as_u64().unwrap() as usize, kept, "{facts}");
-    assert!(facts["acknowledged"].as_u64().unwrap() as usize + 64 >= ACKNOWLEDGED_LEAST, "{facts}");
+    assert!(facts["acknowledged"].as_u64().unwrap() as usize + 64 >= acknowledged_before_the_kill(), "{facts}");
 }
 
 #[test]
@@ -249,7 +248,7 @@ impl Log {
         };
         let rows: Vec<Row> = lines.iter().filter(|line| line["line"] == "row").map(row).collect();
         let proven = rows.iter().map(|row| row.synced_offset).max().unwrap();
-        assert!(rows.len() > ACKNOWLEDGED_LEAST, "{} rows", rows.len());
+        assert!(rows.len() > acknowledged_before_the_kill(), "{} rows", rows.len());
         Self { segment: PathBuf::from(segments[0]["file"].as_str().unwrap()), rows, proven }
     }
 

@@ -1,13 +1,9 @@
 //! The database without a server: put, get, scan and delete on a directory, and the dump of its log that a person reads.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use support::{Printed, STORMGLASS, stormglass};
+use crate::support::{Printed, STORMGLASS, stormglass};
 
 /// Runs a command on the directory.
 fn on(data: &Path, arguments: &[&str]) -> Printed {

@@ -1,8 +1,5 @@
 //! Real processes whose replica sets change: hand-over, accepted losses, replication factors and truncation.
 //! In each test every acknowledged write must survive unless the operator gave it up.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,8 +7,9 @@ use std::process::{Child, Command, Stdio};
 
 use cluster::backup::Manifest;
 use cluster::world::NodeId;
-use support::{Printed, STORMGLASS, Server, free_ports, listed, rot, stormglass, wait_until};
 use tempfile::TempDir;
+
+use crate::support::{Printed, STORMGLASS, Server, free_ports, listed, quick_or_thorough, rot, stormglass, wait_until};
 
 /// A load generator that ends with the test.
 struct Load(Child);
@@ -169,8 +167,9 @@ fn one_node_grows_to_three_replicas_under_load_and_shrinks_again() {
     assert!(cluster.ask(1, "cluster replication 3").err.contains("each replica needs its own node"));
     (2..=3).for_each(|node| cluster.add(node));
     let acked = cluster.folder.path().join("acked.tsv").display().to_string();
+    let count = quick_or_thorough(1_000, 3_000);
     let load =
-        format!("bench --operations 3000 --clients 2 --timeout 20s --acked {acked} --node {}", cluster.address(1));
+        format!("bench --operations {count} --clients 2 --timeout 20s --acked {acked} --node {}", cluster.address(1));
     let load = std::thread::spawn(move || stormglass(&load.split(' ').collect::<Vec<_>>()));
     cluster.run(1, "cluster replication 3");
     cluster.run(1, "keyspace alter locks --replication 3");

@@ -1,7 +1,4 @@
 //! Anti-entropy repair, hinted handoff and hot key reports on real nodes.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::ops::Bound;
 
@@ -10,7 +7,8 @@ use engine::blocking::BlockingDb;
 use engine::world::real::RealWorld;
 use engine::{Batch, Entry, ScanLimits};
 use serde_json::Value;
-use support::{ClusterFiles, Server, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Server, stormglass, wait_until};
 
 fn told(words: &str, address: &str) -> Value {
     let printed = stormglass(&words.split(' ').chain(["--json", "--node", address]).collect::<Vec<_>>());
@@ -83,10 +81,12 @@ fn hints_are_replayed_and_requests_do_not_wait_for_down_nodes() {
     let written = stormglass(&["bench", "--node", &address, "--operations", "200", "--clients", "8", "--keys", "0"]);
     assert_eq!(written.code, 0, "{written:?}");
     let hints = || told("status", &address)["hints_for"].clone();
-    wait_until("a hint is stored", || hints().as_str().is_some_and(|of| of.starts_with("n3 (")));
+    let count = |name: &str| told("status", &address)[name].as_str().unwrap().parse::<u64>().unwrap();
+    // A write that is still being retried would reach the restarted node without a hint.
+    wait_until("every write has a hint", || count("hints_kept") >= 200);
+    assert!(hints().as_str().is_some_and(|of| of.starts_with("n3 (")));
     servers.push(files.serve(3));
-    wait_until("everything was given", || hints().is_null());
-    assert!(told("status", &address)["hints_given"].as_str().unwrap().parse::<u64>().unwrap() >= 200);
+    wait_until("everything was given", || hints().is_null() && count("hints_given") >= 200);
 
     let first = servers.remove(0);
     servers.into_iter().for_each(|server| assert!(server.stop().success()));

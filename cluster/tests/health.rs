@@ -1,9 +1,5 @@
 //! What real nodes report about themselves and each other: health, readiness, `ok-to-stop` and the metrics behind the alerts.
 //! One cluster goes through all faults, since starting it takes most of the time.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::fs;
 use std::io::{Read, Write};
@@ -11,7 +7,7 @@ use std::net::TcpStream;
 use std::process::Command;
 use std::sync::mpsc::{self, TryRecvError};
 
-use support::{ClusterFiles, Printed, STORMGLASS, Server, free_ports, stormglass, wait_until};
+use crate::support::{ClusterFiles, Printed, STORMGLASS, Server, free_ports, stormglass, wait_until};
 
 struct Cluster {
     files: ClusterFiles,

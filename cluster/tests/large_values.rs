@@ -1,11 +1,9 @@
 //! Traffic beyond the 32 MiB receive budget of a node or a client.
 //! Any state that keeps slices of its frames would exhaust that budget, and no further frame would be read.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use serde_json::Value;
-use support::{ClusterFiles, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, stormglass, wait_until};
 
 #[test]
 fn every_kind_of_keyspace_serves_more_bytes_than_the_receive_budget() {

@@ -1,9 +1,6 @@
 //! Real processes that lose their disks: writes acknowledged by a quorum stay readable, whichever node returns empty.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
-mod support;
-
-use support::{ClusterFiles, Server, stormglass, wait_until};
+use crate::support::{ClusterFiles, Server, stormglass, wait_until};
 
 fn status(address: &str) -> String {
     stormglass(&["cluster", "status", "--node", address]).out

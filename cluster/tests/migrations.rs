@@ -1,12 +1,10 @@
 //! Migrations, increments and contended keys on three real nodes.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use support::{ClusterFiles, Printed, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Printed, stormglass, wait_until};
 
 const SWAP: &str = r#"[{"move":{"from":"a","to":"t"}},{"move":{"from":"b","to":"a"}},{"move":{"from":"t","to":"b"}}]"#;
 

@@ -1,15 +1,11 @@
 //! The offline tools on directories in a bad state: without write access, and without a manifest pointer.
 //! Following the advice of a message must lead to an end.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use support::{Printed, STORMGLASS, printed};
+use crate::support::{Printed, STORMGLASS, printed};
 
 /// Runs the program in `folder`. Root gives up its right to ignore permissions.
 fn run(folder: &Path, words: &str) -> Printed {

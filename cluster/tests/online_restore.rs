@@ -1,13 +1,11 @@
 //! `cluster restore --into` on real processes: backups are loaded into running clusters of another size.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
-use support::{ClusterFiles, Printed, STORMGLASS, Server, printed, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Printed, STORMGLASS, Server, printed, stormglass, wait_until};
 
 struct Cluster {
     files: ClusterFiles,
@@ -244,8 +242,8 @@ fn a_killed_restore_resumes_and_keeps_what_clients_wrote_since() {
     let mut first = target.restore_command(&cluster, "--concurrency 1").stderr(Stdio::null()).spawn().unwrap();
     // It runs only between two signals, so it cannot finish during a scan.
     wait_until("a row is loaded", || {
-        support::signal(first.id(), "CONT");
-        support::signal(first.id(), "STOP");
+        crate::support::signal(first.id(), "CONT");
+        crate::support::signal(first.id(), "STOP");
         !target.run("scan --limit 1").is_empty()
     });
     first.kill().unwrap();

@@ -1,11 +1,8 @@
 //! Commands on a data directory: inspect, verify, copy, restore, compact and benchmark, with real processes and files.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::path::{Path, PathBuf};
 
-use support::{ClusterFiles, Printed, stormglass};
+use crate::support::{ClusterFiles, Printed, stormglass};
 
 fn text(path: &Path) -> &str {
     path.to_str().unwrap()

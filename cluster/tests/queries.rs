@@ -1,10 +1,8 @@
 //! Index queries and cell retention on three real nodes. The parts share one cluster.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use serde_json::{Value, json};
-use support::{ClusterFiles, Printed, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Printed, stormglass, wait_until};
 
 struct Commands(String);
 

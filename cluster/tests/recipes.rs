@@ -1,13 +1,9 @@
 //! Runs every example in the wide-column manual and the recipes in order, and compares the output.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::path::Path;
 use std::process::Command;
 
-use support::{ClusterFiles, STORMGLASS, Server, free_ports};
+use crate::support::{ClusterFiles, STORMGLASS, Server, free_ports, lacks};
 
 /// Runs the examples of a page against three nodes.
 fn shows_what_happens(page: &str, least: usize) {
@@ -37,6 +33,9 @@ fn shows_what_happens(page: &str, least: usize) {
 
 #[test]
 fn the_manual_shows_what_wide_columns_do() {
+    if lacks("curl") {
+        return;
+    }
     shows_what_happens(include_str!("../docs/wide-columns.md"), 7);
 }
 

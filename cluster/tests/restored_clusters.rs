@@ -1,12 +1,9 @@
 //! Real processes restored from backups: a whole cluster resumes, and a single restored node is rebuilt without serving stale data.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use support::{ClusterFiles, Printed, STORMGLASS, Server, stormglass, wait_until};
+use crate::support::{ClusterFiles, Printed, STORMGLASS, Server, lacks, stormglass, wait_until};
 
 /// Three nodes, with a folder of backups for each.
 struct Cluster {
@@ -59,7 +56,7 @@ impl Cluster {
             meanwhile();
             backup.try_wait().unwrap().is_some()
         });
-        support::printed(backup.wait_with_output().unwrap())
+        crate::support::printed(backup.wait_with_output().unwrap())
     }
 
     /// Removes the data of stopped nodes, and runs `cluster restore` for them.
@@ -70,7 +67,7 @@ impl Cluster {
             let _ = std::fs::remove_dir_all(self.files.data(*node));
             command.arg(self.files.config(*node));
         }
-        support::printed(command.output().unwrap())
+        crate::support::printed(command.output().unwrap())
     }
 
     fn stop(&mut self, nodes: &[usize]) {
@@ -297,6 +294,9 @@ fn rows_and_metadata_are_listed_checked_and_removed_together() {
 
 #[test]
 fn a_backup_fails_and_leaves_nothing_when_the_placement_changes_during_its_checkpoints() {
+    if lacks("strace") {
+        return;
+    }
     let mut cluster = Cluster::new();
     cluster.does(1, "keyspace create users --kind document");
     cluster.does(1, r#"keyspace migration begin users [{"wrap":{"at":"a"}}]"#);
@@ -319,6 +319,9 @@ fn a_backup_fails_and_leaves_nothing_when_the_placement_changes_during_its_check
 
 #[test]
 fn data_that_moves_while_a_backup_is_copied_is_restored() {
+    if lacks("strace") {
+        return;
+    }
     let mut cluster = Cluster::founded_with("replication: 1\n");
     cluster.does(1, "cluster backup");
     cluster.restart_with_slow_syncs(3, 3_000, Some(&cluster.backups(3)));

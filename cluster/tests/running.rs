@@ -1,8 +1,4 @@
 //! Operating a node: health checks, the log, signals and broken output streams.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
-
-mod support;
 
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
@@ -10,7 +6,8 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use serde_json::Value;
-use support::{ClusterFiles, Printed, STORMGLASS, Server, free_ports, printed, signal, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Printed, STORMGLASS, Server, free_ports, printed, signal, stormglass, wait_until};
 
 fn health(node: &str) -> Printed {
     stormglass(&["health", "--node", node, "--timeout", "500ms"])

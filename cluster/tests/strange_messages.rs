@@ -1,8 +1,5 @@
 //! Well-framed but invalid messages sent to a real node: each is rejected or ignored, and the node keeps serving.
 //! Corrupt frames are tested next to `world::real`.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,7 +12,8 @@ use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use cluster::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use engine::world::World;
 use engine::world::real::RealWorld;
-use support::{ClusterFiles, stormglass};
+
+use crate::support::{ClusterFiles, stormglass};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 

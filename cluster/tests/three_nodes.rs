@@ -1,10 +1,8 @@
 //! Three real processes on loopback: quorum and `all` with a node down, and how that node catches up.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-
-mod support;
 
 use serde_json::Value;
-use support::{ClusterFiles, Printed, stormglass, wait_until};
+
+use crate::support::{ClusterFiles, Printed, stormglass, wait_until};
 
 fn json(printed: &Printed) -> Value {
     serde_json::from_str(printed.out.lines().last().unwrap_or("")).unwrap_or_else(|_| panic!("no JSON: {printed:?}"))

@@ -1,10 +1,7 @@
 //! Golden pages, and invariants that hold for any input.
 //!
-//! The golden files are in `testdata/`; `UPDATE_TESTDATA=1 cargo test -p reports --test pages` rewrites them. Style and script
+//! The golden files are in `testdata/`; `UPDATE_TESTDATA=1 cargo test -p reports pages::` rewrites them. Style and script
 //! are left out of them, and every element has a line of its own, so that a diff can be read.
-
-#[allow(dead_code, reason = "shared with the tests of the other reports")]
-mod support;
 
 use std::fs;
 use std::path::Path;
@@ -12,7 +9,8 @@ use std::path::Path;
 use reports::campaign::{campaign_markdown, campaign_page, coverage_svg, speed_svg};
 use reports::cap::{CapFacts, Picture, cap_csv, cap_markdown, cap_page, cap_svg, figures, sentence};
 use reports::{RunDetail, run_page, write_campaign, write_cap, write_page};
-use support::{empty_run, hostile_detail, hostile_run, small_campaign, small_cap, stormy_detail, stormy_run};
+
+use crate::support::{empty_run, hostile_detail, hostile_run, small_campaign, small_cap, stormy_detail, stormy_run};
 
 #[track_caller]
 fn golden(name: &str, found: &str) {

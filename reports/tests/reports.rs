@@ -3,12 +3,10 @@
 //! The golden files are in `snapshots/`: a report that reads differently shows there as a diff. To accept it, run the
 //! tests once more with `INSTA_UPDATE=always`.
 
-#[allow(dead_code, reason = "shared with the tests of pages")]
-mod support;
-
 use reports::facts::Verdict;
 use reports::{RunFacts, Style, latency_svg, markdown, text, timeline_svg, write};
-use support::{empty_run, hostile_run, stormy_run};
+
+use crate::support::{empty_run, hostile_run, stormy_run};
 
 #[test]
 fn the_terminal_report_reads_as_agreed() {

@@ -1,7 +1,6 @@
 //! Every `engine::world::buggify` site fires in some run, and that run still passes.
 //!
 //! The sites are read from the sources, which detects unreachable sites and duplicate names.
-#![allow(clippy::disallowed_methods, clippy::unwrap_used, reason = "reads the sources; a panic fails the test")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -11,8 +10,13 @@ use reports::facts::Verdict;
 use sim::run::run;
 use sim::scenario;
 
+use crate::quick_or_thorough;
+
 /// Each run enables a quarter of the sites, so this many runs should cover them all.
 const SEEDS_MAX: u64 = 60;
+
+/// After this many runs, the quick test enables the sites that have not fired yet instead of waiting until a seed draws them.
+const SEEDS_DRAWN: u64 = 6;
 
 const SCENARIO: &str = "
 name: everything legal happens
@@ -31,11 +35,14 @@ fn every_site_fires_in_some_run_and_every_run_holds() {
     let cells = SCENARIO.replace("clients: 8,", "clients: 8, target: cells,").replace("linearizable: true, ", "");
     let cells = cells.replace("faults: [", "faults: [{ at: 1s, wipe: { node: any, down: 100ms } }, ");
     let texts = [SCENARIO.to_string(), documents, cells];
-    let plans = texts.map(|text| scenario::parse("everything.yaml", &text).unwrap_or_else(|error| panic!("{error}")));
     let mut silent = sites();
     assert!(silent.len() >= 15, "only {silent:?} were found");
     for seed in 0..SEEDS_MAX {
-        let run = run(&plans[seed as usize % 3], seed);
+        let mut text = texts[seed as usize % 3].clone();
+        if seed >= quick_or_thorough(SEEDS_DRAWN, SEEDS_MAX) {
+            text += &format!("buggify_sites: {:?}\n", Vec::from_iter(&silent));
+        }
+        let run = run(&scenario::parse("everything.yaml", &text).unwrap_or_else(|error| panic!("{error}")), seed);
         assert_eq!(run.facts.verdict, Verdict::Holds, "seed {seed}: {:#?}", run.facts.expectations);
         for counter in run.facts.counters.iter().filter(|counter| counter.value > 0) {
             counter.name.strip_prefix("buggify: ").map(|site| silent.remove(site));

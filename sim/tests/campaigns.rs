@@ -1,6 +1,5 @@
 //! Tests campaigns through the CLI: resuming after a kill, rejecting another campaign's directory, shrinking and
 //! diffing. Also checks that the shards in each deployment manifest cover the whole campaign.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};

@@ -1,5 +1,4 @@
 //! The CLI contract of `storm check` and `storm generate`: exit codes, messages and output files.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::Path;
 use std::process::{Command, Output};

@@ -1,8 +1,9 @@
 //! The CLI contract of `storm`: exit codes, error messages, JSON output and report files.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+
+use crate::quick_or_thorough;
 
 fn storm(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).output().unwrap()
@@ -84,13 +85,13 @@ fn a_run_in_which_nothing_happened_is_vacuous() {
 
 #[test]
 fn the_last_line_gives_virtual_over_wall_time_and_json_has_it_too() {
-    let file = scenario("standard.yaml");
+    let file = scenario("a-cut-off-minority-refuses.yaml");
     let printed = String::from_utf8(storm(&["run", &file, "--seed", "42"]).stdout).unwrap();
     let last = printed.lines().last().unwrap();
     let words: Vec<&str> = last.split(' ').collect();
     assert_eq!(
         (words[0], &words[1..3], &words[4..5], words[7]),
-        ("60.0", &["s", "in"][..], &["s:"][..], "real"),
+        ("20.0", &["s", "in"][..], &["s:"][..], "real"),
         "{last}"
     );
     let facts: serde_json::Value =
@@ -154,14 +155,22 @@ fn crash_states_are_counted_replayed_and_reported_as_json() {
     let output = storm(&["crashes", "--seed", "5", "--trial", "3", "--json"]);
     let trial: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert!(output.status.success() && trial["trial"] == 3, "{trial}");
+}
 
+#[test]
+fn fault_trials_are_reported_as_json_and_a_number_beyond_the_last_is_refused() {
     let output = storm(&["crashes", "--seed", "5", "--seeds", "1", "--only", "faults", "--json"]);
     let summary: serde_json::Value = serde_json::from_slice(&output.stdout).expect("one line of JSON");
     assert_eq!((output.status.code(), &summary["states"]), (Some(0), &serde_json::json!(0)));
     assert!(!summary["trials"].as_array().expect("a list").is_empty());
-    let output = storm(&["crashes", "--seed", "5", "--state", "99999999"]);
+    // A number is known to be too high only after all states or trials of the seed.
+    let output = storm(&["crashes", "--seed", "5", quick_or_thorough("--trial", "--state"), "99999999"]);
     assert_eq!(output.status.code(), Some(2));
-    let output = storm(&["crashes", "--states", "300", "--json"]);
+}
+
+#[test]
+fn a_count_of_crash_states_is_exact_in_json() {
+    let output = storm(&["crashes", "--states", "300", "--jobs", quick_or_thorough("1", "2"), "--json"]);
     let summary: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert!(summary["states"] == 300 && summary["violations"] == 0, "{summary}");
 }

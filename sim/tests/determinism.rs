@@ -1,9 +1,8 @@
 //! A scenario and seed give the same run within a process and across processes, and another seed gives a different run.
 //!
-//! This test covers every third library scenario; `.ci/night` covers all, and compares debug and optimised builds.
+//! These tests cover a sample of the library; `.ci/night` covers all of it, and compares optimised and unoptimised builds.
 //! `sim/runner/src/world/tests/determinism.rs` shows that nondeterminism (an address, a static counter, real time) is
 //! detected.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,6 +10,8 @@ use std::thread;
 
 use sim::run::{Progress, run, run_watched};
 use sim::scenario::{self, Plan};
+
+use crate::quick_or_thorough;
 
 fn library() -> Vec<(PathBuf, Plan)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
@@ -46,7 +47,7 @@ fn a_scenario_gives_the_same_trace_twice_in_one_process_and_in_another() {
     };
     thread::scope(|scope| {
         for job in 0..jobs {
-            let part = library.iter().step_by(3).skip(job).step_by(jobs);
+            let part = library.iter().step_by(quick_or_thorough(48, 3)).skip(job).step_by(jobs);
             scope.spawn(move || part.for_each(same_trace));
         }
     });
@@ -54,7 +55,7 @@ fn a_scenario_gives_the_same_trace_twice_in_one_process_and_in_another() {
 
 #[test]
 fn another_seed_gives_other_events_and_not_only_another_hash() {
-    for (file, plan) in library().into_iter().step_by(4) {
+    for (file, plan) in library().into_iter().step_by(quick_or_thorough(64, 4)) {
         let (one, two) =
             (run_watched(&plan, 1, &Progress::default(), 200), run_watched(&plan, 2, &Progress::default(), 200));
         assert_ne!(one.trace, two.trace, "{}: two seeds gave the same trace", file.display());

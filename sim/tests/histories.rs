@@ -1,5 +1,4 @@
 //! Histories in the formats of other tools, and their expected verdicts.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::io::Write;
 use std::process::{Command, Stdio};

@@ -1,5 +1,4 @@
 //! Every mutant still applies, and `storm museum` names one that does not.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};

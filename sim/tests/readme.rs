@@ -1,5 +1,4 @@
 //! Checks the documentation: the example scenario passes, the trace hash shown is current, and no link is broken.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -49,6 +48,21 @@ fn the_first_command_gives_the_trace_that_is_shown() {
     let plan = scenario::find(Path::new(name)).unwrap_or_else(|error| panic!("{error}"));
     let trace = run::run(&plan, seed.parse().unwrap()).trace.to_string();
     assert_eq!(trace, shown, "README.md is out of date: paste the current output of `{command}`");
+}
+
+/// `stormglass serve` never starts a fixed ring, so such a scenario proves nothing about a guarantee.
+#[test]
+fn the_manual_cites_scenarios_with_a_metadata_group_and_a_fixed_ring_is_deliberate() {
+    let cited = page("README.md") + &page("cluster/docs/guarantees.md");
+    let mut fixed_rings = 0;
+    for entry in scenarios::LIBRARY {
+        if !scenario::parse(entry.name, entry.text).unwrap().cluster.metadata {
+            assert!(entry.text.contains("metadata: false"), "{}: add `metadata: true` to `cluster`", entry.name);
+            assert!(!cited.contains(entry.name), "{} is cited, but has a fixed ring", entry.name);
+            fixed_rings += 1;
+        }
+    }
+    assert!(fixed_rings > 0, "no scenario tests `Node::start`");
 }
 
 #[test]

@@ -3,9 +3,6 @@
 //! ```text
 //!   storm ─▶ proxy ─▶ three `stormglass serve` processes under TMPDIR     TMPDIR is empty afterwards
 //! ```
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
-
-mod program;
 
 use std::fs;
 use std::path::Path;
@@ -42,7 +39,7 @@ fn is_empty(folder: &Path) -> bool {
 
 #[test]
 fn a_scenario_holds_with_real_nodes_and_leaves_nothing_behind() {
-    program::build_stormglass();
+    crate::program::build_stormglass();
     let (folder, temporary) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let scenario = folder.path().join("real.yaml");
     fs::write(&scenario, SCENARIO).unwrap();
@@ -71,7 +68,7 @@ fn a_scenario_holds_with_real_nodes_and_leaves_nothing_behind() {
 
 #[test]
 fn documents_and_cells_have_real_clients() {
-    program::build_stormglass();
+    crate::program::build_stormglass();
     let (folder, temporary) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     for target in ["documents", "cells"] {
         let scenario = folder.path().join(format!("{target}.yaml"));

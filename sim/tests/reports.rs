@@ -1,5 +1,4 @@
 //! The CLI contract of `storm report`: generated pages, exit codes, error messages and JSON output.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::fs;
 use std::path::Path;

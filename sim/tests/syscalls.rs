@@ -1,16 +1,9 @@
 //! Runs the real binary under strace: no crash state of its system calls loses an acknowledged write. Requires strace
 //! (on Debian: apt-get install strace) and permission to trace. Without them the test reports a skip, or fails in CI.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
-mod program;
-
-use std::io::Write as _;
 use std::process::Command;
 
-use program::build_stormglass;
-
-/// The number of crash states to check here; `storm syscalls` can run longer.
-const STATES: u64 = 2_000;
+use crate::program::build_stormglass;
 
 fn can_trace() -> Result<(), String> {
     match Command::new("strace").args(["-f", "-o", "/dev/null", "true"]).output() {
@@ -25,14 +18,12 @@ fn can_trace() -> Result<(), String> {
 #[test]
 fn no_crash_state_of_the_real_programs_system_calls_loses_what_it_acknowledged() {
     if let Err(reason) = can_trace() {
-        assert!(std::env::var_os("CI").is_none(), "{reason}");
-        // Not `println!`, which is shown only when a test fails.
-        writeln!(std::io::stderr(), "skipped: no system call was recorded: {reason}").unwrap();
-        return;
+        return crate::skip(&format!("no system call was recorded: {reason}"));
     }
     build_stormglass();
     let folder = tempfile::tempdir().unwrap();
-    let states = STATES.to_string();
+    let wanted: u64 = crate::quick_or_thorough(1_000, 2_000);
+    let states = wanted.to_string();
     // Sample few crash states per crash point, so that the test covers a whole process lifetime and a recovery.
     let arguments =
         ["syscalls", "--seed", "1", "--states", &states, "--survivors", "4", "--time", "10m", "--json", "--out"];
@@ -42,5 +33,5 @@ fn no_crash_state_of_the_real_programs_system_calls_loses_what_it_acknowledged()
     let facts: serde_json::Value = serde_json::from_str(printed.lines().last().unwrap()).unwrap();
     let count = |name: &str| facts[name].as_u64().unwrap();
     assert_eq!(count("violations"), 0, "{facts}");
-    assert!(count("states") >= STATES && count("opened_by_stormglass") > 10 && count("torn_tails") > 10, "{facts}");
+    assert!(count("states") >= wanted && count("opened_by_stormglass") > 10 && count("torn_tails") > 10, "{facts}");
 }

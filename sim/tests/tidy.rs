@@ -3,28 +3,31 @@
 //! The first half checks the repository; each failure names the file, the line and the remedy. The second half tests each rule on a
 //! violation and on similar valid code.
 
-mod tidy_rules;
-
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use tidy_rules::source::Source;
-use tidy_rules::{Violation, files, layers, words};
+use crate::tidy_rules::source::Source;
+use crate::tidy_rules::{Violation, files, layers, words};
 
-const CRATES: [&str; 14] = [
+const CRATES: [&str; 19] = [
     "engine",
+    "engine/features",
     "engine/world",
     "cluster",
     "cluster/node",
+    "cluster/real-node",
+    "cluster/schema",
     "cluster/server",
     "cluster/cli",
     "cluster/text",
     "sim",
+    "sim/node",
     "sim/runner",
     "sim/runtime",
     "sim/check",
     "sim/harness",
     "sim/syscalls",
+    "sim/tools",
     "reports",
 ];
 
@@ -99,6 +102,21 @@ fn every_scenario_says_what_it_teaches() {
     none(scenarios.iter().filter_map(|path| files::about(&from_root(path), &read(path))).collect());
 }
 
+/// Cargo ignores a file that `main.rs` does not declare, and with it the file's tests.
+#[test]
+fn every_integration_test_is_a_module_of_its_program() {
+    for package in ["cluster", "reports", "sim"] {
+        let folder = root().join(package).join("tests");
+        let main = read(&folder.join("main.rs"));
+        for path in files_below(&folder, "rs") {
+            let top = path.strip_prefix(&folder).unwrap().iter().next().unwrap().to_str().unwrap();
+            let declaration = format!("mod {};", top.trim_end_matches(".rs"));
+            let is_declared = top == "main.rs" || main.lines().any(|line| line == declaration);
+            assert!(is_declared, "{package}/tests/main.rs lacks `{declaration}`");
+        }
+    }
+}
+
 #[test]
 fn the_rules_find_the_sources_of_every_crate() {
     for name in CRATES {
@@ -154,6 +172,8 @@ fn none(violations: Vec<Violation>) {
     assert!(messages.is_empty(), "\n{}\n", messages.join("\n"));
 }
 
+const NO_LINES: [usize; 0] = [];
+
 /// The lines at which a rule finds violations.
 fn lines(violations: impl IntoIterator<Item = Violation>) -> Vec<usize> {
     violations.into_iter().map(|violation| violation.line).collect()
@@ -163,21 +183,21 @@ fn lines(violations: impl IntoIterator<Item = Violation>) -> Vec<usize> {
 fn a_crate_that_names_one_above_it_is_found_in_code_and_manifest() {
     let text = "//! The cluster:: is above.\nuse bytes::Bytes;\nuse {cluster::ring, madsim::task};\nlet x = reports::text(y);\n";
     assert_eq!(lines(layers::crates(&Source::new("engine/src/a.rs", text))), [3, 3, 4]);
-    assert_eq!(lines(layers::crates(&Source::new("sim/src/a.rs", text))), []);
+    assert_eq!(lines(layers::crates(&Source::new("sim/src/a.rs", text))), NO_LINES);
     let own = "use crate::cluster::x;\nuse super::sim::y;\nlet z = \"cluster::ring\";\n";
-    assert_eq!(lines(layers::crates(&Source::new("engine/src/a.rs", own))), []);
+    assert_eq!(lines(layers::crates(&Source::new("engine/src/a.rs", own))), NO_LINES);
 
     let manifest = "[package]\nname = \"cluster\"\n[dependencies]\nbytes = \"1\"\nmadsim.workspace = true\n[dev-dependencies.sim]\npath = \"x\"\n";
     assert_eq!(lines(layers::manifest("cluster/Cargo.toml", manifest)), [5, 6]);
-    assert_eq!(lines(layers::manifest("sim/Cargo.toml", manifest)), []);
+    assert_eq!(lines(layers::manifest("sim/Cargo.toml", manifest)), NO_LINES);
 }
 
 #[test]
 fn the_real_world_named_outside_the_roots_is_found() {
     let text = "use engine::world::{self, Disk, real::RealWorld};\nlet x = crate::world::real::RealDisk::new();\nuse engine::world::World;\n#[cfg(test)]\nmod tests {\n    use engine::world::real::RealWorld;\n}\n";
     assert_eq!(lines(layers::real_world(&Source::new("cluster/node/src/replica/mod.rs", text))), [1, 2]);
-    assert_eq!(lines(layers::real_world(&Source::new("cluster/cli/src/lib.rs", text))), []);
-    assert_eq!(lines(layers::real_world(&Source::new("cluster/tests/real.rs", text))), []);
+    assert_eq!(lines(layers::real_world(&Source::new("cluster/cli/src/lib.rs", text))), NO_LINES);
+    assert_eq!(lines(layers::real_world(&Source::new("cluster/tests/real.rs", text))), NO_LINES);
 }
 
 #[test]
@@ -209,7 +229,7 @@ fn a_nested_package_that_depends_on_a_higher_one_is_found() {
         "[dependencies]\nclap.workspace = true\nstormglass-cli.workspace = true\nstormglass-server.workspace = true\n";
     assert_eq!(lines(layers::manifest("cluster/node/Cargo.toml", manifest)), [2, 3, 4]);
     assert_eq!(lines(layers::manifest("cluster/server/Cargo.toml", manifest)), [2, 3]);
-    assert_eq!(lines(layers::manifest("cluster/cli/Cargo.toml", manifest)), []);
+    assert_eq!(lines(layers::manifest("cluster/cli/Cargo.toml", manifest)), NO_LINES);
     assert_eq!(lines(layers::crates(&Source::new("cluster/server/src/a.rs", "use stormglass_cli::main;\n"))), [1]);
 }
 
@@ -241,7 +261,7 @@ fn a_file_without_a_header_or_with_too_short_a_one_is_found() {
 #[test]
 fn a_file_of_601_lines_is_found() {
     assert_eq!(lines(files::length(&Source::new("engine/src/a.rs", &"x\n".repeat(601)))), [601]);
-    assert_eq!(lines(files::length(&Source::new("engine/src/a.rs", &"x\n".repeat(600)))), []);
+    assert_eq!(lines(files::length(&Source::new("engine/src/a.rs", &"x\n".repeat(600)))), NO_LINES);
 }
 
 #[test]
@@ -260,7 +280,7 @@ fn a_library_without_its_map_is_found() {
 fn banned_words_are_found_in_production_code_only() {
     let text = "a.unwrap();\nb.unwrap ( );\ntodo!();\nmy_todo!();\nlet c = \"dbg!\"; // unimplemented!()\ndbg!(d);\n#[cfg(test)]\nmod tests {\n    fn e() { f.unwrap(); todo!() }\n}\ng.unwrap_or(h);\n";
     assert_eq!(lines(words::banned(&Source::new("engine/src/a.rs", text))), [1, 2, 3, 6]);
-    assert_eq!(lines(words::banned(&Source::new("engine/benches/a.rs", text))), []);
+    assert_eq!(lines(words::banned(&Source::new("engine/benches/a.rs", text))), NO_LINES);
 }
 
 #[test]

@@ -1,5 +1,4 @@
 //! Tests `storm transactions`: campaigns on the engine, and checks of external histories.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::Path;
 use std::process::{Command, Output};

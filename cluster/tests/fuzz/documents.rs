@@ -4,7 +4,7 @@ use cluster::documents::{Comparison, DocumentError, IndexOn, Patch, Refinement, 
 use jsonschema::json::cmp::equal;
 use serde_json::{Value, json};
 
-use crate::inputs::Inputs;
+use super::inputs::Inputs;
 
 /// The value of a valid document.
 pub(crate) fn parsed(text: &[u8]) -> Option<Value> {

@@ -3,8 +3,8 @@
 
 use serde_json::{Value, json};
 
-use crate::inputs::Inputs;
-use crate::served::Served;
+use super::inputs::Inputs;
+use crate::http::served::Served;
 
 thread_local! {
     static NODE: Served = start();

@@ -3,7 +3,7 @@
 use cluster::documents::{Conversion, Reshape, check};
 use serde_json::{Value, json};
 
-use crate::inputs::Inputs;
+use super::inputs::Inputs;
 
 /// A converted document is valid JSON.
 pub(crate) fn migrations(inputs: &mut Inputs) {

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use engine::world::Rng;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-use crate::inputs::Inputs;
+use super::inputs::Inputs;
 
 /// The memory of a campaign. An allocation beyond it ends the process.
 const MEMORY_BYTES_MAX: u64 = 1 << 30;

@@ -3,8 +3,8 @@
 use cluster::documents::Schema;
 use serde_json::{Value, json};
 
-use crate::documents::parsed;
-use crate::inputs::{Inputs, NAMES};
+use super::documents::parsed;
+use super::inputs::{Inputs, NAMES};
 
 const DRAFTS: &[&str] = &[
     "http://json-schema.org/draft-04/schema#",

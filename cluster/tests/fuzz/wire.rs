@@ -4,7 +4,7 @@ use bytes::Bytes;
 use cluster::cells::Resume;
 use cluster::wire;
 
-use crate::inputs::Inputs;
+use super::inputs::Inputs;
 
 fn varint(mut number: u64, out: &mut Vec<u8>) {
     while number >= 0x80 {

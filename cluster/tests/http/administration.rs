@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::served::{Served, header};
+use super::served::{Served, header};
 use crate::support::wait_until;
 
 #[test]

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::served::{Served, header};
+use super::served::{Served, header};
 use crate::support::{stormglass, wait_until};
 
 fn expires(served: &Served, keyspace: &str, key: &str) -> Value {

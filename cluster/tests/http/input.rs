@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::served::{ALLOWED_ORIGIN, Served, header};
+use super::served::{ALLOWED_ORIGIN, Served, header};
 
 #[test]
 fn input_is_honoured_or_refused() {

@@ -3,8 +3,8 @@
 
 use std::process::Command;
 
-use crate::secured::{Secured, run_in};
-use crate::support::wait_until;
+use super::secured::{Secured, run_in};
+use crate::support::{lacks, wait_until};
 
 const ROOT: [&str; 4] = ["--cert", "certs/root/tls.crt", "--key", "certs/root/tls.key"];
 
@@ -22,6 +22,9 @@ leaf root -subj /O=Example/CN=root
 
 #[test]
 fn ordinary_pem_files_work() {
+    if lacks("curl") || lacks("openssl") {
+        return;
+    }
     let folder = tempfile::tempdir().unwrap();
     let made = Command::new("sh").current_dir(&folder).args(["-c", OPENSSL]).output().unwrap();
     assert!(made.status.success(), "{made:?}");
@@ -58,6 +61,9 @@ fn check_names_the_file_that_is_wrong() {
 
 #[test]
 fn the_ca_is_rotated_and_invalid_files_are_survived() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     run_in(&secured.folder, "cert init n1 --dir new --valid-for 1h");
     let read = |name: &str| std::fs::read(secured.path(name)).unwrap();

@@ -5,11 +5,14 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use crate::secured::{Secured, run_in};
-use crate::support::{ClusterFiles, wait_until};
+use super::secured::{Secured, run_in};
+use crate::support::{ClusterFiles, lacks, wait_until};
 
 #[test]
 fn only_a_reader_sees_the_keys_that_a_migration_left_unconverted() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     let (monitor, reader) = (secured.principal("m", "--monitor"), secured.principal("r", "--read *"));
     secured.must("keyspace create d --kind document --replication 1");
@@ -23,6 +26,9 @@ fn only_a_reader_sees_the_keys_that_a_migration_left_unconverted() {
 
 #[test]
 fn a_missing_grant_is_not_reported_as_an_outage_or_an_old_version() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     secured.principal("a", "--read other");
     for command in ["top --once", "hot", "repair status", "cluster ok-to-stop n1", "scrub", "cluster backup"] {
@@ -35,6 +41,9 @@ fn a_missing_grant_is_not_reported_as_an_outage_or_an_old_version() {
 
 #[test]
 fn monitoring_shows_no_key_or_value_and_no_log_or_file_has_a_token() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     let (monitor, reader) = (secured.principal("m", "--monitor"), secured.principal("r", "--monitor --read *"));
     secured.must("metadata set password secret-value");
@@ -78,6 +87,9 @@ fn monitoring_shows_no_key_or_value_and_no_log_or_file_has_a_token() {
 
 #[test]
 fn idle_strangers_are_evicted_and_lock_nobody_out() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     let http = format!("127.0.0.1:{}", secured.http);
     for (address, lifetime) in [(&secured.address, 5), (&http, 10)] {

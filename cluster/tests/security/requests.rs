@@ -16,8 +16,8 @@ use serde_json::json;
 use stormglass_server::security::{BearerToken, ClientSecurity};
 use stormglass_server::tls::{Role, Tls};
 
-use crate::secured::{Secured, run_in};
-use crate::support::PATIENCE;
+use super::secured::{Secured, run_in};
+use crate::support::{PATIENCE, lacks};
 
 const ANYONE: &str = "orwbamc";
 
@@ -115,6 +115,9 @@ async fn code(network: &TcpNetwork, number: u64, body: &Body) -> Option<ErrorCod
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_request_type_admits_exactly_its_roles() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     let mut clients = Vec::new();
     for (letter, token) in secured.roles() {
@@ -147,6 +150,9 @@ async fn every_request_type_admits_exactly_its_roles() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_request_is_possible_without_a_valid_credential_and_no_client_is_a_node() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     for words in ["cert init n2 --dir foreign", "cert client old --valid-for 1ms"] {
         assert_eq!(run_in(&secured.folder, words).code, 0);

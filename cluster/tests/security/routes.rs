@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::secured::{Secured, run_in};
+use super::secured::{Secured, run_in};
+use crate::support::lacks;
 
 const PUBLIC: &str = "public";
 const DESCRIBE: &str = "rwbamc";
@@ -73,6 +74,9 @@ const ROUTES: &[(&str, &str, &str, &str)] = &[
 
 #[test]
 fn every_route_admits_exactly_its_roles() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     let mut roles = secured.roles();
     let (expired, revoked) =
@@ -133,6 +137,9 @@ fn every_route_admits_exactly_its_roles() {
 
 #[test]
 fn another_host_name_and_plain_http_are_refused() {
+    if lacks("curl") {
+        return;
+    }
     let secured = Secured::new();
     for (host, status) in [("db.example", 200), ("DB.example.:8101", 200), ("[::1]", 200), ("other.example", 421)] {
         assert_eq!(secured.curl("/health", &["-H", &format!("Host: {host}")]).0, status, "{host}");

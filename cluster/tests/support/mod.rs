@@ -1,10 +1,7 @@
 //! Real processes for tests: nodes on loopback, commands with their output, ports that are free.
 //! A node that a test leaves behind is killed when its handle is dropped.
-#![allow(dead_code, reason = "each test program uses its own part of this")]
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "tests of real processes need the real world")]
-#![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -39,6 +36,30 @@ pub(crate) fn printed(output: Output) -> Printed {
         out: String::from_utf8(output.stdout).unwrap(),
         err: String::from_utf8(output.stderr).unwrap(),
     }
+}
+
+/// Chooses the size of a slow test. `.ci/night` sets `THOROUGH`.
+pub(crate) fn quick_or_thorough<T>(quick: T, thorough: T) -> T {
+    if std::env::var_os("THOROUGH").is_some() { thorough } else { quick }
+}
+
+/// Reports that the current test cannot run on this machine. CI skips nothing, so there it fails.
+#[track_caller]
+pub(crate) fn skip(reason: &str) {
+    assert!(std::env::var_os("CI").is_none(), "{reason}");
+    // Not `println!`, which is shown only when a test fails.
+    let _ = writeln!(std::io::stderr(), "skipped: {}: {reason}", thread::current().name().unwrap_or("a test"));
+}
+
+/// Whether the current test is skipped because this program is not installed.
+#[track_caller]
+pub(crate) fn lacks(program: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let is_missing = !std::env::split_paths(&path).any(|folder| folder.join(program).is_file());
+    if is_missing {
+        skip(&format!("{program} is not installed"));
+    }
+    is_missing
 }
 
 /// Unused ports that no other test of this process gets. They lie below the ephemeral range, so that no outgoing connection takes one
@@ -137,10 +158,6 @@ impl Server {
         self.child.wait().unwrap()
     }
 
-    pub(crate) fn process(&self) -> u32 {
-        self.child.id()
-    }
-
     /// kill -9.
     pub(crate) fn kill(mut self) {
         self.child.kill().unwrap();
@@ -170,12 +187,13 @@ pub(crate) fn signal(process: u32, name: &str) {
     assert!(Command::new("kill").args([&format!("-{name}"), &process.to_string()]).status().unwrap().success());
 }
 
-/// Polls until `look` returns true; panics with `what` on timeout.
+/// Polls until `look` returns true; panics with `what` on timeout. Most polls start a process, so a long wait polls less often and
+/// leaves the cores to other tests.
 pub(crate) fn wait_until(what: &str, mut look: impl FnMut() -> bool) {
     let started = Instant::now();
     while !look() {
         assert!(started.elapsed() < PATIENCE, "waited in vain until {what}");
-        thread::sleep(Duration::from_millis(5));
+        thread::sleep((started.elapsed() / 4).clamp(Duration::from_millis(5), Duration::from_millis(200)));
     }
 }
 

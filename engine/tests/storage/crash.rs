@@ -82,7 +82,9 @@ async fn calls_of_a_whole_life() -> u64 {
 fn power_loss_at_any_call_of_a_run_or_its_recovery_loses_no_acknowledged_write() {
     run(async {
         let mut recoveries = 0;
-        for call in 0..calls_of_a_whole_life().await {
+        // `.ci/night` sets this, and tries every call.
+        let step = if std::env::var_os("THOROUGH").is_some() { 1 } else { 3 };
+        for call in (0..calls_of_a_whole_life().await).step_by(step) {
             let disk = MemoryDisk::new();
             disk.arrange(Trouble::PowerLoss(call));
             let told = live(&disk).await;
@@ -103,7 +105,7 @@ fn power_loss_at_any_call_of_a_run_or_its_recovery_loses_no_acknowledged_write()
                 }
             }
         }
-        assert!(recoveries > 1_000, "only {recoveries} recoveries were interrupted");
+        assert!(recoveries * step > 1_000, "only {recoveries} recoveries were interrupted");
     });
 }
 

@@ -1,4 +1,4 @@
-//! Compares the model with the engine on a data set small enough for a debug build. `storm amplify --against engine`
+//! Compares the model with the engine on a data set small enough for a test. `storm amplify --against engine`
 //! uses more data and more strategies.
 
 use engine::compaction::{Strategy, Tiered};

@@ -5,8 +5,15 @@ use std::ops::ControlFlow;
 use sim::crash::{Ending, FileKind, Settings, State, Trial, Violation, explore, try_faults};
 use sim::world::DiskSettings;
 
+use crate::quick_or_thorough;
+
+/// The defaults, with fewer of the sampled plans that precede each exploration.
+fn settings() -> Settings {
+    Settings { lives: quick_or_thorough(4, Settings::default().lives), ..Settings::default() }
+}
+
 fn explore_seeds(seeds: std::ops::Range<u64>, states: u64, disk: DiskSettings) -> (u64, Vec<Violation>) {
-    let settings = Settings { disk, ..Settings::default() };
+    let settings = Settings { disk, ..settings() };
     let (mut seen, mut violations) = (0, Vec::new());
     for seed in seeds {
         let mut watch = |_: &State| {
@@ -53,8 +60,7 @@ const BOUNDARIES: [(FileKind, &str); 29] = [
 
 #[test]
 fn no_crash_state_of_the_engine_loses_what_was_durable_or_holds_what_was_not_written() {
-    let settings =
-        Settings { survivors_most: 3, survivors_most_recovering: 2, interrupt_one_in: 20, ..Settings::default() };
+    let settings = Settings { survivors_most: 3, survivors_most_recovering: 2, interrupt_one_in: 20, ..settings() };
     let (mut seen, mut states, mut rotated) = (std::collections::BTreeSet::new(), 0, 0);
     for seed in 1..9 {
         let explored = explore(seed, &settings, &mut |state: &State| {
@@ -96,7 +102,7 @@ fn the_same_seed_gives_the_same_states() {
             hashes.push((state.number, state.hash));
             if hashes.len() < 500 { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         };
-        explore(7, &Settings::default(), &mut watch);
+        explore(7, &settings(), &mut watch);
         hashes
     };
     assert_eq!(hashes(), hashes());

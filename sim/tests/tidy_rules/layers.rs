@@ -3,7 +3,7 @@
 //! ```text
 //!   engine    uses no cluster, sim, reports, madsim       cluster   uses no sim, reports, madsim
 //!   reports   uses no other workspace crate, no madsim    sim       may use them all
-//!   world, text, runtime, check, harness                  use neither the database nor sim
+//!   world, schema, text, runtime, check, harness          use neither the database nor sim
 //!   world::real   is used only in tests and where a program chooses its world; see `real_world`
 //!   crate::a -> crate::b -> ... -> crate::a               an import cycle: every location is reported
 //! ```
@@ -19,14 +19,17 @@ use super::source::{Source, package_of, paths};
 fn forbidden(package: &str) -> &'static [&'static str] {
     match package {
         "engine" => &["cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "reports", "madsim"],
-        "cluster/node" => &["stormglass_server", "stormglass_cli", "clap", "sim", "reports", "madsim"],
+        "cluster/node" | "cluster/real-node" => {
+            &["stormglass_server", "stormglass_cli", "clap", "sim", "reports", "madsim"]
+        }
         "cluster/server" => &["stormglass_cli", "clap", "sim", "reports", "madsim"],
         "cluster" | "cluster/cli" => &["sim", "reports", "madsim"],
         "reports" => &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "madsim"],
-        "engine/world" | "cluster/text" | "sim/runtime" | "sim/check" | "sim/harness" | "sim/syscalls" => {
+        "engine/world" | "engine/features" | "cluster/schema" | "cluster/text" | "sim/runtime" | "sim/check"
+        | "sim/harness" | "sim/syscalls" => {
             &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim"]
         }
-        "sim/runner" => &["sim"],
+        "sim/node" | "sim/runner" | "sim/tools" => &["sim"],
         _ => &[],
     }
 }
@@ -80,12 +83,14 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
         "engine/src/world/",
         "engine/src/open.rs",
         "cluster/node/src/world/",
+        "cluster/real-node/",
         "cluster/server/",
         "cluster/cli/",
         "sim/src/bin/storm/syscalls.rs",
         "sim/src/bin/storm/amplify.rs",
-        "sim/src/real/",
-        "sim/src/threads/",
+        "sim/tools/src/real/",
+        "sim/tools/src/syscalls/real.rs",
+        "sim/tools/src/threads/",
     ];
     if roots.iter().any(|root| source.path.starts_with(root)) {
         return Vec::new();

@@ -50,14 +50,19 @@ pub(crate) fn package_of(path: &str) -> &str {
     let nested = [
         "engine/world",
         "cluster/node",
+        "engine/features",
+        "cluster/real-node",
+        "cluster/schema",
         "cluster/server",
         "cluster/cli",
         "cluster/text",
+        "sim/node",
         "sim/runner",
         "sim/runtime",
         "sim/check",
         "sim/harness",
         "sim/syscalls",
+        "sim/tools",
     ];
     let contains = |folder: &&str| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'));
     nested.into_iter().find(contains).unwrap_or_else(|| path.split('/').next().unwrap_or_default())

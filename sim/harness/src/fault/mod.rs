@@ -23,7 +23,7 @@
 //!                                    remove the engine's protection
 //! ```
 //!
-//! `cargo test -p sim --test full_runs faults` then runs the declaration's example and reports it if the fault has no hits.
+//! `cargo test -p sim full_runs::faults` then runs the declaration's example and reports it if the fault has no hits.
 //!
 //! Give its `draw` a separate random stream, so that recorded seeds that do not select the new fault keep their scenarios.
 //!

@@ -119,12 +119,12 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
         write(&folder.join(RESULTS), &results.to_lines())?;
         return Ok(ExitCode::SUCCESS);
     }
+    if !mutants.iter().any(|mutant| mutant.is_selected(&arguments.only)) {
+        return Err(Failed::usage(format!("--only {}: no mutant in {MUSEUM} matches", arguments.only)));
+    }
     // Build all mutants into the program if they apply, so that another `--only` needs no rebuild.
     let all = if arguments.check { None } else { Mutations::locate(scratch::mutable_files(&root)?, &mutants).ok() };
     mutants.retain(|mutant| mutant.is_selected(&arguments.only));
-    if mutants.is_empty() {
-        return Err(Failed::usage(format!("--only {}: no mutant in {MUSEUM} matches", arguments.only)));
-    }
     let mutations = all.map_or_else(|| Mutations::locate(scratch::mutable_files(&root)?, &mutants), Ok)?;
     if arguments.check {
         let (count, own) = (mutants.iter().filter(|mutant| !mutant.is_control()).count(), mutations.own_builds());

@@ -1,13 +1,9 @@
 //! The HTTP API: every example in the manual, and error responses.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
 mod administration;
 mod expiry;
 mod input;
-mod served;
-#[path = "../support/mod.rs"]
-mod support;
+pub(crate) mod served;
 
 use std::net::TcpStream;
 use std::path::Path;
@@ -16,7 +12,8 @@ use std::thread;
 
 use serde_json::{Value, json};
 use served::Served;
-use support::{STORMGLASS, stormglass, wait_until};
+
+use crate::support::{STORMGLASS, lacks, stormglass, wait_until};
 
 const MANUAL: &str = concat!(include_str!("../../docs/http.md"), include_str!("../../docs/documents.md"));
 
@@ -34,6 +31,9 @@ fn without_versions(text: &str) -> String {
 
 #[test]
 fn the_manual_shows_what_happens() {
+    if lacks("curl") {
+        return;
+    }
     let served = Served::new();
     let examples = MANUAL.split("```").skip(1).step_by(2).filter_map(|block| block.strip_prefix("text\n$ "));
     let mut count = 0;
@@ -238,14 +238,17 @@ fn the_dashboard_and_the_commands_say_the_same() {
     };
     let top = command(&["top"]);
     assert_eq!((&top["headline"], &top["partitions"]), (&seen["headline"], &seen["partitions"]));
-    let facts = command(&["status"]);
-    let summary = &seen["nodes"][0]["summary"];
-    assert_eq!(summary["data_bytes"].to_string(), facts["data_bytes"].as_str().unwrap());
-    assert!(summary["data_bytes"].as_u64().unwrap() > 50_000);
+    assert!(seen["nodes"][0]["summary"]["data_bytes"].as_u64().unwrap() > 50_000);
+    // The node writes records of its own, which may fall between two requests.
+    wait_until("both report the same data size", || {
+        let (_, seen) = served.json("GET /v1/overview", b"");
+        command(&["status"])["data_bytes"].as_str() == Some(&seen["nodes"][0]["summary"]["data_bytes"].to_string())
+    });
     command(&["metadata", "set", "motd", "hello"]);
     for table in ["levels", "pressure", "hints", "partitions", "tables_set_aside", "history"] {
-        let (status, rows) = served.json(&format!("GET /v1/system/{table}"), b"");
-        assert_eq!((status, &rows), (200, &command(&["system", table])), "{table}");
+        wait_until(&format!("both show the same {table}"), || {
+            served.json(&format!("GET /v1/system/{table}"), b"") == (200, command(&["system", table]))
+        });
     }
     let (_, changes) = served.json("GET /v1/system/history", b"");
     assert_eq!(changes[0]["what"], "set motd to `hello`", "the newest first: {changes}");

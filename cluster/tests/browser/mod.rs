@@ -7,21 +7,16 @@
 //!
 //! Needs Chromium (on Debian: apt-get install chromium). Without it the test says so and passes, unless the variable CI is set.
 //! With PICTURES=DIR, pictures of the pages are kept there.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
 mod chromium;
-#[path = "../security/secured.rs"]
-#[allow(dead_code, reason = "the rest is for the security tests")]
-mod secured;
-#[path = "../support/mod.rs"]
-mod support;
 
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
 use chromium::Chromium;
-use support::{STORMGLASS, signal, wait_until};
+
+use crate::security::secured::Secured;
+use crate::support::{STORMGLASS, lacks, signal, skip, wait_until};
 
 const DESK: (u32, u32) = (1280, 900);
 const PHONE: (u32, u32) = (390, 844);
@@ -46,15 +41,7 @@ fn start() -> (Demo, String) {
 
 #[test]
 fn a_new_user_breaks_and_heals_a_cluster_with_the_mouse() {
-    let program = match chromium::find() {
-        Ok(program) => program,
-        Err(reason) => {
-            assert!(std::env::var_os("CI").is_none(), "{reason}");
-            // Not `println!`, which is shown only when a test fails.
-            writeln!(std::io::stderr(), "skipped: the pages were not looked at: {reason}").unwrap();
-            return;
-        }
-    };
+    let Ok(program) = chromium::find().map_err(|reason| skip(&reason)) else { return };
     let (_demo, page) = start();
     let mut browser = Chromium::start(&program);
     browser.open(&page, DESK);
@@ -167,9 +154,11 @@ fn dashboard_shows_the_cluster(browser: &mut Chromium) {
 
 #[test]
 fn the_dashboard_of_a_secured_node_asks_for_a_token() {
-    // The other test reports a missing browser.
-    let Ok(program) = chromium::find() else { return };
-    let secured = secured::Secured::new();
+    if lacks("curl") {
+        return;
+    }
+    let Ok(program) = chromium::find().map_err(|reason| skip(&reason)) else { return };
+    let secured = Secured::new();
     let mut browser = Chromium::start(&program);
     browser.open(&format!("https://localhost:{}/", secured.http), PHONE);
     browser.says("h1", "Log in");

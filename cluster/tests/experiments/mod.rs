@@ -1,27 +1,12 @@
 //! Runs every experiment at a small size through the real program, and checks its claim and its text and JSON output.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! Those whose claims are about time are in `timings.rs`.
 
-mod support;
+mod rows;
 
 use serde_json::Value;
-use support::stormglass;
 
-/// The rows of an experiment whose claim held.
-fn rows_of(arguments: &str) -> Vec<Value> {
-    let words: Vec<&str> = "experiment --json".split(' ').chain(arguments.split(' ')).collect();
-    let printed = stormglass(&words);
-    assert_eq!(printed.code, 0, "{printed:?}");
-    assert_eq!(printed.err, "");
-    let mut lines: Vec<Value> = printed.out.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    let conclusion = lines.pop().unwrap();
-    assert_eq!((&conclusion["line"], &conclusion["holds"]), (&"conclusion".into(), &true.into()), "{conclusion}");
-    assert!(lines.iter().all(|line| line["line"] == "row"), "{lines:?}");
-    lines
-}
-
-fn number(row: &Value, name: &str) -> f64 {
-    row[name].as_f64().unwrap_or_else(|| panic!("no number `{name}` in {row}"))
-}
+use self::rows::{number, rows_of};
+use crate::support::stormglass;
 
 #[test]
 fn filters_save_reads_and_find_the_same_keys() {
@@ -42,17 +27,6 @@ fn a_scan_empties_an_lru_cache_and_neither_of_the_mitigations() {
     let phases: Vec<_> = rows.iter().map(|row| (row["mitigation"].as_str().unwrap(), &row["phase"])).collect();
     assert_eq!(phases.len(), 9, "{phases:?}");
     assert!(rows.iter().filter(|row| row["phase"] == "before").all(|row| number(row, "hit_rate_percent") > 99.0));
-}
-
-#[test]
-fn a_snapshot_is_stable_and_releasing_it_frees_old_versions() {
-    let rows = rows_of("snapshots --seconds 2 --keys 5000 --memtable 512KiB");
-    let (first, last) = (&rows[0], rows.last().unwrap());
-    assert_eq!((number(first, "versions"), number(last, "versions")), (5_000.0, 5_000.0));
-    let merged = rows.iter().find(|row| row["state"] == "merged").unwrap();
-    assert!(number(merged, "versions") > 9_000.0, "nearly every key was overwritten: {merged}");
-    assert!(number(last, "hashes") > 2.0 && number(last, "overwrites") > 5_000.0, "{last}");
-    assert!(last["oldest_snapshot"].is_null(), "{last}");
 }
 
 #[test]
@@ -112,13 +86,6 @@ fn invalid_options_are_rejected_with_a_remedy() {
         assert!(printed.code == 2 && printed.err.contains(remedy), "{words:?}: {printed:?}");
         assert!(!printed.err.contains("panicked"), "{printed:?}");
     }
-}
-
-#[test]
-fn the_cost_of_accumulated_state_stays_within_its_limits() {
-    let rows = rows_of("growth --scale 0.1");
-    assert_eq!(rows.len(), 8, "{rows:?}");
-    assert!(rows.chunks(2).all(|pair| number(&pair[0], "count") * 10.0 == number(&pair[1], "count")), "{rows:?}");
 }
 
 #[test]

@@ -10,17 +10,12 @@
 //!
 //! Needs strace (on Debian: apt-get install strace) and permission to trace. Without them the test is skipped, unless the
 //! variable CI is set. The simulator tests power loss itself; this test checks the sync calls that the simulated disk assumes.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
-#![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
 mod node;
 mod order;
-#[path = "../program/mod.rs"]
-mod program;
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -89,12 +84,9 @@ fn traced_run(cluster: &Setup, name: &str) -> Seen {
 #[test]
 fn no_acknowledgement_leaves_before_its_sync_and_nothing_depends_on_a_name_that_is_not_durable() {
     if let Some(reason) = cannot_trace() {
-        assert!(std::env::var_os("CI").is_none(), "{reason}");
-        // Not `println!`, which is shown only when a test fails.
-        writeln!(std::io::stderr(), "skipped: the order of system calls was not checked: {reason}").unwrap();
-        return;
+        return crate::skip(&format!("the order of system calls was not checked: {reason}"));
     }
-    program::build_stormglass();
+    crate::program::build_stormglass();
     let folder = tempfile::tempdir().unwrap();
     // strace shows descriptors by their real paths.
     let folder = folder.path().canonicalize().unwrap();

@@ -1,0 +1,5 @@
+//! The integration tests of the reports, as one program.
+
+mod pages;
+mod reports;
+mod support;
