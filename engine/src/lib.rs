@@ -53,6 +53,9 @@ mod format;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]
 pub mod fuzzing;
+#[cfg(test)]
+#[cfg(not(feature = "fuzzing"))]
+pub mod fuzzing;
 pub mod inspect;
 pub mod limits;
 mod memtable;

@@ -12,6 +12,7 @@ mod campaigns;
 mod check_command;
 mod commands;
 mod determinism;
+mod features;
 mod full_runs;
 mod histories;
 mod lints;

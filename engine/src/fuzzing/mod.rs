@@ -1,4 +1,4 @@
-//! Fuzz targets for every decoder of the engine. Requires the `fuzzing` feature, which only `engine/fuzz` and the engine's tests enable.
+//! Fuzz targets for every decoder of the engine. Compiled for the unit tests, and with the `fuzzing` feature for `engine/fuzz`.
 //!
 //! ```text
 //!   bytes ──┬────────────────────────▶ decoder ──▶ rejected: fine.  accepted: the value round-trips,
@@ -14,6 +14,8 @@
 //! The fuzzer itself detects panics, hangs and unbounded allocation; assertions here check everything else. Each target returns whether
 //! the unmodified input was accepted.
 
+#[cfg(test)]
+mod corpus_tests;
 mod files;
 mod fixup;
 mod memory;

@@ -5,19 +5,19 @@
 //!   otherwise      body calls the system clock ─▶ the real clock: two runs would diverge
 //! ```
 //!
-//! The repository's `.cargo/config.toml` sets the flag, so every test and campaign runs under madsim. `cargo replay`, installed
-//! binaries and dependent crates run without it and produce the same traces, because the simulator itself supplies tasks, time,
-//! disk, network and entropy.
+//! The repository's `.cargo/config.toml` sets the flag, so everything built in the checkout runs under madsim. Elsewhere it takes the
+//! flag and the feature `madsim`. Programs built without them produce the same traces, because the simulator itself supplies tasks,
+//! time, disk, network and entropy.
 
 /// Runs `body` inside madsim's runtime.
-#[cfg(all(madsim, feature = "madsim"))]
+#[cfg(all(madsim, any(feature = "madsim", stormglass_checkout)))]
 pub(super) fn above<T>(seed: u64, body: impl FnOnce() -> T) -> T {
     let runtime = madsim::runtime::Runtime::with_seed_and_config(seed, madsim::Config::default());
     runtime.block_on(async move { body() })
 }
 
 /// Runs `body` without madsim.
-#[cfg(not(all(madsim, feature = "madsim")))]
+#[cfg(not(all(madsim, any(feature = "madsim", stormglass_checkout))))]
 pub(super) fn above<T>(_seed: u64, body: impl FnOnce() -> T) -> T {
     body()
 }
