@@ -1,12 +1,12 @@
 //! Builds a coverage-instrumented `storm` in a separate target directory.
 //!
 //! ```text
-//!   cargo build, RUSTC_WORKSPACE_WRAPPER=target/coverage/rustc ─▶ engine, cluster, sim, storm: -C instrument-coverage
+//!   cargo build, RUSTC_WORKSPACE_WRAPPER=target/coverage/rustc ─▶ engine, node, simulator: -C instrument-coverage
 //!                                                                 every other crate: unchanged
 //! ```
 //!
-//! Global flags would rebuild and instrument every dependency. `sim` and `storm` are included because generic engine and cluster code is
-//! instantiated there. In all other respects, the build is that of `cargo storm`.
+//! Global flags would rebuild and instrument every dependency. The simulator's packages are included because generic engine and node
+//! code is instantiated there. In all other respects, the build is that of `cargo storm`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -15,9 +15,9 @@ use std::process::{Command, Stdio};
 use crate::Failed;
 
 const WRAPPER: &str = "#!/bin/sh
-# Written by `storm coverage`: has the compiler count what runs of these crates.
-case \" $* \" in
-*\" --crate-name engine \"* | *\" --crate-name cluster \"* | *\" --crate-name sim \"* | *\" --crate-name storm \"*)
+# Written by `storm coverage`: instruments these packages.
+case $CARGO_PKG_NAME in
+engine | stormglass-node | stormglass-sim-node | stormglass-runner | stormglass-tools | sim)
     exec \"$@\" -C instrument-coverage ;;
 esac
 exec \"$@\"
