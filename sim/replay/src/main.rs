@@ -1,7 +1,7 @@
 //! `cargo replay NAME --seed N`: one scenario, one seed, one verdict, as `storm run` gives it.
 //!
 //! ```text
-//!   cargo replay   this program and only `stormglass-runner`: builds much faster
+//!   cargo replay   this program and only `stormglass-runner`, unoptimised: builds much faster
 //!   cargo storm    the full simulator
 //! ```
 //!

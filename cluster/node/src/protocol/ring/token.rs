@@ -22,7 +22,7 @@ impl Token {
 
     /// The partition that this token falls into, on a ring of `partitions` (a power of two).
     pub fn partition(self, partitions: u32) -> PartitionId {
-        debug_assert!(partitions.is_power_of_two());
+        assert!(partitions.is_power_of_two());
         let bits = partitions.trailing_zeros();
         // A single partition would need a shift by 64, which overflows.
         let partition = if bits == 0 { 0 } else { self.0 >> (64 - bits) };

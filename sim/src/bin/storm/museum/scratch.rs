@@ -24,7 +24,7 @@ const LEFT_OUT: [&str; 3] = ["engine/fuzz/", "sim/museum/", "engine/benches/peer
 const ERROR_LINES_MAX: usize = 60;
 
 /// The optimised, incremental profile in Cargo.toml.
-const PROFILE: &str = "quick";
+const PROFILE: &str = "lab";
 
 /// A `storm` program with mutants in it.
 #[derive(Clone)]
