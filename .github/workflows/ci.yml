@@ -15,9 +15,9 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq strace python3-venv
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq strace sqlite3 redis-server python3-venv
       - run: rustup update stable && rustup default stable && rustup component add clippy rustfmt
       - run: .ci/run
