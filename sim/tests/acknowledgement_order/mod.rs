@@ -21,7 +21,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use node::{Server, Setup};
-use order::Seen;
+use order::CheckedCalls;
 use serde_json::Value;
 use stormglass_syscalls::trace;
 
@@ -47,7 +47,7 @@ fn cannot_trace() -> Option<String> {
 }
 
 /// Starts a traced node, sends it puts from several clients, and stops it. Returns what the trace shows.
-fn traced_run(cluster: &Setup, name: &str) -> Seen {
+fn traced_run(cluster: &Setup, name: &str) -> CheckedCalls {
     let existing = files(&cluster.data);
     let trace = cluster.folder.join(format!("{name}.trace"));
     let stormglass = Path::new(env!("CARGO_BIN_EXE_storm")).with_file_name("stormglass");

@@ -3,7 +3,7 @@
 //! ```text
 //!   reply to a put                    its key was appended to the log, and a sync of that file which began after the
 //!                                     append had ended has returned
-//!   append of data to a segment       every name made so far is durable: its folder was synced after it was made
+//!   append of data to a segment       every name that it depends on is durable: its folder was synced after it was made
 //!   creation of a segment             the same: a segment in a folder without a marker has no owner
 //!   cutting a file                    the same: what is cut off must be found under its other name
 //!   renaming or linking a file        its content is synced: a durable name must not lead to bytes that are lost
@@ -12,8 +12,9 @@
 //!
 //! Names are made by create, rename, link and mkdir. A client has one put in flight and every put has its own key, so the
 //! reply on a socket belongs to the key that arrived on it. Reads, scans and deletes are not checked, and handshakes
-//! are not acknowledgements. The engine's reserve and probe files hold no data, so nothing depends on their names. The
-//! rules are ALICE's (Pillai et al., OSDI 2014), cut down to a log.
+//! are not acknowledgements. A file depends on the names in its own folder and on those of the folders above it. The
+//! rows and the metadata are separate engines, which write concurrently. The engine's reserve and probe files hold no data,
+//! so nothing depends on their names. The rules are ALICE's (Pillai et al., OSDI 2014), cut down to a log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +34,7 @@ pub(crate) struct Violation {
 
 /// Counts of the checked calls, to detect a vacuous pass.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Seen {
+pub(crate) struct CheckedCalls {
     pub(crate) acknowledgements: usize,
     pub(crate) segments_created: usize,
     pub(crate) renames: usize,
@@ -57,7 +58,7 @@ enum Action {
 }
 
 /// Checks a node's calls. `existing` lists the files that existed before. Files outside `root` are ignored.
-pub(crate) fn check(calls: &[Call], root: &str, existing: &BTreeSet<String>) -> (Seen, Vec<Violation>) {
+pub(crate) fn check(calls: &[Call], root: &str, existing: &BTreeSet<String>) -> (CheckedCalls, Vec<Violation>) {
     let mut known = existing.clone();
     let mut actions = Vec::new();
     for call in calls {
@@ -156,6 +157,11 @@ fn folder_of(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(folder, _)| folder)
 }
 
+/// Whether `name` is beside `file`, or is one of the folders that contain it.
+fn depends_on(file: &str, name: &str) -> bool {
+    folder_of(name) == folder_of(file) || file.strip_prefix(name).is_some_and(|below| below.starts_with('/'))
+}
+
 /// The state of files and names as the trace goes by.
 #[derive(Default)]
 struct Judge {
@@ -170,7 +176,7 @@ struct Judge {
     loose: BTreeMap<usize, String>,
     /// What a sync in progress covers: appends and names, by their calls.
     covered: BTreeMap<usize, BTreeSet<usize>>,
-    seen: Seen,
+    seen: CheckedCalls,
     violations: Vec<Violation>,
 }
 
@@ -180,7 +186,7 @@ impl Judge {
             Action::Reply { socket } => self.replies(line, socket),
             Action::Append { file, keys, begins_it } => {
                 if is_segment(file) && !begins_it {
-                    self.names_must_be_durable(line, &format!("data is appended to {file}"));
+                    self.names_must_be_durable(line, file, &format!("data is appended to {file}"));
                 }
                 // The append has started, but a sync that starts before it returns need not cover it.
                 let appends = self.unsynced.entry(file.clone()).or_default();
@@ -193,13 +199,13 @@ impl Judge {
                 self.covered.insert(call, covered);
             }
             Action::Create { path } if is_segment(path) => {
-                self.names_must_be_durable(line, &format!("{path} is created"));
+                self.names_must_be_durable(line, path, &format!("{path} is created"));
             }
             Action::Rename { from, to } => self.content_must_be_durable(line, from, &format!("renamed to {to}")),
             Action::Link { existing, link } => {
                 self.content_must_be_durable(line, existing, &format!("linked as {link}"));
             }
-            Action::Cut { file } => self.names_must_be_durable(line, &format!("{file} is cut")),
+            Action::Cut { file } => self.names_must_be_durable(line, file, &format!("{file} is cut")),
             Action::Request { .. } | Action::Create { .. } | Action::MakeFolder { .. } => {}
         }
     }
@@ -269,8 +275,8 @@ impl Judge {
         self.violations.push(Violation { line, what });
     }
 
-    fn names_must_be_durable(&mut self, line: u32, too_early: &str) {
-        let broken = self.loose.values().map(|name| Violation {
+    fn names_must_be_durable(&mut self, line: u32, file: &str, too_early: &str) {
+        let broken = self.loose.values().filter(|name| depends_on(file, name)).map(|name| Violation {
             line,
             what: format!("{too_early} before {} was synced for the name {name}", folder_of(name)),
         });

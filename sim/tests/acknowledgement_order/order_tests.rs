@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Seen, Violation, check};
+use super::{CheckedCalls, Violation, check};
 use stormglass_syscalls::trace::{self, Call};
 
 /// A node that makes its directory, its marker and a segment, and acknowledges two puts with one sync.
@@ -49,7 +49,7 @@ fn parse(text: &str) -> Vec<Call> {
     trace::parse(&escaped).unwrap()
 }
 
-fn judged(text: &str) -> (Seen, Vec<Violation>) {
+fn judged(text: &str) -> (CheckedCalls, Vec<Violation>) {
     check(&parse(text), "/r", &BTreeSet::new())
 }
 
@@ -72,7 +72,8 @@ fn sentences(text: &str, words: &str, count: usize) {
 fn a_trace_in_order_breaks_no_rule_and_everything_in_it_was_seen() {
     let (seen, violations) = judged(GOOD);
     assert_eq!(violations, []);
-    let expected = Seen { acknowledgements: 2, segments_created: 1, renames: 1, links: 0, folders_made: 1, cuts: 0 };
+    let expected =
+        CheckedCalls { acknowledgements: 2, segments_created: 1, renames: 1, links: 0, folders_made: 1, cuts: 0 };
     assert_eq!(seen, expected);
 }
 
@@ -131,6 +132,16 @@ fn a_folder_that_is_not_synced_is_found_at_the_first_thing_that_depends_on_it() 
     let data = "data is appended to /r/data/wal-1.log before /r/data was synced for the name /r/data/wal-1.log";
     let end = "/r/data was never synced for the name /r/data/wal-1.log";
     assert_eq!(found, [data, end]);
+}
+
+#[test]
+fn an_engine_in_a_subfolder_waits_for_that_folder_but_not_for_the_other_engines_segment() {
+    let make = "5  mkdir(\"/r/data/metadata\", 0777) = 0\n";
+    let rotate = "5  openat(AT_FDCWD</r>, \"/r/data/wal-2.log\", O_RDWR|O_CREAT, 0666) = 9</r/data/wal-2.log>\n";
+    let append = "6  pwritev(8</r/data/metadata/wal-1.log>, [{iov_base=\"N\", iov_len=1}], 1, 60) = 1\n";
+    let sync = "5  fsync(6</r/data>) = 0\n";
+    assert_eq!(violations(&format!("{GOOD}{make}{sync}{rotate}{append}{sync}")), [""; 0]);
+    sentences(&format!("{GOOD}{make}{append}{sync}"), "synced for the name /r/data/metadata", 1);
 }
 
 #[test]
