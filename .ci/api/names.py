@@ -31,6 +31,8 @@ class Crate:
         root = self.item(self.document["root"])
         self.name: str = root["name"]
         self.exports: dict[int, list[str]] = defaultdict(list)
+        # Modules of other crates whose items are all re-exported, each with the path that they get.
+        self.globs: list[tuple[int, str]] = []
         self._walk(root, self.name)
 
     def item(self, number: int) -> Node:
@@ -47,7 +49,10 @@ class Crate:
             item = self.item(number)
             use = item["inner"].get("use")
             if use and use["is_glob"]:
-                self._walk(self.item(use["id"]), path)
+                if source := self.item(use["id"]):
+                    self._walk(source, path)
+                else:
+                    self.globs.append((use["id"], path))
                 continue
             target, name = (use["id"], use["name"]) if use else (number, item["name"])
             self.exports[target].append(f"{path}::{name}")
@@ -59,7 +64,7 @@ class Names:
     """The shortest public path of every item, across crates."""
 
     def __init__(self, crates: list[Crate]) -> None:
-        self._own = {crate.name for crate in crates}
+        self._crates = {crate.name: crate for crate in crates}
         self._public = {
             crate.definition(number): min(paths, key=len)
             for crate in crates
@@ -67,12 +72,24 @@ class Names:
             if crate.item(number) and crate.definition(number)
         }
 
+    def reexports(self, crate: Crate) -> list[str]:
+        """The paths that `crate` gives to the contents of other crates' modules."""
+        modules = [(number, path) for number, paths in crate.exports.items() if not crate.item(number) for path in paths]
+        found = []
+        for number, path in modules + crate.globs:
+            definition = crate.definition(number)
+            source = self._public.get(definition, "::".join(definition)) + "::"
+            if owner := self._crates.get(source.split("::")[0]):
+                inside = [one for paths in owner.exports.values() for one in paths] + self.reexports(owner)
+                found += [f"{path}::{one.removeprefix(source)}" for one in inside if one.startswith(source)]
+        return sorted(found)
+
     def of(self, crate: Crate, path: Node) -> str:
         """How a user spells a path that occurs in `crate`."""
         definition = crate.definition(path["id"])
         if definition in self._public:
             return self._public[definition]
-        if not definition or definition[0] in self._own:
+        if not definition or definition[0] in self._crates:
             raise Unnameable(path["path"])
         root = FACADES.get(definition[0], definition[0])
         whole = "::".join((root, *definition[1:]))

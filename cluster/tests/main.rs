@@ -29,6 +29,7 @@ mod online_restore;
 mod operator;
 mod queries;
 mod recipes;
+mod released_api;
 mod restored_clusters;
 mod running;
 mod security;
