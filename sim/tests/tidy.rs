@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::tidy_rules::source::Source;
-use crate::tidy_rules::{Violation, files, layers, words};
+use crate::tidy_rules::{Violation, api, files, layers, words};
 
 const CRATES: [&str; 19] = [
     "engine",
@@ -74,6 +74,13 @@ fn ring_and_coordinator_name_no_data_model() {
         }
     }
     none(violations);
+}
+
+#[test]
+fn no_new_public_type_is_exhaustive() {
+    let released = read(&root().join(".ci/api/ec931bdf/exhaustive.txt"));
+    let libraries = CRATES.iter().chain(&["scenarios"]);
+    none(libraries.flat_map(|name| api::new_exhaustive_types(&sources_of(name), &released)).collect());
 }
 
 #[test]
@@ -306,4 +313,18 @@ fn a_scenario_that_does_not_say_what_it_teaches_is_found() {
     assert!(found("name: a\nfaults:\n  about: no\n"));
     assert!(!found("name: a\nabout: b\n"));
     assert!(!found("name: a\nabout: >\n  b\nseed: 7\n"));
+}
+
+#[test]
+fn a_new_exhaustive_type_is_found_unless_it_is_hidden_or_released() {
+    let types = "pub struct Old { pub b: u8, pub a: u8 }\npub enum New { A }\npub struct Grown { pub a: u8, pub b: u8 }\n\
+                 #[non_exhaustive] pub enum Open { A } #[doc(hidden)] pub struct Glue; pub struct Opaque(u8); pub(crate) struct Own;";
+    let sources = [
+        Source::new("engine/src/lib.rs", "pub mod a; #[doc(hidden)] pub mod glue;"),
+        Source::new("engine/src/a.rs", types),
+        Source::new("engine/src/glue/deep.rs", types),
+    ];
+    let found = api::new_exhaustive_types(&sources, "Old a b\nGrown a");
+    let places: Vec<_> = found.iter().map(|violation| (violation.path.as_str(), violation.line)).collect();
+    assert_eq!(places, [("engine/src/a.rs", 2), ("engine/src/a.rs", 3)]);
 }

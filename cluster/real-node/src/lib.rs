@@ -3,6 +3,8 @@
 //! The crate that starts a generic `Node` compiles nearly all of it. Starting it here does that once, for the program and for tests,
 //! and in parallel with the commands.
 
+#![doc(hidden)]
+
 use std::pin::Pin;
 
 use stormglass_node::config::NodeConfig;

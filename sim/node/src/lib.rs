@@ -3,6 +3,8 @@
 //! The crate that starts a generic `Node` compiles nearly all of it. Starting it here does that once, for the runner, its tests and
 //! the benchmarks, and in parallel with them.
 
+#![doc(hidden)]
+
 use std::collections::BTreeMap;
 use std::pin::Pin;
 

@@ -9,6 +9,7 @@
 //! ```
 //!
 //! Cycles are checked between the top-level modules of a crate. A re-export in `lib.rs` counts as the module that it comes from.
+//! Any module may use `compat`, which converts between released and working types, and so knows the modules of both.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -114,7 +115,7 @@ pub(crate) fn cycles(sources: &[Source]) -> Vec<Violation> {
         for (line, path) in paths(&source.production_lines()) {
             let Some(name) = name_at_root(&module, &path) else { continue };
             let imported = reexports.get(&name).cloned().unwrap_or(name);
-            if imported != top {
+            if imported != top && imported != "compat" {
                 imports.entry((top.clone(), imported)).or_insert_with(|| (source.path.clone(), line));
             }
         }

@@ -4,13 +4,15 @@
 //!   Source { path, text } ──▶ rule ──▶ [Violation { path, line, remedy }]
 //!   source.rs   what is code, what is comment, string or test; what a file imports
 //!   layers.rs   dependencies between crates, uses of the real world, import cycles
+//!   api.rs      new public types can grow
 //!   files.rs    headers, lengths, maps
 //!   words.rs    what production code may not contain
 //! ```
 //!
-//! Rules read text, not syntax trees: quick, and free of dependencies. What they cannot see (a path built by a macro) the
+//! Most rules read text, not syntax trees. What they cannot see (a path built by a macro) the
 //! compiler's lints see.
 
+pub(crate) mod api;
 pub(crate) mod files;
 pub(crate) mod layers;
 pub(crate) mod source;

@@ -74,6 +74,7 @@ pub enum Said {
 
 /// The end of a candidate's log.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
+#[doc(hidden)]
 pub struct Candidacy {
     /// The last entry.
     #[prost(uint64, tag = "1")]
@@ -88,6 +89,7 @@ pub struct Candidacy {
 
 /// Raft AppendEntries.
 #[derive(Clone, PartialEq, prost::Message)]
+#[doc(hidden)]
 pub struct Append {
     /// The index of the preceding entry.
     #[prost(uint64, tag = "1")]
@@ -105,6 +107,7 @@ pub struct Append {
 
 /// A rejected append, with a hint at where the follower's log may match the leader's.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
+#[doc(hidden)]
 pub struct Conflict {
     /// The `previous_index` of the rejected append.
     #[prost(uint64, tag = "1")]
@@ -119,6 +122,7 @@ pub struct Conflict {
 
 /// A leader heartbeat.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
+#[doc(hidden)]
 pub struct Heartbeat {
     /// The commit index.
     #[prost(uint64, tag = "1")]
@@ -130,6 +134,7 @@ pub struct Heartbeat {
 
 /// A chunk of a snapshot.
 #[derive(Clone, PartialEq, prost::Message)]
+#[doc(hidden)]
 pub struct Piece {
     /// The last log index included in the snapshot.
     #[prost(uint64, tag = "1")]
@@ -156,6 +161,7 @@ pub struct Piece {
 
 /// Acknowledges snapshot chunks.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
+#[doc(hidden)]
 pub struct Received {
     /// The last log index included in the snapshot.
     #[prost(uint64, tag = "1")]
@@ -181,6 +187,7 @@ pub struct Entry {
 
 /// The payload of a log entry.
 #[derive(Clone, PartialEq, prost::Oneof)]
+#[doc(hidden)]
 pub enum Does {
     /// A command of the state machine.
     #[prost(bytes = "bytes", tag = "3")]
