@@ -60,6 +60,6 @@ pub mod world;
 
 pub use model::{cells, documents, limits, versioning};
 use protocol::rpc;
-pub use protocol::{outcome, replica_set, ring, wire};
+pub use protocol::{Feature, outcome, replica_set, ring, wire};
 use telemetry::{hot, status};
 pub use telemetry::{metrics, system, vitals};

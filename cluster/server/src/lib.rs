@@ -10,6 +10,7 @@
 //!   tls           certificates: loading, reloading, verifying and issuing
 //!   parse         parameters shared with the command line
 //!   render        JSON shared with the command line
+//!   compat        released functions that nothing here uses
 //! ```
 //!
 //! Code that uses a node or a client is generic over the world, so the request path is compiled once, in the program.
@@ -17,6 +18,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "the HTTP server uses real sockets and timers")]
 
 pub mod admin;
+mod compat;
 pub mod diagnostics;
 mod error;
 pub mod http;

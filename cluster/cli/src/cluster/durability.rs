@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::json;
+use stormglass_node::Feature;
 use stormglass_node::metadata::{CLUSTER_VERSION, Command, Member, Metadata};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
@@ -77,16 +78,8 @@ impl Ticker {
     }
 }
 
-pub(crate) async fn is_upgraded(asked: &Asked) -> Result<bool, Failed> {
-    Ok(admin(asked).await?.is_upgraded().await?)
-}
-
-pub(crate) async fn require_upgrade(asked: &Asked) -> Result<(), Failed> {
-    Ok(admin(asked).await?.require_upgrade().await?)
-}
-
 pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
-    if !is_upgraded(asked).await? {
+    if admin(asked).await?.cluster_version().await? < CLUSTER_VERSION {
         // Each node is asked itself: the metadata may not know yet that one was downgraded.
         let mut client = connect(&asked.address).await?;
         let members = client.topology(asked.timeout, false).await?.members();
@@ -133,12 +126,13 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
 
 /// Accepts the loss, and follows the node's rebuild for as long as it makes progress. Returns the Raft log index.
 pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
-    let is_upgraded = is_upgraded(asked).await?;
+    let rebuilds = admin(asked).await?.supports(Feature::Handover).await?;
     let entry = commit(Command::AcceptLoss { node }, asked).await?;
     say(&format!("discarding writes held only by the old disk of {node}"));
-    if !is_upgraded {
+    if !rebuilds {
         say(&format!(
-            "below cluster version {CLUSTER_VERSION} it serves without a rebuild: run `stormglass repair` now"
+            "below cluster version {} it serves without a rebuild: run `stormglass repair` now",
+            Feature::Handover.since()
         ));
     }
     let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());

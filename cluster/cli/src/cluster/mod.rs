@@ -19,6 +19,7 @@ use std::time::Duration;
 use engine::world::World;
 use engine::world::real::RealWorld;
 use serde_json::{Value, json};
+use stormglass_node::Feature;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Command, Founding, Member, Request};
 use stormglass_node::outcome::ErrorCode;
@@ -29,8 +30,7 @@ use stormglass_server::members::{members, status_of};
 use self::arguments::{Add, Cluster, Drain, Init, Move, OfNode, Replication, Weigh, Zone};
 use self::status::status;
 use crate::arguments::Asked;
-use crate::connection::dial;
-use crate::connection::{change, connect, document, print_entry, wait_for};
+use crate::connection::{admin, change, connect, dial, document, print_entry, wait_for};
 use crate::error::Failed;
 use crate::output::{print, say};
 
@@ -52,7 +52,7 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             json,
         )),
         Cluster::Replication(Replication { replication, asked }) => {
-            durability::require_upgrade(asked).await?;
+            admin(asked).await?.require(Feature::ReplicationChanges).await?;
             Ok(print_entry(
                 &format!("set the replication factor to {replication}"),
                 durability::set_replication("", *replication, asked).await?,

@@ -12,6 +12,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
+use stormglass_node::Feature;
 use stormglass_node::documents::{DocumentError, IndexOn};
 use stormglass_node::metadata::Command;
 use stormglass_node::wire::IndexState;
@@ -19,7 +20,6 @@ use stormglass_node::world::NodeId;
 use stormglass_server::render::{index_json, index_overhead_percent};
 
 use crate::arguments::Asked;
-use crate::cluster::durability::require_upgrade;
 use crate::connection::{admin, change, nodes};
 use crate::error::{Failed, not_read, query_failed};
 use crate::output::{is_unread, print, say};
@@ -94,7 +94,7 @@ pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, F
             let (is_compound, on) = (on.len() > 1, IndexOn { path, range: *range, each: *each });
             on.check().map_err(usage)?;
             if is_compound {
-                require_upgrade(&of.asked).await?;
+                admin(&of.asked).await?.require(Feature::CompoundIndexes).await?;
             }
             let (keyspace, name) = (of.keyspace.clone(), of.name.clone());
             let made = change(Command::CreateIndex { keyspace, name, on }, &of.asked, json).await?;

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use engine::world::Clock;
 
 use super::{Coordinator, Failure, FailureKind, Level, NewWrite};
+use crate::Feature;
 use crate::versioning::Row;
 use crate::wire::{Body, ReplicaUpdate};
 use crate::world::{ClusterWorld, NodeId};
@@ -68,7 +69,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             };
             if reply.newer_epoch > self.placement.epoch() {
                 // Before cluster version 3, a replica may report the newer epoch although it has applied the update.
-                let pinned = pinned.or(self.placement.handover().is_none().then_some(node));
+                let pinned = pinned.or((!self.placement.supports(Feature::ReportedSiblingUpdates)).then_some(node));
                 let reason = format!("the coordinator has not received epoch {} yet", reply.newer_epoch);
                 let failure = Failure { unknown: pinned.is_some(), kind: FailureKind::Refused, reason };
                 return Err(NotBegun { failure, newer_epoch: Some(reply.newer_epoch), pinned });

@@ -22,6 +22,7 @@ use super::outcome::{Done, Refused};
 use super::records::{Member, Plan};
 use super::state::Metadata;
 use super::table::Table;
+use crate::Feature;
 use crate::replica_set::NewDisk;
 use crate::world::NodeId;
 
@@ -106,7 +107,7 @@ impl Metadata {
         self.table.put(format!("member/{node}"), &Member { disk, speaks, ..member });
         if self.plan().is_none_or(|plan| !plan.nodes.contains(&node)) {
             // The node may be a pending source or receive partitions later, and it only answers with the disk named in the placement.
-            if self.handover().is_some() {
+            if self.supports(Feature::Handover) {
                 self.begin_epoch(node, NewDisk { disk, instead_of: 0 })?;
             }
             return Ok(Done::NewDisk(node));
@@ -143,7 +144,7 @@ impl Metadata {
             return Err(Refused::OldCopy(node));
         }
         // Below cluster version 3, the document must be the one that older builds write.
-        let new = new_disks(&self.table).remove(&node).filter(|_| self.handover().is_some());
+        let new = new_disks(&self.table).remove(&node).filter(|_| self.supports(Feature::Handover));
         let replaced = before.zip(new).and_then(|(before, new)| before.of_disk(new.instead_of));
         self.table.put(name, &Started { disk, starts, by, replaced });
         if self.filling(node).is_err() {
@@ -171,7 +172,7 @@ impl Metadata {
 
     /// Abandons a node's old disk. Below cluster version 3, the new disk serves at once with the data it has.
     pub(super) fn accept_loss(&mut self, node: NodeId) -> Result<Done, Refused> {
-        if self.handover().is_some() {
+        if self.supports(Feature::Handover) {
             self.member(node)?;
             self.abandon(node);
             return Ok(Done::LossAccepted(node));

@@ -89,7 +89,7 @@ impl Metadata {
         };
         // Stored text has no code, so a dry run recovers it. Copying the table is slow, but such retries are rare.
         match self.clone().change(index, command) {
-            Err(refused) if [1, self.rules()].iter().any(|rules| Reason::of(&refused, *rules) == *reason) => {
+            Err(refused) if [1, self.version()].iter().any(|rules| Reason::of(&refused, *rules) == *reason) => {
                 refused.not_done()
             }
             // The metadata has changed since the first attempt.

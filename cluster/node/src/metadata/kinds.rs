@@ -18,6 +18,7 @@ use super::group::Group;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace, Plan};
 use super::state::{Metadata, check_name};
+use crate::Feature;
 use crate::cells::{Family, Former, Layout};
 use crate::documents::{IndexOn, MAX_SCHEMA_BYTES, Reshape};
 use crate::ring::{has_partitioner, with_partitioner};
@@ -191,7 +192,7 @@ impl Metadata {
             return Err(Refused::NotDocuments(keyspace.to_string()));
         }
         // To an older build, the paths of a compound index are one invalid path.
-        if on.check().is_err() || (on.is_compound() && self.rules() < super::CLUSTER_VERSION) {
+        if on.check().is_err() || (on.is_compound() && !self.supports(Feature::CompoundIndexes)) {
             return Err(Refused::BadPath(on.path.clone()));
         }
         let before = self.keyspaces().indexes(keyspace);

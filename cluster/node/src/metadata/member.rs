@@ -39,11 +39,11 @@ use self::requests::refused;
 pub(super) use self::restored::Restored;
 use super::acknowledged::Acknowledged;
 use super::comparison::Comparison;
-use super::outcome::RULES;
 use super::records::{Answer, Command, Founding, Member, Proposal, Reply, Request, Stranger};
 use super::state::{Diverged, Metadata, NotDone};
 use super::store::{Identity, Store};
 use super::voters::next_membership;
+use crate::Feature;
 use crate::outcome::ErrorCode;
 use crate::raft::{Body, Machine, Outputs, Settings, Stored};
 use crate::ring::Placement;
@@ -398,9 +398,9 @@ impl<W: ClusterWorld> Participant<W> {
             self.asked = self.machine.status().last_index + 1;
             self.propose_own(command);
         }
-        if self.metadata.rules() < RULES && self.has_heard_its_own() {
+        if !self.metadata.supports(Feature::ResultCodes) && self.has_heard_its_own() {
             self.asked = self.machine.status().last_index + 1;
-            self.propose_own(Command::Rules { version: self.metadata.rules() + 1 });
+            self.propose_own(Command::Rules { version: self.metadata.version() + 1 });
         }
         if self.applied >= self.compared + self.compared_every {
             self.compared = self.applied;

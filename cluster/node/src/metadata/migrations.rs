@@ -18,10 +18,8 @@ use super::kinds::Kind;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Plan};
 use super::state::Metadata;
+use crate::Feature;
 use crate::documents::{Reshape, outside_arrays};
-
-/// The cluster version from which documents are stored with their schema versions.
-const VERSIONED_FROM: u32 = 3;
 
 /// The latest migration of a keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -93,7 +91,7 @@ pub(crate) struct MigrationOrigin {
 impl Metadata {
     /// The path that decides whether an index depends on a change.
     pub(super) fn migrated_path<'p>(&self, path: &'p str) -> &'p str {
-        if self.version() >= VERSIONED_FROM { outside_arrays(path) } else { path }
+        if self.supports(Feature::SchemaVersions) { outside_arrays(path) } else { path }
     }
 
     pub(super) fn migrate(&mut self, index: u64, keyspace: &str, step: &MigrationStep) -> Result<Done, Refused> {
@@ -121,7 +119,7 @@ impl Metadata {
                 if let Some(index) = changes.iter().flat_map(Reshape::paths).find_map(touched) {
                     return Err(Refused::IndexOnMigration(index));
                 }
-                if self.version() >= VERSIONED_FROM {
+                if self.supports(Feature::SchemaVersions) {
                     let origin = format!("origin/{keyspace}");
                     let old_version =
                         if before.is_undone { before.old_version(self.table.get(&origin)) } else { before.number };

@@ -5,7 +5,7 @@
 //!   change/...   {"at_micros":...,"epoch":1,"done":{"code":"met","of":"n4"}}                  shown as: n4 joined
 //! ```
 //!
-//! Version 1 (see [`RULES`]) stored the message text itself. Members compare their tables, so that text is frozen in `stored_text.rs`.
+//! Cluster version 1 stored the message text itself. Members compare their tables, so that text is frozen in `stored_text.rs`.
 //! The messages here are only displayed. The serde names and the fields of the variants are stored.
 
 use serde::{Deserialize, Serialize};
@@ -17,15 +17,10 @@ use super::rebalance::WEIGHT_MAX;
 use super::records::{Balance, ExpectedSetting, Setting};
 use super::state::{NAME_BYTES_MAX, VALUE_BYTES_MAX};
 use super::stored_text;
+use crate::Feature;
 use crate::cells::LayoutError;
 use crate::ring::{PartitionId, PlacementError};
 use crate::world::NodeId;
-
-/// The highest cluster version that a leader upgrades to automatically (see `version.rs`).
-pub(super) const RULES: u32 = 2;
-
-/// The version of a new cluster that has an older build among its bootstrap members, which must all compute the same table.
-pub(super) const FOUNDED_RULES: u32 = 2;
 
 /// Why a command was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -263,8 +258,8 @@ pub(super) enum Reason {
 }
 
 impl Reason {
-    pub(super) fn of(refused: &Refused, rules: u32) -> Self {
-        if rules < 2 {
+    pub(super) fn of(refused: &Refused, cluster_version: u32) -> Self {
+        if !Feature::ResultCodes.is_in(cluster_version) {
             return Self::Words(stored_text::refused(refused));
         }
         // Most codes are short, but some echo the request.

@@ -14,16 +14,16 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::check::check;
-use super::handover::HANDOVER;
 use super::keyspaces::Keyspaces;
-use super::outcome::{Done, FOUNDED_RULES, Reason, Refused, StoredChange};
+use super::outcome::{Done, Reason, Refused, StoredChange};
 use super::rebalance::{OWNERS, arrangement, weight_of};
 use super::records::{Command, ExpectedSetting, Founding, Member, Plan, Proposal, Setting};
 use super::stored_text;
 use super::table::{Table, Unreadable};
-use super::version::{CLUSTER_VERSION, SPEAKS_MIN};
+use super::version::{newest_supported, record_version};
+use crate::Feature;
 use crate::access::Principals;
-use crate::ring::{Arrangement, Handover, Placement, PlacementError};
+use crate::ring::{Arrangement, Placement, PlacementError};
 use crate::world::NodeId;
 
 /// Entries between sweeps of expired records in cluster version 1. Later versions use eight times this.
@@ -147,11 +147,7 @@ impl Metadata {
             table.put(format!("member/{node}"), member);
         }
         table.put("placement".to_string(), &plan);
-        table.put("rules".to_string(), &FOUNDED_RULES);
-        if founding.members.values().all(|member| member.speaks >= SPEAKS_MIN) {
-            table.put("rules".to_string(), &CLUSTER_VERSION);
-            table.put(HANDOVER.to_string(), &Handover::default());
-        }
+        record_version(&mut table, newest_supported(founding.members.values()));
         super::zones::write_down(&mut table, &founding.members);
         Ok(Self::of(table))
     }
@@ -292,7 +288,7 @@ impl Metadata {
             }
         }
         let applied = self.change(index, &proposal.command);
-        let rules = self.rules();
+        let version = self.version();
         if let Ok(done) = &applied {
             let is_of_requests = matches!(
                 proposal.command,
@@ -321,23 +317,21 @@ impl Metadata {
             }
             self.expire_abandoned();
             let (at_micros, epoch) = (proposal.at_micros, self.plan().map_or(0, |plan| plan.epoch));
-            let (what, done) =
-                if rules < 2 { (Some(stored_text::done(done)), None) } else { (None, Some(done.clone())) };
+            let (what, done) = if self.supports(Feature::ResultCodes) {
+                (None, Some(done.clone()))
+            } else {
+                (Some(stored_text::done(done)), None)
+            };
             self.table.put(format!("change/{index:016}"), &StoredChange { at_micros, epoch, what, done });
         }
-        let refused = applied.as_ref().err().map(|refused| Reason::of(refused, rules));
+        let refused = applied.as_ref().err().map(|refused| Reason::of(refused, version));
         self.table.put(name, &Remembered { sequence: proposal.sequence, index, refused });
         applied.map(|_| index).map_err(|refused| refused.not_done())
     }
 
-    /// The cluster version, which determines how commands are applied.
-    pub(super) fn rules(&self) -> u32 {
-        self.table.get("rules").unwrap_or(1)
-    }
-
     /// Periodically removes expired client results and history. Call after every entry, of any type.
     pub fn sweep(&mut self, index: u64) {
-        let every = if self.rules() < 2 { SWEEP_ENTRIES } else { 8 * SWEEP_ENTRIES };
+        let every = if self.supports(Feature::ResultCodes) { 8 * SWEEP_ENTRIES } else { SWEEP_ENTRIES };
         if !index.is_multiple_of(every) {
             return;
         }
@@ -357,7 +351,7 @@ impl Metadata {
     pub(super) fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
         if let Command::Set { value: Some(encoded), .. } = command
             && command.is_extension()
-            && self.rules() >= CLUSTER_VERSION
+            && self.supports(Feature::Handover)
         {
             return self.apply_extension(index, encoded);
         }
@@ -372,7 +366,7 @@ impl Metadata {
                 | Command::SetSchema { schema: Some(_), .. }
                 | Command::Set { value: Some(_), .. }
         );
-        if adds && self.rules() >= 2 && self.table.bytes() > BYTES_MAX {
+        if adds && self.supports(Feature::ResultCodes) && self.table.bytes() > BYTES_MAX {
             return Err(Refused::Full);
         }
         match command {
@@ -397,7 +391,7 @@ impl Metadata {
             Command::MovePartitions { after_epoch, to } => self.move_partitions(*after_epoch, to),
             Command::PartitionsFilled { node, disk, epoch } => self.partitions_filled(*node, *disk, *epoch, Vec::new()),
             Command::GiveUpMoving => self.give_up_moving(),
-            Command::Rules { version } => self.begin_rules(*version),
+            Command::Rules { version } => self.upgrade(*version),
             Command::Place { after_epoch, nodes, replication } => self.place(*after_epoch, nodes, *replication),
             Command::CreateKeyspace { name, keyspace } => self.create_keyspace(index, name, keyspace),
             Command::CreateKeyspaceOfKind { name, keyspace, kind } => {
@@ -442,7 +436,7 @@ impl Metadata {
             return Err(Refused::OtherAddress(node));
         }
         // Members that swap addresses move one after the other. The leader refuses an address at which another member still runs.
-        let is_taken = |other: NodeId| other == node || self.rules() < CLUSTER_VERSION;
+        let is_taken = |other: NodeId| other == node || !self.supports(Feature::AddressSwaps);
         let mut members = self.members().into_iter();
         if let Some((taken_by, _)) = members.find(|(other, member)| member.address == address && is_taken(*other)) {
             return Err(Refused::AddressTaken(taken_by, address.to_string()));

@@ -12,7 +12,9 @@ use crate::cells::LayoutError;
 use crate::ring::PlacementError;
 
 /// The `gate` of [`Refused::TooOld`] for a build that does not support cluster version 3.
-pub(super) const VERSION_3_GATE: &str = "cluster version 3";
+pub(super) fn version_gate(version: u32) -> String {
+    format!("cluster version {version}")
+}
 
 /// The name of the default keyspace in [`Done::KeyspaceChanged`].
 pub(super) const DEFAULT_KEYSPACE: &str = "(default)";

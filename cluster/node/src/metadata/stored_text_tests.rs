@@ -244,7 +244,7 @@ fn an_oversized_rejection_is_stored_as_truncated_text() {
 
 #[test]
 fn text_in_coded_results_is_unchanged() {
-    assert_eq!((VERSION_3_GATE, DEFAULT_KEYSPACE), ("cluster version 3", "(default)"));
+    assert_eq!((version_gate(3).as_str(), DEFAULT_KEYSPACE), ("cluster version 3", "(default)"));
 }
 
 #[test]

@@ -14,10 +14,12 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::handover::{HANDOVER, SetSources};
-use super::outcome::{Done, RULES, Refused};
-use super::records::{Command, Keyspace};
+use super::outcome::{Done, Refused};
+use super::records::{Command, Keyspace, Member};
 use super::state::Metadata;
-use super::stored_text::VERSION_3_GATE;
+use super::stored_text;
+use super::table::Table;
+use crate::Feature;
 use crate::access::Principal;
 use crate::cells::Family;
 use crate::ring::Handover;
@@ -26,8 +28,30 @@ use crate::world::NodeId;
 /// The newest cluster version of this build.
 pub const CLUSTER_VERSION: u32 = 3;
 
-/// The lowest protocol version that supports [`CLUSTER_VERSION`].
-pub(super) const SPEAKS_MIN: u32 = 5;
+/// The cluster version that every build supports.
+const BASE_VERSION: u32 = 2;
+
+/// Each later cluster version, with the lowest protocol version of a build that supports it.
+const PROTOCOL_VERSIONS: [(u32, u32); 1] = [(3, 5)];
+
+/// The lowest protocol version of a build that supports a cluster version.
+pub(crate) fn protocol_version_for(cluster_version: u32) -> u32 {
+    PROTOCOL_VERSIONS.iter().rfind(|(version, _)| *version <= cluster_version).map_or(0, |(_, needs)| *needs)
+}
+
+/// The newest cluster version that all these members support.
+pub(super) fn newest_supported<'a>(members: impl Iterator<Item = &'a Member>) -> u32 {
+    let oldest = members.map(|member| member.speaks).min().unwrap_or(u32::MAX);
+    PROTOCOL_VERSIONS.iter().rfind(|(_, needs)| *needs <= oldest).map_or(BASE_VERSION, |(version, _)| *version)
+}
+
+/// Stores a cluster version, and the documents that it adds.
+pub(super) fn record_version(table: &mut Table, version: u32) {
+    table.put("rules".to_string(), &version);
+    if Feature::Handover.is_in(version) {
+        table.put(HANDOVER.to_string(), &Handover::default());
+    }
+}
 
 /// The reserved setting name that carries an [`Extension`].
 pub(super) const EXTENSION: &str = "/command";
@@ -124,18 +148,21 @@ impl Command {
 impl Metadata {
     /// The cluster version.
     pub fn version(&self) -> u32 {
-        self.rules()
+        self.table.get("rules").unwrap_or(1)
     }
 
-    pub(super) fn begin_rules(&mut self, version: u32) -> Result<Done, Refused> {
+    /// Whether the cluster version has a feature.
+    pub fn supports(&self, feature: Feature) -> bool {
+        feature.is_in(self.version())
+    }
+
+    pub(super) fn upgrade(&mut self, version: u32) -> Result<Done, Refused> {
         // While an older build is a member, this must return the same rejection as that build.
-        let is_supported = self.members().values().all(|member| member.speaks >= SPEAKS_MIN);
-        if version != self.rules() + 1 || version > if is_supported { CLUSTER_VERSION } else { RULES } {
-            return Err(Refused::OtherRules { asked: version, rules: self.rules() });
+        if version != self.version() + 1 || version > newest_supported(self.members().values()) {
+            return Err(Refused::OtherRules { asked: version, rules: self.version() });
         }
-        self.table.put("rules".to_string(), &version);
-        if version == CLUSTER_VERSION {
-            self.table.put(HANDOVER.to_string(), &Handover::default());
+        record_version(&mut self.table, version);
+        if Feature::Handover.is_in(version) {
             self.next_epoch();
         }
         Ok(Done::Rules(version))
@@ -143,14 +170,20 @@ impl Metadata {
 
     /// Whether a build with this protocol version supports the cluster version.
     pub fn admits_build(&self, speaks: u32) -> bool {
-        self.rules() < CLUSTER_VERSION || speaks >= SPEAKS_MIN
+        speaks >= protocol_version_for(self.version())
     }
 
     pub(super) fn check_build(&self, node: NodeId, speaks: u32) -> Result<(), Refused> {
         if self.admits_build(speaks) {
             return Ok(());
         }
-        Err(Refused::TooOld { gate: VERSION_3_GATE.to_string(), needs: SPEAKS_MIN, node, speaks })
+        let version = self.version();
+        Err(Refused::TooOld {
+            gate: stored_text::version_gate(version),
+            needs: protocol_version_for(version),
+            node,
+            speaks,
+        })
     }
 
     pub(super) fn apply_extension(&mut self, index: u64, encoded: &str) -> Result<Done, Refused> {

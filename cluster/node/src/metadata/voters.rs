@@ -10,7 +10,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::records::Member;
-use super::version::SPEAKS_MIN;
+use super::version::newest_supported;
+use crate::Feature;
 use crate::raft::{Membership, Status};
 use crate::ring::data_centre;
 use crate::world::NodeId;
@@ -113,7 +114,7 @@ pub(super) fn founders(members: &BTreeMap<NodeId, Member>) -> Membership {
     let count = odd(members.len().min(VOTERS_MAX));
     let first = members.keys().take(count).copied().collect();
     // Every founder must compute the same voters, and older builds take the first. The leader then spreads them.
-    let may_spread = members.values().all(|member| member.speaks >= SPEAKS_MIN);
+    let may_spread = Feature::SpreadVoters.is_in(newest_supported(members.values()));
     let voters = spread(members, first, members.keys().skip(count).filter(|_| may_spread).copied().collect());
     let learners: Vec<NodeId> = members.keys().filter(|node| !voters.contains(node)).copied().collect();
     Membership::settled(voters, learners)
@@ -122,6 +123,7 @@ pub(super) fn founders(members: &BTreeMap<NodeId, Member>) -> Membership {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::wire::SPEAK_VERSION;
 
     fn members(nodes: &[u16]) -> BTreeMap<NodeId, Member> {
         let member = |node: &u16| {
@@ -193,7 +195,8 @@ mod tests {
 
     /// n1, n2, ... in these zones.
     fn in_zones(zones: &[&str]) -> BTreeMap<NodeId, Member> {
-        let member = |zone: &&str| Member { disk: 7, speaks: SPEAKS_MIN, zone: zone.to_string(), ..Member::default() };
+        let member =
+            |zone: &&str| Member { disk: 7, speaks: SPEAK_VERSION, zone: zone.to_string(), ..Member::default() };
         (1..).map(NodeId).zip(zones.iter().map(member)).collect()
     }
 
@@ -206,7 +209,7 @@ mod tests {
         assert_eq!(next(&nine, &[], &crowded).unwrap().0, [1, 3, 4, 5, 7], "the leader stays");
         let without_c = next_membership(&nine, &set(&[]), |node| node.0 >= 7, &crowded);
         assert_eq!(without_c, None, "a zone that is down gets no vote");
-        nine.get_mut(&NodeId(9)).unwrap().speaks = SPEAKS_MIN - 1;
+        nine.get_mut(&NodeId(9)).unwrap().speaks = 4;
         assert_eq!(founders(&nine).voters, set(&[1, 2, 3, 4, 5]), "as an older founder computes them");
         let centres = in_zones(&["eu/a", "eu/b", "eu/c", "us", "us", "asia"]);
         assert_eq!(founders(&centres).voters, set(&[1, 2, 4, 5, 6]), "no data centre has a majority");

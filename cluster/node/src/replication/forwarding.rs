@@ -12,6 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::Clock;
 
+use crate::Feature;
 use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Rpc, completed};
 use crate::context::{NodeContext, Target};
 use crate::outcome::{Completed, Failure, FailureKind};
@@ -20,7 +21,9 @@ use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// The node to forward to, if any. Older builds do not take forwarded requests.
 pub(super) fn proposer<W: ClusterWorld>(target: &Target<W>, key: &Bytes) -> Option<NodeId> {
-    target.coordinator.placement().handover()?;
+    if !target.coordinator.placement().supports(Feature::Forwarding) {
+        return None;
+    }
     target.coordinator.preferred_proposer(key)
 }
 

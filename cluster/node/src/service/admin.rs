@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::{Call, Handler};
+use crate::Feature;
 use crate::access::Need;
 use crate::context::{NodeContext, Outcome};
 use crate::kinds;
@@ -25,7 +26,7 @@ impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
             let reason = "a cluster with static membership has no metadata group";
             return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
         };
-        kinds::documents::check_command(&request, group.placement().handover().is_some())?;
+        kinds::documents::check_command(&request, group.placement().supports(Feature::SchemaVersions))?;
         if let Request::Change(command) = &request
             && let Some(model) = command.registered_model()
             && !kinds::registered_models().any(|known| known == model)
@@ -36,7 +37,7 @@ impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
         }
         let coordinator = self.context.coordinator();
         let request = match request {
-            Request::Change(command) if coordinator.placement().handover().is_some() => {
+            Request::Change(command) if coordinator.placement().supports(Feature::RetentionHistory) => {
                 Request::Change(command.at(coordinator.time_of_most().micros))
             }
             other => other,

@@ -12,6 +12,7 @@ use tokio::sync::SemaphorePermit;
 
 use super::statistics::RequestStatistics;
 use super::{Call, Handler};
+use crate::Feature;
 use crate::api::{
     ChangeReply, GetReply, Put, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, ScanReply,
     WriteOptions, WriteReply,
@@ -78,7 +79,7 @@ impl<W: ClusterWorld> DataService<W> {
                 "a TTL needs a key-value or document keyspace without siblings; cells expire by their family's `age`";
             return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
         }
-        if coordinator.placement().handover().is_none() {
+        if !coordinator.placement().supports(Feature::Expiry) {
             let reason = "a TTL needs a metadata group at cluster version 3; run `stormglass cluster upgrade`";
             return Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired));
         }

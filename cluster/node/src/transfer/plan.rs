@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Progress;
 use super::set::{Cursor, Readiness, SetTransfer, Setback};
+use crate::Feature;
 use crate::metadata::{Command, Extension, SetSources};
 use crate::replica_set::Disk;
 use crate::ring::{Factor, Handover, KeyspaceGroup, PartitionId, Placement};
@@ -233,7 +234,7 @@ impl Plan {
                          factor"
                 )
             }
-            Some(Setback::Silent) if self.placement.handover().is_some() => {
+            Some(Setback::Silent) if self.placement.supports(Feature::Handover) => {
                 format!(
                     "{source} is not responding; if its disk is permanently lost, run `stormglass cluster \
                          accept-loss {source}`"

@@ -20,6 +20,7 @@ use serde::de::DeserializeOwned;
 
 use super::incarnation::Incarnation;
 use super::{Next, Worker};
+use crate::Feature;
 use crate::context::NodeContext;
 use crate::metadata::{Answer, Command, Group, Member, Request, Started};
 use crate::outcome::{Failure, FailureKind};
@@ -46,7 +47,11 @@ const MOVE: u64 = 1;
 async fn begin<W: ClusterWorld>(context: &NodeContext<W>, group: &Group<W>, token: u64) -> Incarnation {
     let db = context.coordinator().replica().db().clone();
     let opening = Incarnation { disk: group.view().status.disk, number: group.starts(), token, is_recorded: false };
-    persist(context, opening.after(Incarnation::load(&db).await, group.placement().handover().is_none())).await
+    persist(
+        context,
+        opening.after(Incarnation::load(&db).await, !group.placement().supports(Feature::RollbackDetection)),
+    )
+    .await
 }
 
 async fn persist<W: ClusterWorld>(context: &NodeContext<W>, start: Incarnation) -> Incarnation {

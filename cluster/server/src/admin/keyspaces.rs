@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use stormglass_node::Feature;
 use stormglass_node::metadata::{Command, Keyspace, Kind, Plan};
 use stormglass_node::outcome::ErrorCode;
 
@@ -58,7 +59,7 @@ impl<W: Dial> Admin<W> {
         let plan: Option<Plan> = self.record("placement").await?;
         let command = options.create(name, plan.map_or(Keyspace::default().replication, |plan| plan.replication))?;
         if matches!(options.kind, Some(KindName::Registered(_))) {
-            self.require_upgrade().await?;
+            self.require(Feature::NamedModels).await?;
         }
         self.release_name(name).await?;
         self.commit(command).await
@@ -69,7 +70,7 @@ impl<W: Dial> Admin<W> {
         // Records with a further slash keep the ids of earlier keyspaces, and are no names.
         let dropped = if name.contains('/') { None } else { self.record(&format!("removed/{name}")).await? };
         let Some(id) = dropped else { return Ok(()) };
-        self.require_upgrade().await?;
+        self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("the name of a dropped keyspace can be used again only while all nodes are up").await?;
         self.commit(Command::release_keyspace_name(name, id)).await.map(drop)
     }
@@ -77,7 +78,7 @@ impl<W: Dial> Admin<W> {
     /// The steps that give a keyspace these options. The caller runs them, because one may take as long as copying the keyspace.
     pub async fn plan_alter(&mut self, name: &str, options: &KeyspaceOptions) -> Result<Vec<AlterStep>, Error> {
         let before = self.keyspace(name).await?;
-        options.alter(name, &before, self.is_upgraded().await?)
+        options.alter(name, &before, self.supports(Feature::ReplicationChanges).await?)
     }
 
     /// Whether the replication factor that the change `entry` set is in effect. Fails if it will not take effect by itself.
@@ -106,7 +107,7 @@ impl<W: Dial> Admin<W> {
 
     /// Deletes all keys of a keyspace and returns the Raft log index.
     pub async fn truncate(&mut self, name: &str) -> Result<u64, Error> {
-        self.require_upgrade().await?;
+        self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("nothing was truncated").await?;
         let entry = self.commit(Command::truncate_keyspace(name)).await?;
         let consequence = "the keyspace was truncated, but writes through that node are lost until it has caught up";

@@ -22,8 +22,9 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use stormglass_node::Feature;
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Answer, CLUSTER_VERSION, Command, Request};
+use stormglass_node::metadata::{Answer, Command, Request};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use tokio::time::{Instant, sleep};
@@ -71,14 +72,19 @@ impl<W: Dial> Admin<W> {
         self.read_record(name, false).await
     }
 
-    /// Whether the cluster runs at the cluster version of this build.
-    pub async fn is_upgraded(&mut self) -> Result<bool, Error> {
-        Ok(self.record::<u32>("rules").await? >= Some(CLUSTER_VERSION))
+    /// The cluster version.
+    pub async fn cluster_version(&mut self) -> Result<u32, Error> {
+        Ok(self.record("rules").await?.unwrap_or(1))
     }
 
-    /// Fails below the cluster version of this build.
-    pub async fn require_upgrade(&mut self) -> Result<(), Error> {
-        self.is_upgraded().await?.then_some(()).ok_or_else(upgrade_required)
+    /// Whether the cluster version has a feature.
+    pub async fn supports(&mut self, feature: Feature) -> Result<bool, Error> {
+        Ok(feature.is_in(self.cluster_version().await?))
+    }
+
+    /// Fails unless the cluster version has a feature.
+    pub async fn require(&mut self, feature: Feature) -> Result<(), Error> {
+        self.supports(feature).await?.then_some(()).ok_or_else(|| upgrade_required(feature))
     }
 
     /// Connects to every member.
@@ -163,8 +169,9 @@ fn decode<T: DeserializeOwned>(name: &str, record: Value) -> Result<T, Error> {
     })
 }
 
-fn upgrade_required() -> Error {
-    let reason = format!("this needs cluster version {CLUSTER_VERSION}: see `stormglass cluster upgrade --help`");
+fn upgrade_required(feature: Feature) -> Error {
+    let reason =
+        format!("{feature} needs cluster version {}: see `stormglass cluster upgrade --help`", feature.since());
     Error::Refused(ErrorCode::UpgradeRequired, reason)
 }
 

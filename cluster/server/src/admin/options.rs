@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use stormglass_node::Feature;
 use stormglass_node::cells::{Family, Layout};
 use stormglass_node::coordinator::Level;
 use stormglass_node::metadata::{Command, Conflict, Keyspace, Kind};
@@ -91,7 +92,7 @@ impl KeyspaceOptions {
     }
 
     /// The steps that alter an existing keyspace, in order.
-    pub(super) fn alter(&self, name: &str, before: &Description, is_upgraded: bool) -> Result<Vec<AlterStep>, Error> {
+    pub(super) fn alter(&self, name: &str, before: &Description, can_resize: bool) -> Result<Vec<AlterStep>, Error> {
         let (wanted, families) = (self.over(before.settings.clone()), self.families()?);
         self.check_fixed(before)?;
         check_levels(&wanted)?;
@@ -101,8 +102,8 @@ impl KeyspaceOptions {
             layout.check(u32::MAX).map_err(|error| Error::Invalid(error.to_string()))?;
         }
         let (now, target) = (before.settings.replication, wanted.replication);
-        if target != now && !is_upgraded {
-            return Err(upgrade_required());
+        if target != now && !can_resize {
+            return Err(upgrade_required(Feature::ReplicationChanges));
         }
         // Levels must fit the factor at all times: lower ones are set before it shrinks, higher ones after it has grown.
         let keyspace = Keyspace { replication: now.max(target), ..wanted };
@@ -112,7 +113,7 @@ impl KeyspaceOptions {
         }
         let mut steps: Vec<_> = commands.into_iter().map(|command| AlterStep::Commit(Box::new(command))).collect();
         // Setting the present factor cancels a change that is in progress.
-        if self.replication.is_some() && is_upgraded {
+        if self.replication.is_some() && can_resize {
             steps.insert(if target > now { 0 } else { steps.len() }, AlterStep::Replicate(target));
         }
         Ok(steps)

@@ -6,6 +6,7 @@ use axum::http::{Method, StatusCode};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
+use stormglass_node::Feature;
 use stormglass_node::access::Need;
 use stormglass_node::documents::{IndexOn, Reshape};
 use stormglass_node::metadata::{Command, KeyspaceSchema, MigrationStep};
@@ -136,7 +137,7 @@ async fn create_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
         IndexPaths::One(path) => path,
         IndexPaths::Several(mut paths) if paths.len() < 2 => paths.pop().unwrap_or_default(),
         IndexPaths::Several(paths) => {
-            input.admin(&served).require_upgrade().await?;
+            input.admin(&served).require(Feature::CompoundIndexes).await?;
             IndexOn::compound(&paths, range).map_err(Problem::bad_request)?.path
         }
     };

@@ -11,6 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::Clock;
 
+use crate::Feature;
 use crate::context::NodeContext;
 use crate::coordinator::{Listed, ScanOrder};
 use crate::data_model::Definition;
@@ -63,7 +64,7 @@ impl IndexScan {
         };
         let [equals, from, until] = [&query.equals, &query.from, &query.until].map(Option::as_deref);
         let query = Query::new(index.on.clone(), equals, from, until).map_err(Failure::bad_request)?;
-        let in_value_order = placement.handover().is_some();
+        let in_value_order = placement.supports(Feature::IndexValueOrder);
         Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order })
     }
 

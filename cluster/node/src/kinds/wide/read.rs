@@ -16,6 +16,7 @@ use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
 use super::merge::{Answers, Behind, Merged, NodePage, decode_page, merge, stops};
+use crate::Feature;
 use crate::cells::{Layout, Picked, Picker, Resume, Retention, Scopes, Selection};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Through, Tried, join, wanted};
@@ -348,7 +349,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             let forwards = Section { partition: section.partition, selection: forwards, next: None };
             let found = self.forwards_on(forwards, layout, terms, newer_epoch).await?;
             add_costs(&mut costs, found.costs);
-            let may_split = count == 1 && self.placement.handover().is_some();
+            let may_split = count == 1 && self.placement.supports(Feature::ReversePaging);
             if found.next.is_some()
                 || (may_split && self.world.buggify().fires_one_in(2, "a reverse page ends within a row"))
             {
@@ -380,7 +381,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
 
     /// The token that makes a reverse read page through a row. A coordinator of an older build would misread it.
     fn resume_within(&self, row: &[u8]) -> Result<Resume, Failure> {
-        if self.placement.handover().is_none() {
+        if !self.placement.supports(Feature::ReversePaging) {
             let reason = format!(
                 "row {} exceeds one page of a reverse read; read the row alone, or run `stormglass cluster upgrade`",
                 crate::cells::row_of(row).escape_ascii()

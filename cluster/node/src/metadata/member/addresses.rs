@@ -18,8 +18,9 @@ use engine::world::Clock;
 
 use super::Participant;
 use super::routes::{Routes, Source};
+use crate::Feature;
 use crate::config::is_wildcard;
-use crate::metadata::{CLUSTER_VERSION, Member};
+use crate::metadata::Member;
 use crate::wire::{GroupMessage, Responder};
 use crate::world::{ClusterWorld, Network, NodeId};
 
@@ -111,7 +112,7 @@ impl<W: ClusterWorld> Participant<W> {
             return true;
         }
         // A copy of a sole voter elects itself. Older builds do not say which process responds, so they cannot be told apart.
-        message.said.is_none() || routes.reaches(from, address) || self.metadata.version() < CLUSTER_VERSION
+        message.said.is_none() || routes.reaches(from, address) || !self.metadata.supports(Feature::AddressSwaps)
     }
 
     /// What this node adds to its identity in response to `message`.

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 
 use super::Participant;
-use crate::metadata::CLUSTER_VERSION;
+use crate::Feature;
 use crate::metadata::store::StoredHashes;
 use crate::raft::{Message, MessageBody};
 use crate::rpc::Contact;
@@ -34,13 +34,13 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) fn unsaved_history(&self) -> StoredHashes {
         self.record_state();
         // Older builds cannot open a store that has these records.
-        if self.metadata.version() < CLUSTER_VERSION { Vec::new() } else { self.lineage.history().take_unsaved() }
+        if self.metadata.supports(Feature::ForkDetection) { self.lineage.history().take_unsaved() } else { Vec::new() }
     }
 
     /// Adds what the receiver of `message` compares its metadata with.
     pub(super) fn add_hashes(&self, message: &Message, disks: Acknowledgements) -> Acknowledgements {
         match &message.body {
-            _ if self.metadata.version() < CLUSTER_VERSION => disks,
+            _ if !self.metadata.supports(Feature::ForkDetection) => disks,
             MessageBody::Heartbeat { .. } => Acknowledgements { leader: Some(self.state_hash()), ..disks },
             MessageBody::Piece { index, offset, data, total_bytes, .. }
                 if offset + data.len() as u64 == *total_bytes =>
@@ -105,7 +105,7 @@ impl<W: ClusterWorld> Participant<W> {
 
     pub(in crate::metadata) fn publish(&self) {
         self.record_state();
-        let is_comparable = self.metadata.version() >= CLUSTER_VERSION && !self.awaits_other_metadata();
+        let is_comparable = self.metadata.supports(Feature::ForkDetection) && !self.awaits_other_metadata();
         self.lineage.set_current(is_comparable.then(|| (self.identity.cluster, self.state_hash())));
         self.lineage.set_contact(self.comparison.contact());
     }

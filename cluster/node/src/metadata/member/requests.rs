@@ -10,7 +10,7 @@ use std::time::Duration;
 use engine::world::Clock;
 
 use super::{Ask, Participant, Read};
-use crate::metadata::CLUSTER_VERSION;
+use crate::Feature;
 use crate::metadata::outcome::{Refused, told};
 use crate::metadata::records::{Answer, Command, GroupStatus, Proposal, Reply, Request};
 use crate::outcome::ErrorCode;
@@ -123,7 +123,7 @@ impl<W: ClusterWorld> Participant<W> {
                 }
                 Ok(())
             }
-            Command::MoveNode { node, address, .. } if self.metadata.version() >= CLUSTER_VERSION => {
+            Command::MoveNode { node, address, .. } if self.metadata.supports(Feature::AddressSwaps) => {
                 let mut others = self.members.iter().filter(|(other, _)| *other != node);
                 match others.find(|(other, member)| member.address == *address && self.is_at_its_address(**other)) {
                     Some((other, _)) => {

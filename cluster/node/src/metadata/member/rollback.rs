@@ -2,7 +2,7 @@
 //! The members tell each other what each disk has acknowledged (`metadata/acknowledged.rs`).
 
 use super::Participant;
-use crate::metadata::CLUSTER_VERSION;
+use crate::Feature;
 use crate::metadata::acknowledged::Acknowledged;
 use crate::raft::{Message, MessageBody};
 use crate::wire::Acknowledgements;
@@ -17,7 +17,7 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) fn record_acknowledgements(&mut self) {
         self.acknowledged.tick(|node| self.members.contains_key(&node));
         // Older builds cannot open a store that has this record.
-        if !self.machine.is_leader() || self.metadata.version() < CLUSTER_VERSION {
+        if !self.machine.is_leader() || !self.metadata.supports(Feature::RollbackDetection) {
             return;
         }
         let committed = self.machine.applicable();

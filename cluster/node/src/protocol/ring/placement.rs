@@ -24,6 +24,7 @@ use super::handover::{Factor, Handover};
 use super::partitioner::{CustomPartitioner, Partitioner};
 use super::token::{PartitionId, Token};
 use super::zones::{Zones, data_centre, preference_lists};
+use crate::Feature;
 use crate::replica_set::{Disk, NewDisk, must_read_locally};
 use crate::world::NodeId;
 
@@ -319,7 +320,7 @@ impl Placement {
     pub(crate) fn arrives(&self, partition: PartitionId, node: NodeId) -> bool {
         let (now, next) = (self.replicas(partition), self.next_replicas(partition));
         let near = |set: &[NodeId]| set.iter().filter(|other| self.is_near(**other, node)).count();
-        let shrinks_locally = || self.handover.is_some() && must_read_locally(near(now), near(next));
+        let shrinks_locally = || self.supports(Feature::Handover) && must_read_locally(near(now), near(next));
         next.contains(&node) && (next.len() < now.len() || !now.contains(&node) || shrinks_locally())
     }
 

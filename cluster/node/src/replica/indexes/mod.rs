@@ -26,6 +26,7 @@ use engine::{Batch, Expected, Snapshot};
 use serde::{Deserialize, Serialize};
 
 use super::{Refusal, Replica, engine_key, keys_of, system_key};
+use crate::Feature;
 use crate::documents::IndexOn;
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
@@ -116,7 +117,7 @@ impl<W: World> Replica<W> {
 
     /// Summaries are stored from cluster version 3 on. An older build would leave one unchanged when it rewrites the row.
     fn stored_summary<'s>(&self, summary: &'s [u8]) -> &'s [u8] {
-        if self.placement.handover().is_some() { summary } else { &[] }
+        if self.placement.supports(Feature::IndexValueOrder) { summary } else { &[] }
     }
 
     /// Adds the index changes to a batch that replaces the row `held` with `new`.

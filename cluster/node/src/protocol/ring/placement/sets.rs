@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{DATA_KEYSPACE, Placement};
+use crate::Feature;
 use crate::replica_set::{Configuration, Disk, NewDisk};
 use crate::ring::{Factor, Handover, PartitionId};
 use crate::world::NodeId;
@@ -38,6 +39,11 @@ impl Placement {
     /// `None` before cluster version 3.
     pub(crate) fn handover(&self) -> Option<&Handover> {
         self.handover.as_deref()
+    }
+
+    /// Whether the cluster had a feature in this placement's epoch. Static membership has none from cluster version 3 on.
+    pub fn supports(&self, feature: Feature) -> bool {
+        feature.is_in(if self.handover.is_some() { Feature::Handover.since() } else { Feature::ResultCodes.since() })
     }
 
     /// Nodes that may hold the only copy of a write, with the partitions that they must still hand over, in any keyspace.

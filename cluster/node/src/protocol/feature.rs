@@ -1,0 +1,80 @@
+//! The features that all members must share, and the first cluster version of each.
+//!
+//! Code asks `supports(Feature::Handover)` of the metadata or of a placement, and never compares a version with a number. Raising the
+//! newest version then changes nothing about what older versions do.
+
+use std::fmt;
+
+macro_rules! features {
+    ($($(#[$doc:meta])* $name:ident = $since:literal, $text:literal;)*) => {
+        /// A message, a rule or a format that nodes use only from some cluster version on.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Feature {
+            $($(#[$doc])* $name,)*
+        }
+
+        impl Feature {
+            /// The first cluster version that has this feature.
+            pub const fn since(self) -> u32 {
+                match self {
+                    $(Self::$name => $since,)*
+                }
+            }
+        }
+
+        impl fmt::Display for Feature {
+            fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+                formatter.write_str(match self {
+                    $(Self::$name => $text,)*
+                })
+            }
+        }
+    };
+}
+
+features! {
+    /// The metadata stores results as codes instead of text, and has a size limit.
+    ResultCodes = 2, "storing results as codes";
+    /// A replica that was not read stays a pending source, and the placement names every replaced disk.
+    Handover = 3, "hand-over";
+    /// A replication factor changes online.
+    ReplicationChanges = 3, "changing a replication factor";
+    /// A keyspace can be truncated, and the name of a dropped one reused.
+    Truncation = 3, "truncating a keyspace or reusing its name";
+    /// A keyspace can have a data model that the metadata knows only by name.
+    NamedModels = 3, "this keyspace kind";
+    /// The metadata stores principals and their grants.
+    Principals = 3, "storing principals";
+    /// Values have a TTL.
+    Expiry = 3, "a TTL";
+    /// Documents are stored with their schema version.
+    SchemaVersions = 3, "storing schema versions";
+    /// An index has several paths.
+    CompoundIndexes = 3, "a compound index";
+    /// Range queries are ordered by whole values, and overflow entries have summaries.
+    IndexValueOrder = 3, "ordering an index by whole values";
+    /// Raising the retention of a column family revives no cell.
+    RetentionHistory = 3, "recording former retention limits";
+    /// A page of a reverse read can end within a row.
+    ReversePaging = 3, "paging through a row in reverse";
+    /// A replica reports an applied sibling update even if its epoch has changed since.
+    ReportedSiblingUpdates = 3, "reporting sibling updates across epochs";
+    /// Requests for a contended key are forwarded to one proposer.
+    Forwarding = 3, "forwarding to a proposer";
+    /// Members remember what each disk has acknowledged, and so recognize one that was rolled back.
+    RollbackDetection = 3, "detecting a rolled-back disk";
+    /// Frames carry the hash of the sender's metadata, which reveals a forked log.
+    ForkDetection = 3, "detecting a forked metadata log";
+    /// The first voters are spread over zones.
+    SpreadVoters = 3, "spreading voters at bootstrap";
+    /// Members can swap addresses, and a copy of a member is told from the original.
+    AddressSwaps = 3, "swapping addresses";
+}
+
+impl Feature {
+    /// Whether a cluster at this version has the feature.
+    pub const fn is_in(self, cluster_version: u32) -> bool {
+        cluster_version >= self.since()
+    }
+}
