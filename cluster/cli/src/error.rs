@@ -84,6 +84,10 @@ impl Failed {
         self.exit_code == UNAVAILABLE
     }
 
+    pub(crate) fn is_not_applied(&self) -> bool {
+        self.exit_code != UNKNOWN
+    }
+
     fn to_json(&self) -> Value {
         json!({ "error": self.message, "code": self.code.as_str(), "exit_code": self.exit_code })
     }

@@ -325,7 +325,7 @@ impl<W: ClusterWorld> Client<W> {
                 return Completed { result: Err(failure), report: None };
             }
         };
-        completed::<R>(reply)
+        completed::<R>(reply).into()
     }
 
     async fn reply(&self, request: u64, body: Body) -> ClientReply {

@@ -10,7 +10,7 @@ use bytes::Bytes;
 
 use crate::documents::{DocumentError, Modification, check};
 use crate::metadata::Keyspaces;
-use crate::outcome::{ErrorCode, Failure};
+use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
 use crate::ring::Partitioner;
 use crate::versioning::Tagged;
@@ -30,12 +30,12 @@ pub(crate) trait DataModel: Any + Send + Sync {
     }
 
     /// Rejects a malformed key. `is_value` is false for reads and deletes.
-    fn check_key(&self, _key: &[u8], _is_value: bool) -> Result<(), Failure> {
+    fn check_key(&self, _key: &[u8], _is_value: bool) -> Result<(), Error> {
         Ok(())
     }
 
     /// Rejects an invalid value before it is written. Returns any warnings for the client.
-    fn validate(&self, _keyspace: Definition<'_>, _value: &Bytes) -> Result<Vec<String>, Failure> {
+    fn validate(&self, _keyspace: Definition<'_>, _value: &Bytes) -> Result<Vec<String>, Error> {
         Ok(Vec::new())
     }
 
@@ -60,10 +60,10 @@ pub(crate) trait DataModel: Any + Send + Sync {
     }
 
     /// Validates a client's value for a linearizable keyspace, and converts it to what is stored.
-    fn accept(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Result<Written, Failure> {
+    fn accept(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Result<Written, Error> {
         if matches!(stated, Stated::Version(_)) {
             let reason = "only a keyspace created with `--kind document` has schema versions";
-            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+            return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         }
         let warnings = self.validate(keyspace, &value)?;
         Ok(Written { value: Some(Tagged::plain(value)), warnings })
@@ -151,7 +151,7 @@ impl Rules {
     }
 
     /// See [`DataModel::validate`].
-    pub(crate) fn validate(&self, value: Option<&Bytes>) -> Result<Vec<String>, Failure> {
+    pub(crate) fn validate(&self, value: Option<&Bytes>) -> Result<Vec<String>, Error> {
         self.parts().zip(value).map_or(Ok(Vec::new()), |((model, keyspace), value)| model.validate(keyspace, value))
     }
 
@@ -174,7 +174,7 @@ impl Rules {
     }
 
     /// See [`DataModel::accept`].
-    pub(crate) fn accept(&self, value: Bytes, stated: Stated) -> Result<Written, Failure> {
+    pub(crate) fn accept(&self, value: Bytes, stated: Stated) -> Result<Written, Error> {
         let (model, keyspace) = self.parts().expect("a linearizable keyspace has a name");
         model.accept(keyspace, value, stated)
     }

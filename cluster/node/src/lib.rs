@@ -30,6 +30,7 @@ pub mod access;
 mod api;
 pub mod backup;
 pub mod client;
+mod compat;
 pub mod config;
 mod context;
 pub mod coordinator;

@@ -37,7 +37,7 @@ use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
 use crate::metadata::{Founding, Group};
 use crate::metrics::Metrics;
-use crate::outcome::{Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::replica::{Epochs, Floors, LoadError, NodeTime, Replica};
 use crate::ring::Placement;
 pub use crate::service::usual_folder as usual_backups_folder;
@@ -262,7 +262,7 @@ impl<W: ClusterWorld> Node<W> {
         let (sender, reply) = oneshot::channel();
         self.dispatch.submit(number, credential, body, ReplyTo::InProcess(sender));
         reply.await.unwrap_or_else(|_| {
-            let failure = Failure::unknown(FailureKind::Other, "the request ended without a reply");
+            let failure = Error::unknown(ErrorCode::Internal, "the request ended without a reply");
             ClientReply { failure: Some(failure.to_wire()), ..Default::default() }
         })
     }

@@ -113,12 +113,10 @@ impl Dial for RealClusterWorld {
         let settings = TcpSettings::new(0, world.rng("reconnect"));
         let network = TcpNetwork::client_guarded(identity, BTreeMap::new(), settings, SECURITY.get().cloned());
         let node = network.dial(address).await.map_err(|ending| {
-            let failure = Failure { reason: ending.to_string(), ..Failure::bad_request("") };
-            let reason = format!("cannot connect to a node at {address}: {}", failure.message());
-            if ending.is_unauthenticated() {
-                Error::Refused(failure.code(), reason)
-            } else {
-                Error::Unavailable(reason)
+            let explained = |why: &dyn std::fmt::Display| format!("cannot connect to a node at {address}: {why}");
+            match ending.refusal() {
+                Some(refusal) => Error::Refused(refusal.code, explained(&refusal.message)),
+                None => Error::Unavailable(explained(&ending)),
             }
         })?;
         Ok((RealClusterWorld::new(world, network), node))

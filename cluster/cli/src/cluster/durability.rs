@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde::Serialize;
 use serde_json::json;
 use stormglass_node::Feature;
-use stormglass_node::metadata::{CLUSTER_VERSION, Command, Member, Metadata};
+use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
 use stormglass_node::wire::SPEAK_VERSION;
@@ -20,7 +20,7 @@ use tokio::time::Instant;
 
 use super::rebalance::filling;
 use crate::arguments::Asked;
-use crate::connection::{admin, commit, connect, document};
+use crate::connection::{admin, commit, connect};
 use crate::error::Failed;
 use crate::output::{print, say};
 
@@ -172,20 +172,24 @@ pub(crate) async fn remove(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
     }
 }
 
-/// Replaces a refusal that recommends `cluster drain` if the node is being drained already.
+/// Rewords the refusal to remove a node that holds partitions, if the node is being drained already.
 pub(crate) async fn unless_draining(failed: Failed, node: NodeId, asked: &Asked) -> Failed {
-    // The refusal has no code of its own, and older leaders word the rest of it differently.
-    if !failed.message().contains(&format!("`stormglass cluster drain {node}`")) {
+    // Leaders that predate error codes give every refusal the general one.
+    if !matches!(failed.code(), ErrorCode::InvalidState | ErrorCode::Unavailable) || !failed.is_not_applied() {
         return failed;
     }
-    match document::<Member>(&format!("member/{node}"), asked).await {
-        Ok(Some(member)) if member.is_draining => Failed::new(
-            failed.code(),
-            format!(
-                "not applied: {node} is being drained and still holds partitions; `stormglass cluster rebalance` waits \
-                 until they have moved, then repeat this command"
-            ),
-        ),
-        _ => failed,
+    let topology = async { Ok::<_, Failed>(connect(&asked.address).await?.topology(asked.timeout, true).await?) };
+    let is_being_drained = |metadata: Metadata| {
+        metadata.members().get(&node).is_some_and(|member| member.is_draining)
+            && metadata.placement().is_some_and(|placement| placement.members().contains(&node))
+    };
+    if !topology.await.is_ok_and(is_being_drained) {
+        return failed;
     }
+    failed.reworded(|_| {
+        format!(
+            "not applied: {node} is being drained and still holds partitions; `stormglass cluster rebalance` waits \
+             until they have moved, then repeat this command"
+        )
+    })
 }

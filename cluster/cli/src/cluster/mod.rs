@@ -25,12 +25,13 @@ use stormglass_node::metadata::{Command, Founding, Member, Request};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::members::Dial;
 use stormglass_server::members::{members, status_of};
 
 use self::arguments::{Add, Cluster, Drain, Init, Move, OfNode, Replication, Weigh, Zone};
 use self::status::status;
 use crate::arguments::Asked;
-use crate::connection::{admin, change, connect, dial, document, print_entry, wait_for};
+use crate::connection::{admin, change, connect, document, print_entry, wait_for};
 use crate::error::Failed;
 use crate::output::{print, say};
 
@@ -215,15 +216,14 @@ pub(crate) async fn check_newcomer(
         return Ok(());
     }
     let own_cluster = status_of(client, *timeout).await?.cluster;
-    let (world, found) = dial(address).await.map_err(|failed| {
-        if failed.message().contains("cannot check credentials") {
+    let (world, found) = RealClusterWorld::dial(address).await.map_err(|error| {
+        if matches!(error, stormglass_server::Error::Refused(ErrorCode::Unavailable, _)) {
             return Failed::usage(format!(
                 "{node} knows no principals until it is a member: use an administrator certificate, or --unchecked"
             ));
         }
-        Failed::new(failed.code(), format!(
-            "{}; nothing was changed. Start {node} there first, or use --unchecked if the cluster can reach it but this machine cannot",
-            failed.message()
+        Failed::new(error.code(), format!(
+            "{error}; nothing was changed. Start {node} there first, or use --unchecked if the cluster can reach it but this machine cannot"
         ))
     })?;
     if found != node {

@@ -12,7 +12,7 @@ use engine::world::WallTime;
 
 use super::principals::Named;
 use super::{Need, Principals, Token};
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 
 /// What a caller has proved.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -64,8 +64,8 @@ impl Policy {
         &self,
         credential: &Credential,
         stored: impl FnOnce() -> Option<(Arc<Principals>, WallTime)>,
-    ) -> Result<Caller, Failure> {
-        let refused = |reason: String| Err(Failure::bad_request(reason).with_code(ErrorCode::Unauthenticated));
+    ) -> Result<Caller, Error> {
+        let refused = |reason: String| Err(Error::invalid(ErrorCode::Unauthenticated, reason));
         let stored = || stored().ok_or_else(unconfirmed);
         match credential {
             Credential::Node => Ok(Caller::NODE),
@@ -92,10 +92,10 @@ impl Policy {
     }
 }
 
-fn unconfirmed() -> Failure {
+fn unconfirmed() -> Error {
     let reason = "this node cannot check credentials until it reaches the metadata leader; use another node, \
                   or an administrator certificate";
-    Failure::not_applied(FailureKind::Refused, reason)
+    Error::not_applied(ErrorCode::Unavailable, reason)
 }
 
 /// An authenticated caller.
@@ -135,8 +135,10 @@ impl Caller {
         }
     }
 
-    pub(crate) fn require(&self, need: Need<'_>) -> Result<(), Failure> {
-        let denied = || Failure::bad_request(format!("permission denied: `{}` needs {need}", self.name()));
-        if self.may(need) { Ok(()) } else { Err(denied().with_code(ErrorCode::PermissionDenied)) }
+    pub(crate) fn require(&self, need: Need<'_>) -> Result<(), Error> {
+        let denied = || {
+            Error::invalid(ErrorCode::PermissionDenied, format!("permission denied: `{}` needs {need}", self.name()))
+        };
+        if self.may(need) { Ok(()) } else { Err(denied()) }
     }
 }

@@ -8,7 +8,7 @@ use super::{JsonRpc, Rpc, json_body, json_reply, malformed};
 use crate::backup::{BackupReply, BackupRequest};
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata;
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::wire::{
     BackupState, Body, ClientBackup, ClientHot, ClientRepair, ClientReply, ClientStatus, DocumentReply, Fact, HotState,
     IndexState, MigrationState, RepairState,
@@ -39,7 +39,7 @@ impl Rpc for NodeStatus {
         ClientReply { facts, ..Default::default() }
     }
 
-    fn decode(reply: ClientReply) -> Result<Vec<Fact>, Failure> {
+    fn decode(reply: ClientReply) -> Result<Vec<Fact>, Error> {
         Ok(reply.facts)
     }
 }
@@ -63,7 +63,7 @@ impl Rpc for IndexStatus {
         }
     }
 
-    fn decode(reply: ClientReply) -> Result<Self::Reply, Failure> {
+    fn decode(reply: ClientReply) -> Result<Self::Reply, Error> {
         Ok(reply.documents.map(|documents| (documents.indexes, documents.migration)).unwrap_or_default())
     }
 }
@@ -89,11 +89,11 @@ impl Rpc for SystemTable {
         ClientReply { facts: vec![Fact { name, value: Value::Array(rows).to_string() }], ..Default::default() }
     }
 
-    fn decode(reply: ClientReply) -> Result<Self::Reply, Failure> {
+    fn decode(reply: ClientReply) -> Result<Self::Reply, Error> {
         // A node without system tables replies with all its status entries.
         let Ok([Fact { name, value }]) = <[Fact; 1]>::try_from(reply.facts) else {
             let reason = "this node's version has no system tables; upgrade it";
-            return Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired));
+            return Err(Error::not_applied(ErrorCode::UpgradeRequired, reason));
         };
         Ok((name, serde_json::from_str(&value).map_err(|_| malformed())?))
     }
@@ -110,7 +110,7 @@ impl Rpc for ClientHot {
         ClientReply { hot: Some(Box::new(state)), ..Default::default() }
     }
 
-    fn decode(reply: ClientReply) -> Result<HotState, Failure> {
+    fn decode(reply: ClientReply) -> Result<HotState, Error> {
         Ok(*reply.hot.ok_or_else(malformed)?)
     }
 }
@@ -126,7 +126,7 @@ impl Rpc for ClientRepair {
         ClientReply { repair: Some(Box::new(state)), ..Default::default() }
     }
 
-    fn decode(reply: ClientReply) -> Result<RepairState, Failure> {
+    fn decode(reply: ClientReply) -> Result<RepairState, Error> {
         Ok(*reply.repair.ok_or_else(malformed)?)
     }
 }
@@ -142,7 +142,7 @@ impl Rpc for ClientBackup {
         ClientReply { backup: Some(state), ..Default::default() }
     }
 
-    fn decode(reply: ClientReply) -> Result<BackupState, Failure> {
+    fn decode(reply: ClientReply) -> Result<BackupState, Error> {
         reply.backup.ok_or_else(malformed)
     }
 }
@@ -158,7 +158,7 @@ impl Rpc for BackupRequest {
         ClientReply { backup: Some(state), ..json_reply(&reply) }
     }
 
-    fn decode(reply: ClientReply) -> Result<Self::Reply, Failure> {
+    fn decode(reply: ClientReply) -> Result<Self::Reply, Error> {
         serde_json::from_slice(&reply.metadata).ok().zip(reply.backup).ok_or_else(malformed)
     }
 }

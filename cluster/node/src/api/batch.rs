@@ -15,7 +15,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::JsonRpc;
 use crate::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
-use crate::outcome::{ErrorCode, Failure};
+use crate::outcome::{Error, ErrorCode};
 use crate::versioning::{EncodedExpiry, Expires, Stamp};
 use crate::wire;
 use crate::world::NodeId;
@@ -83,13 +83,13 @@ impl JsonRpc for GetBatch {
 }
 
 /// Rejects a batch that exceeds a limit.
-pub(crate) fn check_batch(items: usize, bytes: usize) -> Result<(), Failure> {
+pub(crate) fn check_batch(items: usize, bytes: usize) -> Result<(), Error> {
     if items > MAX_BATCH_ITEMS {
-        return Err(Failure::bad_request(format!("the batch has more than {MAX_BATCH_ITEMS} items; split it")));
+        return Err(Error::invalid_request(format!("the batch has more than {MAX_BATCH_ITEMS} items; split it")));
     }
     if bytes > MAX_BATCH_BYTES {
         let reason = format!("the batch is {bytes} bytes, above the limit of {MAX_BATCH_BYTES}; split it");
-        return Err(Failure::bad_request(reason).with_code(ErrorCode::ValueTooLarge));
+        return Err(Error::invalid(ErrorCode::ValueTooLarge, reason));
     }
     Ok(())
 }
@@ -147,7 +147,7 @@ impl From<ItemVersion> for Stamp {
     }
 }
 
-/// A [`Failure`] in JSON.
+/// An [`Error`] in JSON.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ItemFailure {
     unknown: bool,
@@ -155,14 +155,14 @@ pub(crate) struct ItemFailure {
     reason: String,
 }
 
-impl From<Failure> for ItemFailure {
-    fn from(failure: Failure) -> Self {
+impl From<Error> for ItemFailure {
+    fn from(failure: Error) -> Self {
         let wire::Failure { certainly_not_applied, kind, reason } = failure.to_wire();
         Self { unknown: !certainly_not_applied, kind, reason }
     }
 }
 
-impl From<ItemFailure> for Failure {
+impl From<ItemFailure> for Error {
     fn from(ItemFailure { unknown, kind, reason }: ItemFailure) -> Self {
         Self::from_wire(wire::Failure { certainly_not_applied: !unknown, kind, reason })
     }
@@ -178,6 +178,6 @@ mod tests {
         let request = format!(r#"{{"batch_get":[{items}],"keyspace":"","level":0}}"#);
         let batch: GetBatch = serde_json::from_str(&request).unwrap();
         assert_eq!(batch.items.len(), MAX_BATCH_ITEMS + 1);
-        assert_eq!(check_batch(batch.items.len(), 0).unwrap_err().code(), ErrorCode::InvalidRequest);
+        assert_eq!(check_batch(batch.items.len(), 0).unwrap_err().code, ErrorCode::InvalidRequest);
     }
 }

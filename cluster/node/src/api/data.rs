@@ -4,7 +4,7 @@
 use bytes::Bytes;
 
 use super::{RegisterReply, Rpc, malformed};
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::versioning::{Expires, Stamp};
 use crate::wire::{
     Body, CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientReply, ClientScan,
@@ -43,9 +43,7 @@ impl Rpc for ClientGet {
         ClientReply { value, version: version.map(Into::into), siblings, documents, facts, ..Default::default() }
     }
 
-    fn decode(
-        ClientReply { value, version, siblings, documents, facts, .. }: ClientReply,
-    ) -> Result<GetReply, Failure> {
+    fn decode(ClientReply { value, version, siblings, documents, facts, .. }: ClientReply) -> Result<GetReply, Error> {
         let revision = documents.map_or(0, |documents| documents.shape);
         Ok(GetReply { value, version: stamp(version)?, siblings, revision, expires: expiries(&facts, 1)?[0] })
     }
@@ -70,7 +68,7 @@ impl Rpc for ClientPut {
         ClientReply { version: Some(version.into()), documents, ..Default::default() }
     }
 
-    fn decode(ClientReply { version, documents, .. }: ClientReply) -> Result<WriteReply, Failure> {
+    fn decode(ClientReply { version, documents, .. }: ClientReply) -> Result<WriteReply, Error> {
         let warnings = documents.map(|documents| documents.warnings).unwrap_or_default();
         Ok(WriteReply { version: stamp(version)?.ok_or_else(malformed)?, warnings })
     }
@@ -87,7 +85,7 @@ impl Rpc for ClientDelete {
         ClientPut::encode(reply)
     }
 
-    fn decode(reply: ClientReply) -> Result<WriteReply, Failure> {
+    fn decode(reply: ClientReply) -> Result<WriteReply, Error> {
         ClientPut::decode(reply)
     }
 }
@@ -101,7 +99,7 @@ pub(crate) enum ChangeReply {
 
 impl ChangeReply {
     /// The reply to a write of a whole value.
-    pub(crate) fn of(reply: RegisterReply) -> Result<Self, Failure> {
+    pub(crate) fn of(reply: RegisterReply) -> Result<Self, Error> {
         match reply {
             RegisterReply::Applied(written, _) => Ok(Self::Applied(written)),
             RegisterReply::Current(current) => Ok(Self::Differs(current)),
@@ -124,7 +122,7 @@ impl Rpc for Box<ClientChange> {
         }
     }
 
-    fn decode(reply: ClientReply) -> Result<ChangeReply, Failure> {
+    fn decode(reply: ClientReply) -> Result<ChangeReply, Error> {
         match reply.differs {
             true => ClientGet::decode(reply).map(ChangeReply::Differs),
             false => ClientPut::decode(reply).map(ChangeReply::Applied),
@@ -155,7 +153,7 @@ impl Rpc for ClientScan {
         ClientReply { rows, next: next.unwrap_or_default(), documents, facts, ..Default::default() }
     }
 
-    fn decode(ClientReply { rows, next, documents, facts, .. }: ClientReply) -> Result<ScanReply, Failure> {
+    fn decode(ClientReply { rows, next, documents, facts, .. }: ClientReply) -> Result<ScanReply, Error> {
         let expiries = expiries(&facts, rows.len())?;
         let rows = rows.into_iter().zip(expiries).map(|(row, expires)| (row.key, row.value, expires)).collect();
         let cost = documents.and_then(|documents| documents.query_cost);
@@ -174,7 +172,7 @@ impl Rpc for Box<ClientCells> {
         ClientReply { cells: Some(page), ..Default::default() }
     }
 
-    fn decode(reply: ClientReply) -> Result<Self::Reply, Failure> {
+    fn decode(reply: ClientReply) -> Result<Self::Reply, Error> {
         reply.cells.ok_or_else(malformed)
     }
 }
@@ -187,7 +185,7 @@ fn expiry_facts(expiries: impl IntoIterator<Item = Expires>) -> Vec<Fact> {
     expiries.into_iter().enumerate().filter_map(fact).collect()
 }
 
-fn expiries(facts: &[Fact], values: usize) -> Result<Vec<Expires>, Failure> {
+fn expiries(facts: &[Fact], values: usize) -> Result<Vec<Expires>, Error> {
     let mut expiries = vec![None; values];
     for Fact { name, value } in facts {
         let slot = name.parse().ok().and_then(|position: usize| expiries.get_mut(position)).ok_or_else(malformed)?;
@@ -196,6 +194,6 @@ fn expiries(facts: &[Fact], values: usize) -> Result<Vec<Expires>, Failure> {
     Ok(expiries)
 }
 
-fn stamp(version: Option<Version>) -> Result<Option<Stamp>, Failure> {
+fn stamp(version: Option<Version>) -> Result<Option<Stamp>, Error> {
     version.map(Stamp::try_from).transpose().map_err(|_| malformed())
 }

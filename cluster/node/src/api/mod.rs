@@ -24,7 +24,7 @@ pub(crate) use self::migrations::MigrationReportRequest;
 pub use self::migrations::{MigrationReport, Unconverted};
 pub(crate) use self::put::*;
 pub(crate) use self::register::*;
-use crate::outcome::{Completed, ConsistencyReport, Failure, FailureKind};
+use crate::outcome::{ConsistencyReport, Error, ErrorCode, Reported};
 use crate::wire::{Body, ClientMetadata, ClientReply};
 
 /// A client request and the type of its reply.
@@ -39,7 +39,7 @@ pub(crate) trait Rpc: Send {
     fn encode(reply: Self::Reply) -> ClientReply;
 
     /// Converts a successful reply from the wire format.
-    fn decode(reply: ClientReply) -> Result<Self::Reply, Failure>;
+    fn decode(reply: ClientReply) -> Result<Self::Reply, Error>;
 }
 
 /// A request that travels as JSON in [`ClientMetadata`]. A node that predates it answers `invalid_request` at once.
@@ -61,7 +61,7 @@ impl<R: JsonRpc> Rpc for R {
         json_reply(&reply)
     }
 
-    fn decode(reply: ClientReply) -> Result<Self::Reply, Failure> {
+    fn decode(reply: ClientReply) -> Result<Self::Reply, Error> {
         serde_json::from_slice(&reply.metadata).map_err(|_| malformed())
     }
 }
@@ -79,19 +79,19 @@ fn json_reply(reply: &impl Serialize) -> ClientReply {
 }
 
 /// Converts any reply from the wire format.
-pub(crate) fn completed<R: Rpc>(mut reply: ClientReply) -> Completed<R::Reply> {
+pub(crate) fn completed<R: Rpc>(mut reply: ClientReply) -> Reported<R::Reply> {
     let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);
     let result = match reply.failure.take() {
-        Some(failure) => Err(Failure::from_wire(failure)),
+        Some(failure) => Err(Error::from_wire(failure)),
         None => R::decode(reply),
     };
-    Completed { result, report }
+    Reported { result, report }
 }
 
 /// The failure for a reply that lacks the fields of its request type.
-pub(crate) fn malformed() -> Failure {
-    Failure::unknown(
-        FailureKind::Other,
+pub(crate) fn malformed() -> Error {
+    Error::unknown(
+        ErrorCode::Internal,
         "malformed reply from the node; check that the client and node versions are compatible",
     )
 }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::{Rpc, WriteReply};
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::versioning::{EncodedExpiry, Expiry};
 use crate::wire::{Body, ClientMetadata, ClientPut, ClientReply};
 
@@ -40,13 +40,13 @@ struct Encoded {
 
 impl Put {
     /// `None` if the payload is another type of request.
-    pub(crate) fn decode_request(payload: &Bytes) -> Option<Result<Self, Failure>> {
+    pub(crate) fn decode_request(payload: &Bytes) -> Option<Result<Self, Error>> {
         let encoded = payload.starts_with(MARKER).then(|| Encoded::decode(payload.slice(MARKER.len()..)))?;
         let put = |Encoded { message, schema_version, expiry }| Self {
             message,
             options: WriteOptions { schema_version, expiry: expiry.map(Into::into) },
         };
-        Some(encoded.map(put).map_err(|_| Failure::bad_request("malformed put")))
+        Some(encoded.map(put).map_err(|_| Error::invalid_request("malformed put")))
     }
 }
 
@@ -69,7 +69,7 @@ impl Rpc for Put {
         <ClientPut as Rpc>::encode(reply)
     }
 
-    fn decode(reply: ClientReply) -> Result<WriteReply, Failure> {
+    fn decode(reply: ClientReply) -> Result<WriteReply, Error> {
         <ClientPut as Rpc>::decode(reply)
     }
 }

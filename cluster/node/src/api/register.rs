@@ -10,7 +10,7 @@ use prost::Message;
 use super::{ChangeReply, GetReply, Rpc, WriteOptions, WriteReply};
 use crate::data_model::Stated;
 use crate::documents::{DocumentError, Modification, Patch};
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::register::Condition;
 use crate::versioning::EncodedExpiry;
 use crate::wire::{Body, ChangeCondition, ClientChange, ClientMetadata, ClientReply};
@@ -107,9 +107,9 @@ enum EncodedOperation {
 
 impl RegisterRequest {
     /// `None` if the payload is another type of request.
-    pub(crate) fn decode_request(payload: &Bytes) -> Option<Result<Self, Failure>> {
+    pub(crate) fn decode_request(payload: &Bytes) -> Option<Result<Self, Error>> {
         let encoded = payload.starts_with(MARKER).then(|| Encoded::decode(payload.slice(MARKER.len()..)))?;
-        Some(encoded.ok().and_then(Self::of).ok_or_else(|| Failure::bad_request("malformed request for a key")))
+        Some(encoded.ok().and_then(Self::of).ok_or_else(|| Error::invalid_request("malformed request for a key")))
     }
 
     fn of(encoded: Encoded) -> Option<Self> {
@@ -175,7 +175,7 @@ impl Rpc for Box<RegisterRequest> {
         ClientReply { metadata, ..Default::default() }
     }
 
-    fn decode(reply: ClientReply) -> Result<RegisterReply, Failure> {
+    fn decode(reply: ClientReply) -> Result<RegisterReply, Error> {
         if let Some((kind, text)) = reply.metadata.split_first() {
             let text = String::from_utf8_lossy(text).into_owned();
             return Ok(RegisterReply::Inapplicable(match kind {

@@ -268,7 +268,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
 async fn group_status<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<GroupStatus, Failure> {
     match client.metadata(&Request::Status, timeout).await? {
         Answer::Status(status) => Ok(*status),
-        _ => Err(malformed()),
+        _ => Err(malformed().into()),
     }
 }
 

@@ -82,7 +82,7 @@ impl<W: ClusterWorld> Client<W> {
         let replied = if self.options != WriteOptions::default() {
             let command =
                 RegisterCommand { condition, ..RegisterCommand::new(key.clone(), RegisterOperation::Write(value)) };
-            self.register(command, level, timeout).await.and_then(ChangeReply::of)
+            self.register(command, level, timeout).await.and_then(|reply| Ok(ChangeReply::of(reply)?))
         } else {
             let (level, timeout_micros, keyspace) = self.common(level, timeout);
             let (condition, shape) = (condition.map(|condition| condition.to_wire()), revision);

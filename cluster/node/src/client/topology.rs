@@ -28,7 +28,7 @@ impl<W: ClusterWorld> Client<W> {
                 let stale = is_stale || !all.is_empty();
                 let read = Request::Read { prefix: prefix.to_string(), after, stale };
                 let Answer::Documents { documents, .. } = self.metadata(&read, timeout).await? else {
-                    return Err(malformed());
+                    return Err(malformed().into());
                 };
                 let Some(last) = documents.keys().next_back().cloned() else { break };
                 all.extend(documents);

@@ -10,7 +10,7 @@ use engine::world::{Clock, Instant};
 
 use super::NodeContext;
 use crate::access::{AuditEvent, Caller, Credential, Need, Principals, Security};
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::world::{ClientId, ClusterWorld};
 
 /// See the module.
@@ -40,21 +40,21 @@ impl Access {
         }
     }
 
-    fn deny(&self, principal: String, (action, target): (&str, &str), failure: &Failure) {
+    fn deny(&self, principal: String, (action, target): (&str, &str), failure: &Error) {
         self.denials.fetch_add(1, Ordering::Relaxed);
-        let (action, target, outcome) = (action.to_string(), format!("{target:.255}"), failure.code().as_str());
+        let (action, target, outcome) = (action.to_string(), format!("{target:.255}"), failure.code.as_str());
         self.audit(|| AuditEvent { principal, action, target, outcome, is_denied: true });
     }
 
     /// Checks a permission. `action` names the request in the audit log.
-    pub(crate) fn authorize(&self, caller: &Caller, need: Need<'_>, action: &str) -> Result<(), Failure> {
+    pub(crate) fn authorize(&self, caller: &Caller, need: Need<'_>, action: &str) -> Result<(), Error> {
         caller.require(need).inspect_err(|failure| self.deny(caller.name().into(), (action, need.keyspace()), failure))
     }
 }
 
 impl<W: ClusterWorld> NodeContext<W> {
     /// Identifies a caller. `action` names the request in the audit log.
-    pub(crate) fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Failure> {
+    pub(crate) fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Error> {
         let Some(security) = self.access.security.get() else { return Ok(Caller::NODE) };
         let stored = || Some((self.confirmed_principals()?, self.coordinator.load().replica().guarded_time()));
         let caller = security.policy.authenticate(credential, stored);

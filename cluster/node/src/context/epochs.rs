@@ -15,7 +15,7 @@ use engine::world::{Clock, Instant};
 use super::{NodeContext, Target};
 use crate::coordinator::{Coordinator, Late, Tried};
 use crate::metrics::Metrics;
-use crate::outcome::{Completed, Failure, Level};
+use crate::outcome::{Error, Level, Reported};
 use crate::world::ClusterWorld;
 
 /// A request that can be attempted once in each epoch.
@@ -40,21 +40,21 @@ pub(crate) struct FollowUp<W: ClusterWorld> {
 
 /// The result of a request, its consistency report, and any work that remains.
 pub(crate) struct Outcome<T, W: ClusterWorld> {
-    pub(crate) completed: Completed<T>,
+    pub(crate) completed: Reported<T>,
     pub(crate) follow_up: Option<FollowUp<W>>,
 }
 
 impl<T, W: ClusterWorld> Outcome<T, W> {
     /// The outcome of a request that involved no quorum.
-    pub(crate) fn of(result: Result<T, Failure>) -> Self {
-        Self { completed: Completed { result, report: None }, follow_up: None }
+    pub(crate) fn of(result: Result<T, Error>) -> Self {
+        Self { completed: Reported { result, report: None }, follow_up: None }
     }
 
     pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Outcome<U, W> {
         self.and_then(|value| Ok(convert(value)))
     }
 
-    pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Failure>) -> Outcome<U, W> {
+    pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Error>) -> Outcome<U, W> {
         Outcome { completed: self.completed.and_then(convert), follow_up: self.follow_up }
     }
 }

@@ -16,7 +16,7 @@ use crate::cells::Former;
 use crate::coordinator::Coordinator;
 use crate::data_model::{DataModel, Provisional, Rules};
 use crate::metadata::{Conflict, Keyspaces, Kind};
-use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
+use crate::outcome::{Error, ErrorCode, Level};
 use crate::ring::{DATA_KEYSPACE, Placement, has_partitioner};
 use crate::world::ClusterWorld;
 
@@ -75,7 +75,7 @@ impl<W: ClusterWorld> Target<W> {
     }
 
     /// Like [`Target::rules`], but first waits for the schema version of the current epoch.
-    pub(crate) async fn current_rules(&self, context: &NodeContext<W>, deadline: Instant) -> Result<Rules, Failure> {
+    pub(crate) async fn current_rules(&self, context: &NodeContext<W>, deadline: Instant) -> Result<Rules, Error> {
         if self.model.as_ref().is_some_and(|model| model.has_schema_versions()) {
             context.wait_for_metadata(deadline).await?;
         }
@@ -111,7 +111,7 @@ impl<W: ClusterWorld> Coordinators<W> {
         base: &Coordinator<W>,
         catalog: Arc<Keyspaces>,
         (keyspace, replication): (u32, usize),
-    ) -> Result<Arc<Coordinator<W>>, Failure> {
+    ) -> Result<Arc<Coordinator<W>>, Error> {
         let (epoch, mut cached) =
             (base.placement().epoch(), self.cached.lock().unwrap_or_else(PoisonError::into_inner));
         if let Some(found) = cached.get_mut(&keyspace).filter(|found| found.coordinator.placement().epoch() == epoch)
@@ -125,14 +125,14 @@ impl<W: ClusterWorld> Coordinators<W> {
             Some((kind, registered, history)) => self.model(&kind, registered, history)?,
             None if has_partitioner(keyspace) => {
                 let reason = format!("{} has not learned of the keyspace yet; try again", base.node());
-                return Err(Failure::not_applied(FailureKind::Refused, reason));
+                return Err(Error::not_applied(ErrorCode::Unavailable, reason));
             }
             None => Arc::new(Provisional),
         };
         // The metadata group has validated the factor, so a mismatch means that this node is still replaying the log.
         let behind = |error| {
-            Failure::not_applied(
-                FailureKind::Refused,
+            Error::not_applied(
+                ErrorCode::Unavailable,
                 format!("{} is catching up with the metadata ({error}); try again", base.node()),
             )
         };
@@ -142,17 +142,17 @@ impl<W: ClusterWorld> Coordinators<W> {
         Ok(coordinator)
     }
 
-    fn model(&self, kind: &Kind, registered: Option<&str>, history: &[Former]) -> Result<Arc<dyn DataModel>, Failure> {
+    fn model(&self, kind: &Kind, registered: Option<&str>, history: &[Former]) -> Result<Arc<dyn DataModel>, Error> {
         (self.models)(kind, registered, history).ok_or_else(|| {
             let reason = format!("this build does not support the keyspace kind `{}`", registered.unwrap_or_default());
-            Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired)
+            Error::not_applied(ErrorCode::UpgradeRequired, reason)
         })
     }
 }
 
 impl<W: ClusterWorld> NodeContext<W> {
     /// Resolves a client request, waiting within its timeout for metadata that this node lacks.
-    pub(crate) async fn resolve(&self, route: Route) -> Result<Target<W>, Failure> {
+    pub(crate) async fn resolve(&self, route: Route) -> Result<Target<W>, Error> {
         let level = match route.level {
             Level::OF_KEYSPACE => None,
             level => Some(Level::from_wire(level).map_err(invalid_level)?),
@@ -173,10 +173,10 @@ impl<W: ClusterWorld> NodeContext<W> {
         Ok(Target { waited: target.waited + waited, ..target })
     }
 
-    async fn resolve_named(&self, route: Route, level: Option<Level>) -> Result<Target<W>, Failure> {
+    async fn resolve_named(&self, route: Route, level: Option<Level>) -> Result<Target<W>, Error> {
         let Some(group) = &self.group else {
             let reason = "a cluster with static membership has no named keyspaces";
-            return Err(Failure::bad_request(reason).with_code(ErrorCode::KeyspaceNotFound));
+            return Err(Error::invalid(ErrorCode::KeyspaceNotFound, reason));
         };
         let started = self.world.clock().now();
         let (keyspace, kind) = group.keyspace(&route.keyspace, route.caller, route.timeout).await?;
@@ -198,12 +198,12 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// Waits until this node has applied the metadata of the epoch in which it serves.
-    async fn wait_for_metadata(&self, deadline: Instant) -> Result<(), Failure> {
+    async fn wait_for_metadata(&self, deadline: Instant) -> Result<(), Error> {
         while !self.knows_epoch() {
             let now = self.world.clock().now();
             if now >= deadline {
                 let reason = "this node has not applied the metadata of the current epoch yet; try again";
-                return Err(Failure::not_applied(FailureKind::Refused, reason));
+                return Err(Error::not_applied(ErrorCode::Unavailable, reason));
             }
             self.world.clock().sleep_until(deadline.min(now + POLL)).await;
         }
@@ -218,7 +218,7 @@ impl<W: ClusterWorld> NodeContext<W> {
         &self,
         coordinator: &Coordinator<W>,
         deadline: Instant,
-    ) -> Result<Arc<Coordinator<W>>, Failure> {
+    ) -> Result<Arc<Coordinator<W>>, Error> {
         let placement = coordinator.placement();
         loop {
             // The epoch is read first, because another thread may advance it.
@@ -234,7 +234,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The coordinator of a placement's keyspace in the current epoch.
-    pub(super) fn successor(&self, placement: &Placement) -> Result<Arc<Coordinator<W>>, Failure> {
+    pub(super) fn successor(&self, placement: &Placement) -> Result<Arc<Coordinator<W>>, Error> {
         match placement.keyspace() {
             DATA_KEYSPACE => Ok(self.coordinator()),
             keyspace => self.coordinator_of(keyspace, placement.replication()),
@@ -242,14 +242,12 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The coordinator of a locally known keyspace, by name; the empty name is the default keyspace.
-    pub(crate) fn coordinator_of_name(&self, name: &str) -> Result<Arc<Coordinator<W>>, Failure> {
+    pub(crate) fn coordinator_of_name(&self, name: &str) -> Result<Arc<Coordinator<W>>, Error> {
         if name.is_empty() {
             return Ok(self.coordinator());
         }
-        let unknown = || {
-            Failure::bad_request(format!("keyspace `{name}` is unknown to this node"))
-                .with_code(ErrorCode::KeyspaceNotFound)
-        };
+        let unknown =
+            || Error::invalid(ErrorCode::KeyspaceNotFound, format!("keyspace `{name}` is unknown to this node"));
         let keyspaces = self.keyspaces();
         let keyspace = keyspaces.get(name).ok_or_else(unknown)?;
         self.coordinator_of(keyspace.id, keyspace.replication)
@@ -265,17 +263,17 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The coordinator of a keyspace in the current epoch. Fails if the keyspace was dropped.
-    pub(crate) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator<W>>, Failure> {
+    pub(crate) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator<W>>, Error> {
         let catalog = self.keyspaces();
         if keyspace <= DATA_KEYSPACE || self.group.is_none() || catalog.is_removed(keyspace) {
             let reason =
                 format!("the keyspace (id {keyspace}) was dropped or truncated after the coordinator looked it up");
-            return Err(Failure::not_applied(FailureKind::Refused, reason));
+            return Err(Error::not_applied(ErrorCode::Unavailable, reason));
         }
         self.of_keyspaces.get(&self.coordinator(), catalog, (keyspace, replication))
     }
 }
 
-fn invalid_level(error: impl ToString) -> Failure {
-    Failure::bad_request(error).with_code(ErrorCode::InvalidConsistencyLevel)
+fn invalid_level(error: impl ToString) -> Error {
+    Error::invalid(ErrorCode::InvalidConsistencyLevel, error)
 }

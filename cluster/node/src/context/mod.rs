@@ -22,7 +22,7 @@ use crate::coordinator::Coordinator;
 use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::metadata::{Group, Keyspaces};
 use crate::metrics::Metrics;
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::rpc::Exchanges;
 use crate::swim::DownNodes;
 use crate::wire::ClientReply;
@@ -111,7 +111,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// See [`Group::check_not_diverged`].
-    pub(crate) fn check_not_diverged(&self) -> Result<(), Failure> {
+    pub(crate) fn check_not_diverged(&self) -> Result<(), Error> {
         self.group.as_ref().map_or(Ok(()), Group::check_not_diverged)
     }
 
@@ -122,7 +122,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// Waits until this node has joined the cluster of its configured members. Returns the time waited.
-    pub(crate) async fn wait_for_cluster(&self, timeout: Duration) -> Result<Duration, Failure> {
+    pub(crate) async fn wait_for_cluster(&self, timeout: Duration) -> Result<Duration, Error> {
         let Some(group) = self.group.as_ref().filter(|group| group.placement().epoch() == 0) else {
             return Ok(Duration::ZERO);
         };
@@ -138,14 +138,14 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The failure of a node that has not joined a cluster.
-    pub(crate) fn no_cluster(&self) -> Failure {
+    pub(crate) fn no_cluster(&self) -> Error {
         let reason = self.group.as_ref().and_then(Group::waits_for).map_or_else(
             || {
 "this node is not a member of a cluster yet; a former member is readmitted automatically, a new node joins with \
                  `stormglass cluster add`, and only a new cluster needs `stormglass cluster init`".to_string() },
             |reason| reason.to_string(),
         );
-        Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::NoCluster)
+        Error::not_applied(ErrorCode::NoCluster, reason)
     }
 
     /// The timeout of a request that asks for this many microseconds; 0 selects the configured default.

@@ -21,10 +21,9 @@ use engine::world::{Clock, Instant};
 use super::fail_fast::{Wanted as Asked, in_vain};
 use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
 use super::vote_failures::{not_its_turn, refused, timed_out};
-use super::{
-    Completed, ConsistencyReport, Coordinator, Counted, Failure, FailureKind, LateWrite, Level, Said, Tried, majority,
-};
+use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Said, Tried, majority};
 use crate::metrics::Metrics;
+use crate::outcome::{Error, ErrorCode, Reported};
 use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer, Standing, Tally, Vote, Wanted};
 use crate::replica_set::Configuration;
 use crate::rpc::Exchange;
@@ -64,7 +63,7 @@ enum Round {
     Beaten,
     /// Too few responses; a request or reply may have been lost.
     Silence,
-    Failed(Failure),
+    Failed(Error),
     NewerEpoch(u64),
 }
 
@@ -104,8 +103,8 @@ impl Agreement {
     }
 
     /// Marks a failure as unknown if any proposal may have been accepted.
-    pub(crate) fn failed(&self, failure: Failure) -> Failure {
-        Failure { unknown: failure.unknown || self.pending.may_have_applied(), ..failure }
+    pub(crate) fn failed(&self, failure: Error) -> Error {
+        failure.unknown_if(self.pending.may_have_applied())
     }
 
     fn timeout(&self) -> Duration {
@@ -153,17 +152,17 @@ impl<W: ClusterWorld> Coordinator<W> {
             Round::Ended(Some(ended), late) => (Ok(ended), None, late.map(|late| *late)),
             Round::Ended(None, late) => {
                 let reason = "concurrent writes hide whether this write was applied; read the key to find out";
-                (Err(Failure::unknown(FailureKind::Refused, reason)), None, late.map(|late| *late))
+                (Err(Error::unknown(ErrorCode::Unavailable, reason)), None, late.map(|late| *late))
             }
             Round::Failed(failure) => (Err(agreement.failed(failure)), None, None),
             Round::NewerEpoch(epoch) => {
                 let reason = format!("the coordinator has not received epoch {epoch} yet; try again");
-                (Err(agreement.failed(Failure::not_applied(FailureKind::Refused, reason))), Some(epoch), None)
+                (Err(agreement.failed(Error::not_applied(ErrorCode::Unavailable, reason))), Some(epoch), None)
             }
             Round::Beaten | Round::Silence => unreachable!("another ballot follows these"),
         };
         report.took_micros = self.micros_since(agreement.started);
-        (Tried { completed: Completed { result, report: Some(report) }, newer_epoch }, late)
+        (Tried { completed: Reported { result, report: Some(report) }, newer_epoch }, late)
     }
 
     /// The node that should propose for a key instead of this one, while other nodes compete for it: the first of its replicas that has
@@ -200,7 +199,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let terms = (self.placement.epoch(), agreement.level);
         let Some(place) = self.queues.join(self.placement.keyspace(), &agreement.key, &pending, terms) else {
             let reason = format!("{WAITING_MAX} requests are waiting for this key; try again later");
-            return Round::Failed(Failure::not_applied(FailureKind::Overloaded, reason));
+            return Round::Failed(Error::not_applied(ErrorCode::Overloaded, reason));
         };
         let turn = tokio::select! {
             biased;
@@ -241,11 +240,11 @@ impl<W: ClusterWorld> Coordinator<W> {
         ConsistencyReport::new(self.node, agreement.level, asking.required, &asking.nodes)
     }
 
-    fn asking(&self, agreement: &mut Agreement) -> Result<Asking, Failure> {
+    fn asking(&self, agreement: &mut Agreement) -> Result<Asking, Error> {
         let Agreement { key, level, .. } = agreement;
         // Validate the level before raising it.
         let replication = self.placement.replication();
-        let asked = level.required(replication).map_err(Failure::bad_request)?;
+        let asked = level.required(replication).map_err(Error::invalid_request)?;
         if *level == Level::LocalQuorum || asked < majority(replication) {
             *level = Level::Quorum;
         }
@@ -422,7 +421,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         // A promise alone changes nothing.
         let proposer = &agreement.pending.state().proposer;
         let unknown = matches!(proposer.wanted, Wanted::Read) || proposer.may_have_applied();
-        Err(Round::Failed(Failure { unknown, ..failure }))
+        Err(Round::Failed(Error::not_applied(failure.code, failure.message).unknown_if(unknown)))
     }
 
     /// Handles the next reply; `false` on timeout.

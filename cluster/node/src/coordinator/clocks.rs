@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use engine::world::{Clock, Instant, WallTime};
 
-use super::{Coordinator, Failure, FailureKind};
-use crate::outcome::ErrorCode;
+use super::Coordinator;
+use crate::outcome::{Error, ErrorCode};
 use crate::versioning::{ClockWatch, Expires, Readings, Stamp, Standing, has_expired};
 use crate::wire::{self, Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
@@ -31,12 +31,12 @@ const RECENT: Duration = Duration::from_secs(1);
 
 impl<W: ClusterWorld> Coordinator<W> {
     /// Fails if this node's clock disagrees with the majority.
-    pub(super) fn check_clock(&self) -> Result<(), Failure> {
+    pub(super) fn check_clock(&self) -> Result<(), Error> {
         if self.is_out_of_step() { Err(self.out_of_step()) } else { Ok(()) }
     }
 
     /// Like `check_clock`, but first waits for enough samples.
-    pub(super) async fn know_clock(&self, deadline: Instant) -> Result<(), Failure> {
+    pub(super) async fn know_clock(&self, deadline: Instant) -> Result<(), Error> {
         match self.standing() {
             Standing::InStep => Ok(()),
             Standing::OutOfStep => Err(self.out_of_step()),
@@ -58,13 +58,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         self.with_watch(|watch, now, guarded| watch.as_most_say(now, guarded).min(guarded))
     }
 
-    fn out_of_step(&self) -> Failure {
+    fn out_of_step(&self) -> Error {
         let reason = format!(
             "the clock of {} differs from most other nodes by more than half of max_clock_offset; use another \
              node, and correct this node's clock",
             self.node
         );
-        Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::ClockSkew)
+        Error::not_applied(ErrorCode::ClockSkew, reason)
     }
 
     /// Whether this node's clock agrees with the majority.
@@ -134,7 +134,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         })
     }
 
-    async fn probe_clocks(&self, deadline: Instant) -> Result<(), Failure> {
+    async fn probe_clocks(&self, deadline: Instant) -> Result<(), Error> {
         let clock = self.world.clock();
         // All waiters share one probe.
         let _probing = tokio::select! {
@@ -181,13 +181,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    fn unheard(&self) -> Failure {
+    fn unheard(&self) -> Error {
         let reason = format!(
             "too few nodes respond to verify the clock of {}, so the write might not be the newest; try again, \
              lower the consistency level, or use another node",
             self.node
         );
-        Failure::not_applied(FailureKind::Timeout, reason)
+        Error::not_applied(ErrorCode::Timeout, reason)
     }
 
     fn standing(&self) -> Standing {

@@ -9,8 +9,9 @@ use engine::world::{Clock, Instant};
 use super::fail_fast::{Wanted, in_vain};
 use super::read::{ReadOperation, ReadStep};
 use super::write::{WriteAnswer, WriteOperation};
-use super::{Completed, ConsistencyReport, Coordinator, Failure, Level, NewWrite, Said, Tried};
+use super::{ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
 use crate::metrics::Metrics;
+use crate::outcome::{Error, Reported};
 use crate::replica::Origin;
 use crate::rpc::Exchange;
 use crate::versioning::{ReadRow, Stamp};
@@ -96,7 +97,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         operation: &mut WriteOperation,
         exchange: &mut Exchange,
         write: &NewWrite,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), Error> {
         let NewWrite { stamp, started, timeout, .. } = *write;
         let asked: Vec<NodeId> = operation.report.answers.keys().copied().collect();
         let put = ReplicaPut { key: write.key.clone(), row: write.row.clone(), origin: Origin::New.to_wire() };
@@ -165,14 +166,14 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut late = LateAnswers { operation, exchange, key, deadline: started + timeout };
         let result = self.drive_read(&mut late, started).await;
         late.operation.report.took_micros = self.micros_since(started);
-        let completed = Completed { result, report: Some(late.operation.report.clone()) };
+        let completed = Reported { result, report: Some(late.operation.report.clone()) };
         let unfinished =
             completed.result.is_ok() && (late.operation.awaits_answers() || !late.operation.stale().is_empty());
         let tried = Tried { completed, newer_epoch: late.operation.newer_epoch };
         (tried, unfinished.then_some(late))
     }
 
-    async fn drive_read(&self, read: &mut LateAnswers, started: Instant) -> Result<Option<ReadRow>, Failure> {
+    async fn drive_read(&self, read: &mut LateAnswers, started: Instant) -> Result<Option<ReadRow>, Error> {
         let deadline = self.world.clock().sleep_until(read.deadline);
         tokio::pin!(deadline);
         let mut write_back: Option<(Exchange, Stamp)> = None;

@@ -7,7 +7,8 @@
 use std::collections::BTreeSet;
 
 use super::write::join;
-use super::{ConsistencyReport, Counted, Failure, FailureKind, Said};
+use super::{ConsistencyReport, Counted, Said};
+use crate::outcome::{Error, ErrorCode};
 use crate::world::NodeId;
 
 /// The kind of operation.
@@ -23,7 +24,7 @@ pub(super) fn in_vain(
     counted: &Counted,
     wanted: Wanted,
     gone: &BTreeSet<NodeId>,
-) -> Option<Failure> {
+) -> Option<Error> {
     if gone.is_empty() {
         return None;
     }
@@ -36,7 +37,7 @@ pub(super) fn in_vain(
             Wanted::Read => counted.is_read(is_there, required),
             Wanted::Write => quorum.is_written(&there, required),
         };
-        return (!has_chance).then(|| Failure::not_applied(FailureKind::Refused, counted.transfer_obstacle()));
+        return (!has_chance).then(|| Error::not_applied(ErrorCode::Unavailable, counted.transfer_obstacle()));
     }
     let asked: Vec<NodeId> = report.answers.keys().copied().filter(|node| counted.counts(*node)).collect();
     let replicas = asked.len();
@@ -58,7 +59,7 @@ pub(super) fn in_vain(
         "{required} of {replicas} replicas are required, but {gone} cannot be reached; try again later, or lower \
          the consistency level"
     );
-    Some(Failure::not_applied(FailureKind::Refused, reason))
+    Some(Error::not_applied(ErrorCode::Unavailable, reason))
 }
 
 #[cfg(test)]
@@ -73,7 +74,7 @@ mod tests {
         let mut report = ConsistencyReport::new(NodeId(1), level, level.required(3).unwrap(), &nodes);
         let gone = gone.iter().copied().map(NodeId).collect();
         let failure = in_vain(&mut report, &configuration.into(), Wanted::Write, &gone);
-        assert!(failure.as_ref().is_none_or(|failure| !failure.unknown));
+        assert!(failure.as_ref().is_none_or(|failure| !failure.is_unknown()));
         failure.is_some()
     }
 

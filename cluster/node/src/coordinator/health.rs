@@ -88,7 +88,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         // Like a write at `quorum`, wait for a majority to confirm the clock.
         let needs_confirmation = obstacles.general.is_empty() && self.placement.replication() > 1;
         let clock = if needs_confirmation { self.know_clock(deadline).await } else { self.check_clock() };
-        obstacles.general.extend(clock.err().map(|failure| failure.message().to_string()));
+        obstacles.general.extend(clock.err().map(|failure| failure.message));
         obstacles
     }
 

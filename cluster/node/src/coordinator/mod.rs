@@ -40,7 +40,7 @@ use engine::world::{Clock, Instant, Tasks, WallTime, linger};
 use crate::data_model::DataModel;
 use crate::limits;
 use crate::metrics::Metrics;
-use crate::outcome::ErrorCode;
+use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Replica, is_point_read, serve_replica};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
@@ -72,26 +72,24 @@ const LOCAL_READ_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The result of an operation's attempt in one epoch.
 pub(crate) struct Tried<T> {
-    pub(crate) completed: Completed<T>,
+    pub(crate) completed: Reported<T>,
     /// A newer epoch reported by a replica. The operation is retried there, and this attempt's responses are discarded.
     pub(crate) newer_epoch: Option<u64>,
 }
 
 impl<T> Tried<T> {
-    pub(crate) fn refused(failure: Failure) -> Self {
-        Self { completed: Completed { result: Err(failure), report: None }, newer_epoch: None }
+    pub(crate) fn refused(failure: Error) -> Self {
+        Self { completed: Reported { result: Err(failure), report: None }, newer_epoch: None }
     }
 
     /// Marks a failure as unknown if an earlier step may have stored the write.
     pub(crate) fn unknown_if(mut self, may_be_stored: bool) -> Self {
-        if let Err(failure) = &mut self.completed.result {
-            failure.unknown |= may_be_stored;
-        }
+        self.completed.result = self.completed.result.map_err(|error| error.unknown_if(may_be_stored));
         self
     }
 
-    fn given_up(failure: Failure, report: ConsistencyReport) -> Self {
-        Self { completed: Completed { result: Err(failure), report: Some(report) }, newer_epoch: None }
+    fn given_up(failure: Error, report: ConsistencyReport) -> Self {
+        Self { completed: Reported { result: Err(failure), report: Some(report) }, newer_epoch: None }
     }
 }
 
@@ -227,7 +225,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         level: Level,
         timeout: Duration,
         token: Option<Stamp>,
-    ) -> Result<NewWrite, Failure> {
+    ) -> Result<NewWrite, Error> {
         if let Some(value) = &value {
             limits::check_value(value)?;
         }
@@ -270,7 +268,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             return (Tried::given_up(failure, report), None);
         }
         if !counted.quorum().is_fenced(|_| true, required) {
-            let failure = Failure::not_applied(FailureKind::Refused, counted.transfer_obstacle());
+            let failure = Error::not_applied(ErrorCode::Unavailable, counted.transfer_obstacle());
             return (Tried::given_up(failure, report), None);
         }
         let (mut operation, mut exchange) = (write::WriteOperation::new(report, counted), self.exchanges.open());
@@ -279,12 +277,12 @@ impl<W: ClusterWorld> Coordinator<W> {
         let newer_epoch = operation.newer_epoch;
         let mut report = operation.report;
         report.took_micros = self.micros_since(write.started);
-        let completed = Completed { result: result.map(|()| write.stamp), report: Some(report) };
+        let completed = Reported { result: result.map(|()| write.stamp), report: Some(report) };
         (Tried { completed, newer_epoch }, late)
     }
 
     /// The replicas of a key that count, and how many of them must answer.
-    fn replicas(&self, key: &[u8], level: Level) -> Result<(Cow<'_, [NodeId]>, usize), Failure> {
+    fn replicas(&self, key: &[u8], level: Level) -> Result<(Cow<'_, [NodeId]>, usize), Error> {
         limits::check_key(key)?;
         self.replica.model().check_key(key, false)?;
         let replicas = self.placement.replicas(self.placement.partition_of(key));
@@ -292,7 +290,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     /// The nodes to contact, the number of responses required, and the replicas that count.
-    fn plan(&self, key: &[u8], level: Level) -> Result<(Cow<'_, [NodeId]>, usize, Counted), Failure> {
+    fn plan(&self, key: &[u8], level: Level) -> Result<(Cow<'_, [NodeId]>, usize, Counted), Error> {
         let (_, required) = self.replicas(key, level)?;
         let partition = self.placement.partition_of(key);
         let counted = Counted::of(&self.placement, partition, level, self.node)?;
@@ -337,15 +335,15 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     /// Issues a stamp for a new write. The caller must have checked that the clock can be trusted.
-    fn stamp(&self, floor: Option<Stamp>) -> Result<Stamp, Failure> {
+    fn stamp(&self, floor: Option<Stamp>) -> Result<Stamp, Error> {
         self.stamp_at(|| self.replica.guarded_time(), floor)
     }
 
-    fn stamp_at(&self, time: impl FnOnce() -> WallTime, floor: Option<Stamp>) -> Result<Stamp, Failure> {
+    fn stamp_at(&self, time: impl FnOnce() -> WallTime, floor: Option<Stamp>) -> Result<Stamp, Error> {
         let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
         let wall = time();
         clock.forget_future(wall);
-        clock.next(wall, floor).map_err(|error| Failure::not_applied(FailureKind::Refused, error.to_string()))
+        clock.next(wall, floor).map_err(|error| Error::not_applied(ErrorCode::Unavailable, error.to_string()))
     }
 
     /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.
@@ -424,8 +422,8 @@ mod tests {
 
     #[test]
     fn a_write_that_was_sent_in_an_older_epoch_is_never_called_not_applied() {
-        let refused = || Tried::<()>::refused(Failure::not_applied(FailureKind::Overloaded, "overloaded"));
-        assert!(!refused().unknown_if(false).completed.result.unwrap_err().unknown);
-        assert!(refused().unknown_if(true).completed.result.unwrap_err().unknown);
+        let refused = || Tried::<()>::refused(Error::not_applied(ErrorCode::Overloaded, "overloaded"));
+        assert!(!refused().unknown_if(false).completed.result.unwrap_err().is_unknown());
+        assert!(refused().unknown_if(true).completed.result.unwrap_err().is_unknown());
     }
 }

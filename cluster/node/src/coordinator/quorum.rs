@@ -11,8 +11,8 @@
 
 use std::borrow::Cow;
 
-use super::{Failure, FailureKind, Level, majority};
-use crate::outcome::ErrorCode;
+use super::{Level, majority};
+use crate::outcome::{Error, ErrorCode};
 use crate::replica_set::Configuration;
 use crate::ring::{PartitionId, Placement};
 use crate::world::NodeId;
@@ -33,12 +33,7 @@ impl From<Configuration> for Counted {
 
 impl Counted {
     /// The replicas of a partition that count at `level` when `node` coordinates.
-    pub(super) fn of(
-        placement: &Placement,
-        partition: PartitionId,
-        level: Level,
-        node: NodeId,
-    ) -> Result<Self, Failure> {
+    pub(super) fn of(placement: &Placement, partition: PartitionId, level: Level, node: NodeId) -> Result<Self, Error> {
         let all = placement.configuration(partition).with_next_quorum(|size| level.required(size).unwrap_or(size));
         if level != Level::LocalQuorum || all.is_all_local(|other| placement.is_near(other, node)) {
             return Ok(all.into());
@@ -89,9 +84,9 @@ pub(crate) fn wanted<'r>(
     replicas: &'r [NodeId],
     level: Level,
     node: NodeId,
-) -> Result<(Cow<'r, [NodeId]>, usize), Failure> {
+) -> Result<(Cow<'r, [NodeId]>, usize), Error> {
     if level != Level::LocalQuorum {
-        let invalid = |error| Failure::bad_request(error).with_code(ErrorCode::InvalidConsistencyLevel);
+        let invalid = |error| Error::invalid(ErrorCode::InvalidConsistencyLevel, error);
         return Ok((replicas.into(), level.required(replicas.len()).map_err(invalid)?));
     }
     let near: Vec<NodeId> = replicas.iter().copied().filter(|other| placement.is_near(*other, node)).collect();
@@ -102,7 +97,7 @@ pub(crate) fn wanted<'r>(
     Ok((near.into(), required))
 }
 
-fn no_replica(placement: &Placement, node: NodeId) -> Failure {
+fn no_replica(placement: &Placement, node: NodeId) -> Error {
     let centre = match placement.data_centre_of(node) {
         "" => "among the nodes without a zone".to_string(),
         centre => format!("in data centre {centre}"),
@@ -110,7 +105,7 @@ fn no_replica(placement: &Placement, node: NodeId) -> Failure {
     let reason = format!(
         "no replica is {centre}, where {node} is; use a node in a data centre that has a replica, or use quorum"
     );
-    Failure::not_applied(FailureKind::Refused, reason)
+    Error::not_applied(ErrorCode::Unavailable, reason)
 }
 
 #[cfg(test)]
@@ -147,7 +142,11 @@ mod tests {
         let held = placement.replicas(PartitionId(0))[0];
         let elsewhere = NodeId(if held.0 <= 3 { 4 } else { 1 });
         let refused = Counted::of(&placement, PartitionId(0), Level::LocalQuorum, elsewhere).unwrap_err();
-        assert!(!refused.unknown && refused.reason.contains("no replica is in data centre"), "{}", refused.reason);
+        assert!(
+            !refused.is_unknown() && refused.message.contains("no replica is in data centre"),
+            "{}",
+            refused.message
+        );
         assert_eq!(wanted(&placement, &[held], Level::LocalQuorum, held).unwrap(), (vec![held].into(), 1));
         assert!(wanted(&placement, &[held], Level::LocalQuorum, elsewhere).is_err());
     }
@@ -184,6 +183,6 @@ mod tests {
             in_vain(&mut report, &counted, Wanted::Write, &gone.iter().copied().map(NodeId).collect())
         };
         assert_eq!(refused(&[3, 4, 5, 6]), None);
-        assert!(refused(&[2, 3]).unwrap().reason.starts_with("2 of 3 replicas are required, but n2, n3 cannot"));
+        assert!(refused(&[2, 3]).unwrap().message.starts_with("2 of 3 replicas are required, but n2, n3 cannot"));
     }
 }

@@ -13,7 +13,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::write::join;
-use super::{ConsistencyReport, Counted, Failure, FailureKind, Said, majority};
+use super::{ConsistencyReport, Counted, Said, majority};
+use crate::outcome::{Error, ErrorCode};
 use crate::versioning::{Merged, ReadRow, Stamp, covers, merge};
 use crate::world::NodeId;
 
@@ -25,7 +26,7 @@ pub(super) enum ReadStep {
     /// Return this.
     Answer(Option<ReadRow>),
     /// Return this error.
-    Fail(Failure),
+    Fail(Error),
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -229,7 +230,7 @@ impl ReadOperation {
         self.phase = Phase::Decided;
         let (required, refused) = (self.must_hold(), join(&self.not_stored.iter().copied().collect::<Vec<_>>()));
         let reason = format!("the newest version must be on {required} replicas, but {refused} cannot store it");
-        Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)))
+        Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason)))
     }
 
     fn confirmed(&mut self) -> Option<ReadStep> {
@@ -260,7 +261,7 @@ impl ReadOperation {
         }
         self.phase = Phase::Decided;
         if can_still_answer >= self.report.required && !self.is_read() {
-            return Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, self.counted.transfer_obstacle())));
+            return Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, self.counted.transfer_obstacle())));
         }
         if can_still_answer >= self.report.required {
             let others = join(&self.refused.keys().copied().collect::<Vec<_>>());
@@ -268,7 +269,7 @@ impl ReadOperation {
                 "no responding replica has the version that this session has seen, and {others} rejected the read; \
                  try again, or read without a session"
             );
-            return Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)));
+            return Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason)));
         }
         let refusals = self.refused.iter().map(|(node, reason)| super::refusal_by(*node, reason));
         let filling = self.held.keys().filter(|node| !self.counted.serves(**node));
@@ -277,11 +278,11 @@ impl ReadOperation {
         let required = self.report.required;
         let reason =
             format!("only {can_still_answer} of {required} required replicas can respond; {}", reasons.join("; "));
-        Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)))
+        Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason)))
     }
 
     /// Fails the read with a timeout.
-    pub(super) fn on_deadline(&mut self) -> Failure {
+    pub(super) fn on_deadline(&mut self) -> Error {
         let reason = match self.phase {
             Phase::WritingBack => format!(
                 "read repair timed out: the newest version is on {} of the {} replicas that must store it before \
@@ -297,7 +298,7 @@ impl ReadOperation {
                 }
                 if answered >= self.report.required {
                     self.phase = Phase::Decided;
-                    return Failure::unknown(FailureKind::Timeout, self.counted.transfer_obstacle());
+                    return Error::unknown(ErrorCode::Timeout, self.counted.transfer_obstacle());
                 }
                 format!(
                     "timed out: {answered} of {} replicas responded, no response from {silent}",
@@ -306,23 +307,23 @@ impl ReadOperation {
             }
         };
         self.phase = Phase::Decided;
-        Failure::unknown(FailureKind::Timeout, format!("{reason}; try again, or lower the consistency level"))
+        Error::unknown(ErrorCode::Timeout, format!("{reason}; try again, or lower the consistency level"))
     }
 
-    fn not_recent(&mut self, silent: &str) -> Failure {
+    fn not_recent(&mut self, silent: &str) -> Error {
         self.phase = Phase::Decided;
         let reason = format!(
             "no response from {silent}, and no other replica has the version that this session has seen; try again"
         );
-        Failure::unknown(FailureKind::Timeout, reason)
+        Error::unknown(ErrorCode::Timeout, reason)
     }
 
     /// Aborts the attempt because a replica is in a newer epoch, where these responses do not count.
-    pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Failure {
+    pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Error {
         self.phase = Phase::Decided;
         self.newer_epoch = Some(epoch);
         let reason = format!("the coordinator has not received epoch {epoch} yet; try again");
-        Failure::not_applied(FailureKind::Refused, reason)
+        Error::not_applied(ErrorCode::Unavailable, reason)
     }
 
     fn must_hold(&self) -> usize {
@@ -447,7 +448,7 @@ mod tests {
         let mut refused = operation(3, Level::ONE).after(seen);
         assert_eq!((1..3).find_map(|node| refused.on_answer(NodeId(node), Ok(Some(held(5))), 1)), None);
         let last = refused.on_answer(NodeId(3), Err("no".to_string()), 1);
-        assert!(matches!(last, Some(ReadStep::Fail(failure)) if !failure.unknown));
+        assert!(matches!(last, Some(ReadStep::Fail(failure)) if !failure.is_unknown()));
     }
 
     #[test]
@@ -463,7 +464,7 @@ mod tests {
         assert_eq!(read.on_answer(NodeId(1), Err("poisoned".to_string()), 1), None);
         let step = read.on_answer(NodeId(2), Err("poisoned".to_string()), 1);
         assert!(
-            matches!(step, Some(ReadStep::Fail(failure)) if !failure.unknown && failure.reason.contains("n1: poisoned"))
+            matches!(step, Some(ReadStep::Fail(failure)) if !failure.is_unknown() && failure.message.contains("n1: poisoned"))
         );
     }
 
@@ -473,7 +474,7 @@ mod tests {
         read.on_answer(NodeId(1), Ok(Some(held(5))), 1);
         read.on_answer(NodeId(2), Ok(Some(held(9))), 2);
         assert_eq!(read.on_not_stored(NodeId(1)), None);
-        assert!(matches!(read.on_not_stored(NodeId(3)), Some(ReadStep::Fail(failure)) if !failure.unknown));
+        assert!(matches!(read.on_not_stored(NodeId(3)), Some(ReadStep::Fail(failure)) if !failure.is_unknown()));
     }
 
     #[test]

@@ -11,8 +11,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use prost::Message;
 
-use super::{Coordinator, Failure, FailureKind};
+use super::Coordinator;
 use crate::metrics::Metrics;
+use crate::outcome::{Error, ErrorCode};
 use crate::repair::{Pass, Tree};
 use crate::replica::{Compared, Refusal};
 use crate::ring::PartitionId;
@@ -183,7 +184,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             pass.sent_bytes += body.encoded_len() as u64;
             reply = self.ask_one(other, &body, PATIENCE).await;
             let is_overloaded = |reply: &ReplicaReply| {
-                reply.refused.clone().is_some_and(|refused| Failure::from_wire(refused).kind == FailureKind::Overloaded)
+                reply.refused.clone().is_some_and(|refused| Error::from_wire(refused).code == ErrorCode::Overloaded)
             };
             if reply.as_ref().is_some_and(|reply| !is_overloaded(reply)) {
                 break;

@@ -22,8 +22,9 @@ use engine::world::{Clock, Instant};
 use super::quorum::wanted;
 use super::read::ReadOperation;
 use super::scan_quorum::Through;
-use super::{Agreement, Completed, Coordinator, Failure, FailureKind, Level, Tried, majority};
+use super::{Agreement, Coordinator, Level, Tried, majority};
 use crate::limits::MAX_SCAN_ROWS;
+use crate::outcome::{Error, ErrorCode, Reported};
 use crate::register::{Ended, Wanted};
 use crate::replica::PAGE_BYTES;
 use crate::rpc::together;
@@ -114,7 +115,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     pub(crate) async fn scan(&self, listing: &Listing, level: Level, timeout: Duration) -> Tried<Listed> {
         let mut newer_epoch = None;
         let result = self.scan_in_epoch(listing, level, timeout, &mut newer_epoch).await;
-        Tried { completed: Completed { result, report: None }, newer_epoch }
+        Tried { completed: Reported { result, report: None }, newer_epoch }
     }
 
     async fn scan_in_epoch(
@@ -123,10 +124,12 @@ impl<W: ClusterWorld> Coordinator<W> {
         level: Level,
         timeout: Duration,
         newer_epoch: &mut Option<u64>,
-    ) -> Result<Listed, Failure> {
+    ) -> Result<Listed, Error> {
         let limit = listing.limit;
         if limit == 0 || limit > MAX_SCAN_ROWS {
-            return Err(Failure::bad_request(format!("invalid page size {limit}: expected 1 to {MAX_SCAN_ROWS} rows")));
+            return Err(Error::invalid_request(format!(
+                "invalid page size {limit}: expected 1 to {MAX_SCAN_ROWS} rows"
+            )));
         }
         let replication = self.placement.replication();
         let is_lower =
@@ -180,7 +183,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         keys: &[Bytes],
         (level, deadline): (Level, Instant),
         newer_epoch: &mut Option<u64>,
-    ) -> Result<Vec<Option<Tagged>>, Failure> {
+    ) -> Result<Vec<Option<Tagged>>, Error> {
         let terms = || (level, deadline.saturating_since(self.world.clock().now()));
         let read = |key| Box::pin(async move { self.read_again(listing, key, terms(), &mut None).await });
         let reads = together(keys.iter().map(read).collect()).await;
@@ -202,7 +205,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         key: &Bytes,
         (level, timeout): (Level, Duration),
         newer_epoch: &mut Option<u64>,
-    ) -> Result<Option<Tagged>, Failure> {
+    ) -> Result<Option<Tagged>, Error> {
         let key = key.clone();
         Ok(if listing.is_agreed {
             let mut reading = Agreement::new(key, Wanted::Read, level, (self.world.clock().now(), timeout));
@@ -228,7 +231,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         through: Through<'_>,
         timeout: Duration,
         newer_epoch: &mut Option<u64>,
-    ) -> Result<BTreeMap<NodeId, NodePage>, Failure> {
+    ) -> Result<BTreeMap<NodeId, NodePage>, Error> {
         let mut exchange = self.exchanges.open();
         let is_asked = |node: &NodeId| through.level != Level::LocalQuorum || self.placement.is_near(*node, self.node);
         let members: Vec<NodeId> = self.placement.members().iter().copied().filter(is_asked).collect();
@@ -246,13 +249,13 @@ impl<W: ClusterWorld> Coordinator<W> {
                     let silent = super::write::join(&silent);
                     let reason = format!("timed out waiting for a page from {silent}, which some keys need for a \
                         quorum; try a lower consistency level");
-                    return Err(Failure::unknown(FailureKind::Timeout, reason));
+                    return Err(Error::unknown(ErrorCode::Timeout, reason));
                 }
             };
             if reply.newer_epoch > self.placement.epoch() {
                 *newer_epoch = Some(reply.newer_epoch);
                 let reason = format!("the coordinator has not received epoch {} yet; try again", reply.newer_epoch);
-                return Err(Failure::not_applied(FailureKind::Refused, reason));
+                return Err(Error::not_applied(ErrorCode::Unavailable, reason));
             }
             heard.hear(node, decode_page(reply));
             if covers(through, &heard.pages) {

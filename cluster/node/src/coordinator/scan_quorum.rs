@@ -7,9 +7,10 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use super::Level;
 use super::quorum::{Counted, wanted};
 use super::read::ReadOperation;
-use super::{Failure, FailureKind, Level};
+use crate::outcome::{Error, ErrorCode};
 use crate::ring::{PartitionId, Placement};
 use crate::world::NodeId;
 
@@ -29,13 +30,13 @@ impl Through<'_> {
     }
 
     /// The failure of a read that has no quorum after all nodes responded. Lists their refusals and any pending sources.
-    pub(crate) fn refusal(self, refused: &BTreeMap<NodeId, String>) -> Failure {
+    pub(crate) fn refusal(self, refused: &BTreeMap<NodeId, String>) -> Error {
         let pending = self.placement.all().find(|partition| self.placement.has_backlog(*partition));
         let pending =
             pending.map(|partition| Counted::from(self.placement.configuration(partition)).transfer_obstacle());
         let reasons: Vec<String> =
             refused.iter().map(|(node, reason)| super::refusal_by(*node, reason)).chain(pending).collect();
-        Failure::not_applied(FailureKind::Refused, reasons.join("; "))
+        Error::not_applied(ErrorCode::Unavailable, reasons.join("; "))
     }
 
     /// Whether enough replicas of a partition are among those that have sent a page.

@@ -12,23 +12,24 @@
 use bytes::Bytes;
 use engine::world::Clock;
 
-use super::{Coordinator, Failure, FailureKind, Level, NewWrite};
+use super::{Coordinator, Level, NewWrite};
 use crate::Feature;
+use crate::outcome::{Error, ErrorCode};
 use crate::versioning::Row;
 use crate::wire::{Body, ReplicaUpdate};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Why a write was not begun.
 pub(crate) struct NotBegun {
-    pub(crate) failure: Failure,
+    pub(crate) failure: Error,
     /// A newer epoch reported by a replica, in which the write is retried.
     pub(crate) newer_epoch: Option<u64>,
     /// A replica that may have applied the update. No other may be asked.
     pub(crate) pinned: Option<NodeId>,
 }
 
-impl From<Failure> for NotBegun {
-    fn from(failure: Failure) -> Self {
+impl From<Error> for NotBegun {
+    fn from(failure: Error) -> Self {
         Self { failure, newer_epoch: None, pinned: None }
     }
 }
@@ -36,7 +37,7 @@ impl From<Failure> for NotBegun {
 impl<W: ClusterWorld> Coordinator<W> {
     /// The hybrid time of a new write. It is kept across epochs, so that a replica recognizes a retry. A fast clock is corrected:
     /// the other replicas would refuse the key's row until its time had come.
-    pub(crate) fn time_of_update(&self) -> Result<u64, Failure> {
+    pub(crate) fn time_of_update(&self) -> Result<u64, Error> {
         Ok(self.stamp_at(|| self.time_not_ahead(), None)?.time)
     }
 
@@ -65,32 +66,31 @@ impl<W: ClusterWorld> Coordinator<W> {
                 self.last_replies.forget(node);
                 let reason =
                     format!("timed out waiting for {node}; read the key to find out whether the write was applied");
-                return Err(Failure::unknown(FailureKind::Timeout, reason).into());
+                return Err(Error::unknown(ErrorCode::Timeout, reason).into());
             };
             if reply.newer_epoch > self.placement.epoch() {
                 // Before cluster version 3, a replica may report the newer epoch although it has applied the update.
                 let pinned = pinned.or((!self.placement.supports(Feature::ReportedSiblingUpdates)).then_some(node));
                 let reason = format!("the coordinator has not received epoch {} yet", reply.newer_epoch);
-                let failure = Failure { unknown: pinned.is_some(), kind: FailureKind::Refused, reason };
+                let failure = Error::not_applied(ErrorCode::Unavailable, reason).unknown_if(pinned.is_some());
                 return Err(NotBegun { failure, newer_epoch: Some(reply.newer_epoch), pinned });
             }
             if let Some(refusal) = reply.refused {
-                let failure = Failure::from_wire(refusal);
-                if failure.unknown {
+                let failure = Error::from_wire(refusal);
+                if failure.is_unknown() {
                     return Err(failure.into());
                 }
-                refused.push(format!("{node}: {}", failure.message()));
+                refused.push(format!("{node}: {}", failure.message));
                 // Another replica may hold fewer siblings, so the others are still asked.
-                invalid = invalid.or(Some(failure).filter(|failure| failure.code().is_caller_error()));
+                invalid = invalid.or(Some(failure).filter(|failure| failure.code.is_caller_error()));
                 continue;
             }
             let row = reply.row.unwrap_or_default();
-            let stamp = Row::decode(row.clone())
-                .map_err(|error| Failure::unknown(FailureKind::Other, error.to_string()))?
-                .stamp;
+            let stamp =
+                Row::decode(row.clone()).map_err(|error| Error::unknown(ErrorCode::Internal, error.to_string()))?.stamp;
             return Ok(NewWrite { key, row, stamp, level, started, timeout, merges: true });
         }
         let reason = if refused.is_empty() { "no replica can be reached".to_string() } else { refused.join("; ") };
-        Err(invalid.unwrap_or_else(|| Failure::not_applied(FailureKind::Refused, reason)).into())
+        Err(invalid.unwrap_or_else(|| Error::not_applied(ErrorCode::Unavailable, reason)).into())
     }
 }

@@ -2,15 +2,16 @@
 //! A response is not always a vote: a replica may refuse, disagree with the others, or have promised a higher ballot.
 
 use super::write::join;
-use super::{ConsistencyReport, Failure, FailureKind, Said, refusal_by};
+use super::{ConsistencyReport, Said, refusal_by};
+use crate::outcome::{Error, ErrorCode};
 use crate::world::NodeId;
 
-pub(super) fn not_its_turn() -> Failure {
+pub(super) fn not_its_turn() -> Error {
     let reason = "timed out competing with other proposers for this key; try again";
-    Failure::not_applied(FailureKind::Timeout, reason)
+    Error::not_applied(ErrorCode::Timeout, reason)
 }
 
-pub(super) fn timed_out(report: &ConsistencyReport) -> Failure {
+pub(super) fn timed_out(report: &ConsistencyReport) -> Error {
     let (required, silent) = (report.required, report.silent());
     let answered = report.answers.values().filter(|answer| answer.has_answered()).count();
     let mut reason = match answered < required {
@@ -24,13 +25,13 @@ pub(super) fn timed_out(report: &ConsistencyReport) -> Failure {
     if !refusing.is_empty() {
         reason += &format!(", refused by {}", join(&refusing));
     }
-    Failure::unknown(FailureKind::Timeout, format!("{reason}; try again"))
+    Error::unknown(ErrorCode::Timeout, format!("{reason}; try again"))
 }
 
-pub(super) fn refused(report: &ConsistencyReport) -> Failure {
+pub(super) fn refused(report: &ConsistencyReport) -> Error {
     let refusals: Vec<String> = refusals(report).map(|(node, reason)| refusal_by(node, reason)).collect();
     let reason = format!("no quorum among {} replicas; {}", report.answers.len(), refusals.join("; "));
-    Failure::not_applied(FailureKind::Refused, reason)
+    Error::not_applied(ErrorCode::Unavailable, reason)
 }
 
 fn refusals(report: &ConsistencyReport) -> impl Iterator<Item = (NodeId, &str)> {
@@ -51,7 +52,7 @@ mod tests {
             let nodes = [1, 2, 3].map(NodeId);
             let mut report = ConsistencyReport::new(nodes[0], Level::Quorum, 2, &nodes);
             nodes.iter().zip(responses).for_each(|(node, said)| report.note(*node, said.clone(), 1));
-            timed_out(&report).message().to_string()
+            timed_out(&report).message
         };
         let empty = || Said::Holds(None);
         assert_eq!(

@@ -11,7 +11,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{ConsistencyReport, Counted, Failure, FailureKind, Said};
+use super::{ConsistencyReport, Counted, Said};
+use crate::outcome::{Error, ErrorCode};
 use crate::world::NodeId;
 
 /// A replica's answer to a write.
@@ -51,7 +52,7 @@ impl WriteOperation {
         from: NodeId,
         answer: WriteAnswer,
         after_micros: u64,
-    ) -> Option<Result<(), Failure>> {
+    ) -> Option<Result<(), Error>> {
         if !self.report.answers.contains_key(&from) || self.answered.contains_key(&from) {
             return None;
         }
@@ -84,13 +85,13 @@ impl WriteOperation {
     }
 
     /// The failure to report on timeout.
-    pub(super) fn on_deadline(&self) -> Failure {
+    pub(super) fn on_deadline(&self) -> Error {
         let (stored, required) = (self.stored(), self.report.required);
         let mut others = self.refusals();
         others.push(format!("no response from {}", join(&self.report.silent())));
         let others = others.join("; ");
-        Failure::unknown(
-            FailureKind::Timeout,
+        Error::unknown(
+            ErrorCode::Timeout,
             format!(
                 "timed out: {stored} of {required} replicas stored the write; {others}; read the key to find out \
                  whether it was applied"
@@ -99,14 +100,14 @@ impl WriteOperation {
     }
 
     /// Aborts the attempt because a replica is in a newer epoch. The failure is reported only if this node does not learn that epoch.
-    pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Failure {
+    pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Error {
         self.newer_epoch = Some(epoch);
         let (stored, required) = (self.stored(), self.report.required);
         let reason = format!(
             "{stored} of {required} replicas stored the write before epoch {epoch} began; read the key to find out \
              whether it was applied"
         );
-        Failure::unknown(FailureKind::Refused, reason)
+        Error::unknown(ErrorCode::Unavailable, reason)
     }
 
     /// The number of acknowledgements from serving replicas that count toward the quorum.
@@ -127,13 +128,13 @@ impl WriteOperation {
         self.answered.iter().filter_map(refusal).collect()
     }
 
-    fn refused(&self, stored: usize) -> Failure {
+    fn refused(&self, stored: usize) -> Error {
         let reasons = self.refusals().join("; ");
         let reason = format!("{stored} of {} replicas stored the write; {reasons}", self.report.required);
         if !self.answered.values().any(|answer| answer.is_stored() || answer.may_have_applied) {
-            Failure::not_applied(FailureKind::Refused, reason)
+            Error::not_applied(ErrorCode::Unavailable, reason)
         } else {
-            Failure::unknown(FailureKind::Refused, reason)
+            Error::unknown(ErrorCode::Unavailable, reason)
         }
     }
 }
@@ -204,7 +205,7 @@ mod tests {
             for (number, answer) in (1..).zip(answers) {
                 decision = write.on_answer(NodeId(number), answer, 1);
             }
-            decision.unwrap().unwrap_err().unknown
+            decision.unwrap().unwrap_err().is_unknown()
         };
         assert!(!decide([refused(false), refused(false), refused(false)]));
         assert!(decide([refused(false), refused(true), refused(false)]));
@@ -216,8 +217,8 @@ mod tests {
         let mut write = operation(3);
         write.on_answer(NodeId(1), applied(), 5);
         let failure = write.on_deadline();
-        assert!(failure.unknown);
-        assert!(failure.reason.contains("n2, n3"), "{}", failure.reason);
+        assert!(failure.is_unknown());
+        assert!(failure.message.contains("n2, n3"), "{}", failure.message);
     }
 
     #[test]

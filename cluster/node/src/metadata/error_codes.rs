@@ -1,7 +1,7 @@
 //! The error codes of rejected requests, and how they reach the client.
 //!
 //! ```text
-//!   Refused ─▶ "message [code]" ─▶ NotDone ─▶ Reply, possibly forwarded ─▶ Failure
+//!   Refused ─▶ "message [code]" ─▶ NotDone ─▶ Reply, possibly forwarded ─▶ Error
 //! ```
 //!
 //! The released types carry only a string, so the code is a suffix. Codes are derived on each node and never stored.
@@ -9,10 +9,10 @@
 use super::outcome::{Reason, Refused};
 use super::records::{Command, Reply};
 use super::state::{Metadata, NotDone};
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 
 impl Refused {
-    /// The stable code that the client's [`Failure`] reports.
+    /// The stable code that the client's [`Error`] reports.
     pub fn code(&self) -> ErrorCode {
         match self {
             Self::BadAddress(_)
@@ -102,10 +102,8 @@ impl Metadata {
 }
 
 /// Converts the text of a [`Reply::Refused`] or [`Reply::Unable`]. An older leader attaches no code.
-pub(super) fn failure_of_reply(text: &str, may_have_applied: bool) -> Failure {
-    let (message, code) = ErrorCode::detach(text);
-    let failure = if may_have_applied { Failure::unknown } else { Failure::not_applied };
-    code.into_iter().fold(failure(FailureKind::Refused, message), Failure::with_code)
+pub(super) fn failure_of_reply(text: &str, may_have_applied: bool) -> Error {
+    Error::of_reason(text).unknown_if(may_have_applied)
 }
 
 #[cfg(test)]
@@ -127,7 +125,7 @@ mod tests {
     }
 
     /// Applies a command that is rejected, and forwards the reply as another node does.
-    fn rejected(metadata: &mut Metadata, index: u64, command: &Command) -> Failure {
+    fn rejected(metadata: &mut Metadata, index: u64, command: &Command) -> Error {
         let Err(NotDone::Refused(text)) = metadata.apply(index, &proposal(5, command)) else { panic!("{command:?}") };
         let forwarded = serde_json::to_vec(&Reply::Refused(text)).unwrap();
         let Reply::Refused(text) = serde_json::from_slice(&forwarded).unwrap() else { unreachable!() };
@@ -156,7 +154,11 @@ mod tests {
             for (command, code) in &cases {
                 let mut metadata = metadata(version);
                 let first = rejected(&mut metadata, 2, command);
-                assert_eq!((first.code(), first.kind, first.unknown), (*code, FailureKind::Refused, false), "{first}");
+                assert_eq!(
+                    (first.code, first.kind, first.is_unknown()),
+                    (*code, crate::outcome::FailureKind::Refused, false),
+                    "{first}"
+                );
                 let hash = metadata.hash();
                 assert_eq!((rejected(&mut metadata, 3, command), metadata.hash()), (first, hash));
             }
@@ -182,15 +184,15 @@ mod tests {
             rejected(&mut metadata, 2, &command);
             metadata.apply(3, &proposal(6, &enabling)).unwrap();
             let hash = metadata.hash();
-            assert_eq!((rejected(&mut metadata, 4, &command).code(), metadata.hash()), (code, hash));
+            assert_eq!((rejected(&mut metadata, 4, &command).code, metadata.hash()), (code, hash));
         }
     }
 
     #[test]
     fn a_reply_keeps_its_code_if_it_has_one() {
         let older = failure_of_reply("why", false);
-        assert_eq!((older.code(), older.reason.as_str()), (ErrorCode::Unavailable, "why"));
+        assert_eq!((older.code, older.message.as_str()), (ErrorCode::Unavailable, "why"));
         let unable = failure_of_reply(&ErrorCode::Conflict.attach("why"), true);
-        assert_eq!((unable.code(), unable.message(), unable.unknown), (ErrorCode::Conflict, "why", true));
+        assert_eq!((unable.code, unable.message.as_str(), unable.is_unknown()), (ErrorCode::Conflict, "why", true));
     }
 }

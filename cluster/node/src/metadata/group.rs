@@ -38,7 +38,7 @@ use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
 use super::voters;
 use crate::access::Principals;
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::raft::{HardState, Membership, Snapshot, Stored};
 use crate::ring::Placement;
 use crate::rpc::{Exchanges, Lineage};
@@ -244,7 +244,7 @@ impl<W: ClusterWorld> Group<W> {
         name: &str,
         number: (u64, u64),
         timeout: Duration,
-    ) -> Result<(Keyspace, Kind), Failure> {
+    ) -> Result<(Keyspace, Kind), Error> {
         let known = self.keyspaces();
         if let Some(keyspace) = known.get(name) {
             return Ok((keyspace.clone(), known.kind(name)));
@@ -254,7 +254,7 @@ impl<W: ClusterWorld> Group<W> {
             let kind = self.document(&format!("kind/{name}"), number, timeout).await?;
             // Its replication factor is valid only with a placement that is at least as new.
             let read = Request::Read { prefix: PLACEMENT_PREFIX.to_string(), after: String::new(), stale: false };
-            self.hear_placement_documents(self.request(read, number, timeout).await?);
+            self.hear_placement_documents(self.execute(read, number, timeout).await?);
             return Ok((keyspace, kind.unwrap_or_default()));
         }
         let reason = if known.was_removed(name) {
@@ -262,7 +262,7 @@ impl<W: ClusterWorld> Group<W> {
         } else {
             format!("keyspace `{name}` does not exist; create it with `stormglass keyspace create {name}`")
         };
-        Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::KeyspaceNotFound))
+        Err(Error::not_applied(ErrorCode::KeyspaceNotFound, reason))
     }
 
     /// Reads one document through the leader.
@@ -271,14 +271,13 @@ impl<W: ClusterWorld> Group<W> {
         name: &str,
         number: (u64, u64),
         timeout: Duration,
-    ) -> Result<Option<T>, Failure> {
+    ) -> Result<Option<T>, Error> {
         let request = Request::Read { prefix: name.to_string(), after: String::new(), stale: false };
-        let Answer::Documents { mut documents, .. } = self.request(request, number, timeout).await? else {
+        let Answer::Documents { mut documents, .. } = self.execute(request, number, timeout).await? else {
             return Ok(None);
         };
         let unreadable = |error| {
-            Failure::not_applied(FailureKind::Refused, format!("cannot decode metadata record {name}: {error}"))
-                .with_code(ErrorCode::CorruptData)
+            Error::not_applied(ErrorCode::CorruptData, format!("cannot decode metadata record {name}: {error}"))
         };
         documents.remove(name).map(serde_json::from_value).transpose().map_err(unreadable)
     }
@@ -293,7 +292,7 @@ impl<W: ClusterWorld> Group<W> {
         Some(async move {
             let read = |stale| Request::Read { prefix: PLACEMENT_PREFIX.to_string(), after: String::new(), stale };
             let reply = if group.view().status.leader.is_some()
-                && let Ok(answer) = group.request(read(false), (0, 0), PATIENCE).await
+                && let Ok(answer) = group.execute(read(false), (0, 0), PATIENCE).await
             {
                 Reply::Done(answer)
             } else {
@@ -328,7 +327,7 @@ impl<W: ClusterWorld> Group<W> {
         let clock = self.shared.world.clock();
         let deadline = clock.now() + patience;
         let request = Request::Read { prefix: "cluster".to_string(), after: String::new(), stale: false };
-        if let Ok(Answer::Documents { applied, .. }) = self.request(request, (0, 0), patience).await {
+        if let Ok(Answer::Documents { applied, .. }) = self.execute(request, (0, 0), patience).await {
             while self.view().status.applied < applied && clock.now() < deadline {
                 clock.sleep_until(clock.now() + PAUSE).await;
             }
@@ -433,7 +432,12 @@ impl<W: ClusterWorld> Group<W> {
     }
 
     /// Executes a client request, forwarding it to the leader if needed. `number` is the client id and sequence number.
-    pub async fn request(&self, request: Request, number: (u64, u64), timeout: Duration) -> Result<Answer, Failure> {
+    pub(crate) async fn execute(
+        &self,
+        request: Request,
+        number: (u64, u64),
+        timeout: Duration,
+    ) -> Result<Answer, Error> {
         let clock = self.shared.world.clock();
         let deadline = clock.now() + timeout;
         let since = self.view().status.applied;
@@ -470,11 +474,10 @@ impl<W: ClusterWorld> Group<W> {
                 Reply::AskAnother { .. } => "no metadata leader is reachable".to_string(),
             };
             if is_over {
-                let reason = format!("timed out: {why}");
-                let failure = if may_have_applied { Failure::unknown } else { Failure::not_applied };
-                let failure = failure(FailureKind::Timeout, reason);
+                let error =
+                    Error::not_applied(ErrorCode::Timeout, format!("timed out: {why}")).unknown_if(may_have_applied);
                 let has_no_cluster = !may_have_applied && self.view().status.cluster == 0;
-                return Err(if has_no_cluster { failure.with_code(ErrorCode::NoCluster) } else { failure });
+                return Err(if has_no_cluster { Error { code: ErrorCode::NoCluster, ..error } } else { error });
             }
             clock.sleep_until(clock.now() + PAUSE).await;
             leader = self.view().status.leader;

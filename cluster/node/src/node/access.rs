@@ -22,7 +22,7 @@ impl<W: ClusterWorld> Node<W> {
     ///
     /// `unauthenticated`, or `unavailable` while the node may have missed a revocation.
     pub fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Failure> {
-        self.context().authenticate(credential, action)
+        Ok(self.context().authenticate(credential, action)?)
     }
 
     /// Checks a permission.
@@ -31,6 +31,6 @@ impl<W: ClusterWorld> Node<W> {
     ///
     /// `permission_denied`.
     pub fn authorize(&self, caller: &Caller, need: Need<'_>, action: &str) -> Result<(), Failure> {
-        self.context().access.authorize(caller, need, action)
+        Ok(self.context().access.authorize(caller, need, action)?)
     }
 }

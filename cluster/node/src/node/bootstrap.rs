@@ -67,7 +67,7 @@ impl<W: ClusterWorld> Worker for AddressReporter<W> {
         let (config, group) = (&self.context.config, &self.group);
         group.knows_epoch(1).await;
         let read = Request::Read { prefix: MEMBER.to_string(), after: String::new(), stale: true };
-        let documents = match group.request(read, (self.client, 0), RETRY).await {
+        let documents = match group.execute(read, (self.client, 0), RETRY).await {
             Ok(Answer::Documents { documents, .. }) => documents,
             _ => BTreeMap::new(),
         };
@@ -77,7 +77,7 @@ impl<W: ClusterWorld> Worker for AddressReporter<W> {
             let command =
                 Command::MoveNode { node: *node, address: config.nodes[node].clone(), instead_of: String::new() };
             // Another node may have reported it first. Other failures are retried.
-            let _ = group.request(Request::Change(command), (self.client, self.number), RETRY).await;
+            let _ = group.execute(Request::Change(command), (self.client, self.number), RETRY).await;
         }
         if !documents.is_empty() && lost.is_empty() { Next::Stop } else { Next::Sleep(RETRY) }
     }

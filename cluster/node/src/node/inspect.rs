@@ -57,12 +57,12 @@ impl<W: ClusterWorld> Node<W> {
     /// Checks the local indexes of a keyspace. Returns the number of entries checked and the faults found, or `None` while an index is
     /// being built. For tests and tools only: it holds all entries in memory.
     pub async fn check_indexes(&self, keyspace: &str) -> Result<Option<(usize, Vec<String>)>, String> {
-        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
+        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
         coordinator.replica().check_indexes().await.map_err(|refusal| refusal.reason)
     }
 
     async fn local(&self, keyspace: &str, key: &[u8]) -> Result<Option<ReadRow>, String> {
-        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
+        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
         coordinator.replica().get(key).await.map_err(|refusal| refusal.reason)
     }
 
@@ -100,7 +100,7 @@ impl<W: ClusterWorld> Node<W> {
     /// Reads a selection from the local replica only, as keys and stored rows, for tests and tools that inspect individual replicas. The
     /// error says why it cannot be read.
     pub async fn local_cells(&self, keyspace: &str, selection: &Selection) -> Result<Vec<(Bytes, Row)>, String> {
-        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
+        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
         wide::read_local(&coordinator, selection).await
     }
 

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::documents::DocumentError;
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::versioning::{Expires, ReadRow, Stamp, Tagged};
 
 /// The state of a register.
@@ -44,7 +44,7 @@ pub(crate) enum Rejection {
     /// A patch or an increment does not apply to it.
     Inapplicable(DocumentError),
     /// The result is not allowed in the keyspace.
-    Invalid(Failure),
+    Invalid(Error),
 }
 
 /// What an update does to one state.

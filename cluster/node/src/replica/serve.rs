@@ -6,7 +6,7 @@ use bytes::Bytes;
 use engine::world::World;
 
 use super::{INVENTORY, Origin, Refusal, Replica, ReplicaPage};
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::register::{Refused, Vote};
 use crate::repair::Missing;
 use crate::versioning::Readings;
@@ -19,7 +19,7 @@ use crate::wire::{
 /// A replica's reply to a request from an older epoch.
 pub(crate) fn outdated(asked: u64, own: u64) -> ReplicaReply {
     let reason = format!("the request is for epoch {asked}, but the replica is in epoch {own}");
-    let refused = Failure::not_applied(FailureKind::Refused, reason).to_wire();
+    let refused = Error::not_applied(ErrorCode::Unavailable, reason).to_wire();
     ReplicaReply { refused: Some(refused), newer_epoch: own, ..Default::default() }
 }
 
@@ -52,10 +52,10 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) ->
     }
     let reply = answer.unwrap_or_else(|refusal| {
         replica.note(&refusal);
-        let failure = Failure { unknown: refusal.may_have_applied, kind: FailureKind::Refused, reason: refusal.reason };
-        let code = refusal.code.or(refusal.is_damage.then_some(ErrorCode::CorruptData));
-        let failure = code.into_iter().fold(failure, Failure::with_code);
-        ReplicaReply { refused: Some(failure.to_wire()), ..Default::default() }
+        let general = if refusal.is_damage { ErrorCode::CorruptData } else { ErrorCode::Unavailable };
+        let error =
+            Error::not_applied(refusal.code.unwrap_or(general), refusal.reason).unknown_if(refusal.may_have_applied);
+        ReplicaReply { refused: Some(error.to_wire()), ..Default::default() }
     });
     let Readings { wall, guarded } = replica.time().read(replica.world().clock());
     let version = if is_probe { Some(Version { time: wall.micros, node: 0 }) } else { reply.version };

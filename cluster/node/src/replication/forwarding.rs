@@ -15,7 +15,7 @@ use engine::world::Clock;
 use crate::Feature;
 use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Rpc, completed};
 use crate::context::{NodeContext, Target};
-use crate::outcome::{Completed, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode, Reported};
 use crate::wire;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
@@ -33,7 +33,7 @@ pub(super) async fn forward<W: ClusterWorld>(
     target: &Target<W>,
     proposer: NodeId,
     command: &RegisterCommand,
-) -> Option<Completed<RegisterReply>> {
+) -> Option<Reported<RegisterReply>> {
     let (clock, is_read) = (context.world.clock(), matches!(command.operation, RegisterOperation::Read));
     // A read allows the proposer both phases of a ballot, and then runs here if as much time is left. A ballot without the time to
     // finish would only preempt the proposer.
@@ -50,15 +50,15 @@ pub(super) async fn forward<W: ClusterWorld>(
         (_, reply) = exchange.reply() => completed::<Box<RegisterRequest>>(reply),
         () = clock.sleep_until(started + timeout) => {
             let reason = format!("timed out waiting for {proposer}, which proposes for this contended key");
-            Completed { result: Err(Failure::unknown(FailureKind::Timeout, reason)), report: None }
+            Reported { result: Err(Error::unknown(ErrorCode::Timeout, reason)), report: None }
         }
     };
-    let failure = completed.result.as_ref().err().filter(|failure| !failure.code().is_caller_error());
+    let failure = completed.result.as_ref().err().filter(|failure| !failure.code.is_caller_error());
     // A timeout neither prolongs the forwarding nor ends it: the proposer may only be slow, and competing with it would keep it slow.
-    if failure.is_none_or(|it| it.kind != FailureKind::Timeout) {
-        target.coordinator.set_contended(&command.key, failure.is_none_or(|it| it.kind == FailureKind::Overloaded));
+    if failure.is_none_or(|it| it.code != ErrorCode::Timeout) {
+        target.coordinator.set_contended(&command.key, failure.is_none_or(|it| it.code == ErrorCode::Overloaded));
     }
-    if failure.is_some_and(|it| is_read || (!it.unknown && it.kind != FailureKind::Timeout)) {
+    if failure.is_some_and(|it| is_read || (!it.is_unknown() && it.code != ErrorCode::Timeout)) {
         return None;
     }
     if let Some(report) = &mut completed.report {

@@ -14,7 +14,7 @@ use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Agreement, Coordinator, Late, Tried};
 use crate::data_model::{Rules, Stated};
 use crate::limits;
-use crate::outcome::{Completed, Failure, FailureKind, Level};
+use crate::outcome::{Error, ErrorCode, Level, Reported};
 use crate::register::{Condition, Current, Effect, Ended, Rejection, Update, Wanted, Written};
 use crate::versioning::{Expiry, Tagged};
 use crate::world::ClusterWorld;
@@ -45,8 +45,8 @@ impl Replication for Linearizable {
 }
 
 /// The failure for a reply that the operation cannot have.
-fn unexpected() -> Failure {
-    Failure::unknown(FailureKind::Other, "the result does not match the request")
+fn unexpected() -> Error {
+    Error::unknown(ErrorCode::Internal, "the result does not match the request")
 }
 
 /// Runs a command here, or on the key's preferred proposer.
@@ -93,7 +93,7 @@ pub(crate) async fn execute_here<W: ClusterWorld>(
 }
 
 /// Turns a command into a function of the register's state. A whole value is validated at once.
-fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Failure> {
+fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Error> {
     let (stated, expires) = (command.stated(), command.options.expiry.map(Expiry::time));
     let effect: Box<dyn Fn(&Current) -> Effect + Send + Sync> = match command.operation.clone() {
         RegisterOperation::Read => return Ok(Wanted::Read),
@@ -140,7 +140,7 @@ pub(crate) async fn propose<W: ClusterWorld>(
     context: &NodeContext<W>,
     target: &Target<W>,
     key: Bytes,
-    wanted: impl Fn(Rules) -> Result<Wanted, Failure> + Send + Sync,
+    wanted: impl Fn(Rules) -> Result<Wanted, Error> + Send + Sync,
 ) -> Outcome<Ended, W> {
     let started = context.world.clock().now();
     let agreement = Agreement::new(key, Wanted::Read, target.level, (started, target.timeout));
@@ -156,14 +156,14 @@ struct Proposal<'a, W: ClusterWorld, F> {
     deadline: Instant,
 }
 
-impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Failure> + Send + Sync> Operation<W> for Proposal<'_, W, F> {
+impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Operation<W> for Proposal<'_, W, F> {
     type Output = Ended;
 
     async fn attempt(&mut self, coordinator: &Coordinator<W>, _: Level, _: Duration) -> (Tried<Ended>, Option<Late>) {
         match self.target.current_rules(self.context, self.deadline).await.and_then(&self.wanted) {
             Ok(wanted) => self.agreement.set_wanted(wanted),
             Err(failure) => {
-                let completed = Completed { result: Err(self.agreement.failed(failure)), report: None };
+                let completed = Reported { result: Err(self.agreement.failed(failure)), report: None };
                 return (Tried { completed, newer_epoch: None }, None);
             }
         }

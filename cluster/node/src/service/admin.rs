@@ -10,7 +10,7 @@ use crate::context::{NodeContext, Outcome};
 use crate::kinds;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata::{Answer, Request};
-use crate::outcome::{ErrorCode, Failure};
+use crate::outcome::{Error, ErrorCode};
 use crate::wire::{ClientRepair, RepairState};
 use crate::workers::WorkerStatus;
 use crate::world::ClusterWorld;
@@ -21,17 +21,17 @@ pub(super) struct Admin<W: ClusterWorld> {
 }
 
 impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
-    async fn handle(&self, call: Call, request: Request) -> Result<Outcome<Answer, W>, Failure> {
+    async fn handle(&self, call: Call, request: Request) -> Result<Outcome<Answer, W>, Error> {
         let Some(group) = &self.context.group else {
             let reason = "a cluster with static membership has no metadata group";
-            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+            return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         };
         kinds::documents::check_command(&request, group.placement().supports(Feature::SchemaVersions))?;
         if let Request::Change(command) = &request
             && let Some(model) = command.registered_model()
             && !kinds::registered_models().any(|known| known == model)
         {
-            return Err(Failure::bad_request(format!(
+            return Err(Error::invalid_request(format!(
                 "unknown keyspace kind `{model}`; see `stormglass keyspace create --help`"
             )));
         }
@@ -42,7 +42,7 @@ impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
             }
             other => other,
         };
-        let mut answer = group.request(request, (call.client.0, call.request), call.timeout).await;
+        let mut answer = group.execute(request, (call.client.0, call.request), call.timeout).await;
         if let Ok(Answer::Documents { documents, .. }) = &mut answer {
             documents.retain(|name, _| call.caller.may(Need::of_record(name)));
         }
@@ -51,7 +51,7 @@ impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
 }
 
 impl<W: ClusterWorld> Handler<ClientRepair, W> for Admin<W> {
-    async fn handle(&self, _: Call, request: ClientRepair) -> Result<Outcome<RepairState, W>, Failure> {
+    async fn handle(&self, _: Call, request: ClientRepair) -> Result<Outcome<RepairState, W>, Error> {
         if request.begin {
             self.workers.repairs.request_pass();
         }
@@ -60,7 +60,7 @@ impl<W: ClusterWorld> Handler<ClientRepair, W> for Admin<W> {
 }
 
 impl<W: ClusterWorld> Handler<MaintenanceRequest, W> for Admin<W> {
-    async fn handle(&self, _: Call, request: MaintenanceRequest) -> Result<Outcome<MaintenanceReply, W>, Failure> {
+    async fn handle(&self, _: Call, request: MaintenanceRequest) -> Result<Outcome<MaintenanceReply, W>, Error> {
         Ok(Outcome::of(Ok(self.workers.maintenance.poll(request))))
     }
 }

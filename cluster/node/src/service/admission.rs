@@ -7,7 +7,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::metrics::Metrics;
-use crate::outcome::{Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::rpc::{Slot, Slots};
 
 /// Maximum concurrent requests from clients, and from other coordinators.
@@ -52,7 +52,7 @@ impl Admission {
     }
 
     /// Admits a client request. Any slot must be held until the reply is sent.
-    pub(super) fn admit(&self, class: Class, metrics: &Metrics) -> Result<Option<Slot>, Failure> {
+    pub(super) fn admit(&self, class: Class, metrics: &Metrics) -> Result<Option<Slot>, Error> {
         if class != Class::Status {
             self.check_running()?;
         }
@@ -65,27 +65,27 @@ impl Admission {
     }
 
     /// Admits a request from another coordinator. `is_forced_out` simulates overload.
-    pub(super) fn admit_replica(&self, is_forced_out: bool, metrics: &Metrics) -> Result<Slot, Failure> {
+    pub(super) fn admit_replica(&self, is_forced_out: bool, metrics: &Metrics) -> Result<Slot, Error> {
         self.check_running()?;
         self.replicas.take().filter(|_| !is_forced_out).ok_or_else(|| {
             Metrics::add(&metrics.replica_overloaded, 1);
             let reason = format!("the replica is overloaded ({} requests in progress)", self.replicas.most());
-            Failure::not_applied(FailureKind::Overloaded, reason)
+            Error::not_applied(ErrorCode::Overloaded, reason)
         })
     }
 
-    pub(super) fn check_running(&self) -> Result<(), Failure> {
+    pub(super) fn check_running(&self) -> Result<(), Error> {
         match self.is_stopping.load(Ordering::Acquire) {
-            true => Err(Failure::not_applied(FailureKind::Refused, "this node is stopping; use another node")),
+            true => Err(Error::not_applied(ErrorCode::Unavailable, "this node is stopping; use another node")),
             false => Ok(()),
         }
     }
 
-    pub(super) fn client_slot(&self) -> Result<Slot, Failure> {
+    pub(super) fn client_slot(&self) -> Result<Slot, Error> {
         self.clients.take().ok_or_else(|| {
             let reason =
                 format!("the node is overloaded ({} requests in progress); try again later", self.clients.most());
-            Failure::not_applied(FailureKind::Overloaded, reason)
+            Error::not_applied(ErrorCode::Overloaded, reason)
         })
     }
 }
@@ -97,12 +97,12 @@ mod tests {
     #[test]
     fn status_requests_are_admitted_during_overload_and_shutdown() {
         let (admission, metrics) = (Admission::new(true), Metrics::default());
-        let kind = |class| admission.admit(class, &metrics).err().map(|failure| failure.kind);
+        let code = |class| admission.admit(class, &metrics).err().map(|failure| failure.code);
         let slots: Vec<_> = (0..FEW_REQUESTS).map(|_| admission.admit(Class::Limited, &metrics).unwrap()).collect();
         let classes = [Class::Status, Class::Control, Class::Limited];
-        assert_eq!(classes.map(kind), [None, None, Some(FailureKind::Overloaded)]);
+        assert_eq!(classes.map(code), [None, None, Some(ErrorCode::Overloaded)]);
         drop(slots);
         admission.stop();
-        assert_eq!(classes.map(kind), [None, Some(FailureKind::Refused), Some(FailureKind::Refused)]);
+        assert_eq!(classes.map(code), [None, Some(ErrorCode::Unavailable), Some(ErrorCode::Unavailable)]);
     }
 }

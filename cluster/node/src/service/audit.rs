@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 
 use super::rules::Action;
 use crate::access::{AuditEvent, Caller};
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::wire::ClientReply;
 
 /// How many polled actions are remembered.
@@ -28,10 +28,10 @@ impl Auditor {
             polled.truncate(POLLED_MAX - 1);
             polled.push_front(action.clone());
         }
-        let outcome = match reply.failure.clone().map(Failure::from_wire) {
+        let outcome = match reply.failure.clone().map(Error::from_wire) {
             None => "ok",
-            Some(failure) if failure.unknown => "unknown",
-            Some(failure) => failure.code().as_str(),
+            Some(failure) if failure.is_unknown() => "unknown",
+            Some(failure) => failure.code.as_str(),
         };
         let Action { name, target, .. } = action;
         Some(AuditEvent { principal: caller.name().to_string(), action: name, target, outcome, is_denied: false })

@@ -12,7 +12,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use engine::Error;
 use engine::backup::Checkpoint;
 use engine::world::{Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks};
 
@@ -20,7 +19,7 @@ use self::job::{Job, Stage};
 use super::{Call, Handler};
 use crate::backup::{self, BackupReply, BackupRequest, Manifest, NodeCheckpoint};
 use crate::context::{NodeContext, Outcome};
-use crate::coordinator::Failure;
+use crate::outcome::Error;
 use crate::wire::{BackupState, ClientBackup};
 use crate::world::ClusterWorld;
 
@@ -66,11 +65,11 @@ struct Inner {
 }
 
 impl<W: ClusterWorld> Handler<ClientBackup, W> for Arc<Backups<W>> {
-    async fn handle(&self, _: Call, ClientBackup { number }: ClientBackup) -> Result<Outcome<BackupState, W>, Failure> {
+    async fn handle(&self, _: Call, ClientBackup { number }: ClientBackup) -> Result<Outcome<BackupState, W>, Error> {
         if number == 0 {
-            return Ok(Outcome::of(self.backup_state().await.map_err(Failure::bad_request)));
+            return Ok(Outcome::of(self.backup_state().await.map_err(Error::invalid_request)));
         }
-        let (state, backups) = (self.begin_backup(number).await.map_err(Failure::bad_request)?, self.clone());
+        let (state, backups) = (self.begin_backup(number).await.map_err(Error::invalid_request)?, self.clone());
         drop(self.context.world.tasks().spawn("a backup", async move {
             let made = backups.back_up_alone(number).await;
             backups.end_backup(made);
@@ -80,7 +79,7 @@ impl<W: ClusterWorld> Handler<ClientBackup, W> for Arc<Backups<W>> {
 }
 
 impl<W: ClusterWorld> Handler<BackupRequest, W> for Arc<Backups<W>> {
-    async fn handle(&self, _: Call, request: BackupRequest) -> Result<Outcome<(BackupReply, BackupState), W>, Failure> {
+    async fn handle(&self, _: Call, request: BackupRequest) -> Result<Outcome<(BackupReply, BackupState), W>, Error> {
         Ok(Outcome::of(Ok(self.serve_backup(request))))
     }
 }
@@ -229,7 +228,7 @@ impl<W: ClusterWorld> Backups<W> {
         begun
     }
 
-    async fn backup_state(&self) -> Result<BackupState, Error> {
+    async fn backup_state(&self) -> Result<BackupState, engine::Error> {
         let state = self.backups().state.clone();
         // The directory of a running backup may be incomplete.
         if state.making != 0 {
@@ -241,12 +240,12 @@ impl<W: ClusterWorld> Backups<W> {
     }
 
     /// The folder, its last backup, and why that cannot be restored, if it cannot.
-    async fn list_backups(&self) -> Result<BackupState, Error> {
+    async fn list_backups(&self) -> Result<BackupState, engine::Error> {
         let folder = self.own_backups();
         let listed = match backup::list(&self.context.world, &folder, false).await {
-            Err(Error::Disk(disk)) if disk.kind == DiskErrorKind::NotFound => Vec::new(),
+            Err(engine::Error::Disk(disk)) if disk.kind == DiskErrorKind::NotFound => Vec::new(),
             // An operator created it, or the first backup crashed before it wrote the marker. A backup refuses it if it has other files.
-            Err(Error::NotThis { .. }) => Vec::new(),
+            Err(engine::Error::NotThis { .. }) => Vec::new(),
             listed => listed?,
         };
         let last = listed.last().map_or(0, |listed| listed.number);
@@ -278,7 +277,7 @@ impl<W: ClusterWorld> Backups<W> {
         self.copy(checkpoint, number, None).await.map_err(|error| error.to_string())
     }
 
-    async fn checkpoint(&self) -> Result<NodeCheckpoint<W>, Error> {
+    async fn checkpoint(&self) -> Result<NodeCheckpoint<W>, engine::Error> {
         let rows = Checkpoint::of(self.context.coordinator().replica().db()).await?;
         if let Some(group) = &self.context.group {
             group.keep_agreed(AGREED).await;
@@ -291,7 +290,7 @@ impl<W: ClusterWorld> Backups<W> {
         checkpoint: NodeCheckpoint<W>,
         number: u32,
         manifest: Option<&Manifest>,
-    ) -> Result<backup::Made, Error> {
+    ) -> Result<backup::Made, engine::Error> {
         let folder = self.backups().folder.clone();
         create_dir_durably(self.context.world.disk(), &folder).await?;
         let progress = |done, all| {

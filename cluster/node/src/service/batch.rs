@@ -23,7 +23,7 @@ use crate::api::{
 use crate::context::{Access, NodeContext, Outcome, Route};
 use crate::limits::MAX_BATCH_BYTES;
 use crate::metrics::Metrics;
-use crate::outcome::{Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::rpc::{Slot, Slots};
 use crate::versioning::Stamp;
 use crate::wire::{ClientGet, ClientPut, SiblingValues, Version};
@@ -112,12 +112,12 @@ impl<W: ClusterWorld> Batches<W> {
         call: &Call,
         (keyspace, level, access): (String, u32, Access),
         bytes: usize,
-    ) -> Result<(Slot, Instant), Failure> {
+    ) -> Result<(Slot, Instant), Error> {
         let context = &self.shared.context;
         let deadline = context.world.clock().now() + call.timeout;
         let slot = self.slots.take_with(bytes).ok_or_else(|| {
             Metrics::add(&context.metrics.client_overloaded, 1);
-            Failure::not_applied(FailureKind::Overloaded, "too many batches are in progress; try again later")
+            Error::not_applied(ErrorCode::Overloaded, "too many batches are in progress; try again later")
         })?;
         let caller = (call.client.0, call.request);
         context.resolve(Route { caller, keyspace, level, timeout: call.timeout, access }).await?;
@@ -130,7 +130,7 @@ impl<W: ClusterWorld> Batches<W> {
         call: Call,
         deadline: Instant,
         items: Vec<R>,
-    ) -> Result<Vec<Option<Result<R::Reply, Failure>>>, Failure>
+    ) -> Result<Vec<Option<Result<R::Reply, Error>>>, Error>
     where
         DataService<W>: Handler<R, W>,
     {
@@ -146,7 +146,7 @@ impl<W: ClusterWorld> Batches<W> {
             tasks.push(self.shared.context.world.tasks().spawn("batch", work));
         }
         for task in tasks {
-            let ended = |end| Failure::unknown(FailureKind::Other, format!("the batch was aborted: {end}"));
+            let ended = |end| Error::unknown(ErrorCode::Internal, format!("the batch was aborted: {end}"));
             for (position, result) in task.join().await.map_err(ended)? {
                 results[position] = Some(result);
             }
@@ -161,7 +161,7 @@ impl<W: ClusterWorld> Shared<W> {
         self: Arc<Self>,
         run: Arc<Run<R>>,
         _slot: Option<Slot>,
-    ) -> Vec<(usize, Result<R::Reply, Failure>)>
+    ) -> Vec<(usize, Result<R::Reply, Error>)>
     where
         DataService<W>: Handler<R, W>,
     {
@@ -181,7 +181,7 @@ impl<W: ClusterWorld> Shared<W> {
         results
     }
 
-    async fn execute<R: Item>(&self, call: &Call, deadline: Instant, item: R) -> Result<R::Reply, Failure>
+    async fn execute<R: Item>(&self, call: &Call, deadline: Instant, item: R) -> Result<R::Reply, Error>
     where
         DataService<W>: Handler<R, W>,
     {
@@ -189,7 +189,7 @@ impl<W: ClusterWorld> Shared<W> {
         let timeout = deadline.saturating_since(self.context.world.clock().now());
         // An item that starts just before the deadline would only end with an unknown outcome.
         if timeout <= call.timeout / 10 {
-            return Err(Failure::not_applied(FailureKind::Timeout, "the batch timed out before this item started"));
+            return Err(Error::not_applied(ErrorCode::Timeout, "the batch timed out before this item started"));
         }
         let Outcome { completed, follow_up } = self.data.handle(Call { timeout, ..call.clone() }, item).await?;
         if let Some(follow_up) = follow_up {
@@ -200,11 +200,11 @@ impl<W: ClusterWorld> Shared<W> {
     }
 
     /// Counts an item as an operation, because the batch itself succeeds even if all its items fail.
-    fn count(&self, failure: Option<&Failure>) {
+    fn count(&self, failure: Option<&Error>) {
         let metrics = &self.context.metrics;
         let counter = match failure {
             None => &metrics.operations_ok,
-            Some(failure) if failure.unknown => &metrics.operations_unknown,
+            Some(failure) if failure.is_unknown() => &metrics.operations_unknown,
             Some(_) => &metrics.operations_not_applied,
         };
         Metrics::add(counter, 1);
@@ -218,7 +218,7 @@ impl<R> Run<R> {
 }
 
 impl<W: ClusterWorld> Handler<PutBatch, W> for Batches<W> {
-    async fn handle(&self, call: Call, batch: PutBatch) -> Result<Outcome<<PutBatch as Rpc>::Reply, W>, Failure> {
+    async fn handle(&self, call: Call, batch: PutBatch) -> Result<Outcome<<PutBatch as Rpc>::Reply, W>, Error> {
         let PutBatch { items, schema_version, keyspace, level } = batch;
         let bytes = items.iter().map(|item| item.key.0.len() + item.value.0.len() + item.context.0.len()).sum();
         check_batch(items.len(), bytes)?;
@@ -242,7 +242,7 @@ impl<W: ClusterWorld> Handler<PutBatch, W> for Batches<W> {
 }
 
 impl<W: ClusterWorld> Handler<GetBatch, W> for Batches<W> {
-    async fn handle(&self, call: Call, batch: GetBatch) -> Result<Outcome<<GetBatch as Rpc>::Reply, W>, Failure> {
+    async fn handle(&self, call: Call, batch: GetBatch) -> Result<Outcome<<GetBatch as Rpc>::Reply, W>, Error> {
         let GetBatch { items, keyspace, level } = batch;
         check_batch(items.len(), items.iter().map(|item| item.key.0.len()).sum())?;
         let (_memory, deadline) = self.admit(&call, (keyspace.clone(), level, Access::Read), MAX_BATCH_BYTES).await?;
@@ -288,8 +288,8 @@ fn get_reply(GetReply { value, version, siblings, expires, .. }: GetReply) -> Ge
     GetItemReply { values, version: version.map(Into::into), context: Base64(context), expires }
 }
 
-fn item_failure(failure: Failure) -> ItemFailure {
-    Failure { reason: failure.code().attach(&shortened(failure.message())), ..failure }.into()
+fn item_failure(failure: Error) -> ItemFailure {
+    Error { message: shortened(&failure.message), ..failure }.into()
 }
 
 fn shortened(message: &str) -> String {
@@ -302,12 +302,11 @@ fn shortened(message: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::outcome::ErrorCode;
 
     #[test]
     fn a_long_message_is_shortened_and_keeps_its_code() {
-        let failure = Failure::bad_request("€".repeat(1_000)).with_code(ErrorCode::SchemaViolation);
-        let received = Failure::from(item_failure(failure));
-        assert_eq!((received.code(), received.message().len()), (ErrorCode::SchemaViolation, 402));
+        let failure = Error::invalid(ErrorCode::SchemaViolation, "€".repeat(1_000));
+        let received = Error::from(item_failure(failure));
+        assert_eq!((received.code, received.message.len()), (ErrorCode::SchemaViolation, 402));
     }
 }

@@ -24,7 +24,7 @@ use crate::kinds::documents::IndexScan;
 use crate::kinds::wide::{CellsFound, read_cells};
 use crate::limits;
 use crate::metadata::Conflict;
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::register::Condition;
 use crate::replication::{self, Read, Write};
 use crate::rpc::MemoryBudget;
@@ -58,17 +58,17 @@ impl<W: ClusterWorld> DataService<W> {
         target: &mut Target<W>,
         budget: &'a MemoryBudget,
         count: usize,
-    ) -> Result<SemaphorePermit<'a>, Failure> {
+    ) -> Result<SemaphorePermit<'a>, Error> {
         let Some((permit, took)) = budget.hold(count, target.timeout, self.context.world.clock()).await else {
             let reason = "large values have exhausted the memory budget for reads; try again later";
-            return Err(Failure::not_applied(FailureKind::Overloaded, reason));
+            return Err(Error::not_applied(ErrorCode::Overloaded, reason));
         };
         target.spend(took);
         Ok(permit)
     }
 
     /// Checks that the keyspace supports a write's options, and turns a TTL into a time, which retries and forwarding then keep.
-    async fn settle_options(&self, target: &Target<W>, options: WriteOptions) -> Result<WriteOptions, Failure> {
+    async fn settle_options(&self, target: &Target<W>, options: WriteOptions) -> Result<WriteOptions, Error> {
         if options.schema_version.is_some() && target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
@@ -77,18 +77,18 @@ impl<W: ClusterWorld> DataService<W> {
         if target.conflict == Conflict::Siblings || coordinator.replica().model().has_covering_tombstones() {
             let reason =
                 "a TTL needs a key-value or document keyspace without siblings; cells expire by their family's `age`";
-            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+            return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         }
         if !coordinator.placement().supports(Feature::Expiry) {
             let reason = "a TTL needs a metadata group at cluster version 3; run `stormglass cluster upgrade`";
-            return Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired));
+            return Err(Error::not_applied(ErrorCode::UpgradeRequired, reason));
         }
         Box::pin(coordinator.refresh_clocks(self.context.world.clock().now() + target.timeout)).await;
-        let expires = expiry.stored(coordinator.time_of_most()).map_err(Failure::bad_request)?;
+        let expires = expiry.stored(coordinator.time_of_most()).map_err(Error::invalid_request)?;
         Ok(WriteOptions { expiry: Some(Expiry::of_stored(expires)), ..options })
     }
 
-    async fn write(&self, route: Route, mut write: Write) -> Result<Outcome<WriteReply, W>, Failure> {
+    async fn write(&self, route: Route, mut write: Write) -> Result<Outcome<WriteReply, W>, Error> {
         let target = self.context.resolve(route).await?;
         check_causal_context(&target, &write)?;
         write.options = self.settle_options(&target, write.options).await?;
@@ -100,7 +100,7 @@ impl<W: ClusterWorld> DataService<W> {
     }
 
     /// Executes a command on a linearizable key.
-    async fn register(&self, call: Call, request: RegisterRequest) -> Result<Outcome<RegisterReply, W>, Failure> {
+    async fn register(&self, call: Call, request: RegisterRequest) -> Result<Outcome<RegisterReply, W>, Error> {
         let RegisterRequest { keyspace, level, mut command } = request;
         limits::check_key(&command.key)?;
         if let RegisterOperation::Modify(modification) = &command.operation
@@ -123,7 +123,7 @@ impl<W: ClusterWorld> DataService<W> {
 }
 
 impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
-    async fn handle(&self, call: Call, get: ClientGet) -> Result<Outcome<GetReply, W>, Failure> {
+    async fn handle(&self, call: Call, get: ClientGet) -> Result<Outcome<GetReply, W>, Error> {
         let ClientGet { key, level, keyspace, token, .. } = get;
         let read = Read { key: key.clone(), token: session_token(token)? };
         let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
@@ -140,7 +140,7 @@ impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
 }
 
 impl<W: ClusterWorld> Handler<Put, W> for DataService<W> {
-    async fn handle(&self, call: Call, put: Put) -> Result<Outcome<WriteReply, W>, Failure> {
+    async fn handle(&self, call: Call, put: Put) -> Result<Outcome<WriteReply, W>, Error> {
         let Put { message: ClientPut { key, value, level, token, keyspace, context, .. }, options } = put;
         let write = Write { key, value: Some(value), token: session_token(token)?, causal_context: context, options };
         self.write(route(&call, keyspace, level, Access::Write), write).await
@@ -148,7 +148,7 @@ impl<W: ClusterWorld> Handler<Put, W> for DataService<W> {
 }
 
 impl<W: ClusterWorld> Handler<ClientDelete, W> for DataService<W> {
-    async fn handle(&self, call: Call, delete: ClientDelete) -> Result<Outcome<WriteReply, W>, Failure> {
+    async fn handle(&self, call: Call, delete: ClientDelete) -> Result<Outcome<WriteReply, W>, Error> {
         let ClientDelete { key, level, token, keyspace, context, .. } = delete;
         let write = Write {
             key,
@@ -162,9 +162,9 @@ impl<W: ClusterWorld> Handler<ClientDelete, W> for DataService<W> {
 }
 
 impl<W: ClusterWorld> Handler<Box<ClientChange>, W> for DataService<W> {
-    async fn handle(&self, call: Call, change: Box<ClientChange>) -> Result<Outcome<ChangeReply, W>, Failure> {
+    async fn handle(&self, call: Call, change: Box<ClientChange>) -> Result<Outcome<ChangeReply, W>, Error> {
         let ClientChange { key, value, level, keyspace, condition, shape: revision, .. } = *change;
-        let malformed = || Failure::bad_request("malformed condition");
+        let malformed = || Error::invalid_request("malformed condition");
         let condition = condition.map(|condition| Condition::from_wire(condition).ok_or_else(malformed)).transpose()?;
         let command =
             RegisterCommand { condition, revision, ..RegisterCommand::new(key, RegisterOperation::Write(value)) };
@@ -173,13 +173,13 @@ impl<W: ClusterWorld> Handler<Box<ClientChange>, W> for DataService<W> {
 }
 
 impl<W: ClusterWorld> Handler<Box<RegisterRequest>, W> for DataService<W> {
-    async fn handle(&self, call: Call, request: Box<RegisterRequest>) -> Result<Outcome<RegisterReply, W>, Failure> {
+    async fn handle(&self, call: Call, request: Box<RegisterRequest>) -> Result<Outcome<RegisterReply, W>, Error> {
         self.register(call, *request).await
     }
 }
 
 impl<W: ClusterWorld> Handler<ClientScan, W> for DataService<W> {
-    async fn handle(&self, call: Call, scan: ClientScan) -> Result<Outcome<ScanReply, W>, Failure> {
+    async fn handle(&self, call: Call, scan: ClientScan) -> Result<Outcome<ScanReply, W>, Error> {
         let ClientScan { from, until, limit, level, keyspace, query, .. } = scan;
         let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         let plan = |query| {
@@ -204,7 +204,7 @@ impl<W: ClusterWorld> Handler<ClientScan, W> for DataService<W> {
 }
 
 impl<W: ClusterWorld> Handler<Box<ClientCells>, W> for DataService<W> {
-    async fn handle(&self, call: Call, request: Box<ClientCells>) -> Result<Outcome<Box<CellsPage>, W>, Failure> {
+    async fn handle(&self, call: Call, request: Box<ClientCells>) -> Result<Outcome<Box<CellsPage>, W>, Error> {
         let ClientCells { selection, level, keyspace, .. } = *request;
         let selection = selection.unwrap_or_default();
         let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
@@ -225,27 +225,29 @@ fn route(call: &Call, keyspace: String, level: u32, access: Access) -> Route {
     Route { caller: (call.client.0, call.request), keyspace, level, timeout: call.timeout, access }
 }
 
-fn session_token(token: Option<Version>) -> Result<Option<Stamp>, Failure> {
-    token.map(Stamp::try_from).transpose().map_err(|_| Failure::bad_request("malformed session token"))
+fn session_token(token: Option<Version>) -> Result<Option<Stamp>, Error> {
+    token.map(Stamp::try_from).transpose().map_err(|_| Error::invalid_request("malformed session token"))
 }
 
 /// Refuses a causal context that would be ignored, or would replace values that its reader never saw.
-fn check_causal_context<W: ClusterWorld>(target: &Target<W>, write: &Write) -> Result<(), Failure> {
+fn check_causal_context<W: ClusterWorld>(target: &Target<W>, write: &Write) -> Result<(), Error> {
     if write.causal_context.is_empty() {
         return Ok(());
     }
     if target.conflict != Conflict::Siblings {
         let reason = "a causal context needs a keyspace created with `--conflict siblings`";
-        return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+        return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
     }
     if is_context_of_other_key(&write.causal_context, &target.keyspace, &write.key) {
-        return Err(Failure::bad_request("the causal context belongs to another key; use one from a read of this key"));
+        return Err(Error::invalid_request(
+            "the causal context belongs to another key; use one from a read of this key",
+        ));
     }
     Ok(())
 }
 
-fn not_linearizable() -> Failure {
+fn not_linearizable() -> Error {
     let reason = "conditional writes, patches, increments and schema versions need a keyspace created with \
                   `--conflict linearizable`";
-    Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation)
+    Error::invalid(ErrorCode::UnsupportedOperation, reason)
 }

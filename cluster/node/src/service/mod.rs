@@ -48,7 +48,7 @@ use crate::api::Rpc;
 use crate::context::{FollowUp, NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
 use crate::metrics::Metrics;
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::wire::{self, Body, ClientReply};
 use crate::workers::WorkerStatus;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
@@ -66,7 +66,7 @@ struct Call {
 
 /// Executes one type of request. `Err` means that the request was rejected before any replica was contacted.
 trait Handler<R: Rpc, W: ClusterWorld> {
-    fn handle(&self, call: Call, request: R) -> impl Future<Output = Result<Outcome<R::Reply, W>, Failure>> + Send;
+    fn handle(&self, call: Call, request: R) -> impl Future<Output = Result<Outcome<R::Reply, W>, Error>> + Send;
 }
 
 /// An encoded reply, and the work that remains after sending it.
@@ -143,7 +143,7 @@ impl<W: ClusterWorld> Service<W> {
     }
 
     /// Returns the caller, the request and its timeout in microseconds, if the credential allows the request.
-    fn authorize(&self, credential: &Credential, body: Body) -> Result<(Caller, Request, u64), Failure> {
+    fn authorize(&self, credential: &Credential, body: Body) -> Result<(Caller, Request, u64), Error> {
         let (access, caller) = (&self.context.access, self.context.authenticate(credential, "request")?);
         let (request, timeout_micros) = Request::decode(body)?;
         request.with_rule(|name, need| access.authorize(&caller, need, name))?;
@@ -183,13 +183,13 @@ impl<W: ClusterWorld> Service<W> {
         Metrics::add(counter, 1);
         if let Some(failure) = &reply.failure {
             // The summary is for monitoring, and a reason may quote a key or a value.
-            let code = context.access.security.get().map(|_| Failure::from_wire(failure.clone()).code().as_str());
+            let code = context.access.security.get().map(|_| Error::from_wire(failure.clone()).code.as_str());
             let requests = &self.handlers.monitor.statistics.requests;
             requests.note_failure(code.unwrap_or(&failure.reason), context.world.clock().wall());
         }
     }
 }
 
-fn failed(failure: &Failure) -> ClientReply {
+fn failed(failure: &Error) -> ClientReply {
     ClientReply { failure: Some(failure.to_wire()), ..Default::default() }
 }

@@ -22,7 +22,7 @@ use crate::coordinator::Obstacles;
 use crate::kinds::documents::{Migrations, index_status};
 use crate::limits::{MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};
 use crate::metadata::{Group, GroupStatus, Keyspaces};
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::replica::disk_fault;
 use crate::status;
 use crate::vitals::Vitals;
@@ -69,7 +69,7 @@ pub(crate) struct Monitor<W: ClusterWorld> {
 }
 
 impl<W: ClusterWorld> Handler<NodeStatus, W> for Monitor<W> {
-    async fn handle(&self, _: Call, NodeStatus { probe_micros }: NodeStatus) -> Result<Outcome<Vec<Fact>, W>, Failure> {
+    async fn handle(&self, _: Call, NodeStatus { probe_micros }: NodeStatus) -> Result<Outcome<Vec<Fact>, W>, Error> {
         if probe_micros == 0 {
             return Ok(Outcome::of(Ok(self.facts())));
         }
@@ -92,18 +92,14 @@ impl<W: ClusterWorld> Handler<IndexStatus, W> for Monitor<W> {
         &self,
         _: Call,
         IndexStatus { keyspace }: IndexStatus,
-    ) -> Result<Outcome<<IndexStatus as Rpc>::Reply, W>, Failure> {
+    ) -> Result<Outcome<<IndexStatus as Rpc>::Reply, W>, Error> {
         let migration = self.migrations.status(&self.context.keyspaces(), &keyspace);
         Ok(Outcome::of(Ok((index_status(&self.context, &keyspace), migration))))
     }
 }
 
 impl<W: ClusterWorld> Handler<MigrationReportRequest, W> for Monitor<W> {
-    async fn handle(
-        &self,
-        call: Call,
-        request: MigrationReportRequest,
-    ) -> Result<Outcome<MigrationReport, W>, Failure> {
+    async fn handle(&self, call: Call, request: MigrationReportRequest) -> Result<Outcome<MigrationReport, W>, Error> {
         let mut report = self.migrations.report(&self.context.keyspaces(), &request.migration_report);
         if !call.caller.may(Need::Read(&request.migration_report)) {
             report.examples.clear();
@@ -113,7 +109,7 @@ impl<W: ClusterWorld> Handler<MigrationReportRequest, W> for Monitor<W> {
 }
 
 impl<W: ClusterWorld> Handler<ClientHot, W> for Monitor<W> {
-    async fn handle(&self, call: Call, _: ClientHot) -> Result<Outcome<HotState, W>, Failure> {
+    async fn handle(&self, call: Call, _: ClientHot) -> Result<Outcome<HotState, W>, Error> {
         let mut state = self.statistics.hot_state(&self.context);
         for count in &mut state.most {
             count.key.iter_mut().for_each(|key| call.caller.redact_key(&count.keyspace, key));
@@ -162,8 +158,7 @@ impl<W: ClusterWorld> Monitor<W> {
     }
 
     async fn obstacles(&self, keyspaces: &Keyspaces, space: Option<Space>, timeout: Duration) -> Obstacles {
-        let only =
-            |failure: Failure| Obstacles { general: vec![failure.message().to_string()], ..Obstacles::default() };
+        let only = |failure: Error| Obstacles { general: vec![failure.message.to_string()], ..Obstacles::default() };
         // Take a request slot as a write would: without one, writes are rejected.
         let _slot = match self.admission.check_running().and_then(|()| self.admission.client_slot()) {
             Ok(slot) => slot,

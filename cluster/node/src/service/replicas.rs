@@ -16,7 +16,7 @@ use super::Admission;
 use crate::context::NodeContext;
 use crate::metadata::Group;
 use crate::metrics::Metrics;
-use crate::outcome::{Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::replica::{is_point_read, outdated, serve_replica};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::rpc::RecentRequests;
@@ -67,7 +67,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
         }
     }
 
-    async fn serve(&self, from: NodeId, message: Message) -> Result<ReplicaReply, Failure> {
+    async fn serve(&self, from: NodeId, message: Message) -> Result<ReplicaReply, Error> {
         let context = &self.context;
         context.check_not_diverged()?;
         if let Some(group) = context.group.as_ref().filter(|group| is_behind(group, &message)) {
@@ -81,7 +81,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
             let own = if own_cluster == 0 { "none".to_string() } else { format!("{own_cluster:016x}") };
             let reason =
                 format!("the request is from cluster {:016x}, but this node belongs to {own}", message.cluster);
-            return Err(Failure::not_applied(FailureKind::Refused, reason));
+            return Err(Error::not_applied(ErrorCode::Unavailable, reason));
         }
         if let Body::ReplicaHints(hints) = &message.body
             && !hints.beyond.is_empty()
@@ -128,7 +128,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
         }
     }
 
-    fn refusal(&self, failure: &Failure) -> ReplicaReply {
+    fn refusal(&self, failure: &Error) -> ReplicaReply {
         let wall_micros = self.context.coordinator().replica().guarded_time().micros;
         ReplicaReply { refused: Some(failure.to_wire()), wall_micros, ..Default::default() }
     }

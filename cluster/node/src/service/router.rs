@@ -24,7 +24,7 @@ use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
 use crate::maintenance::MaintenanceRequest;
 use crate::metadata;
-use crate::outcome::{Completed, Failure};
+use crate::outcome::{Error, Reported};
 use crate::wire::{
     Body, ClientBackup, ClientCells, ClientChange, ClientDelete, ClientGet, ClientHot, ClientRepair, ClientScan,
     ClientStatus,
@@ -57,7 +57,7 @@ pub(super) enum Request {
 
 impl Request {
     /// Returns the request and the timeout that it asks for, in microseconds.
-    pub(super) fn decode(body: Body) -> Result<(Self, u64), Failure> {
+    pub(super) fn decode(body: Body) -> Result<(Self, u64), Error> {
         let (timeout_micros, request) = match body {
             Body::ClientGet(get) => (get.timeout_micros, Self::Get(get)),
             Body::ClientPut(put) => {
@@ -72,12 +72,12 @@ impl Request {
             Body::ClientHot(hot) => (0, Self::Hot(hot)),
             Body::ClientRepair(repair) => (0, Self::Repair(repair)),
             Body::ClientBackup(backup) => (0, Self::NodeBackup(backup)),
-            _ => return Err(Failure::bad_request("this message type is not a client request")),
+            _ => return Err(Error::invalid_request("this message type is not a client request")),
         };
         Ok((request, timeout_micros))
     }
 
-    fn decode_json(json: &Bytes) -> Result<Self, Failure> {
+    fn decode_json(json: &Bytes) -> Result<Self, Error> {
         if let Some(request) = RegisterRequest::decode_request(json) {
             return request.map(|request| Self::Register(Box::new(request)));
         }
@@ -90,7 +90,7 @@ impl Request {
             .or_else(|_| serde_json::from_slice(json).map(Self::Maintenance))
             .or_else(|_| serde_json::from_slice(json).map(Self::MigrationReport))
             .or_else(|_| serde_json::from_slice(json).map(Self::Metadata))
-            .map_err(|error| Failure::bad_request(format!("malformed request: {error}")))
+            .map_err(|error| Error::invalid_request(format!("malformed request: {error}")))
     }
 
     fn decode_status(ClientStatus { patience_micros, indexes_of, table, key, keyspace }: ClientStatus) -> Self {
@@ -178,7 +178,7 @@ impl<W: ClusterWorld> Handlers<W> {
 
 async fn dispatch<R: Rpc, W: ClusterWorld>(handler: &impl Handler<R, W>, call: Call, request: R) -> Response<W> {
     let outcome = handler.handle(call, request).await.unwrap_or_else(|failure| Outcome::of(Err(failure)));
-    let Outcome { completed: Completed { result, report }, follow_up } = outcome;
+    let Outcome { completed: Reported { result, report }, follow_up } = outcome;
     let mut reply = result.map_or_else(|failure| failed(&failure), R::encode);
     reply.report = report.map(|report| report.to_wire());
     Response { reply, follow_up }

@@ -6,7 +6,7 @@ use engine::world::Clock;
 
 use crate::context::{Access, NodeContext, Target};
 use crate::hot::{COUNTED_ONE_IN, Count, Hot, Hottest};
-use crate::outcome::Completed;
+use crate::outcome::Reported;
 use crate::ring::PartitionId;
 use crate::system::{Ended, Requests, Samples};
 use crate::wire::{HotCount, HotState};
@@ -35,7 +35,7 @@ impl RequestStatistics {
         target: &Target<W>,
         key: &Bytes,
         access: Access,
-        completed: &Completed<T>,
+        completed: &Reported<T>,
     ) {
         let (Some(report), is_write) = (&completed.report, access == Access::Write) else { return };
         if self.requests.note(is_write, report.took_micros) {

@@ -19,7 +19,7 @@ use super::{Call, Handler};
 use crate::api::SystemTable;
 use crate::context::Outcome;
 use crate::metadata::{Answer, Change, Group, Request};
-use crate::outcome::Failure;
+use crate::outcome::Error;
 use crate::status;
 use crate::system::{Sample, TABLES, Totals, add_key};
 use crate::wire::{HotState, RepairState};
@@ -33,7 +33,7 @@ const CHANGES_MAX: usize = 300;
 const CHANGE_LENGTH_MAX: usize = 300;
 
 impl<W: ClusterWorld> Handler<SystemTable, W> for Monitor<W> {
-    async fn handle(&self, call: Call, request: SystemTable) -> Result<Outcome<(String, Vec<Value>), W>, Failure> {
+    async fn handle(&self, call: Call, request: SystemTable) -> Result<Outcome<(String, Vec<Value>), W>, Error> {
         let mut rows = self.rows_of(&request).await?;
         call.caller.redact(&request.table, &mut rows);
         Ok(Outcome::of(Ok((request.table, rows))))
@@ -42,7 +42,7 @@ impl<W: ClusterWorld> Handler<SystemTable, W> for Monitor<W> {
 
 impl<W: ClusterWorld> Monitor<W> {
     /// The rows of a system table.
-    async fn rows_of(&self, ask: &SystemTable) -> Result<Vec<Value>, Failure> {
+    async fn rows_of(&self, ask: &SystemTable) -> Result<Vec<Value>, Error> {
         let coordinator = self.context.coordinator();
         let db = coordinator.replica().db();
         let (engine, backlog) = (db.statistics(), db.backlog());
@@ -80,7 +80,7 @@ impl<W: ClusterWorld> Monitor<W> {
             other => {
                 let known: Vec<&str> = TABLES.iter().map(|(name, _)| *name).collect();
                 let reason = format!("unknown system table `{other}`: expected one of {}", known.join(", "));
-                return Err(Failure::bad_request(reason));
+                return Err(Error::invalid_request(reason));
             }
         })
     }
@@ -136,7 +136,7 @@ impl<W: ClusterWorld> Monitor<W> {
     }
 
     /// The latest metadata changes applied on this node, newest first. Empty with static membership.
-    async fn history_rows(&self) -> Result<Vec<Value>, Failure> {
+    async fn history_rows(&self) -> Result<Vec<Value>, Error> {
         let Some(group) = &self.context.group else { return Ok(Vec::new()) };
         let applied = group.view().status.applied;
         let mut entries = CHANGES_MAX as u64;
@@ -181,11 +181,11 @@ impl<W: ClusterWorld> Monitor<W> {
     }
 
     /// What reading a key costs here.
-    async fn explain_key(&self, ask: &SystemTable) -> Result<Value, Failure> {
+    async fn explain_key(&self, ask: &SystemTable) -> Result<Value, Error> {
         let coordinator = self.context.coordinator_of_name(&ask.keyspace)?;
         let replica = coordinator.replica();
         let explained = replica.explain(&ask.key).await;
-        let explained = explained.map_err(|refusal| Failure::bad_request(refusal.reason))?;
+        let explained = explained.map_err(|refusal| Error::invalid_request(refusal.reason))?;
         Ok(serde_json::to_value(&explained).expect("an explanation serializes to JSON"))
     }
 }
@@ -195,11 +195,11 @@ async fn changes_after<W: ClusterWorld>(
     group: &Group<W>,
     entry: u64,
     marks_restricted: bool,
-) -> Result<Vec<Value>, Failure> {
+) -> Result<Vec<Value>, Error> {
     let (mut rows, mut after) = (Vec::new(), format!("change/{entry:016}"));
     loop {
         let read = Request::Read { prefix: "change/".to_string(), after: after.clone(), stale: true };
-        let Answer::Documents { documents, .. } = group.request(read, (0, 0), PROBE).await? else { return Ok(rows) };
+        let Answer::Documents { documents, .. } = group.execute(read, (0, 0), PROBE).await? else { return Ok(rows) };
         let Some((last, _)) = documents.last_key_value() else { return Ok(rows) };
         after.clone_from(last);
         for (name, document) in documents {

@@ -94,7 +94,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
             for tried in 1..=EPOCHS_MAX {
                 let Some(coordinator) = self.context.coordinator_for(keyspace) else { break };
                 if let Err(failure) = self.context.check_not_diverged() {
-                    self.repairs.note(keyspace, partition, self.blocked(&coordinator, partition, failure.message()));
+                    self.repairs.note(keyspace, partition, self.blocked(&coordinator, partition, &failure.message));
                     break;
                 }
                 let leads = self.leads(&coordinator, partition, &mut heard).await;
@@ -108,7 +108,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
                         self.make_equal(&current, (partition, leads), &mut heard, begun).await
                     }
                     Ok(_) => None,
-                    Err(failure) => Some(self.blocked(&coordinator, partition, failure.message())),
+                    Err(failure) => Some(self.blocked(&coordinator, partition, &failure.message)),
                 };
                 if let Some(pass) = pass {
                     self.repairs.note(keyspace, partition, pass);

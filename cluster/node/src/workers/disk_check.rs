@@ -23,7 +23,7 @@ use super::{Next, Worker};
 use crate::Feature;
 use crate::context::NodeContext;
 use crate::metadata::{Answer, Command, Group, Member, Request, Started};
-use crate::outcome::{Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::wire::SPEAK_VERSION;
 use crate::world::ClusterWorld;
 
@@ -42,6 +42,11 @@ const NO_DISK: u64 = u64::MAX;
 
 /// Gives address changes a different client id from the startup announcement that follows them.
 const MOVE: u64 = 1;
+
+/// Whether the metadata group gave no answer in time.
+fn is_unanswered(error: &Error) -> bool {
+    matches!(error.code, ErrorCode::Timeout | ErrorCode::NoCluster)
+}
 
 /// Chooses the incarnation to announce, and persists it first.
 async fn begin<W: ClusterWorld>(context: &NodeContext<W>, group: &Group<W>, token: u64) -> Incarnation {
@@ -82,7 +87,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
     }
 
     /// Reports a changed listen address, if there is one.
-    async fn report_address(&mut self) -> Result<(), Failure> {
+    async fn report_address(&mut self) -> Result<(), Error> {
         self.report_move(self.group.moved().as_deref().cloned()).await
     }
 
@@ -101,19 +106,19 @@ impl<W: ClusterWorld> DiskCheck<W> {
     async fn read_own<T: DeserializeOwned>(&self, kind: &str) -> Option<T> {
         let name = format!("{kind}/{}", self.context.config.node);
         let read = Request::Read { prefix: name.clone(), after: String::new(), stale: false };
-        match self.group.request(read, (self.client, 0), REQUEST_TIMEOUT).await {
+        match self.group.execute(read, (self.client, 0), REQUEST_TIMEOUT).await {
             Ok(Answer::Documents { mut documents, .. }) => serde_json::from_value(documents.remove(&name)?).ok(),
             _ => None,
         }
     }
 
     /// `moved` is the new address and the recorded one.
-    async fn report_move(&mut self, moved: Option<(String, String)>) -> Result<(), Failure> {
+    async fn report_move(&mut self, moved: Option<(String, String)>) -> Result<(), Error> {
         // Each address change is a new request: it may be refused while another node is still registered at that address.
         self.moves += 1;
         let Some((address, instead_of)) = moved else { return Ok(()) };
         let command = Command::MoveNode { node: self.context.config.node, address, instead_of };
-        self.group.request(Request::Change(command), (self.client ^ MOVE, self.moves), REQUEST_TIMEOUT).await.map(drop)
+        self.group.execute(Request::Change(command), (self.client ^ MOVE, self.moves), REQUEST_TIMEOUT).await.map(drop)
     }
 
     /// Takes a new disk id if the group has recorded a later incarnation of this disk.
@@ -144,7 +149,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
             return Next::Stop;
         }
         // The group looks for the new disk at the recorded address. A refusal means that an earlier attempt has changed it.
-        if !self.report_address().await.is_err_and(|failure| failure.kind == FailureKind::Timeout) {
+        if !self.report_address().await.is_err_and(|error| is_unanswered(&error)) {
             tracing::warn!(
                 "the data directory was rolled back; it gets a new disk id and is rebuilt from the other replicas"
             );
@@ -175,8 +180,8 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
         let (node, Incarnation { disk, number: starts, token: by, .. }) = (self.context.config.node, start);
         // Reuse the request number on retry, so that a lost reply does not count as another start.
         let command = Command::DiskStarted { node, disk, starts, by, speaks: SPEAK_VERSION };
-        let answer = self.group.request(Request::Change(command), (self.client, self.number), REQUEST_TIMEOUT).await;
-        let is_answered = !answer.as_ref().is_err_and(|failure| failure.kind == FailureKind::Timeout);
+        let answer = self.group.execute(Request::Change(command), (self.client, self.number), REQUEST_TIMEOUT).await;
+        let is_answered = !answer.as_ref().is_err_and(is_unanswered);
         // The group caches refusals, which may predate its knowledge of this disk, so use a new number after any reply.
         self.number += u64::from(is_answered);
         if self.group.is_rolled_back() {

@@ -23,7 +23,7 @@ use crate::coordinator::Coordinator;
 use crate::healing::{Content, region, sources};
 use crate::hints::Hints;
 use crate::metadata::{Answer, Command, Conflict, Group, Keyspaces, Kind, Plan, Request};
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::replica::rebuild::{Candidates, Replacement};
 use crate::replica::{
     IndexWork, PREFIX_BYTES, Replica, SYSTEM_KEYSPACE, catalogue_key, engine_key, forget_entries_of_keyspace,
@@ -135,14 +135,14 @@ impl Healer {
             self.fences += 1;
             let client = context.world.rng(&format!("healing fence {}", self.fences)).next_u64();
             let read = Request::Read { prefix: "placement".to_string(), after: String::new(), stale: false };
-            if let Ok(Answer::Documents { mut documents, .. }) = group.request(read, (client, 0), TIMEOUT).await
+            if let Ok(Answer::Documents { mut documents, .. }) = group.execute(read, (client, 0), TIMEOUT).await
                 && let Some(Ok(Plan { nodes, replication, epoch, .. })) =
                     documents.remove("placement").map(serde_json::from_value)
                 && epoch == after_epoch
             {
                 // Refused if another change came first, which fences just as well.
                 let place = Request::Change(Command::Place { after_epoch, nodes, replication });
-                let _ = group.request(place, (client, 1), TIMEOUT).await;
+                let _ = group.execute(place, (client, 1), TIMEOUT).await;
             }
         }
         let deadline = clock.now() + TIMEOUT;
@@ -238,10 +238,10 @@ impl<W: ClusterWorld> Pass<'_, W> {
             let page = match page.ok_or("a quarantined block was released")? {
                 Ok(page) => page,
                 Err(_) if self.accepts_loss => continue,
-                Err(failure) if failure.code() == ErrorCode::CorruptData => {
+                Err(failure) if failure.code == ErrorCode::CorruptData => {
                     return Err(format!("it is corrupt on {node} too; if that lasts, {GIVE_UP}"));
                 }
-                Err(failure) => return Err(format!("{node}: {}", failure.message())),
+                Err(failure) => return Err(format!("{node}: {}", failure.message)),
             };
             if page.newer_epoch > 0 {
                 return Err("the placement has changed".to_string());
@@ -272,7 +272,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
         coordinator: &Coordinator<W>,
         node: NodeId,
         request: &Body,
-    ) -> Result<ReplicaReply, Failure> {
+    ) -> Result<ReplicaReply, Error> {
         let (clock, mut refusal) = (self.context.world.clock(), None);
         let attempts = if self.unreachable.contains(&node) { 0 } else { PAGE_ATTEMPTS };
         for attempt in 0..attempts {
@@ -287,7 +287,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
             clock.sleep_until(clock.now() + PAUSE).await;
         }
         self.unreachable.extend(refusal.is_none().then_some(node));
-        Err(refusal.map_or_else(|| Failure::not_applied(FailureKind::Timeout, "no response"), Failure::from_wire))
+        Err(refusal.map_or_else(|| Error::not_applied(ErrorCode::Timeout, "no response"), Error::from_wire))
     }
 
     /// Every system record that safety depends on must be a candidate here, except the placement, which the fence has rewritten.

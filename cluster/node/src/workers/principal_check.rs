@@ -31,7 +31,7 @@ impl<W: ClusterWorld> Worker for PrincipalCheck<W> {
         let Some(security) = context.access.security.get() else { return Next::Stop };
         let began = clock.now();
         let read = Request::Read { prefix: "rules".to_string(), after: String::new(), stale: false };
-        let Ok(Answer::Documents { applied, .. }) = self.group.request(read, (0, 0), TIMEOUT).await else {
+        let Ok(Answer::Documents { applied, .. }) = self.group.execute(read, (0, 0), TIMEOUT).await else {
             return Next::Sleep(5 * POLL);
         };
         while self.group.view().status.applied < applied {

@@ -196,8 +196,8 @@ impl<W: ClusterWorld> Round<'_, W> {
     async fn report(&self, command: Command, number: (u64, u64)) -> Result<(), String> {
         // Sync regardless of the durability setting: sources delete their rows after this report.
         self.coordinator.replica().db().sync().await.map_err(|error| error.to_string())?;
-        let answer = self.group.request(Request::Change(command), number, REPORT_TIMEOUT).await;
-        answer.map(drop).map_err(|failure| failure.message().to_string())
+        let answer = self.group.execute(Request::Change(command), number, REPORT_TIMEOUT).await;
+        answer.map(drop).map_err(|failure| failure.message)
     }
 
     async fn save_regularly(&self) {

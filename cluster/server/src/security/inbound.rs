@@ -143,7 +143,7 @@ impl NodeSecurity {
         loop {
             let check = locked(&self.authenticate).clone();
             match check {
-                Some(check) => return check(credential).map_err(|failure| Ending::InputOutput(failure.reason)),
+                Some(check) => return check(credential).map_err(|failure| Ending::refusing(&failure.into())),
                 None => tokio::time::sleep(STARTUP_POLL).await,
             }
         }

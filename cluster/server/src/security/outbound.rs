@@ -50,8 +50,7 @@ impl ClientSecurity {
             reason if reason.is_empty() => {
                 Ok(Channel::new(stream, peer, self.tls.clone().distrusted(chain, Some(node))))
             }
-            // It ends in its error code.
-            reason => Err(Ending::InputOutput(reason)),
+            reason => Err(Ending::refused_with(&reason)),
         }
     }
 }

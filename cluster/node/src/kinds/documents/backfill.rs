@@ -19,10 +19,11 @@ use engine::world::{Clock, Instant};
 use super::SchemaVersions;
 use crate::api::{MigrationReport, Unconverted};
 use crate::context::{Access, NodeContext, Route};
-use crate::coordinator::{Failure, Level, Listed, Listing};
+use crate::coordinator::{Level, Listed, Listing};
 use crate::data_model::{Definition, Rules};
 use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::metadata::{Group, Keyspaces};
+use crate::outcome::Error;
 use crate::register::{Effect, Update, Wanted, Written};
 use crate::replication::propose;
 use crate::rpc::together;
@@ -189,7 +190,7 @@ impl<W: ClusterWorld> Worker for Backfill<W> {
 
 impl<W: ClusterWorld> Backfill<W> {
     /// Scans a page and rewrites its old documents. Returns whether to continue at once.
-    async fn reshape_page(&self, name: &str, keyspaces: &Keyspaces) -> Result<bool, Failure> {
+    async fn reshape_page(&self, name: &str, keyspaces: &Keyspaces) -> Result<bool, Error> {
         let Some(migration) = keyspaces.migration(name).filter(|migration| !migration.is_paused) else {
             return Ok(false);
         };

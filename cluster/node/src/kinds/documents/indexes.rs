@@ -17,7 +17,7 @@ use crate::coordinator::{Listed, ScanOrder};
 use crate::data_model::Definition;
 use crate::documents::{Query, key_of};
 use crate::metadata::{Group, Index, Kind};
-use crate::outcome::{ErrorCode, Failure};
+use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
 use crate::ring::Placement;
 use crate::wire::{FoundBy, IndexQuery, IndexState, QueryCost};
@@ -47,7 +47,7 @@ impl IndexScan {
         Definition { name: keyspace, catalog }: Definition<'_>,
         query: &IndexQuery,
         placement: &Placement,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, Error> {
         let known = catalog.indexes(keyspace);
         let by_name = known.iter().find(|(name, _)| *name == query.on);
         let needs_range = query.equals.is_none();
@@ -60,10 +60,10 @@ impl IndexScan {
             let reason = format!(
                 "`{keyspace}` has no index on `{on}`; create one with `stormglass keyspace index create {keyspace} NAME --on {on}`"
             );
-            return Err(Failure::bad_request(reason).with_code(ErrorCode::IndexNotFound));
+            return Err(Error::invalid(ErrorCode::IndexNotFound, reason));
         };
         let [equals, from, until] = [&query.equals, &query.from, &query.until].map(Option::as_deref);
-        let query = Query::new(index.on.clone(), equals, from, until).map_err(Failure::bad_request)?;
+        let query = Query::new(index.on.clone(), equals, from, until).map_err(Error::invalid_request)?;
         let in_value_order = placement.supports(Feature::IndexValueOrder);
         Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order })
     }

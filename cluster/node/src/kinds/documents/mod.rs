@@ -21,7 +21,7 @@ pub(crate) use self::versions::SchemaVersions;
 use crate::data_model::{DataModel, Definition, Stated};
 use crate::documents::{DocumentError, Modification, Reshape, Schema, check};
 use crate::metadata::{Command, KeyspaceSchema, MigrationStep, Request};
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
 use crate::versioning::Tagged;
 
@@ -45,10 +45,10 @@ impl Documents {
         keyspace: Definition<'_>,
         versions: &SchemaVersions,
         mut written: Written,
-    ) -> Result<Written, Failure> {
+    ) -> Result<Written, Error> {
         let Some(stored) = &written.value else { return Ok(written) };
         let faults = self.check_schema(keyspace, &stored.value);
-        let matches = |faults: &Result<Vec<String>, Failure>| faults.as_ref().is_ok_and(Vec::is_empty);
+        let matches = |faults: &Result<Vec<String>, Error>| faults.as_ref().is_ok_and(Vec::is_empty);
         if !matches(&faults)
             && !versions.other_form(stored).is_some_and(|other| matches(&self.check_schema(keyspace, &other)))
         {
@@ -57,34 +57,30 @@ impl Documents {
         Ok(written)
     }
 
-    fn check_schema(
-        &self,
-        Definition { name, catalog }: Definition<'_>,
-        value: &Bytes,
-    ) -> Result<Vec<String>, Failure> {
+    fn check_schema(&self, Definition { name, catalog }: Definition<'_>, value: &Bytes) -> Result<Vec<String>, Error> {
         let Some(wanted) = catalog.schema(name) else { return Ok(Vec::new()) };
         let Some(schema) = self.compiled(wanted) else {
             let reason =
                 format!("this build cannot compile the schema of `{name}`; set a simpler schema, or remove it");
-            let refusal = Failure::bad_request(&reason).with_code(ErrorCode::InvalidState);
+            let refusal = Error::invalid(ErrorCode::InvalidState, &reason);
             return if wanted.refuses { Err(refusal) } else { Ok(vec![reason]) };
         };
         match schema.faults(value) {
             faults if wanted.refuses && !faults.is_empty() => {
                 let reason = format!("the document does not match the schema of `{name}`: {}", faults.join("; "));
-                Err(Failure::bad_request(reason).with_code(ErrorCode::SchemaViolation))
+                Err(Error::invalid(ErrorCode::SchemaViolation, reason))
             }
             faults => Ok(faults),
         }
     }
 }
 
-fn invalid(error: DocumentError) -> Failure {
-    Failure::bad_request(error).with_code(ErrorCode::InvalidDocument)
+fn invalid(error: DocumentError) -> Error {
+    Error::invalid(ErrorCode::InvalidDocument, error)
 }
 
 impl DataModel for Documents {
-    fn validate(&self, keyspace: Definition<'_>, value: &Bytes) -> Result<Vec<String>, Failure> {
+    fn validate(&self, keyspace: Definition<'_>, value: &Bytes) -> Result<Vec<String>, Error> {
         check(value).map_err(invalid)?;
         self.check_schema(keyspace, value)
     }
@@ -107,7 +103,7 @@ impl DataModel for Documents {
         versions.write(value, stated).ok()?.value.map(|stored| versions.serve(stored))
     }
 
-    fn accept(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Result<Written, Failure> {
+    fn accept(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Result<Written, Error> {
         check(&value).map_err(invalid)?;
         let versions = SchemaVersions::of(keyspace);
         self.check_either_version(keyspace, &versions, versions.write(value, stated)?)
@@ -132,20 +128,20 @@ impl DataModel for Documents {
 }
 
 /// Rejects an invalid schema, index or migration step before it reaches the metadata log.
-pub(crate) fn check_command(request: &Request, stores_versions: bool) -> Result<(), Failure> {
+pub(crate) fn check_command(request: &Request, stores_versions: bool) -> Result<(), Error> {
     match request {
         Request::Change(Command::SetSchema { schema: Some(schema), .. }) => {
-            Schema::new(&schema.text).map(drop).map_err(Failure::bad_request)
+            Schema::new(&schema.text).map(drop).map_err(Error::invalid_request)
         }
         Request::Change(Command::Migrate { step: MigrationStep::Begin { changes }, .. }) => {
-            Reshape::check_new(changes).map_err(Failure::bad_request)?;
+            Reshape::check_new(changes).map_err(Error::invalid_request)?;
             Reshape::check_unversioned(changes).or_else(|error| {
                 let reason = format!("{error}, which needs cluster version 3; run `stormglass cluster upgrade`");
-                let failure = Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired);
+                let failure = Error::not_applied(ErrorCode::UpgradeRequired, reason);
                 if stores_versions { Ok(()) } else { Err(failure) }
             })
         }
-        Request::Change(Command::CreateIndex { on, .. }) => on.check_new().map_err(Failure::bad_request),
+        Request::Change(Command::CreateIndex { on, .. }) => on.check_new().map_err(Error::invalid_request),
         _ => Ok(()),
     }
 }
@@ -162,8 +158,8 @@ mod tests {
             check_command(&Request::Change(Command::Migrate { keyspace: "users".to_string(), step }), stores_versions)
         };
         assert_eq!(begin(&["a", "b"], false), Ok(()));
-        assert_eq!(begin(&["a", "a.b"], false).unwrap_err().code(), ErrorCode::UpgradeRequired);
+        assert_eq!(begin(&["a", "a.b"], false).unwrap_err().code, ErrorCode::UpgradeRequired);
         assert_eq!(begin(&["a", "a.b"], true), Ok(()));
-        assert!(begin(&[&"/a".repeat(30_000)], true).unwrap_err().reason.contains("at most 127"));
+        assert!(begin(&[&"/a".repeat(30_000)], true).unwrap_err().message.contains("at most 127"));
     }
 }

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use crate::data_model::{Definition, Stated};
 use crate::documents::{Conversion, DocumentError, Inferred, Modification, Side, Syntax, are_same};
 use crate::metadata::{Migration, MigrationOrigin};
-use crate::outcome::{ErrorCode, Failure};
+use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
 use crate::versioning::Tagged;
 
@@ -91,7 +91,7 @@ impl SchemaVersions {
     }
 
     /// What to store for a whole document from a client.
-    pub(super) fn write(&self, document: Bytes, stated: Stated) -> Result<Written, Failure> {
+    pub(super) fn write(&self, document: Bytes, stated: Stated) -> Result<Written, Error> {
         let side = match (self.stated_side(stated)?, &self.conversion) {
             (Some(side), _) => side,
             (None, None) => self.target,
@@ -126,7 +126,7 @@ impl SchemaVersions {
                 let (has, wanted) = (self.number(own), self.number(side));
                 let reason =
                     format!("the document has schema version {has} and cannot be converted to {wanted}: {reason}");
-                Err(Rejection::Invalid(Failure::bad_request(reason).with_code(ErrorCode::SchemaVersionMismatch)))
+                Err(Rejection::Invalid(Error::invalid(ErrorCode::SchemaVersionMismatch, reason)))
             }
             (Some(_), _) | (None, Err(_)) => in_place(),
             (None, Ok(other)) => {
@@ -189,7 +189,7 @@ impl SchemaVersions {
         }
     }
 
-    fn stated_side(&self, stated: Stated) -> Result<Option<Side>, Failure> {
+    fn stated_side(&self, stated: Stated) -> Result<Option<Side>, Error> {
         let Stated::Version(number) = stated else { return Ok(None) };
         let other = self.conversion.as_ref().map(|_| self.target.other());
         let side = [Some(self.target), other].into_iter().flatten().find(|side| self.number(*side) == number);
@@ -198,15 +198,17 @@ impl SchemaVersions {
                 Some(_) => format!("versions {} and {}", self.numbers.0, self.numbers.1),
                 None => format!("only version {}", self.number(self.target)),
             };
-            Failure::bad_request(format!("invalid schema version {number}: the keyspace accepts {accepted}"))
-                .with_code(ErrorCode::SchemaVersionMismatch)
+            Error::invalid(
+                ErrorCode::SchemaVersionMismatch,
+                format!("invalid schema version {number}: the keyspace accepts {accepted}"),
+            )
         })
     }
 
-    fn ambiguous(&self, what: &str) -> Failure {
+    fn ambiguous(&self, what: &str) -> Error {
         let (old, new) = self.numbers;
         let reason = format!("the {what} is ambiguous during the open migration; state schema version {old} or {new}");
-        Failure::bad_request(reason).with_code(ErrorCode::AmbiguousSchemaVersion)
+        Error::invalid(ErrorCode::AmbiguousSchemaVersion, reason)
     }
 }
 

@@ -27,7 +27,7 @@ fn merged(
 ) -> Result<Bytes, ErrorCode> {
     match versions.modify(Some(&old(current)), &Modification::Patch(Patch::Merge(patch.into())), stated) {
         Ok(written) => Ok(versions.serve(written.value.unwrap())),
-        Err(Rejection::Invalid(failure)) => Err(failure.code()),
+        Err(Rejection::Invalid(failure)) => Err(failure.code),
         Err(other) => panic!("{other:?}"),
     }
 }
@@ -48,7 +48,7 @@ fn an_ambiguous_write_needs_a_version_that_the_keyspace_accepts() {
     let versions = open(SWAP);
     let write = |versions: &SchemaVersions, stated| {
         let written = versions.write(Bytes::from(r#"{"a":1,"b":2}"#), stated);
-        written.map(|written| versions.serve(written.value.unwrap())).map_err(|failure| failure.code())
+        written.map(|written| versions.serve(written.value.unwrap())).map_err(|failure| failure.code)
     };
     assert_eq!(write(&versions, Stated::Nothing), Err(ErrorCode::AmbiguousSchemaVersion));
     assert_eq!(write(&versions, Stated::Version(1)), Ok(r#"{"a":2,"b":1}"#.into()));

@@ -14,7 +14,7 @@ pub(crate) use self::read::{CellsFound, read_cells, read_local};
 pub(crate) use self::reclaim::CellReclaimer;
 use crate::cells::{Deleted, Layout, NotACell, Retention, Scopes, row_of};
 use crate::data_model::DataModel;
-use crate::outcome::{ErrorCode, Failure};
+use crate::outcome::{Error, ErrorCode};
 use crate::ring::{PartitionId, Partitioner, Token};
 
 impl Partitioner for Layout {
@@ -33,10 +33,10 @@ impl DataModel for Retention {
         Some(Arc::new(self.layout.clone()))
     }
 
-    fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), Failure> {
+    fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), Error> {
         self.layout.check_key(key, is_value).map_err(|error| match error {
-            NotACell::Key => Failure::bad_request(error).with_code(ErrorCode::UnsupportedOperation),
-            _ => Failure::bad_request(error),
+            NotACell::Key => Error::invalid(ErrorCode::UnsupportedOperation, error),
+            _ => Error::invalid_request(error),
         })
     }
 

@@ -22,7 +22,7 @@ use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Through, Tried, join, wanted};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::metrics::Metrics;
-use crate::outcome::{Completed, ErrorCode, Failure, FailureKind, Level};
+use crate::outcome::{Error, ErrorCode, Level, Reported};
 use crate::replica::{Origin, PAGE_BYTES};
 use crate::ring::{PartitionId, Placement};
 use crate::rpc::together;
@@ -131,7 +131,7 @@ impl<W: ClusterWorld> Operation<W> for CellRead<'_, W> {
         level: Level,
         timeout: Duration,
     ) -> (Tried<CellsFound>, Option<Late>) {
-        let tried = |result, newer_epoch| (Tried { completed: Completed { result, report: None }, newer_epoch }, None);
+        let tried = |result, newer_epoch| (Tried { completed: Reported { result, report: None }, newer_epoch }, None);
         let deadline = coordinator.world().clock().now() + timeout;
         let coordinator = &*match self.context.with_current_retention(coordinator, deadline).await {
             Ok(current) => current,
@@ -161,12 +161,11 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         mut selection: Selection,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
-    ) -> Result<CellsFound, Failure> {
+    ) -> Result<CellsFound, Error> {
         let layout = self.coordinator.replica().layout().ok_or_else(|| {
-            Failure::bad_request("cells need a keyspace created with `--kind wide`")
-                .with_code(ErrorCode::UnsupportedOperation)
+            Error::invalid(ErrorCode::UnsupportedOperation, "cells need a keyspace created with `--kind wide`")
         })?;
-        selection.check().map_err(Failure::bad_request)?;
+        selection.check().map_err(Error::invalid_request)?;
         // A single row is always read forwards.
         selection.backwards &= !selection.is_single_row();
         let began = self.world.clock().now();
@@ -203,7 +202,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         layout: &Retention,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
-    ) -> Result<CellsFound, Failure> {
+    ) -> Result<CellsFound, Error> {
         loop {
             let (found, has_vanished) = self.forwards_once(section, layout, terms, newer_epoch).await?;
             // Retry if a cell was deleted concurrently (an older one may now qualify) or a tombstone could not be confirmed.
@@ -212,7 +211,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             }
             if self.world.clock().now() >= terms.deadline {
                 let reason = "timed out because cells kept being deleted during the read; try again";
-                return Err(Failure::not_applied(FailureKind::Timeout, reason));
+                return Err(Error::not_applied(ErrorCode::Timeout, reason));
             }
         }
     }
@@ -224,7 +223,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         layout: &Retention,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
-    ) -> Result<(CellsFound, bool), Failure> {
+    ) -> Result<(CellsFound, bool), Error> {
         let (mut costs, mut whole) = (BTreeMap::new(), false);
         let Answers { cells: merged, next, behind, .. } = loop {
             let pages = self.gather_cells(section, whole, terms, newer_epoch).await?;
@@ -293,7 +292,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         layout: &Retention,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
-    ) -> Result<CellsFound, Failure> {
+    ) -> Result<CellsFound, Error> {
         let (mut all, mut bytes) = (CellsFound::default(), 0);
         loop {
             let found = self.forwards(&section, layout, terms, newer_epoch).await?;
@@ -317,7 +316,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         layout: &Retention,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
-    ) -> Result<CellsFound, Failure> {
+    ) -> Result<CellsFound, Error> {
         let Selection { from, until, limit, .. } = &section.selection;
         let mut count = ROWS_BACK.min(*limit as usize);
         let ask = Selection { limit: count as u32, ..section.selection.clone() };
@@ -380,13 +379,13 @@ impl<W: ClusterWorld> CellReader<'_, W> {
     }
 
     /// The token that makes a reverse read page through a row. A coordinator of an older build would misread it.
-    fn resume_within(&self, row: &[u8]) -> Result<Resume, Failure> {
+    fn resume_within(&self, row: &[u8]) -> Result<Resume, Error> {
         if !self.placement.supports(Feature::ReversePaging) {
             let reason = format!(
                 "row {} exceeds one page of a reverse read; read the row alone, or run `stormglass cluster upgrade`",
                 crate::cells::row_of(row).escape_ascii()
             );
-            return Err(Failure::bad_request(reason).with_code(ErrorCode::RowTooLarge));
+            return Err(Error::invalid(ErrorCode::RowTooLarge, reason));
         }
         Ok(Resume { key: [row, &[0]].concat().into(), ..Resume::default() })
     }
@@ -398,7 +397,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         whole: bool,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
-    ) -> Result<BTreeMap<NodeId, NodePage>, Failure> {
+    ) -> Result<BTreeMap<NodeId, NodePage>, Error> {
         let through = Through { placement: self.placement, level: terms.level, node: self.node };
         let concerned = match section.partition {
             Some(partition) => self.placement.concerned(partition).into_owned(),
@@ -426,14 +425,14 @@ impl<W: ClusterWorld> CellReader<'_, W> {
                     let silent = join(&silent);
                     let reason = format!("timed out waiting for {silent}, which some cells need for a quorum; try a \
                         lower consistency level");
-                    return Err(Failure::unknown(FailureKind::Timeout, reason));
+                    return Err(Error::unknown(ErrorCode::Timeout, reason));
                 }
             };
             self.coordinator.watch_clock(node, &reply, asked);
             if reply.newer_epoch > self.placement.epoch() {
                 *newer_epoch = Some(reply.newer_epoch);
                 let reason = format!("the coordinator has not received epoch {} yet; try again", reply.newer_epoch);
-                return Err(Failure::not_applied(FailureKind::Refused, reason));
+                return Err(Error::not_applied(ErrorCode::Unavailable, reason));
             }
             match decode_page(reply) {
                 Ok(page) => {

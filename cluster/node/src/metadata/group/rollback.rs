@@ -8,7 +8,7 @@ use tokio::sync::oneshot;
 
 use super::Group;
 use crate::metadata::member::Event;
-use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::outcome::{Error, ErrorCode};
 use crate::rpc::Lineage;
 use crate::world::ClusterWorld;
 
@@ -49,9 +49,10 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Fails if this node's metadata has diverged from the leader's. Its epochs and keyspace ids then mean something else to the other
     /// nodes, and its ballots could outrank their later writes, so it must exchange no rows with them.
-    pub(crate) fn check_not_diverged(&self) -> Result<(), Failure> {
-        self.shared.lineage.divergence().map_or(Ok(()), |reason| {
-            Err(Failure::not_applied(FailureKind::Refused, reason.to_string()).with_code(ErrorCode::NoCluster))
-        })
+    pub(crate) fn check_not_diverged(&self) -> Result<(), Error> {
+        self.shared
+            .lineage
+            .divergence()
+            .map_or(Ok(()), |reason| Err(Error::not_applied(ErrorCode::NoCluster, reason.to_string())))
     }
 }

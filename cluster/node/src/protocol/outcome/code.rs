@@ -1,11 +1,5 @@
 //! Stable error codes. Programs branch on the code, so that messages can be reworded.
-//!
-//! ```text
-//!   keyspace `users` does not exist [keyspace_not_found]
-//! ```
-//!
-//! The released failure types cannot gain a field, so a code travels as a suffix of the reason, as SQLSTATE does in the errors of
-//! PostgreSQL drivers. Older nodes forward it unchanged. A reason without a suffix has the default code of its [`FailureKind`](super::FailureKind).
+//! A new code is a variant here, with its entries in `ALL` and `as_str`.
 
 use std::fmt;
 
@@ -149,25 +143,6 @@ impl ErrorCode {
                 | Self::CorruptData
                 | Self::Internal
         )
-    }
-
-    /// The code at the end of a reason that is available only as text, such as a replica's refusal in a consistency report.
-    pub fn of_reason(reason: &str) -> Option<Self> {
-        Self::detach(reason).1
-    }
-
-    /// Appends this code to a message.
-    pub(crate) fn attach(self, message: &str) -> String {
-        format!("{message} [{self}]")
-    }
-
-    /// Splits a reason into its message and the attached code, if this build knows it.
-    pub(crate) fn detach(reason: &str) -> (&str, Option<Self>) {
-        let attached = reason
-            .strip_suffix(']')
-            .and_then(|rest| rest.rsplit_once(" ["))
-            .and_then(|(message, name)| Some((message, Self::ALL.iter().copied().find(|code| code.as_str() == name)?)));
-        attached.map_or((reason, None), |(message, code)| (message, Some(code)))
     }
 }
 

@@ -1,37 +1,41 @@
-//! Consistency levels, failures and consistency reports. These types are shared by the client, the coordinator and the metadata
+//! Consistency levels, errors and consistency reports. These types are shared by the client, the coordinator and the metadata
 //! group.
 //!
 //! ```text
 //!   level     one, quorum, local_quorum, all, 2   how many replicas must respond
-//!   failure   not applied, or unknown; why        the two are never conflated
+//!   error     not applied, or unknown; why        the two are never conflated
 //!   report    n1 stored it after 0.6 ms, ...      which replicas were contacted, and their responses
 //! ```
 
 mod code;
-mod failure;
+mod error;
 mod level;
 mod report;
 
 pub use code::ErrorCode;
-pub use failure::{Failure, FailureKind};
+pub use engine::Outcome;
+pub use error::Error;
 pub use level::{Level, LevelError, majority};
 pub use report::{Answer, ConsistencyReport, Said};
 
-/// The outcome of an operation on one key.
+pub use crate::compat::failure::{Completed, Failure, FailureKind};
+
+/// The result of an operation on one key, with its consistency report.
 #[derive(Debug, Clone)]
-pub struct Completed<T> {
+#[non_exhaustive]
+pub struct Reported<T> {
     /// The result.
-    pub result: Result<T, Failure>,
+    pub result: Result<T, Error>,
     /// The replicas contacted and their responses; `None` if none was contacted.
     pub report: Option<ConsistencyReport>,
 }
 
-impl<T> Completed<T> {
-    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Completed<U> {
+impl<T> Reported<T> {
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Reported<U> {
         self.and_then(|value| Ok(convert(value)))
     }
 
-    pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Failure>) -> Completed<U> {
-        Completed { result: self.result.and_then(convert), report: self.report }
+    pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Error>) -> Reported<U> {
+        Reported { result: self.result.and_then(convert), report: self.report }
     }
 }

@@ -14,7 +14,7 @@ use engine::world::WallTime;
 use serde_json::{Map, Value, json};
 
 use super::latencies::{Counts, Latencies, LatencyHistogram};
-use crate::outcome::{ConsistencyReport, Failure, Said};
+use crate::outcome::{ConsistencyReport, Error, Said};
 
 /// The slow request threshold, in microseconds.
 const SLOW_MICROS: u64 = 100_000;
@@ -32,7 +32,7 @@ pub(crate) struct Ended<'a> {
     pub(crate) keyspace: &'a str,
     pub(crate) key: &'a Bytes,
     pub(crate) report: &'a ConsistencyReport,
-    pub(crate) failure: Option<&'a Failure>,
+    pub(crate) failure: Option<&'a Error>,
     pub(crate) at: WallTime,
 }
 
@@ -82,7 +82,7 @@ impl Requests {
         let key = Bytes::copy_from_slice(&ended.key[..ended.key.len().min(KEY_BYTES_MAX)]);
         let (is_write, keyspace, report, at) =
             (ended.is_write, ended.keyspace.to_string(), ended.report.clone(), ended.at);
-        let failure = ended.failure.map(|failure| failure.message().to_string());
+        let failure = ended.failure.map(|failure| failure.message.to_string());
         let mut slow = self.slow.lock().unwrap_or_else(PoisonError::into_inner);
         if slow.len() == KEPT_MAX {
             slow.pop_front();

@@ -14,7 +14,8 @@ use bytes::Bytes;
 use engine::world::Clock;
 
 use super::{PAUSE, Round};
-use crate::coordinator::{Coordinator, Failure};
+use crate::coordinator::Coordinator;
+use crate::outcome::Error;
 use crate::replica::{INVENTORY, Refusal, range_of};
 use crate::ring::PartitionId;
 use crate::rpc::together;
@@ -206,7 +207,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
             return Err(Setback::Silent);
         };
         if let Some(refused) = reply.refused.take() {
-            return Err(Setback::Refused(Failure::from_wire(refused).message().to_string()));
+            return Err(Setback::Refused(Error::from_wire(refused).message));
         }
         self.timeouts.set(self.source, (clock.now().saturating_since(began) * 4).max(timeout * 3 / 4));
         Ok(reply)

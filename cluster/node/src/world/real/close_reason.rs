@@ -15,9 +15,6 @@ use std::sync::Arc;
 use super::frame::FrameError;
 use crate::world::Peer;
 
-/// The error code, as it ends the reason of a failed request.
-const UNAUTHENTICATED: &str = " [unauthenticated]";
-
 /// Why a connection ended or could not be established.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Ending {
@@ -74,16 +71,6 @@ pub enum Ending {
 }
 
 impl Ending {
-    /// A failure of TLS or of authentication. This type is released, so the reason carries the error code instead of a new variant.
-    pub fn unauthenticated(reason: impl ToString) -> Self {
-        Self::InputOutput(reason.to_string() + UNAUTHENTICATED)
-    }
-
-    /// Whether TLS or authentication failed.
-    pub fn is_unauthenticated(&self) -> bool {
-        matches!(self, Self::InputOutput(reason) if reason.ends_with(UNAUTHENTICATED))
-    }
-
     /// The name of the counter for this kind of ending.
     pub fn kind(&self) -> &'static str {
         match self {

@@ -1,0 +1,15 @@
+//! The released methods of [`Group`].
+//! They take and return released types.
+
+use std::time::Duration;
+
+use super::failure::Failure;
+use crate::metadata::{Answer, Group, Request};
+use crate::world::ClusterWorld;
+
+impl<W: ClusterWorld> Group<W> {
+    /// Executes a client request, forwarding it to the leader if needed. `number` is the client id and sequence number.
+    pub async fn request(&self, request: Request, number: (u64, u64), timeout: Duration) -> Result<Answer, Failure> {
+        Ok(self.execute(request, number, timeout).await?)
+    }
+}

@@ -1,0 +1,12 @@
+//! Released types and encodings, and their conversions to the working types. Each keeps its public path through a re-export.
+//!
+//! A released type is used directly until it needs a new field or variant. Then its shape moves here, and the working type is private or
+//! `#[non_exhaustive]`. Where a released encoding carries one feature in the field of another, only this module knows.
+//!
+//! | file | released | working |
+//! |---|---|---|
+//! | `failure.rs`, `ending.rs` | `Failure`, `Completed`, codes as a suffix | `Error`, `Reported` |
+
+mod ending;
+pub(crate) mod failure;
+mod group;
