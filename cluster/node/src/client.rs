@@ -29,7 +29,7 @@ use crate::access::Credential;
 use crate::api::{GetReply, NodeStatus, Put, Rpc, ScanReply, WriteOptions, WriteReply, completed, malformed};
 use crate::coordinator::{Completed, Failure, FailureKind, Level, Page};
 use crate::limits;
-use crate::metadata::{Answer, Request};
+use crate::metadata::{Answer, Request, command};
 use crate::node::Node;
 use crate::versioning::Stamp;
 use crate::wire::{self, BackupState, Body, ClientReply, HotState, RepairState, SiblingValues};
@@ -264,7 +264,13 @@ impl<W: ClusterWorld> Client<W> {
 
     /// Sends a read or change request to the metadata Raft group.
     pub async fn metadata(&mut self, request: &Request, timeout: Duration) -> Result<Answer, Failure> {
-        self.call(request.clone(), timeout).await.result
+        self.administer(request.clone().into(), timeout).await
+    }
+
+    /// Like [`Client::metadata`], for the other packages of this workspace.
+    #[doc(hidden)]
+    pub async fn administer(&mut self, request: command::Request, timeout: Duration) -> Result<Answer, Failure> {
+        self.call(request, timeout).await.result
     }
 
     /// Starts a backup of the node with this number and returns the backup status. Number 0 only returns the status.

@@ -11,7 +11,6 @@ use engine::world::real::RealWorld;
 use serde_json::Value;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, GroupStatus, Member, Request};
-use stormglass_node::outcome::Failure;
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::real::{Guard, RealClusterWorld, TcpNetwork, TcpSettings};
 use stormglass_node::world::{ClientId, NodeId};

@@ -4,7 +4,7 @@
 use std::process::ExitCode;
 
 use serde_json::json;
-use stormglass_node::metadata::Request;
+use stormglass_node::metadata::command::Request;
 use stormglass_server::members::status_of;
 
 use super::STATUS;
@@ -20,7 +20,7 @@ pub(super) fn cluster_id(text: &str) -> Result<u64, String> {
 
 pub(super) async fn rejoin(Rejoin { cluster, asked }: &Rejoin, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&asked.address).await?;
-    client.metadata(&Request::rejoin(*cluster), asked.timeout).await?;
+    client.administer(Request::Rejoin { cluster: *cluster }, asked.timeout).await?;
     // The node starts with an empty log. It applies the entries after the leader's snapshot only once that is durable.
     let joined = wait_for(asked.timeout, async || {
         let own = status_of(&mut client, STATUS).await.ok()?;

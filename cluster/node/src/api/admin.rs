@@ -6,16 +6,29 @@ use serde_json::Value;
 
 use super::{JsonRpc, Rpc, json_body, json_reply, malformed};
 use crate::backup::{BackupReply, BackupRequest};
+use crate::compat::metadata::encode_request;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
-use crate::metadata;
+use crate::metadata::{Answer, command};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::{
     BackupState, Body, ClientBackup, ClientHot, ClientRepair, ClientReply, ClientStatus, DocumentReply, Fact, HotState,
     IndexState, MigrationState, RepairState,
 };
 
-impl JsonRpc for metadata::Request {
-    type Reply = metadata::Answer;
+impl Rpc for command::Request {
+    type Reply = Answer;
+
+    fn into_body(self, timeout_micros: u64) -> Body {
+        Body::ClientMetadata(crate::wire::ClientMetadata { request: encode_request(self), timeout_micros })
+    }
+
+    fn encode(answer: Answer) -> ClientReply {
+        json_reply(&answer)
+    }
+
+    fn decode(reply: ClientReply) -> Result<Answer, Error> {
+        serde_json::from_slice(&reply.metadata).map_err(|_| malformed())
+    }
 }
 
 impl JsonRpc for MaintenanceRequest {

@@ -10,6 +10,6 @@ use crate::world::ClusterWorld;
 impl<W: ClusterWorld> Group<W> {
     /// Executes a client request, forwarding it to the leader if needed. `number` is the client id and sequence number.
     pub async fn request(&self, request: Request, number: (u64, u64), timeout: Duration) -> Result<Answer, Failure> {
-        Ok(self.execute(request, number, timeout).await?)
+        Ok(self.execute(request.into(), number, timeout).await?)
     }
 }

@@ -6,7 +6,9 @@
 //! | file | released | working |
 //! |---|---|---|
 //! | `failure.rs`, `ending.rs` | `Failure`, `Completed`, codes as a suffix | `Error`, `Reported` |
+//! | `metadata/`, `group.rs` | `Command`, `Request`, `Reply`, commands as a `Set` of `/command` | `metadata::command` |
 
 mod ending;
 pub(crate) mod failure;
 mod group;
+pub(crate) mod metadata;

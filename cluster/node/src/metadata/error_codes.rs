@@ -1,14 +1,9 @@
-//! The error codes of rejected requests, and how they reach the client.
-//!
-//! ```text
-//!   Refused ─▶ "message [code]" ─▶ NotDone ─▶ Reply, possibly forwarded ─▶ Error
-//! ```
-//!
-//! The released types carry only a string, so the code is a suffix. Codes are derived on each node and never stored.
+//! The error codes of rejected commands.
+//! Codes are derived on each node and never stored.
 
+use super::command::Command;
 use super::outcome::{Reason, Refused};
-use super::records::{Command, Reply};
-use super::state::{Metadata, NotDone};
+use super::state::Metadata;
 use crate::outcome::{Error, ErrorCode};
 
 impl Refused {
@@ -69,47 +64,38 @@ impl Refused {
         }
     }
 
-    pub(super) fn not_done(&self) -> NotDone {
-        NotDone::Refused(self.code().attach(&self.to_string()))
-    }
-}
-
-impl Reply {
-    pub(super) fn refused(code: ErrorCode, message: &str) -> Self {
-        Self::Refused(code.attach(message))
+    pub(super) fn error(&self) -> Error {
+        Error::not_applied(self.code(), self.to_string())
     }
 }
 
 impl Metadata {
     /// The answer to a retry, at log index `index`, of a command that was rejected for `reason`.
-    pub(super) fn repeat_rejection(&self, index: u64, command: &Command, reason: &Reason) -> NotDone {
+    pub(super) fn repeat_rejection(&self, index: u64, command: &Command, reason: &Reason) -> Error {
         let text = match reason {
-            Reason::Code(refused) => return refused.not_done(),
+            Reason::Code(refused) => return refused.error(),
             Reason::Words(text) => text,
         };
         // Stored text has no code, so a dry run recovers it. Copying the table is slow, but such retries are rare.
         match self.clone().change(index, command) {
             Err(refused) if [1, self.version()].iter().any(|rules| Reason::of(&refused, *rules) == *reason) => {
-                refused.not_done()
+                refused.error()
             }
             // The metadata has changed since the first attempt.
             _ if matches!(command, Command::Set { expected: Some(_), .. }) => {
-                NotDone::Refused(ErrorCode::ConditionFailed.attach(text))
+                Error::not_applied(ErrorCode::ConditionFailed, text)
             }
-            _ => NotDone::Refused(ErrorCode::Conflict.attach(text)),
+            _ => Error::not_applied(ErrorCode::Conflict, text),
         }
     }
-}
-
-/// Converts the text of a [`Reply::Refused`] or [`Reply::Unable`]. An older leader attaches no code.
-pub(super) fn failure_of_reply(text: &str, may_have_applied: bool) -> Error {
-    Error::of_reason(text).unknown_if(may_have_applied)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metadata::records::{ExpectedSetting, Founding, Member, Proposal};
+    use crate::metadata::Rejection;
+    use crate::metadata::command::Proposal;
+    use crate::metadata::records::{ExpectedSetting, Founding, Member};
     use crate::world::NodeId;
 
     fn metadata(version: u32) -> Metadata {
@@ -124,12 +110,11 @@ mod tests {
         Proposal { client, sequence: 1, since: 1, at_micros: 0, command: command.clone() }
     }
 
-    /// Applies a command that is rejected, and forwards the reply as another node does.
     fn rejected(metadata: &mut Metadata, index: u64, command: &Command) -> Error {
-        let Err(NotDone::Refused(text)) = metadata.apply(index, &proposal(5, command)) else { panic!("{command:?}") };
-        let forwarded = serde_json::to_vec(&Reply::Refused(text)).unwrap();
-        let Reply::Refused(text) = serde_json::from_slice(&forwarded).unwrap() else { unreachable!() };
-        failure_of_reply(&text, false)
+        let Err(Rejection::Refused(error)) = metadata.apply_entry(index, &proposal(5, command)) else {
+            panic!("{command:?}")
+        };
+        error
     }
 
     fn set_if(expected: &str) -> Command {
@@ -182,17 +167,9 @@ mod tests {
         for (command, enabling, code) in cases {
             let mut metadata = metadata(1);
             rejected(&mut metadata, 2, &command);
-            metadata.apply(3, &proposal(6, &enabling)).unwrap();
+            metadata.apply_entry(3, &proposal(6, &enabling)).unwrap();
             let hash = metadata.hash();
             assert_eq!((rejected(&mut metadata, 4, &command).code, metadata.hash()), (code, hash));
         }
-    }
-
-    #[test]
-    fn a_reply_keeps_its_code_if_it_has_one() {
-        let older = failure_of_reply("why", false);
-        assert_eq!((older.code, older.message.as_str()), (ErrorCode::Unavailable, "why"));
-        let unable = failure_of_reply(&ErrorCode::Conflict.attach("why"), true);
-        assert_eq!((unable.code, unable.message.as_str(), unable.is_unknown()), (ErrorCode::Conflict, "why", true));
     }
 }

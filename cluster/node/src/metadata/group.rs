@@ -22,22 +22,22 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
-use bytes::Bytes;
 use engine::Db;
 use engine::world::{Clock, Tasks};
 use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, mpsc, oneshot};
 
-use super::error_codes::failure_of_reply;
+use super::command::{Request, Response};
 use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
 use super::member::{Ask, Event, NodesOfFile, Participant, Restored};
-use super::records::{Answer, Founding, GroupStatus, Keyspace, Reply, Request};
+use super::records::{Answer, Founding, GroupStatus, Keyspace};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
 use super::voters;
 use crate::access::Principals;
+use crate::compat::metadata::{decode_request, decode_response, encode_request, encode_response};
 use crate::outcome::{Error, ErrorCode};
 use crate::raft::{HardState, Membership, Snapshot, Stored};
 use crate::ring::Placement;
@@ -294,12 +294,12 @@ impl<W: ClusterWorld> Group<W> {
             let reply = if group.view().status.leader.is_some()
                 && let Ok(answer) = group.execute(read(false), (0, 0), PATIENCE).await
             {
-                Reply::Done(answer)
+                Response::Done(answer)
             } else {
                 group.ask_other(from, &read(true), ((0, 0), 0), PATIENCE).await
             };
             group.shared.is_learning.store(false, Ordering::Relaxed);
-            if let Reply::Done(answer) = reply {
+            if let Response::Done(answer) = reply {
                 group.hear_placement_documents(answer);
             }
         })
@@ -421,14 +421,14 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Handles a request forwarded by another node.
     pub async fn answer(&self, ask: MetadataAsk) -> MetadataReply {
-        let reply = match serde_json::from_slice(&ask.request) {
+        let reply = match decode_request(&ask.request) {
             Ok(request) => self.ask_here(request, (ask.client, ask.sequence), ask.since).await,
-            Err(error) => Reply::refused(
+            Err(error) => Response::rejected(
                 ErrorCode::UpgradeRequired,
-                &format!("the metadata leader cannot parse the request and may need an upgrade: {error}"),
+                format!("the metadata leader cannot parse the request and may need an upgrade: {error}"),
             ),
         };
-        MetadataReply { reply: json(&reply) }
+        MetadataReply { reply: encode_response(reply) }
     }
 
     /// Executes a client request, forwarding it to the leader if needed. `number` is the client id and sequence number.
@@ -441,10 +441,7 @@ impl<W: ClusterWorld> Group<W> {
         let clock = self.shared.world.clock();
         let deadline = clock.now() + timeout;
         let since = self.view().status.applied;
-        let is_local = matches!(
-            request,
-            Request::Status | Request::Found(_) | Request::Recover | Request::Read { stale: true, .. }
-        );
+        let is_local = request.is_local();
         let mut may_have_applied = false;
         let mut leader = self.view().status.leader;
         loop {
@@ -456,22 +453,22 @@ impl<W: ClusterWorld> Group<W> {
                     biased;
                     reply = self.ask_here(request.clone(), number, since) => reply,
                     () = clock.sleep_until(deadline) => {
-                        Reply::Again("this node is the metadata leader but cannot reach a quorum".to_string())
+                        Response::Unknown("this node is the metadata leader but cannot reach a quorum".to_string())
                     }
                 },
             };
             let is_over = clock.now() + PAUSE >= deadline;
             let why = match reply {
                 // An earlier attempt may still commit without this node.
-                Reply::Unable(why) if !is_local || is_over => return Err(failure_of_reply(&why, may_have_applied)),
-                Reply::Unable(why) => why,
-                Reply::Done(answer) => return Ok(answer),
-                Reply::Refused(reason) => return Err(failure_of_reply(&reason, false)),
-                Reply::Again(why) => {
+                Response::NotStarted(error) if !is_local || is_over => return Err(error.unknown_if(may_have_applied)),
+                Response::NotStarted(error) => error.message,
+                Response::Done(answer) => return Ok(answer),
+                Response::Rejected(error) => return Err(error),
+                Response::Unknown(why) => {
                     may_have_applied |= matches!(request, Request::Change(_));
                     why
                 }
-                Reply::AskAnother { .. } => "no metadata leader is reachable".to_string(),
+                Response::NotLeader { .. } => "no metadata leader is reachable".to_string(),
             };
             if is_over {
                 let error =
@@ -484,18 +481,20 @@ impl<W: ClusterWorld> Group<W> {
         }
     }
 
-    async fn ask_here(&self, request: Request, (client, sequence): (u64, u64), since: u64) -> Reply {
+    async fn ask_here(&self, request: Request, (client, sequence): (u64, u64), since: u64) -> Response {
         if request == Request::Status {
             // Works even if the member has stopped or is blocked on its disk.
-            return Reply::Done(Answer::Status(Box::new(self.view().status.clone())));
+            return Response::Done(Answer::Status(Box::new(self.view().status.clone())));
         }
         let (reply, answer) = oneshot::channel();
         let ask = Ask { request, client, sequence, since, reply };
         if self.shared.inbox.try_send(Event::Ask(Box::new(ask))).is_err() {
             let stopped = self.view().status.stopped.clone();
-            return Reply::Unable(stopped.unwrap_or_else(|| "the metadata request queue is full".to_string()));
+            return Response::NotStarted(Error::of_reason(
+                stopped.as_deref().unwrap_or("the metadata request queue is full"),
+            ));
         }
-        answer.await.unwrap_or_else(|_| Reply::Again("the metadata service on this node has stopped".to_string()))
+        answer.await.unwrap_or_else(|_| Response::Unknown("the metadata service on this node has stopped".to_string()))
     }
 
     async fn ask_other(
@@ -504,9 +503,9 @@ impl<W: ClusterWorld> Group<W> {
         request: &Request,
         (number, since): ((u64, u64), u64),
         patience: Duration,
-    ) -> Reply {
+    ) -> Response {
         let mut exchange = self.shared.exchanges.open();
-        let ask = MetadataAsk { request: json(request), client: number.0, sequence: number.1, since };
+        let ask = MetadataAsk { request: encode_request(request.clone()), client: number.0, sequence: number.1, since };
         let frame = wire::encode_in(self.placement().cluster(), exchange.number(), 0, Body::MetadataAsk(ask));
         self.shared.world.network().send(Peer::Node(leader), self.shared.lineage.stamp(frame));
         let clock = self.shared.world.clock();
@@ -515,10 +514,10 @@ impl<W: ClusterWorld> Group<W> {
         let reply = tokio::select! {
             biased;
             (_, reply) = exchange.reply() => reply,
-            () = &mut deadline => return Reply::Again(format!("{leader} did not respond")),
+            () = &mut deadline => return Response::Unknown(format!("{leader} did not respond")),
         };
-        let unreadable = |error| Reply::Again(format!("malformed response from {leader}: {error}"));
-        serde_json::from_slice(&reply.reply).unwrap_or_else(unreadable)
+        let unreadable = |error| Response::Unknown(format!("malformed response from {leader}: {error}"));
+        decode_response(&reply.reply).unwrap_or_else(unreadable)
     }
 }
 
@@ -529,10 +528,6 @@ impl<W: ClusterWorld> Shared<W> {
         self.placement.rcu(|known| if placement.epoch() > known.epoch() { &placement } else { known }.clone());
         self.placement_bell.notify_waiters();
     }
-}
-
-fn json<T: serde::Serialize>(value: &T) -> Bytes {
-    serde_json::to_vec(value).expect("requests and replies serialize to JSON").into()
 }
 
 /// The initial on-disk state of a bootstrap member.

@@ -25,7 +25,8 @@ pub(crate) const PLACEMENT_PREFIX: &str = "place";
 
 /// One source in several replica sets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SetSources {
+#[doc(hidden)]
+pub struct SetSources {
     pub(crate) factor: Factor,
     pub(crate) source: NodeId,
     pub(crate) partitions: BTreeSet<PartitionId>,

@@ -2,7 +2,9 @@
 //! the version gate, pending sources, accepted losses, replication changes and truncation.
 
 use super::*;
-use crate::metadata::{Command, Extension, Founding, Keyspace, Member, Proposal};
+use crate::compat::metadata::{decode_entry, encode_entry};
+use crate::metadata::command::{Command, Proposal};
+use crate::metadata::{self as released, Founding, Keyspace, Member};
 use crate::wire::SPEAK_VERSION;
 
 struct Log {
@@ -22,7 +24,9 @@ impl Log {
         self.index += 1;
         let proposal = Proposal { client: self.index, sequence: 1, since: 1, at_micros: 0, command: command.into() };
         let before = self.placement();
-        let is_done = self.metadata.apply(self.index, &proposal).is_ok();
+        let version = self.metadata.version();
+        let logged = decode_entry(&encode_entry(proposal, version).unwrap(), version).unwrap();
+        let is_done = self.metadata.apply_entry(self.index, &logged).is_ok();
         assert_eq!(Metadata::decode(&self.metadata.encode()).unwrap().placement().unwrap(), self.placement());
         assert!(self.placement() == before || self.placement().epoch() > before.epoch(), "an epoch has one placement");
         is_done
@@ -48,7 +52,7 @@ impl Log {
                 partitions: group.placement.held_by(source).collect(),
             };
             for node in groups.values().flat_map(|group| group.placement.arriving()).collect::<BTreeSet<_>>() {
-                self.apply(Extension::PartitionsFilled {
+                self.apply(Command::PartitionsFilled {
                     node,
                     disk: 1,
                     epoch,
@@ -72,12 +76,12 @@ impl Log {
 fn the_version_rises_only_when_every_member_supports_it() {
     let mut log = Log::new(2, 1, 4);
     for node in [1, 2].map(NodeId) {
-        assert!(!log.accepts(Command::Rules { version: 3 }) && !log.accepts(Command::set_replication("", 2)));
+        assert!(!log.accepts(Command::Rules { version: 3 }) && !log.accepts(set_replication("", 2)));
         log.apply(Command::DiskStarted { node, disk: 1, starts: 2, by: 1, speaks: SPEAK_VERSION });
     }
     assert!(log.placement().handover().is_none());
     log.apply(Command::Rules { version: 3 });
-    log.apply(Command::set_replication("", 2));
+    log.apply(set_replication("", 2));
     assert!(!log.accepts(Command::ReplaceDisk { node: NodeId(1), disk: 2, instead_of: 1, speaks: 4 }));
 }
 
@@ -91,9 +95,9 @@ fn a_node_drained_while_down_stays_pending_across_moves_until_it_is_read() {
         assert!(held.iter().all(|partition| log.placement().is_retained_by(*partition, source)));
     }
     let read = vec![SetSources { factor: Factor::stable(3), source, partitions: log.placement().all().collect() }];
-    assert!(!log.accepts(Extension::CaughtUp { node: NodeId(3), epoch: 1, read: read.clone() }));
+    assert!(!log.accepts(Command::CaughtUp { node: NodeId(3), epoch: 1, read: read.clone() }));
     for node in [3, 4, 5].map(NodeId) {
-        log.apply(Extension::CaughtUp { node, epoch: log.placement().epoch(), read: read.clone() });
+        log.apply(Command::CaughtUp { node, epoch: log.placement().epoch(), read: read.clone() });
     }
     assert!(log.placement().pending_sources().is_empty());
 }
@@ -121,7 +125,7 @@ fn removing_a_pending_source_gives_it_up() {
     log.apply(Command::DrainNode { node });
     log.settle(1);
     assert!(log.placement().pending_sources().contains_key(&node));
-    log.apply(Command::set_replication("", 1));
+    log.apply(set_replication("", 1));
     assert_eq!(log.metadata.next_step(), None, "the factor cannot shrink yet");
     log.apply(Command::RemoveNode { node });
     assert!(log.metadata.next_step().is_some());
@@ -134,21 +138,21 @@ fn an_accepted_loss_does_not_skip_the_rebuild_and_ends_with_it() {
     log.apply(Command::ReplaceDisk { node, disk: 2, instead_of: 1, speaks: SPEAK_VERSION });
     log.apply(Command::AcceptLoss { node });
     assert!(log.placement().is_filling(node, 2) && log.metadata.handover().unwrap().abandoned.contains(&node));
-    log.apply(Extension::DiskFilled { node, disk: 2, epoch: log.placement().epoch(), unread: Vec::new() });
+    log.apply(Command::DiskFilled { node, disk: 2, epoch: log.placement().epoch(), unread: Vec::new() });
     assert_eq!(log.metadata.handover(), Some(Handover::default()));
 }
 
 #[test]
 fn one_node_grows_to_three_replicas_and_shrinks_again() {
     let mut log = Log::new(1, 1, SPEAK_VERSION);
-    assert!(log.create(1) && !log.accepts(Command::set_replication("", 3)));
+    assert!(log.create(1) && !log.accepts(set_replication("", 3)));
     for node in [2, 3].map(NodeId) {
         log.apply(Command::AddNode { node, address: format!("h:{}", node.0) });
         log.apply(Command::KnowDisk { node, disk: 1, instead_of: 0, speaks: SPEAK_VERSION });
     }
     for (default, users) in [(3, 2), (1, 3), (3, 1)] {
-        log.apply(Command::set_replication("", default));
-        log.apply(Command::set_replication("users", users));
+        log.apply(set_replication("", default));
+        log.apply(set_replication("users", users));
         assert!(!log.accepts(Command::DrainNode { node: NodeId(3) }));
         log.settle(0);
         assert_eq!((log.placement().replication(), log.users().replication), (default, users));
@@ -160,8 +164,8 @@ fn one_node_grows_to_three_replicas_and_shrinks_again() {
 fn a_resize_is_cancelled_by_another_target_or_by_a_drop() {
     let mut log = Log::new(3, 3, SPEAK_VERSION);
     assert!(log.create(1));
-    for cancel in [Command::set_replication("users", 1), Command::DropKeyspace { name: "users".to_string() }] {
-        log.apply(Command::set_replication("users", 3));
+    for cancel in [set_replication("users", 1), Command::DropKeyspace { name: "users".to_string() }] {
+        log.apply(set_replication("users", 3));
         log.apply(log.metadata.next_step().unwrap());
         assert!(log.placement().is_moving());
         log.apply(cancel);
@@ -173,10 +177,10 @@ fn a_resize_is_cancelled_by_another_target_or_by_a_drop() {
 fn a_truncated_keyspace_gets_its_factor_at_once_and_leaves_the_resize_of_others_alone() {
     let mut log = Log::new(3, 1, SPEAK_VERSION);
     assert!(log.create(1));
-    ["", "users"].into_iter().for_each(|name| log.apply(Command::set_replication(name, 3)));
+    ["", "users"].into_iter().for_each(|name| log.apply(set_replication(name, 3)));
     for _ in 0..2 {
-        log.apply(log.metadata.next_step().unwrap_or(Command::set_replication("", 3)));
-        log.apply(Command::truncate_keyspace("users"));
+        log.apply(log.metadata.next_step().unwrap_or(set_replication("", 3)));
+        log.apply(released::Command::truncate_keyspace("users"));
     }
     assert!(log.users().replication == 3 && log.placement().is_moving());
 }
@@ -185,22 +189,22 @@ fn a_truncated_keyspace_gets_its_factor_at_once_and_leaves_the_resize_of_others_
 fn truncation_and_a_reused_name_never_reuse_an_id() {
     let mut log = Log::new(1, 1, SPEAK_VERSION);
     assert!(log.create(1));
-    log.apply(Command::truncate_keyspace("users"));
+    log.apply(released::Command::truncate_keyspace("users"));
     log.apply(Command::DropKeyspace { name: "users".to_string() });
-    assert!(!log.create(1) && !log.accepts(Command::release_keyspace_name("users", 2)));
-    log.apply(Command::release_keyspace_name("users", 3));
+    assert!(!log.create(1) && !log.accepts(released::Command::release_keyspace_name("users", 2)));
+    log.apply(released::Command::release_keyspace_name("users", 3));
     assert!(log.create(1));
     assert_eq!((log.users().id, log.metadata.keyspaces().removed().collect::<Vec<_>>()), (4, vec![2, 3]));
 }
 
 #[test]
 fn a_registered_model_stays_with_its_keyspace_until_the_drop_and_needs_version_3() {
-    let create =
-        || Command::create_keyspace_of_model("k", Keyspace { replication: 1, ..Keyspace::default() }, "counter");
-    assert_eq!(create().registered_model().as_deref(), Some("counter"));
+    let create = || {
+        released::Command::create_keyspace_of_model("k", Keyspace { replication: 1, ..Keyspace::default() }, "counter")
+    };
     assert!(!Log::new(1, 1, SPEAK_VERSION - 1).accepts(create()));
     let mut log = Log::new(1, 1, SPEAK_VERSION);
-    for command in [create(), Command::truncate_keyspace("k")] {
+    for command in [create(), released::Command::truncate_keyspace("k")] {
         log.apply(command);
         let keyspaces = log.metadata.keyspaces();
         assert_eq!(keyspaces.model("k"), Some("counter"));
@@ -236,4 +240,8 @@ fn below_version_3_an_incarnation_is_recorded_as_older_builds_do() {
     log.apply(Command::DiskStarted { node, disk: 2, starts: 1, by: 11, speaks });
     let recorded = log.metadata.table.get::<serde_json::Value>("start/n2");
     assert_eq!(recorded, Some(serde_json::json!({ "disk": 2, "starts": 1, "by": 11 })));
+}
+
+fn set_replication(keyspace: &str, replication: usize) -> Command {
+    Command::SetReplication { keyspace: keyspace.to_string(), replication }
 }

@@ -82,7 +82,7 @@ impl Keyspaces {
         self.kinds.get(name).cloned().unwrap_or_default()
     }
 
-    /// The name of the keyspace's data model, if it is none of [`Kind`]. See [`Command::create_keyspace_of_model`](super::Command).
+    /// The name of the keyspace's data model, if it is none of [`Kind`].
     pub fn model(&self, name: &str) -> Option<&str> {
         self.models.get(name).map(String::as_str)
     }

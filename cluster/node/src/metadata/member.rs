@@ -38,13 +38,15 @@ use self::rejoin::Successors;
 use self::requests::refused;
 pub(super) use self::restored::Restored;
 use super::acknowledged::Acknowledged;
+use super::command::{Command, Request, Response};
 use super::comparison::Comparison;
-use super::records::{Answer, Command, Founding, Member, Proposal, Reply, Request, Stranger};
-use super::state::{Diverged, Metadata, NotDone};
+use super::records::{Answer, Founding, Member, Stranger};
+use super::state::{Diverged, Metadata, Rejection};
 use super::store::{Identity, Store};
 use super::voters::next_membership;
 use crate::Feature;
-use crate::outcome::ErrorCode;
+use crate::compat::metadata::decode_entry;
+use crate::outcome::{Error, ErrorCode};
 use crate::raft::{Body, Machine, Outputs, Settings, Stored};
 use crate::ring::Placement;
 use crate::rpc::Lineage;
@@ -59,6 +61,9 @@ const LOG_ENTRIES_MAX: u64 = 8_192;
 
 /// Number of entries between comparisons of the members' state hashes.
 const COMPARED_EVERY: u64 = 1_024;
+
+const FORGOTTEN: &str =
+    "the request is too old to deduplicate and may already have been applied; check the current state before retrying";
 
 /// An input to the member.
 pub(super) enum Event {
@@ -88,14 +93,14 @@ pub(super) struct Ask {
     pub(super) client: u64,
     pub(super) sequence: u64,
     pub(super) since: u64,
-    pub(super) reply: oneshot::Sender<Reply>,
+    pub(super) reply: oneshot::Sender<Response>,
 }
 
 /// A read that is waiting for its read index to be confirmed or applied.
 struct Read {
     prefix: String,
     after: String,
-    reply: oneshot::Sender<Reply>,
+    reply: oneshot::Sender<Response>,
 }
 
 /// Why a member has stopped.
@@ -110,12 +115,9 @@ pub(super) enum Stopped {
 }
 
 impl Stopped {
-    /// The reason for the member's status, with a code if its data is corrupt.
-    pub(super) fn reason(&self) -> String {
-        match self {
-            Self::Disk(error) if error.is_corruption() => ErrorCode::CorruptData.attach(&self.to_string()),
-            _ => self.to_string(),
-        }
+    pub(super) fn error(&self) -> Error {
+        let is_corrupt = matches!(self, Self::Disk(error) if error.is_corruption());
+        Error::not_applied(if is_corrupt { ErrorCode::CorruptData } else { ErrorCode::Unavailable }, self.to_string())
     }
 }
 
@@ -138,9 +140,9 @@ pub(super) struct Participant<W: ClusterWorld> {
     pub(super) lineage: Arc<Lineage>,
     outputs: Outputs,
     /// Changes to be proposed together.
-    proposals: Vec<(Bytes, oneshot::Sender<Reply>)>,
+    proposals: Vec<(Bytes, oneshot::Sender<Response>)>,
     /// Proposed changes by log index, with the entry's term and the reply channel.
-    proposed: BTreeMap<u64, (u64, oneshot::Sender<Reply>)>,
+    proposed: BTreeMap<u64, (u64, oneshot::Sender<Response>)>,
     reads: BTreeMap<u64, Read>,
     reads_begun: u64,
     /// The index that must be applied before this leader proposes another change of its own.
@@ -158,11 +160,11 @@ pub(super) struct Participant<W: ClusterWorld> {
     /// While this node leads: when and why it was elected.
     elected: Option<String>,
     /// A pending bootstrap request.
-    founding: Option<(Founding, oneshot::Sender<Reply>)>,
+    founding: Option<(Founding, oneshot::Sender<Response>)>,
     /// A pending request to recover from quorum loss.
-    recovering: Option<oneshot::Sender<Reply>>,
+    recovering: Option<oneshot::Sender<Response>>,
     /// Requests that have changed the cluster id. Their callers read it next, so the reply waits until the status is published.
-    pub(super) awaiting_view: Vec<oneshot::Sender<Reply>>,
+    pub(super) awaiting_view: Vec<oneshot::Sender<Response>>,
     successors: Successors,
     acknowledged: Acknowledged,
     /// Whether this disk has lost log entries that it acknowledged.
@@ -440,7 +442,7 @@ impl<W: ClusterWorld> Participant<W> {
         if !self.machine.is_leader() {
             // The next leader may or may not keep these entries. Clients retry with the same sequence number.
             for (_, (_, reply)) in std::mem::take(&mut self.proposed) {
-                let _ = reply.send(Reply::Again("the metadata leader changed".to_string()));
+                let _ = reply.send(Response::Unknown("the metadata leader changed".to_string()));
             }
         }
         Ok(())
@@ -523,22 +525,22 @@ impl<W: ClusterWorld> Participant<W> {
             let entry =
                 self.machine.log().entry(index).expect("a committed entry is in the log or the snapshot").clone();
             if let Body::Command(command) = entry.body {
-                let proposal: Proposal = serde_json::from_slice(&command)
+                let proposal = decode_entry(&command, self.metadata.version())
                     .map_err(|error| Diverged::Unreadable { index, reason: error.to_string() })?;
                 if let Command::Compare { index: at, hash } = &proposal.command
                     && self.lineage.history().contradicts(self.identity.cluster, StateHash { index: *at, hash: *hash })
                 {
                     return Err(Diverged::State { index: *at }.into());
                 }
-                let applied = self.metadata.apply(index, &proposal);
+                let applied = self.metadata.apply_entry(index, &proposal);
                 if let Some((term, reply)) = self.proposed.remove(&index) {
                     let _ = reply.send(match applied {
                         _ if term != entry.term => {
-                            Reply::Again("a new metadata leader replaced the log entry".to_string())
+                            Response::Unknown("a new metadata leader replaced the log entry".to_string())
                         }
-                        Ok(index) => Reply::Done(Answer::Changed { index }),
-                        Err(NotDone::Refused(reason)) => Reply::Refused(reason),
-                        Err(forgotten) => Reply::Unable(forgotten.to_string()),
+                        Ok(index) => Response::Done(Answer::Changed { index }),
+                        Err(Rejection::Refused(error)) => Response::Rejected(error),
+                        Err(Rejection::Forgotten) => Response::not_started(ErrorCode::Unavailable, FORGOTTEN),
                     });
                 }
                 if proposal.command.changes_cluster() {
@@ -564,7 +566,7 @@ impl<W: ClusterWorld> Participant<W> {
             let Some(read) = self.reads.remove(&ready.read) else { continue };
             let answer = match ready.index {
                 Some(_) => self.read(&read.prefix, &read.after),
-                None => Reply::AskAnother { leader: self.machine.status().leader },
+                None => Response::NotLeader { leader: self.machine.status().leader },
             };
             let _ = read.reply.send(answer);
         }

@@ -9,16 +9,18 @@
 //!   records      shared data types                          voters       choice of voters and learners
 //!   disks        disk replacement                           rebalance    partition moves
 //!   keyspaces    keyspace commands and catalog              kinds        data models, indexes and schemas
-//!   migrations   document migrations                        version      the cluster version and its commands
+//!   migrations   document migrations                        version      the cluster version
 //!   handover     pending sources and accepted losses        replication  replication factor changes
 //!   stored_text  frozen text of stored results              error_codes  error codes of rejections
-//!   principals   users, their grants and token digests
+//!   principals   users, their grants and token digests      command      commands, requests and responses
 //! ```
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
 
 mod acknowledged;
 mod check;
+#[doc(hidden)]
+pub mod command;
 mod comparison;
 mod disks;
 mod error_codes;
@@ -55,14 +57,15 @@ pub use outcome::{Done, Refused};
 pub use principals::PRINCIPAL_PREFIX;
 pub use rebalance::{Planned, PlannedNode};
 pub use records::{
-    Answer, Balance, Change, Command, Conflict, ExpectedSetting, Founding, GroupStatus, Keyspace, Member, Plan,
-    Proposal, Reply, Request, Setting, Stranger,
+    Answer, Balance, Change, Conflict, ExpectedSetting, Founding, GroupStatus, Keyspace, Member, Plan, Setting,
+    Stranger,
 };
 pub(crate) use replication::TARGETS;
-pub(crate) use state::placement;
-pub use state::{Applied, Diverged, Metadata, NotDone};
+pub use state::{Diverged, Metadata};
+pub(crate) use state::{Rejection, placement};
 pub use store::OpenError;
 pub(crate) use store::{FOLDER, mark_restored};
 pub use table::Unreadable;
 pub use version::CLUSTER_VERSION;
-pub(crate) use version::Extension;
+
+pub use crate::compat::metadata::{Applied, Command, NotDone, Proposal, Reply, Request};

@@ -3,24 +3,16 @@
 //! A change replaces a whole principal, on condition that it has not changed since the client read it.
 
 use super::outcome::{Done, Refused};
-use super::records::{Command, ExpectedSetting, Setting};
+use super::records::{ExpectedSetting, Setting};
 use super::state::{Metadata, VALUE_BYTES_MAX};
 use super::stored_text;
 use super::table::Table;
-use super::version::Extension;
 use crate::access::{Principal, Principals, check_principal_name};
 
 /// The prefix of their records.
 pub const PRINCIPAL_PREFIX: &str = "principal/";
 
 const PRINCIPALS_MAX: usize = 4_096;
-
-impl Command {
-    /// Replaces the principal that was last changed at `index`, or creates one for 0. `None` drops it. Needs cluster version 3.
-    pub fn set_principal(name: &str, principal: Option<Principal>, index: u64) -> Self {
-        Extension::SetPrincipal { name: name.to_string(), principal, index }.into()
-    }
-}
 
 pub(super) fn of(table: &Table) -> Principals {
     let principal = |(name, _): (&str, _)| Some((name[PRINCIPAL_PREFIX.len()..].to_string(), table.get(name)?));

@@ -15,10 +15,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::command::Command;
 use super::disks::{new_disks, node_of};
 use super::handover::{HANDOVER, SetSources};
 use super::outcome::{Done, Refused};
-use super::records::{Balance, Command, Member, Plan};
+use super::records::{Balance, Member, Plan};
 use super::state::Metadata;
 use super::table::{Table, Unreadable};
 use super::zones::{ZONES, zones};
@@ -353,8 +354,10 @@ fn nodes<'n>(nodes: impl IntoIterator<Item = &'n NodeId>) -> Vec<NodeId> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::records::{Founding, Proposal};
+    use super::super::records::Founding;
     use super::*;
+    use crate::metadata::Rejection;
+    use crate::metadata::command::Proposal;
 
     /// Applies each command as a log entry from a new client.
     struct Tried(Metadata, u64);
@@ -370,9 +373,9 @@ mod tests {
             Self(Metadata::found(&Founding { cluster: 7, members, replication, partitions: 32 }).unwrap(), 1)
         }
 
-        fn apply(&mut self, command: Command) -> Result<u64, super::super::state::NotDone> {
+        fn apply(&mut self, command: Command) -> Result<u64, Rejection> {
             self.1 += 1;
-            self.0.apply(self.1, &Proposal { client: self.1, sequence: 1, since: 1, at_micros: 0, command })
+            self.0.apply_entry(self.1, &Proposal { client: self.1, sequence: 1, since: 1, at_micros: 0, command })
         }
 
         fn add(&mut self, node: u16) {
@@ -394,7 +397,8 @@ mod tests {
                 let (placement, epoch) = (self.0.placement().unwrap(), self.0.plan().unwrap().epoch);
                 for node in placement.arriving() {
                     assert!(self.0.next_step().is_none(), "a step must end before the next begins");
-                    self.apply(Command::PartitionsFilled { node, disk: u64::from(node.0), epoch }).unwrap();
+                    self.apply(Command::PartitionsFilled { node, disk: u64::from(node.0), epoch, unread: Vec::new() })
+                        .unwrap();
                 }
             }
             steps
@@ -464,7 +468,7 @@ mod tests {
             assert!(!tried.0.arrivals(&to).unwrap().contains(&awaited));
         }
         let epoch = tried.0.plan().unwrap().epoch;
-        tried.apply(Command::DiskFilled { node: awaited, disk: new, epoch }).unwrap();
+        tried.apply(Command::DiskFilled { node: awaited, disk: new, epoch, unread: Vec::new() }).unwrap();
         assert!(matches!(tried.0.next_step(), Some(Command::MovePartitions { .. })));
     }
 
@@ -481,9 +485,14 @@ mod tests {
         assert!(moving.is_moving() && moving.arriving().contains(&NodeId(4)));
         // Another disk was replaced since, and the receivers have not read it.
         tried.apply(Command::ReplaceDisk { node: NodeId(1), disk: 11, instead_of: 1, speaks: 1 }).unwrap();
-        assert!(tried.apply(Command::PartitionsFilled { node: NodeId(4), disk: 4, epoch }).is_err());
+        assert!(
+            tried.apply(Command::PartitionsFilled { node: NodeId(4), disk: 4, epoch, unread: Vec::new() }).is_err()
+        );
         let epoch = epoch + 1;
-        assert!(tried.apply(Command::PartitionsFilled { node: NodeId(4), disk: 9, epoch }).is_err(), "wrong disk id");
+        assert!(
+            tried.apply(Command::PartitionsFilled { node: NodeId(4), disk: 9, epoch, unread: Vec::new() }).is_err(),
+            "wrong disk id"
+        );
         tried.apply(Command::GiveUpMoving).unwrap();
         let placement = tried.0.placement().unwrap();
         assert_eq!((placement.is_moving(), placement.owners()), (false, &before[..]));

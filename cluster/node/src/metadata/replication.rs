@@ -10,11 +10,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::command::Command;
 use super::outcome::{Done, Refused};
-use super::records::{Balance, Command, Keyspace, Plan};
+use super::records::{Balance, Keyspace, Plan};
 use super::state::Metadata;
 use super::stored_text::DEFAULT_KEYSPACE;
-use super::version::Extension;
 use crate::outcome::Level;
 use crate::ring::{DATA_KEYSPACE, Factor};
 
@@ -98,7 +98,7 @@ impl Metadata {
     /// What the leader proposes between steps.
     pub(super) fn next_resize(&self) -> Option<Command> {
         let plan = self.plan().filter(|_| !self.feasible_factors().is_empty() && self.may_resize())?;
-        Some(Extension::Resize { after_epoch: plan.epoch }.into())
+        Some(Command::Resize { after_epoch: plan.epoch })
     }
 
     pub(super) fn begin_resize(&mut self, after_epoch: u64) -> Result<Done, Refused> {

@@ -14,15 +14,17 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::check::check;
+use super::command::{Command, Proposal};
 use super::keyspaces::Keyspaces;
 use super::outcome::{Done, Reason, Refused, StoredChange};
 use super::rebalance::{OWNERS, arrangement, weight_of};
-use super::records::{Command, ExpectedSetting, Founding, Member, Plan, Proposal, Setting};
+use super::records::{ExpectedSetting, Founding, Member, Plan, Setting};
 use super::stored_text;
 use super::table::{Table, Unreadable};
 use super::version::{newest_supported, record_version};
 use crate::Feature;
 use crate::access::Principals;
+use crate::outcome::Error;
 use crate::ring::{Arrangement, Placement, PlacementError};
 use crate::world::NodeId;
 
@@ -84,20 +86,12 @@ pub(super) struct Remembered {
     refused: Option<Reason>,
 }
 
-/// The result of a command: on success, the log index that applied it.
-pub type Applied = Result<u64, NotDone>;
-
 /// Why a command had no effect.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum NotDone {
-    /// The command was rejected and never applied. The text ends with the [code](Refused::code) in square brackets.
-    #[error("{0}")]
-    Refused(String),
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Rejection {
+    /// The command was never applied.
+    Refused(Error),
     /// The command is too old to deduplicate. It may have been applied earlier.
-    #[error(
-        "the request is too old to deduplicate and may already have been applied; check the current state before \
-         retrying"
-    )]
     Forgotten,
 }
 
@@ -269,50 +263,28 @@ impl Metadata {
     }
 
     /// Applies an entry's command. A retry returns the result of the first attempt.
-    pub fn apply(&mut self, index: u64, proposal: &Proposal) -> Applied {
+    pub(crate) fn apply_entry(&mut self, index: u64, proposal: &Proposal) -> Result<u64, Rejection> {
         let name = format!("client/{:016x}", proposal.client);
         let remembered: Option<Remembered> = self.table.get(&name);
         match &remembered {
             Some(before) if before.sequence == proposal.sequence => {
                 let Some(reason) = &before.refused else { return Ok(before.index) };
-                return Err(self.repeat_rejection(index, &proposal.command, reason));
+                return Err(Rejection::Refused(self.repeat_rejection(index, &proposal.command, reason)));
             }
             // The client has since sent a later request.
-            Some(before) if before.sequence > proposal.sequence => return Err(NotDone::Forgotten),
+            Some(before) if before.sequence > proposal.sequence => return Err(Rejection::Forgotten),
             Some(_) => {}
             None => {
                 let cluster: Option<Cluster> = self.table.get("cluster");
                 if cluster.is_some_and(|cluster| proposal.since < cluster.forgotten) {
-                    return Err(NotDone::Forgotten);
+                    return Err(Rejection::Forgotten);
                 }
             }
         }
         let applied = self.change(index, &proposal.command);
         let version = self.version();
         if let Ok(done) = &applied {
-            let is_of_requests = matches!(
-                proposal.command,
-                Command::Place { .. }
-                    | Command::RemoveNode { .. }
-                    | Command::AddNodeInZone { .. }
-                    | Command::SetZone { .. }
-                    | Command::ReplaceDisk { .. }
-                    | Command::DiskFilled { .. }
-                    | Command::AcceptLoss { .. }
-                    | Command::MovePartitions { .. }
-                    | Command::PartitionsFilled { .. }
-                    | Command::GiveUpMoving
-                    | Command::CreateKeyspace { .. }
-                    | Command::CreateKeyspaceOfKind { .. }
-                    | Command::AlterFamilies { .. }
-                    | Command::CreateIndex { .. }
-                    | Command::DropIndex { .. }
-                    | Command::SetSchema { .. }
-                    | Command::Migrate { .. }
-                    | Command::AlterKeyspace { .. }
-                    | Command::DropKeyspace { .. }
-            );
-            if is_of_requests {
+            if affects_requests(&proposal.command) {
                 self.look_again();
             }
             self.expire_abandoned();
@@ -326,7 +298,7 @@ impl Metadata {
         }
         let refused = applied.as_ref().err().map(|refused| Reason::of(refused, version));
         self.table.put(name, &Remembered { sequence: proposal.sequence, index, refused });
-        applied.map(|_| index).map_err(|refused| refused.not_done())
+        applied.map(|_| index).map_err(|refused| Rejection::Refused(refused.error()))
     }
 
     /// Periodically removes expired client results and history. Call after every entry, of any type.
@@ -349,24 +321,7 @@ impl Metadata {
     }
 
     pub(super) fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
-        if let Command::Set { value: Some(encoded), .. } = command
-            && command.is_extension()
-            && self.supports(Feature::Handover)
-        {
-            return self.apply_extension(index, encoded);
-        }
-        let adds = matches!(
-            command,
-            Command::AddNode { .. }
-                | Command::AddNodeInZone { .. }
-                | Command::CreateKeyspace { .. }
-                | Command::CreateKeyspaceOfKind { .. }
-                | Command::AlterFamilies { .. }
-                | Command::CreateIndex { .. }
-                | Command::SetSchema { schema: Some(_), .. }
-                | Command::Set { value: Some(_), .. }
-        );
-        if adds && self.supports(Feature::ResultCodes) && self.table.bytes() > BYTES_MAX {
+        if adds_data(command) && self.supports(Feature::ResultCodes) && self.table.bytes() > BYTES_MAX {
             return Err(Refused::Full);
         }
         match command {
@@ -384,12 +339,17 @@ impl Metadata {
             Command::DiskStarted { node, disk, starts, by, speaks } => {
                 self.disk_started(*node, *disk, (*starts, *by), *speaks)
             }
-            Command::DiskFilled { node, disk, epoch } => self.disk_filled(*node, *disk, *epoch, &[]),
+            Command::DiskFilled { node, disk, epoch, unread } => self.disk_filled(*node, *disk, *epoch, unread),
             Command::AcceptLoss { node } => self.accept_loss(*node),
             Command::Weigh { node, percent } => self.weigh(*node, *percent),
             Command::Balance(balance) => self.set_balance(*balance),
             Command::MovePartitions { after_epoch, to } => self.move_partitions(*after_epoch, to),
-            Command::PartitionsFilled { node, disk, epoch } => self.partitions_filled(*node, *disk, *epoch, Vec::new()),
+            Command::PartitionsFilled { node, disk, epoch, unread } => {
+                self.partitions_filled(*node, *disk, *epoch, unread.clone())
+            }
+            Command::CaughtUp { node, epoch, read } => self.caught_up(*node, *epoch, read),
+            Command::SetReplication { keyspace, replication } => self.set_replication(keyspace, *replication),
+            Command::Resize { after_epoch } => self.begin_resize(*after_epoch),
             Command::GiveUpMoving => self.give_up_moving(),
             Command::Rules { version } => self.upgrade(*version),
             Command::Place { after_epoch, nodes, replication } => self.place(*after_epoch, nodes, *replication),
@@ -397,13 +357,24 @@ impl Metadata {
             Command::CreateKeyspaceOfKind { name, keyspace, kind } => {
                 self.create_keyspace_of_kind(index, name, keyspace, kind)
             }
-            Command::AlterFamilies { keyspace, families } => self.alter_families(keyspace, families),
+            Command::CreateKeyspaceOfModel { name, keyspace, model } => {
+                self.create_keyspace_of_model(index, name, keyspace, model)
+            }
+            Command::AlterFamilies { keyspace, families, at_micros: None } => self.alter_families(keyspace, families),
+            Command::AlterFamilies { keyspace, families, at_micros: Some(at) } => {
+                self.alter_families_at(keyspace, families, *at)
+            }
             Command::CreateIndex { keyspace, name, on } => self.create_index(index, keyspace, name, on),
             Command::Migrate { keyspace, step } => self.migrate(index, keyspace, step),
             Command::SetSchema { keyspace, schema } => self.set_schema(index, keyspace, schema.as_ref()),
             Command::DropIndex { keyspace, name } => self.drop_index(keyspace, name),
             Command::AlterKeyspace { name, keyspace } => self.alter_keyspace(index, name, keyspace),
             Command::DropKeyspace { name } => self.drop_keyspace(name),
+            Command::Truncate { keyspace } => self.truncate_keyspace(keyspace),
+            Command::ReleaseName { keyspace, id } => self.release_name(keyspace, *id),
+            Command::SetPrincipal { name, principal, index: expected } => {
+                self.set_principal(index, name, principal.clone(), *expected)
+            }
             Command::Set { name, value, expected } => self.set(index, name, value.as_ref(), expected.as_ref()),
             Command::OpenGate { name } => self.open_gate(index, name),
             Command::Compare { .. } => Ok(Done::Compared),
@@ -570,6 +541,40 @@ impl Metadata {
         let is_longer = shown.len() < value.len();
         Ok(Done::Set(name.to_string(), shown, is_longer))
     }
+}
+
+/// Whether a command can change what [`Metadata`] caches for requests: the placement, the keyspaces or the principals.
+fn affects_requests(command: &Command) -> bool {
+    !matches!(
+        command,
+        Command::AddNode { .. }
+            | Command::DrainNode { .. }
+            | Command::ResumeNode { .. }
+            | Command::MoveNode { .. }
+            | Command::KnowDisk { .. }
+            | Command::DiskStarted { .. }
+            | Command::Weigh { .. }
+            | Command::Balance(_)
+            | Command::Rules { .. }
+            | Command::Set { .. }
+            | Command::OpenGate { .. }
+            | Command::Compare { .. }
+    )
+}
+
+/// Whether a command is rejected once the metadata has reached its size limit.
+fn adds_data(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::AddNode { .. }
+            | Command::AddNodeInZone { .. }
+            | Command::CreateKeyspace { .. }
+            | Command::CreateKeyspaceOfKind { .. }
+            | Command::AlterFamilies { at_micros: None, .. }
+            | Command::CreateIndex { .. }
+            | Command::SetSchema { schema: Some(_), .. }
+            | Command::Set { value: Some(_), .. }
+    )
 }
 
 /// Computes the placement from a plan and the changes since its initial assignment.

@@ -3,6 +3,7 @@
 use super::*;
 use crate::metadata::disks::RestoredDisk;
 use crate::metadata::records::{Conflict, ExpectedSetting, Keyspace};
+use crate::metadata::{Applied, Command, NotDone, Proposal};
 
 /// The hash of a table that was made by version e59ae59.
 const FROM_E59AE59: u64 = 9_032_469_662_893_172_064;

@@ -4,7 +4,7 @@
 use engine::world::real::RealWorld;
 
 use super::*;
-use crate::metadata::records::{Command, Founding, Member, Proposal};
+use crate::metadata::{Command, Founding, Member, Proposal};
 use crate::raft::{Body, Entry as LogEntry, Membership};
 
 /// Metadata with settings of 60 kB each.

@@ -83,8 +83,9 @@ impl Metadata {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::metadata::command::{Command, Proposal};
     use crate::metadata::rebalance::{arrangement, told};
-    use crate::metadata::records::{Balance, Command, Founding, Proposal};
+    use crate::metadata::{Balance, Founding};
 
     struct Tried(Metadata, u64);
 
@@ -101,7 +102,7 @@ mod tests {
         fn apply(&mut self, command: Command) -> Result<u64, String> {
             self.1 += 1;
             let proposal = Proposal { client: self.1, sequence: 1, since: 1, at_micros: 0, command };
-            self.0.apply(self.1, &proposal).map_err(|refused| refused.to_string())
+            self.0.apply_entry(self.1, &proposal).map_err(|rejection| format!("{rejection:?}"))
         }
 
         fn set(&mut self, node: u16, zone: &str) -> Result<u64, String> {
@@ -114,7 +115,7 @@ mod tests {
                 self.apply(command).unwrap();
                 let epoch = self.0.plan().unwrap().epoch;
                 for node in self.0.placement().unwrap().arriving() {
-                    self.apply(Command::PartitionsFilled { node, disk: 1, epoch }).unwrap();
+                    self.apply(Command::PartitionsFilled { node, disk: 1, epoch, unread: Vec::new() }).unwrap();
                 }
             }
         }

@@ -15,7 +15,8 @@ use std::time::Duration;
 
 use crate::config::{NodeConfig, is_wildcard};
 use crate::context::NodeContext;
-use crate::metadata::{Answer, Command, Founding, Group, Member, NodesOfFile, Request};
+use crate::metadata::command::{Command, Request};
+use crate::metadata::{Answer, Founding, Group, Member, NodesOfFile};
 use crate::ring::Token;
 use crate::workers::{Next, Worker};
 use crate::world::{ClusterWorld, NodeId};

@@ -77,4 +77,10 @@ impl Feature {
     pub const fn is_in(self, cluster_version: u32) -> bool {
         cluster_version >= self.since()
     }
+
+    /// The message for a request that needs the feature, in a cluster that lacks it.
+    #[doc(hidden)]
+    pub fn needs_upgrade(self) -> String {
+        format!("{self} needs cluster version {}: see `stormglass cluster upgrade --help`", self.since())
+    }
 }

@@ -9,7 +9,8 @@ use crate::access::Need;
 use crate::context::{NodeContext, Outcome};
 use crate::kinds;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
-use crate::metadata::{Answer, Request};
+use crate::metadata::Answer;
+use crate::metadata::command::{Command, Request};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::{ClientRepair, RepairState};
 use crate::workers::WorkerStatus;
@@ -21,14 +22,13 @@ pub(super) struct Admin<W: ClusterWorld> {
 }
 
 impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
-    async fn handle(&self, call: Call, request: Request) -> Result<Outcome<Answer, W>, Error> {
+    async fn handle(&self, call: Call, mut request: Request) -> Result<Outcome<Answer, W>, Error> {
         let Some(group) = &self.context.group else {
             let reason = "a cluster with static membership has no metadata group";
             return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         };
         kinds::documents::check_command(&request, group.placement().supports(Feature::SchemaVersions))?;
-        if let Request::Change(command) = &request
-            && let Some(model) = command.registered_model()
+        if let Request::Change(Command::CreateKeyspaceOfModel { model, .. }) = &request
             && !kinds::registered_models().any(|known| known == model)
         {
             return Err(Error::invalid_request(format!(
@@ -36,12 +36,11 @@ impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
             )));
         }
         let coordinator = self.context.coordinator();
-        let request = match request {
-            Request::Change(command) if coordinator.placement().supports(Feature::RetentionHistory) => {
-                Request::Change(command.at(coordinator.time_of_most().micros))
-            }
-            other => other,
-        };
+        if let Request::Change(Command::AlterFamilies { at_micros: at_micros @ None, .. }) = &mut request
+            && coordinator.placement().supports(Feature::RetentionHistory)
+        {
+            *at_micros = Some(coordinator.time_of_most().micros);
+        }
         let mut answer = group.execute(request, (call.client.0, call.request), call.timeout).await;
         if let Ok(Answer::Documents { documents, .. }) = &mut answer {
             documents.retain(|name, _| call.caller.may(Need::of_record(name)));

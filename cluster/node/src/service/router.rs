@@ -20,10 +20,11 @@ use crate::api::{
     WriteOptions,
 };
 use crate::backup::BackupRequest;
+use crate::compat::metadata::decode_request;
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
 use crate::maintenance::MaintenanceRequest;
-use crate::metadata;
+use crate::metadata::command as metadata;
 use crate::outcome::{Error, Reported};
 use crate::wire::{
     Body, ClientBackup, ClientCells, ClientChange, ClientDelete, ClientGet, ClientHot, ClientRepair, ClientScan,
@@ -89,7 +90,7 @@ impl Request {
             .or_else(|_| serde_json::from_slice(json).map(Self::ClusterBackup))
             .or_else(|_| serde_json::from_slice(json).map(Self::Maintenance))
             .or_else(|_| serde_json::from_slice(json).map(Self::MigrationReport))
-            .or_else(|_| serde_json::from_slice(json).map(Self::Metadata))
+            .or_else(|_| decode_request(json).map(|request| Self::Metadata(Box::new(request))))
             .map_err(|error| Error::invalid_request(format!("malformed request: {error}")))
     }
 

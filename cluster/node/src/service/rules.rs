@@ -1,12 +1,12 @@
 //! The permission that each request needs, and whether it is audited.
 //!
-//! No match here has a wildcard arm for a request or a command, so a new one does not compile without its rule.
+//! No match here has a wildcard arm for a request, so a new one does not compile without its rule.
 
 use super::router::Request;
 use crate::access::{Need, Token};
 use crate::api::RegisterOperation;
 use crate::backup::BackupRequest;
-use crate::metadata::{self, Command, Extension};
+use crate::metadata::command::{self as metadata, Command};
 
 /// An administrative action, for the audit log.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,13 +55,11 @@ impl Request {
             Self::Metadata(request) => match &**request {
                 metadata::Request::Status => ("metadata_status", Need::Authentication),
                 metadata::Request::Read { prefix, .. } => ("read_metadata", Need::of_prefix(prefix)),
-                metadata::Request::Found(_) => ("bootstrap", Need::ClusterAdmin),
+                metadata::Request::Bootstrap(_) | metadata::Request::Rejoin { .. } => ("bootstrap", Need::ClusterAdmin),
                 metadata::Request::Recover => ("recover", Need::ClusterAdmin),
                 metadata::Request::Transfer { .. } => ("transfer_leadership", Need::ClusterAdmin),
                 metadata::Request::Change(command) => {
-                    let extension = command.extension();
-                    let keyspace = extension.as_ref().map_or_else(|| keyspace_of(command), keyspace_of_extension);
-                    return check(&describe(command).name, keyspace.map_or(Need::ClusterAdmin, Need::Admin));
+                    return check(&describe(command).name, command.keyspace().map_or(Need::ClusterAdmin, Need::Admin));
                 }
             },
         };
@@ -75,7 +73,9 @@ impl Request {
                 metadata::Request::Change(command) => return Some(describe(command)),
                 metadata::Request::Status | metadata::Request::Read { .. } => return None,
                 metadata::Request::Transfer { to } => (to.to_string(), false),
-                metadata::Request::Found(_) | metadata::Request::Recover => (String::new(), false),
+                metadata::Request::Bootstrap(_) | metadata::Request::Rejoin { .. } | metadata::Request::Recover => {
+                    (String::new(), false)
+                }
             },
             Self::ClusterBackup(backup) if matches!(**backup, BackupRequest::Checkpoint { .. }) => {
                 (format!("{:016x}", backup.id()), true)
@@ -89,74 +89,19 @@ impl Request {
     }
 }
 
-/// The keyspace whose administrators may run a command; `None` if it concerns the cluster.
-fn keyspace_of(command: &Command) -> Option<&str> {
-    match command {
-        Command::CreateKeyspace { name, .. }
-        | Command::CreateKeyspaceOfKind { name, .. }
-        | Command::AlterKeyspace { name, .. }
-        | Command::DropKeyspace { name } => Some(name),
-        Command::AlterFamilies { keyspace, .. }
-        | Command::CreateIndex { keyspace, .. }
-        | Command::DropIndex { keyspace, .. }
-        | Command::SetSchema { keyspace, .. }
-        | Command::Migrate { keyspace, .. } => Some(keyspace),
-        Command::AddNode { .. }
-        | Command::AddNodeInZone { .. }
-        | Command::SetZone { .. }
-        | Command::DrainNode { .. }
-        | Command::ResumeNode { .. }
-        | Command::RemoveNode { .. }
-        | Command::KnowDisk { .. }
-        | Command::ReplaceDisk { .. }
-        | Command::MoveNode { .. }
-        | Command::DiskStarted { .. }
-        | Command::DiskFilled { .. }
-        | Command::Weigh { .. }
-        | Command::Balance(_)
-        | Command::MovePartitions { .. }
-        | Command::PartitionsFilled { .. }
-        | Command::GiveUpMoving
-        | Command::AcceptLoss { .. }
-        | Command::Rules { .. }
-        | Command::Place { .. }
-        | Command::Set { .. }
-        | Command::OpenGate { .. }
-        | Command::Compare { .. } => None,
-    }
-}
-
-fn keyspace_of_extension(extension: &Extension) -> Option<&str> {
-    match extension {
-        // The default keyspace's replication factor is the cluster's.
-        Extension::SetReplication { keyspace, .. } => Some(keyspace.as_str()).filter(|name| !name.is_empty()),
-        Extension::Truncate { keyspace }
-        | Extension::ReleaseName { keyspace, .. }
-        | Extension::AlterFamilies { keyspace, .. }
-        | Extension::CreateKeyspace { name: keyspace, .. } => Some(keyspace),
-        Extension::DiskFilled { .. }
-        | Extension::PartitionsFilled { .. }
-        | Extension::CaughtUp { .. }
-        | Extension::Resize { .. }
-        | Extension::SetPrincipal { .. } => None,
-    }
-}
-
 /// Names a command as the log does, with the names among its fields. Other fields may hold users' values.
 fn describe(command: &Command) -> Action {
-    let extension = command.extension();
-    let encoded = extension.as_ref().map_or_else(|| serde_json::to_value(command), serde_json::to_value);
-    let encoded = encoded.expect("a command serializes to JSON");
+    let encoded = serde_json::to_value(command).expect("a command serializes to JSON");
     let tagged = encoded.as_object().and_then(|fields| fields.iter().next());
     let name = tagged.map_or_else(|| encoded.as_str().unwrap_or_default(), |(name, _)| name).to_string();
     let names = ["node", "keyspace", "name"].into_iter().filter_map(|field| tagged?.1[field].as_str());
     let mut target = names.map(|name| format!("{name:.255}")).collect::<Vec<_>>().join(" ");
-    match extension {
-        Some(Extension::SetPrincipal { principal: Some(principal), .. }) => {
+    match command {
+        Command::SetPrincipal { principal: Some(principal), .. } => {
             let tokens: Vec<&str> = principal.tokens.keys().map(|digest| Token::id(digest)).collect();
             target += &format!(": {}; tokens [{}]", principal.grants, tokens.join(", "));
         }
-        Some(Extension::SetPrincipal { principal: None, .. }) => target += ": dropped",
+        Command::SetPrincipal { principal: None, .. } => target += ": dropped",
         _ => {}
     }
     Action { name, target, is_polled: false }

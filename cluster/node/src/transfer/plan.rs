@@ -16,7 +16,8 @@ use serde::{Deserialize, Serialize};
 use super::Progress;
 use super::set::{Cursor, Readiness, SetTransfer, Setback};
 use crate::Feature;
-use crate::metadata::{Command, Extension, SetSources};
+use crate::metadata::SetSources;
+use crate::metadata::command::Command;
 use crate::replica_set::Disk;
 use crate::ring::{Factor, Handover, KeyspaceGroup, PartitionId, Placement};
 use crate::world::NodeId;
@@ -179,11 +180,10 @@ impl Plan {
         }
         let (node, disk, epoch) = (self.own.node, self.own.number, self.placement.epoch());
         let unread = grouped(self.fills().flat_map(|(id, set)| set.unread().map(|source| (*id, source))));
-        Some(match (self.is_rebuild(), self.placement.handover()) {
-            (true, Some(_)) => Extension::DiskFilled { node, disk, epoch, unread }.into(),
-            (false, Some(_)) => Extension::PartitionsFilled { node, disk, epoch, unread }.into(),
-            (true, None) => Command::DiskFilled { node, disk, epoch },
-            (false, None) => Command::PartitionsFilled { node, disk, epoch },
+        let unread = if self.placement.supports(Feature::Handover) { unread } else { Vec::new() };
+        Some(match self.is_rebuild() {
+            true => Command::DiskFilled { node, disk, epoch, unread },
+            false => Command::PartitionsFilled { node, disk, epoch, unread },
         })
     }
 
@@ -193,8 +193,7 @@ impl Plan {
         let idle = self.sources().into_iter().filter(|source| !sets().any(|(_, set)| set.is_copying(*source)));
         let read_of = |source| sets().filter(move |(_, set)| set.has_read(source)).map(move |(id, _)| (*id, source));
         let read = grouped(idle.flat_map(read_of));
-        (!read.is_empty())
-            .then(|| Extension::CaughtUp { node: self.own.node, epoch: self.placement.epoch(), read }.into())
+        (!read.is_empty()).then(|| Command::CaughtUp { node: self.own.node, epoch: self.placement.epoch(), read })
     }
 
     /// `None` while the node serves everything that it holds.

@@ -22,7 +22,8 @@ use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::healing::{Content, region, sources};
 use crate::hints::Hints;
-use crate::metadata::{Answer, Command, Conflict, Group, Keyspaces, Kind, Plan, Request};
+use crate::metadata::command::{Command, Request};
+use crate::metadata::{Answer, Conflict, Group, Keyspaces, Kind, Plan};
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::rebuild::{Candidates, Replacement};
 use crate::replica::{

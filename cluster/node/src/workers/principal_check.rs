@@ -11,7 +11,8 @@ use engine::world::Clock;
 
 use super::{Next, Worker};
 use crate::context::NodeContext;
-use crate::metadata::{Answer, Group, Request};
+use crate::metadata::command::Request;
+use crate::metadata::{Answer, Group};
 use crate::world::ClusterWorld;
 
 const INTERVAL_MAX: Duration = Duration::from_secs(5);

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use stormglass_node::Feature;
-use stormglass_node::metadata::{Command, Keyspace, Kind, Plan};
+use stormglass_node::metadata::{Keyspace, Kind, Plan, command};
 use stormglass_node::outcome::ErrorCode;
 
 use super::{Admin, AlterStep, Description, KeyspaceOptions, KindName};
@@ -72,7 +72,7 @@ impl<W: Dial> Admin<W> {
         let Some(id) = dropped else { return Ok(()) };
         self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("the name of a dropped keyspace can be used again only while all nodes are up").await?;
-        self.commit(Command::release_keyspace_name(name, id)).await.map(drop)
+        self.commit(command::Command::ReleaseName { keyspace: name.to_string(), id }).await.map(drop)
     }
 
     /// The steps that give a keyspace these options. The caller runs them, because one may take as long as copying the keyspace.
@@ -109,7 +109,7 @@ impl<W: Dial> Admin<W> {
     pub async fn truncate(&mut self, name: &str) -> Result<u64, Error> {
         self.require(Feature::Truncation).await?;
         self.wait_for_all_nodes("nothing was truncated").await?;
-        let entry = self.commit(Command::truncate_keyspace(name)).await?;
+        let entry = self.commit(command::Command::Truncate { keyspace: name.to_string() }).await?;
         let consequence = "the keyspace was truncated, but writes through that node are lost until it has caught up";
         self.wait_for_all_nodes(consequence).await.map_err(|error| Error::Incomplete(error.to_string()))?;
         Ok(entry)

@@ -24,7 +24,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use stormglass_node::Feature;
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Answer, Command, Request};
+use stormglass_node::metadata::{Answer, Request, command};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use tokio::time::{Instant, sleep};
@@ -60,8 +60,8 @@ impl<W: Dial> Admin<W> {
     }
 
     /// Commits a metadata change and returns its Raft log index.
-    pub async fn commit(&mut self, command: Command) -> Result<u64, Error> {
-        match self.client.metadata(&Request::Change(command), self.timeout).await? {
+    pub async fn commit(&mut self, command: impl Into<command::Command>) -> Result<u64, Error> {
+        match self.client.administer(command::Request::Change(command.into()), self.timeout).await? {
             Answer::Changed { index } => Ok(index),
             other => Err(unexpected(&other)),
         }
@@ -170,9 +170,7 @@ fn decode<T: DeserializeOwned>(name: &str, record: Value) -> Result<T, Error> {
 }
 
 fn upgrade_required(feature: Feature) -> Error {
-    let reason =
-        format!("{feature} needs cluster version {}: see `stormglass cluster upgrade --help`", feature.since());
-    Error::Refused(ErrorCode::UpgradeRequired, reason)
+    Error::Refused(ErrorCode::UpgradeRequired, feature.needs_upgrade())
 }
 
 fn unexpected(answer: &Answer) -> Error {

@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use stormglass_node::cells::Family as Retention;
-use stormglass_node::metadata::{Command, Conflict, Kind};
+use stormglass_node::metadata::{Command, Conflict, Kind, command};
 use tokio::time::{Instant, sleep};
 use utoipa::ToSchema;
 
@@ -166,8 +166,10 @@ async fn alter<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let mut entry = 0;
     for step in admin.plan_alter(name, &options).await? {
         let (command, replication) = match step {
-            AlterStep::Commit(command) => (*command, None),
-            AlterStep::Replicate(replication) => (Command::set_replication(name, replication), Some(replication)),
+            AlterStep::Commit(command) => ((*command).into(), None),
+            AlterStep::Replicate(replication) => {
+                (command::Command::SetReplication { keyspace: name.clone(), replication }, Some(replication))
+            }
         };
         entry = admin.commit(command).await.map_err(|error| Problem::of_change(error).after_entry(entry))?;
         while let Some(replication) = replication

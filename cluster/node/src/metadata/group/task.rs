@@ -8,8 +8,9 @@ use engine::world::Clock;
 use tokio::sync::mpsc;
 
 use super::{Shared, view};
+use crate::metadata::command::Response;
 use crate::metadata::member::{Event, Participant, Stopped, TICK};
-use crate::metadata::records::{Answer, Reply};
+use crate::metadata::records::Answer;
 use crate::metadata::state::Diverged;
 use crate::rpc::Contact;
 use crate::world::ClusterWorld;
@@ -96,14 +97,14 @@ pub(super) async fn run<W: ClusterWorld>(
         } else if participant.matches_leader() && !shared.matches_leader.swap(true, Ordering::AcqRel) {
             shared.match_bell.notify_one();
         }
-        next.status.stopped = done.err().map(|stopped| stopped.reason());
+        next.status.stopped = done.err().map(|stopped| stopped.error().to_reason());
         let is_over = next.status.stopped.is_some();
         if let Some(leader) = next.status.leader.filter(|leader| shared.view.load().status.leader != Some(*leader)) {
             tracing::info!("{leader} is the metadata leader in term {}", next.status.term);
         }
         shared.view.store(Arc::new(next));
         for reply in participant.awaiting_view.drain(..) {
-            let _ = reply.send(Reply::Done(Answer::Founded));
+            let _ = reply.send(Response::Done(Answer::Founded));
         }
         if let Some(closed) = closing {
             let _ = closed.send(participant.close().await);

@@ -15,8 +15,9 @@ use tokio::sync::oneshot;
 
 use super::{Participant, Stopped};
 use crate::config::is_wildcard;
+use crate::metadata::command::Response;
 use crate::metadata::group::begin;
-use crate::metadata::records::{Answer, Founding, Member, Reply, Stranger};
+use crate::metadata::records::{Answer, Founding, Member, Stranger};
 use crate::metadata::store::Identity;
 use crate::outcome::ErrorCode;
 use crate::raft::Machine;
@@ -102,15 +103,15 @@ impl<W: ClusterWorld> Participant<W> {
         let own = founding.members.get(&self.node).map(|member| member.disk);
         let refused = match self.identity.cluster {
             0 if own == Some(self.identity.disk) => None,
-            0 => Some(Reply::refused(
+            0 => Some(Response::rejected(
                 ErrorCode::Conflict,
-                &format!("the disk id of {} does not match the bootstrap request; run the command again", self.node),
+                format!("the disk id of {} does not match the bootstrap request; run the command again", self.node),
             )),
             // Another bootstrap member is already leader and reached this node first. It will send the initial state.
-            cluster if cluster == founding.cluster => Some(Reply::Done(Answer::Founded)),
-            cluster => Some(Reply::refused(
+            cluster if cluster == founding.cluster => Some(Response::Done(Answer::Founded)),
+            cluster => Some(Response::rejected(
                 ErrorCode::AlreadyExists,
-                &format!("{} already belongs to cluster {cluster:016x}", self.node),
+                format!("{} already belongs to cluster {cluster:016x}", self.node),
             )),
         };
         if let Some(refused) = refused {
@@ -127,7 +128,7 @@ impl<W: ClusterWorld> Participant<W> {
                 self.tell_of_founding();
                 self.awaiting_view.push(reply);
             }
-            Err(error) => drop(reply.send(Reply::refused(ErrorCode::InvalidRequest, &error.to_string()))),
+            Err(error) => drop(reply.send(Response::rejected(ErrorCode::InvalidRequest, error.to_string()))),
         }
         Ok(())
     }

@@ -14,8 +14,8 @@ use std::time::Duration;
 use engine::world::Clock;
 
 use super::{Participant, Stopped};
+use crate::metadata::command::Response;
 use crate::metadata::comparison::Comparison;
-use crate::metadata::records::Reply;
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
 use crate::outcome::ErrorCode;
@@ -48,7 +48,7 @@ impl<W: ClusterWorld> Participant<W> {
             self.needs_no_recovery()
         };
         if let Some((code, reason)) = refused {
-            let _ = reply.send(Reply::refused(code, &reason));
+            let _ = reply.send(Response::rejected(code, reason));
             return Ok(());
         }
         if self.restored.is_some() {

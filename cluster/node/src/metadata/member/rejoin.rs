@@ -14,8 +14,8 @@ use engine::world::{Clock, Instant};
 use tokio::sync::oneshot;
 
 use super::{Participant, Stopped};
+use crate::metadata::command::Response;
 use crate::metadata::comparison::Comparison;
-use crate::metadata::records::{Founding, Reply, Request};
 use crate::outcome::ErrorCode;
 use crate::raft::{Machine, Outputs, Stored};
 use crate::wire::GroupMessage;
@@ -24,21 +24,13 @@ use crate::world::{ClusterWorld, NodeId};
 /// A successor that has been silent for this long is forgotten.
 const SILENCE: Duration = Duration::from_secs(5);
 
-impl Request {
-    /// Makes the receiving node leave its cluster for `cluster`, which was recovered from it. The node keeps its rows.
-    pub fn rejoin(cluster: u64) -> Self {
-        // `Request` is a released, exhaustive type. No bootstrap has an empty member list, and older builds refuse one.
-        Self::Found(Founding { cluster, members: BTreeMap::new(), replication: 0, partitions: 0 })
-    }
-}
-
 /// The clusters that were recovered from this node's cluster and count it as a member.
 #[derive(Debug, Default)]
 pub(super) struct Successors {
     /// By cluster id: the node that last made contact, and when.
     heard: BTreeMap<u64, (NodeId, Instant)>,
     /// A pending request to join one.
-    pub(super) asked: Option<(u64, oneshot::Sender<Reply>)>,
+    pub(super) asked: Option<(u64, oneshot::Sender<Response>)>,
     /// Whether the new cluster id is still to be stored. It is written with the first snapshot, so it never meets the old log.
     pub(super) is_joining: bool,
 }
@@ -91,7 +83,7 @@ impl<W: ClusterWorld> Participant<W> {
                      the address of {0} in that cluster's `stormglass cluster status`",
                     self.node
                 );
-                let _ = reply.send(Reply::Unable(ErrorCode::InvalidState.attach(&reason)));
+                let _ = reply.send(Response::not_started(ErrorCode::InvalidState, reason));
                 return Ok(());
             }
             while self.writing.is_some() {

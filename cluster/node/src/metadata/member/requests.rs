@@ -11,8 +11,10 @@ use engine::world::Clock;
 
 use super::{Ask, Participant, Read};
 use crate::Feature;
+use crate::compat::metadata::encode_entry;
+use crate::metadata::command::{Command, Proposal, Request, Response};
 use crate::metadata::outcome::{Refused, told};
-use crate::metadata::records::{Answer, Command, GroupStatus, Proposal, Reply, Request};
+use crate::metadata::records::{Answer, GroupStatus};
 use crate::outcome::ErrorCode;
 use crate::raft::Refusal;
 use crate::wire::SPEAK_VERSION;
@@ -33,12 +35,12 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) fn ask(&mut self, ask: Ask) {
         let Ask { request, client, sequence, since, reply } = ask;
         let answer = match request {
-            Request::Status => Reply::Done(Answer::Status(Box::new(self.status()))),
-            Request::Found(founding) if founding.members.is_empty() => {
-                self.successors.asked = Some((founding.cluster, reply));
+            Request::Status => Response::Done(Answer::Status(Box::new(self.status()))),
+            Request::Rejoin { cluster } => {
+                self.successors.asked = Some((cluster, reply));
                 return;
             }
-            Request::Found(founding) => {
+            Request::Bootstrap(founding) => {
                 self.founding = Some((founding, reply));
                 return;
             }
@@ -47,7 +49,7 @@ impl<W: ClusterWorld> Participant<W> {
                 return;
             }
             Request::Read { prefix, after, stale: true } => self.read(&prefix, &after),
-            _ if !self.machine.is_leader() => Reply::AskAnother { leader: self.machine.status().leader },
+            _ if !self.machine.is_leader() => Response::NotLeader { leader: self.machine.status().leader },
             Request::Read { prefix, after, stale: false } => {
                 self.reads_begun += 1;
                 match self.machine.read(self.reads_begun) {
@@ -62,12 +64,12 @@ impl<W: ClusterWorld> Participant<W> {
             Request::Transfer { to } => match self.machine.transfer(to) {
                 Ok(outputs) => {
                     self.outputs.and_then(outputs);
-                    Reply::Done(Answer::Transferring)
+                    Response::Done(Answer::Transferring)
                 }
                 Err(refusal) => refused(refusal),
             },
             Request::Change(command) => match self.check(&command) {
-                Err((code, message)) => Reply::Unable(code.attach(&message)),
+                Err((code, message)) => Response::not_started(code, message),
                 Ok(()) => {
                     // Translate the command of older builds, so that the new disk is rebuilt before it serves.
                     let command = match command {
@@ -78,14 +80,15 @@ impl<W: ClusterWorld> Participant<W> {
                     };
                     let at_micros = self.world.clock().wall().micros;
                     let proposal = Proposal { client, sequence, since, at_micros, command };
-                    let entry = serde_json::to_vec(&proposal).expect("a proposal serializes to JSON");
+                    let entry =
+                        encode_entry(proposal, self.metadata.version()).expect("the cluster supports the command");
                     if entry.len() <= COMMAND_BYTES_MAX {
-                        self.proposals.push((entry.into(), reply));
+                        self.proposals.push((entry, reply));
                         return;
                     }
-                    Reply::refused(
+                    Response::rejected(
                         ErrorCode::ValueTooLarge,
-                        &format!(
+                        format!(
                             "the metadata change is {} bytes, above the limit of {COMMAND_BYTES_MAX}; store \
                                  large values in a keyspace",
                             entry.len()
@@ -100,6 +103,9 @@ impl<W: ClusterWorld> Participant<W> {
 
     /// Checks the preconditions that depend on leader-only state.
     fn check(&self, command: &Command) -> Result<(), (ErrorCode, String)> {
+        if let Some(feature) = command.feature().filter(|feature| !self.metadata.supports(*feature)) {
+            return Err((ErrorCode::UpgradeRequired, feature.needs_upgrade()));
+        }
         let membership = &self.machine.status().membership;
         match command {
             Command::RemoveNode { node } if !self.is_silent(*node) && self.is_handing_over(*node) => {
@@ -158,7 +164,7 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     /// Reads a page of documents from local state.
-    pub(super) fn read(&self, prefix: &str, after: &str) -> Reply {
+    pub(super) fn read(&self, prefix: &str, after: &str) -> Response {
         let mut bytes = 0;
         let page = self.metadata.documents(prefix, after).take(DOCUMENTS_MAX).take_while(|(_, document)| {
             let is_first = bytes == 0;
@@ -169,7 +175,7 @@ impl<W: ClusterWorld> Participant<W> {
             let document = serde_json::from_slice(document).expect("documents were written as JSON");
             (name.to_string(), told(name, document))
         });
-        Reply::Done(Answer::Documents { applied: self.applied, documents: documents.collect() })
+        Response::Done(Answer::Documents { applied: self.applied, documents: documents.collect() })
     }
 
     pub(in crate::metadata) fn outgoing_voters(&self) -> Vec<NodeId> {
@@ -208,11 +214,11 @@ impl<W: ClusterWorld> Participant<W> {
 }
 
 /// Converts a Raft refusal into a client reply.
-pub(super) fn refused(refusal: Refusal) -> Reply {
-    let unable = |code: ErrorCode| Reply::Unable(code.attach(&refusal.to_string()));
+pub(super) fn refused(refusal: Refusal) -> Response {
+    let unable = |code: ErrorCode| Response::not_started(code, refusal.to_string());
     match refusal {
-        Refusal::NotLeader { leader } => Reply::AskAnother { leader },
-        Refusal::Transferring { to } => Reply::AskAnother { leader: Some(to) },
+        Refusal::NotLeader { leader } => Response::NotLeader { leader },
+        Refusal::Transferring { to } => Response::NotLeader { leader: Some(to) },
         Refusal::ChangeUnderWay | Refusal::NotSettled => unable(ErrorCode::Conflict),
         Refusal::NoVoters | Refusal::NoSuccessor { .. } => unable(ErrorCode::InvalidState),
     }

@@ -2,7 +2,8 @@
 //! The leader readmits a member with a new disk, and leaves the nodes of other clusters alone.
 
 use super::Participant;
-use crate::metadata::records::{Command, Stranger};
+use crate::metadata::command::Command;
+use crate::metadata::records::Stranger;
 use crate::world::{ClusterWorld, NodeId};
 
 impl<W: ClusterWorld> Participant<W> {

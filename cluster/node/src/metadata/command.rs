@@ -1,0 +1,221 @@
+//! What the metadata group is asked to do, and how its members respond. Not a stable API: the released types are in `compat`.
+//!
+//! A build that cannot parse a logged command stops instead of skipping it, because its state would diverge. So a new command, or a new
+//! field, needs a [`Feature`].
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::handover::SetSources;
+use super::kinds::{KeyspaceSchema, Kind};
+use super::migrations::MigrationStep;
+use super::records::{Answer, Balance, ExpectedSetting, Founding, Keyspace};
+use crate::Feature;
+use crate::access::Principal;
+use crate::cells::Family;
+use crate::documents::IndexOn;
+use crate::outcome::{Error, ErrorCode};
+use crate::ring::PartitionId;
+use crate::world::NodeId;
+
+/// A change to the metadata.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum Command {
+    /// Adds a member. It holds no data until it is assigned partitions.
+    AddNode { node: NodeId, address: String },
+    /// Adds a member in a zone.
+    AddNodeInZone { node: NodeId, address: String, zone: String },
+    /// Sets the zone of a node that holds no partitions.
+    SetZone { node: NodeId, zone: String },
+    /// Starts draining a node.
+    DrainNode { node: NodeId },
+    /// Cancels a drain.
+    ResumeNode { node: NodeId },
+    /// Removes a node that holds no partitions.
+    RemoveNode { node: NodeId },
+    /// Records a node's disk on first contact. Older builds also use it to readmit a node with a new disk.
+    KnowDisk { node: NodeId, disk: u64, instead_of: u64, speaks: u32 },
+    /// Replaces a node's disk. The new disk is rebuilt before it serves reads.
+    ReplaceDisk { node: NodeId, disk: u64, instead_of: u64, speaks: u32 },
+    /// Changes a node's address.
+    MoveNode { node: NodeId, address: String, instead_of: String },
+    /// Records a new incarnation of a disk. A repeated incarnation number reveals a stale copy.
+    DiskStarted { node: NodeId, disk: u64, starts: u64, by: u64, speaks: u32 },
+    /// Reports that a new disk has been rebuilt, without the sources in `unread`.
+    DiskFilled { node: NodeId, disk: u64, epoch: u64, unread: Vec<SetSources> },
+    /// Sets a node's weight.
+    Weigh { node: NodeId, percent: u32 },
+    /// Changes the rebalance settings.
+    Balance(Balance),
+    /// Starts moving partitions. New replicas stream the data before they take over.
+    MovePartitions { after_epoch: u64, to: BTreeMap<PartitionId, NodeId> },
+    /// Reports that a node has streamed all its incoming partitions.
+    PartitionsFilled { node: NodeId, disk: u64, epoch: u64, unread: Vec<SetSources> },
+    /// Reports that a member has read pending sources, and holds their rows durably.
+    CaughtUp { node: NodeId, epoch: u64, read: Vec<SetSources> },
+    /// Changes a replication factor online; `keyspace` is empty for the default one. Data moves afterwards.
+    SetReplication { keyspace: String, replication: usize },
+    /// Begins the step that takes keyspaces to their target replication factors.
+    Resize { after_epoch: u64 },
+    /// Aborts the moves in progress.
+    GiveUpMoving,
+    /// Lets a new disk serve without a complete rebuild. Data held only by the old disk is lost.
+    AcceptLoss { node: NodeId },
+    /// Raises the cluster version by one for all later entries.
+    Rules { version: u32 },
+    /// Replaces the placement plan.
+    Place { after_epoch: u64, nodes: Vec<NodeId>, replication: usize },
+    /// Creates a keyspace.
+    CreateKeyspace { name: String, keyspace: Keyspace },
+    /// Creates a keyspace with a given data model.
+    CreateKeyspaceOfKind { name: String, keyspace: Keyspace, kind: Kind },
+    /// Creates a keyspace with a data model that the metadata knows only by name.
+    CreateKeyspaceOfModel { name: String, keyspace: Keyspace, model: String },
+    /// Adds column families to a wide keyspace, or changes their retention. The former limits apply until `at_micros`.
+    AlterFamilies { keyspace: String, families: BTreeMap<String, Family>, at_micros: Option<u64> },
+    /// Creates a secondary index on every replica, covering existing documents too.
+    CreateIndex { keyspace: String, name: String, on: IndexOn },
+    /// Sets or clears the schema that later writes are validated against.
+    SetSchema { keyspace: String, schema: Option<KeyspaceSchema> },
+    /// Starts or controls a document migration.
+    Migrate { keyspace: String, step: MigrationStep },
+    /// Removes an index.
+    DropIndex { keyspace: String, name: String },
+    /// Changes the settings of a keyspace.
+    AlterKeyspace { name: String, keyspace: Keyspace },
+    /// Removes a keyspace.
+    DropKeyspace { name: String },
+    /// Deletes all rows of a keyspace and keeps its settings. A node serves the old rows until it has applied this.
+    Truncate { keyspace: String },
+    /// Frees the name of the dropped keyspace `id`. All members must have applied the drop.
+    ReleaseName { keyspace: String, id: u32 },
+    /// Replaces the principal that was last changed at `index`, or creates one for 0. `None` drops it.
+    SetPrincipal { name: String, principal: Option<Principal>, index: u64 },
+    /// Changes a setting, or removes it.
+    Set { name: String, value: Option<String>, expected: Option<ExpectedSetting> },
+    /// Opens a feature gate, enabling a feature that older builds lack.
+    OpenGate { name: String },
+    /// Makes each member compare its state hash with the leader's.
+    Compare { index: u64, hash: u64 },
+}
+
+impl Command {
+    /// What the cluster must support before the command may be logged.
+    pub fn feature(&self) -> Option<Feature> {
+        match self {
+            Self::DiskFilled { unread, .. } | Self::PartitionsFilled { unread, .. } if !unread.is_empty() => {
+                Some(Feature::Handover)
+            }
+            Self::CaughtUp { .. } => Some(Feature::Handover),
+            Self::SetReplication { .. } | Self::Resize { .. } => Some(Feature::ReplicationChanges),
+            Self::Truncate { .. } | Self::ReleaseName { .. } => Some(Feature::Truncation),
+            Self::CreateKeyspaceOfModel { .. } => Some(Feature::NamedModels),
+            Self::AlterFamilies { at_micros: Some(_), .. } => Some(Feature::RetentionHistory),
+            Self::SetPrincipal { .. } => Some(Feature::Principals),
+            _ => None,
+        }
+    }
+
+    /// The keyspace whose administrators may run the command; `None` if it needs an administrator of the cluster.
+    pub(crate) fn keyspace(&self) -> Option<&str> {
+        match self {
+            Self::CreateKeyspace { name, .. }
+            | Self::CreateKeyspaceOfKind { name, .. }
+            | Self::CreateKeyspaceOfModel { name, .. }
+            | Self::AlterKeyspace { name, .. }
+            | Self::DropKeyspace { name } => Some(name),
+            Self::AlterFamilies { keyspace, .. }
+            | Self::CreateIndex { keyspace, .. }
+            | Self::DropIndex { keyspace, .. }
+            | Self::SetSchema { keyspace, .. }
+            | Self::Migrate { keyspace, .. }
+            | Self::Truncate { keyspace }
+            | Self::ReleaseName { keyspace, .. } => Some(keyspace),
+            // The default keyspace's replication factor is the cluster's.
+            Self::SetReplication { keyspace, .. } if !keyspace.is_empty() => Some(keyspace),
+            _ => None,
+        }
+    }
+
+    /// Whether the command does more than change a setting or compare state hashes.
+    pub(super) fn changes_cluster(&self) -> bool {
+        !matches!(self, Self::Set { .. } | Self::Compare { .. })
+    }
+}
+
+/// The payload of a log entry.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Proposal {
+    pub(crate) client: u64,
+    /// The client's sequence number, which deduplicates retries.
+    pub(crate) sequence: u64,
+    /// The applied index of the node that received the request, at that time.
+    pub(crate) since: u64,
+    /// Microseconds since the Unix epoch, by the leader's clock.
+    pub(crate) at_micros: u64,
+    pub(crate) command: Command,
+}
+
+/// A request to the metadata group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Request {
+    Change(Command),
+    /// Reads the documents whose names start with `prefix` and sort after `after`. A stale read needs no messages.
+    Read {
+        prefix: String,
+        after: String,
+        stale: bool,
+    },
+    /// Returns the receiving node's view of the group.
+    Status,
+    /// Bootstraps this node, if it is not a member of a cluster yet.
+    Bootstrap(Founding),
+    /// Makes this node leave its cluster for one that was recovered from it. The node keeps its rows.
+    Rejoin {
+        cluster: u64,
+    },
+    /// Forces a new single-voter group from this node's state, after permanent quorum loss.
+    Recover,
+    /// Transfers leadership to another voter.
+    Transfer {
+        to: NodeId,
+    },
+}
+
+impl Request {
+    /// Whether the node that receives the request answers it without the leader.
+    pub(super) fn is_local(&self) -> bool {
+        matches!(
+            self,
+            Self::Status | Self::Bootstrap(_) | Self::Rejoin { .. } | Self::Recover | Self::Read { stale: true, .. }
+        )
+    }
+}
+
+/// A member's response to one attempt of a request.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Response {
+    Done(Answer),
+    /// No attempt was applied, and none will be.
+    Rejected(Error),
+    /// The outcome is unknown, for this reason. Retry with the same sequence number.
+    Unknown(String),
+    /// This attempt was not started. An earlier one may have been.
+    NotStarted(Error),
+    /// This attempt was not started, because another node leads.
+    NotLeader {
+        leader: Option<NodeId>,
+    },
+}
+
+impl Response {
+    pub(super) fn rejected(code: ErrorCode, message: impl Into<String>) -> Self {
+        Self::Rejected(Error::not_applied(code, message))
+    }
+
+    pub(super) fn not_started(code: ErrorCode, message: impl Into<String>) -> Self {
+        Self::NotStarted(Error::not_applied(code, message))
+    }
+}
