@@ -26,13 +26,15 @@ use bytes::Bytes;
 use engine::world::{Clock, WallTime};
 
 use crate::access::Credential;
-use crate::api::{GetReply, NodeStatus, Put, Rpc, ScanReply, WriteOptions, WriteReply, completed, malformed};
-use crate::coordinator::{Completed, Failure, FailureKind, Level, Page};
+use crate::api::{self, Encoding, GetReply, NodeStatus, Put, Rpc, ScanReply, WriteOptions, WriteReply, malformed};
+use crate::coordinator::{Completed, Failure, Level, Page};
 use crate::limits;
+use crate::message::{Header, Message};
 use crate::metadata::{Answer, Request, command};
 use crate::node::Node;
+use crate::outcome::{Error, ErrorCode, Reported};
 use crate::versioning::Stamp;
-use crate::wire::{self, BackupState, Body, ClientReply, HotState, RepairState, SiblingValues};
+use crate::wire::{self, BackupState, HotState, RepairState, SiblingValues};
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use session::Session;
 
@@ -270,7 +272,7 @@ impl<W: ClusterWorld> Client<W> {
     /// Like [`Client::metadata`], for the other packages of this workspace.
     #[doc(hidden)]
     pub async fn administer(&mut self, request: command::Request, timeout: Duration) -> Result<Answer, Failure> {
-        self.call(request, timeout).await.result
+        self.call(Box::new(request), timeout).await.result
     }
 
     /// Starts a backup of the node with this number and returns the backup status. Number 0 only returns the status.
@@ -315,36 +317,46 @@ impl<W: ClusterWorld> Client<W> {
         (level.into().map_or(Level::OF_KEYSPACE, Level::to_wire), micros(timeout), self.keyspace.clone())
     }
 
-    /// Sends one request and waits for its reply.
+    /// Like [`Client::execute`], with the released result.
     async fn call<R: Rpc>(&mut self, request: R, timeout: Duration) -> Completed<R::Reply> {
+        self.execute(request, timeout).await.into()
+    }
+
+    /// Sends one request and waits for its reply.
+    async fn execute<R: Rpc>(&mut self, request: R, timeout: Duration) -> Reported<R::Reply> {
+        self.exchange(R::KIND, request.into(), timeout).await.of::<R>()
+    }
+
+    async fn exchange(&mut self, kind: api::Kind, request: api::Request, timeout: Duration) -> Reported<api::Reply> {
         self.last_request += 1;
         self.warnings.clear();
         self.expiries.clear();
         let clock = self.world.clock();
         let deadline = clock.sleep_until(clock.now() + timeout + self.patience);
         tokio::pin!(deadline);
-        let reply = tokio::select! {
+        tokio::select! {
             biased;
-            reply = self.reply(self.last_request, request.into_body(micros(timeout))) => reply,
+            reply = self.reply(kind, request, micros(timeout)) => reply,
             () = &mut deadline => {
-                let failure = Failure::unknown(FailureKind::Timeout, format!("timed out waiting for {}", self.node));
-                return Completed { result: Err(failure), report: None };
+                let error = Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {}", self.node));
+                Reported { result: Err(error), report: None }
             }
-        };
-        completed::<R>(reply).into()
+        }
     }
 
-    async fn reply(&self, request: u64, body: Body) -> ClientReply {
+    async fn reply(&self, kind: api::Kind, request: api::Request, timeout_micros: u64) -> Reported<api::Reply> {
+        let number = self.last_request;
         if let Some((node, identity, credential)) = &self.within {
-            return node.execute((*identity, request), credential, body).await;
+            return node.execute((*identity, number), credential, request, timeout_micros).await;
         }
-        self.world.network().send(Peer::Node(self.node), wire::encode(request, 0, body));
+        let request = request.encode(Encoding::Released, timeout_micros);
+        let sent = request.encoding();
+        self.world.network().send(Peer::Node(self.node), Message::Request(request).encode(Header::new(number, (0, 0))));
         loop {
             let (from, frame) = self.world.network().recv().await;
-            let Ok(message) = wire::decode(frame) else { continue };
-            let Body::ClientReply(reply) = message.body else { continue };
-            if from == Peer::Node(self.node) && message.request == request {
-                return reply;
+            let Ok((header, Message::Reply(reply))) = Message::decode(frame) else { continue };
+            if from == Peer::Node(self.node) && header.request == number {
+                return Reported::decode(kind, sent, reply);
             }
         }
     }

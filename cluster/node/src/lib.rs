@@ -60,7 +60,7 @@ mod workers;
 pub mod world;
 
 pub use model::{cells, documents, limits, versioning};
-use protocol::rpc;
 pub use protocol::{Feature, outcome, replica_set, ring, wire};
+use protocol::{message, rpc};
 use telemetry::{hot, status};
 pub use telemetry::{metrics, system, vitals};

@@ -1,7 +1,6 @@
 //! Maintenance that an operator starts on a running node: compaction and scrubbing.
 //!
-//! A request is idempotent by its id, and the client repeats it to poll. It travels as JSON in `ClientMetadata`, so a node that
-//! predates it refuses at once, as a bad request.
+//! A request is idempotent by its id, and the client repeats it to poll.
 
 use serde::{Deserialize, Serialize};
 

@@ -29,6 +29,7 @@ use tokio::sync::oneshot;
 use self::dispatch::Dispatch;
 use self::inbox::Inbox;
 use crate::access::Credential;
+use crate::api::{Reply, Request};
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
@@ -37,15 +38,14 @@ use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
 use crate::metadata::{Founding, Group};
 use crate::metrics::Metrics;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Epochs, Floors, LoadError, NodeTime, Replica};
 use crate::ring::Placement;
 pub use crate::service::usual_folder as usual_backups_folder;
-use crate::service::{Admission, ReplicaService, ReplyTo, Service};
+use crate::service::{Admission, Incoming, ReplicaService, ReplyTo, Service};
 pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;
 use crate::startup::ownership::{self, Before};
-use crate::wire::{Body, ClientReply};
 use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, placement_record};
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
@@ -258,13 +258,25 @@ impl<W: ClusterWorld> Node<W> {
     }
 
     /// Executes a request from an in-process front end. The request continues if the caller drops the future.
-    pub(crate) async fn execute(&self, number: (ClientId, u64), credential: &Credential, body: Body) -> ClientReply {
+    pub(crate) async fn execute(
+        &self,
+        number: (ClientId, u64),
+        credential: &Credential,
+        request: Request,
+        timeout_micros: u64,
+    ) -> Reported<Reply> {
         let (sender, reply) = oneshot::channel();
-        self.dispatch.submit(number, credential, body, ReplyTo::InProcess(sender));
-        reply.await.unwrap_or_else(|_| {
-            let failure = Error::unknown(ErrorCode::Internal, "the request ended without a reply");
-            ClientReply { failure: Some(failure.to_wire()), ..Default::default() }
-        })
+        self.dispatch.submit(
+            number,
+            credential,
+            Incoming::Decoded(request, timeout_micros),
+            ReplyTo::InProcess(sender),
+        );
+        let ended = |_| Reported {
+            result: Err(Error::unknown(ErrorCode::Internal, "the request ended without a reply")),
+            report: None,
+        };
+        reply.await.unwrap_or_else(ended)
     }
 
     /// Makes all writes durable and closes the engines, so that the next start needs no recovery.

@@ -1,10 +1,6 @@
 //! Batches: many gets or puts of one keyspace in one request, with an outcome for each item.
 //!
-//! ```text
-//!   {"batch_put": [{"key": "YQ==", "value": "MQ==", ...}, ...], "keyspace": "users", "level": 0}
-//!   [{"Ok": {"version": [7, 1], "warnings": []}}, {"Err": {"unknown": true, "kind": 2, "reason": "timed out"}}]
-//! ```
-//!
+//! The reply to a get is `None` for an item that did not fit, and the client asks for it again.
 //! Only the client and the coordinator know of a batch. Replicas see single requests, so it needs no cluster version.
 
 use base64::Engine as _;
@@ -13,11 +9,9 @@ use bytes::Bytes;
 use serde::de::{Error as _, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::JsonRpc;
 use crate::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
 use crate::outcome::{Error, ErrorCode};
 use crate::versioning::{EncodedExpiry, Expires, Stamp};
-use crate::wire;
 use crate::world::NodeId;
 
 /// Writes several keys.
@@ -48,10 +42,6 @@ pub(crate) struct PutItemReply {
     pub(crate) warnings: Vec<String>,
 }
 
-impl JsonRpc for PutBatch {
-    type Reply = Vec<Result<PutItemReply, ItemFailure>>;
-}
-
 /// Reads several keys.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -75,11 +65,6 @@ pub(crate) struct GetItemReply {
     pub(crate) version: Option<ItemVersion>,
     pub(crate) expires: Expires,
     pub(crate) context: Base64,
-}
-
-impl JsonRpc for GetBatch {
-    /// `None` for an item that did not fit in the reply. The client asks for it again.
-    type Reply = Vec<Option<Result<GetItemReply, ItemFailure>>>;
 }
 
 /// Rejects a batch that exceeds a limit.
@@ -144,27 +129,6 @@ impl From<Stamp> for ItemVersion {
 impl From<ItemVersion> for Stamp {
     fn from(ItemVersion(time, node): ItemVersion) -> Self {
         Self { time, node: NodeId(node) }
-    }
-}
-
-/// An [`Error`] in JSON.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct ItemFailure {
-    unknown: bool,
-    kind: u32,
-    reason: String,
-}
-
-impl From<Error> for ItemFailure {
-    fn from(failure: Error) -> Self {
-        let wire::Failure { certainly_not_applied, kind, reason } = failure.to_wire();
-        Self { unknown: !certainly_not_applied, kind, reason }
-    }
-}
-
-impl From<ItemFailure> for Error {
-    fn from(ItemFailure { unknown, kind, reason }: ItemFailure) -> Self {
-        Self::from_wire(wire::Failure { certainly_not_applied: !unknown, kind, reason })
     }
 }
 

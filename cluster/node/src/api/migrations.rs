@@ -1,19 +1,13 @@
 //! The request for a keyspace's schema versions and unconverted documents.
-//! The progress of the backfill is in the released `MigrationState`, which cannot gain fields.
+//! The progress of the backfill is in `MigrationState`.
 
 use serde::{Deserialize, Serialize};
-
-use super::JsonRpc;
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MigrationReportRequest {
-    /// The keyspace.
-    pub(crate) migration_report: String,
-}
-
-impl JsonRpc for MigrationReportRequest {
-    type Reply = MigrationReport;
+    #[serde(rename = "migration_report")]
+    pub(crate) keyspace: String,
 }
 
 /// A keyspace's schema versions, and what the backfill could not convert. Only the node that runs the backfill knows the latter.

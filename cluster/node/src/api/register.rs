@@ -1,21 +1,17 @@
 //! One request type for every operation on a linearizable key. Clients use it for what the released messages cannot express, and nodes
 //! to forward the requests for a contended key.
-//!
-//! It travels as protobuf in [`ClientMetadata`], after a marker that no JSON request starts with. A node that predates it answers
-//! `invalid_request` at once.
+
+use std::num::NonZeroU64;
 
 use bytes::Bytes;
 use prost::Message;
 
-use super::{ChangeReply, GetReply, Rpc, WriteOptions, WriteReply};
+use super::{GetReply, Payload, WriteOptions, WriteReply};
 use crate::data_model::Stated;
 use crate::documents::{DocumentError, Modification, Patch};
-use crate::outcome::Error;
 use crate::register::Condition;
-use crate::versioning::EncodedExpiry;
-use crate::wire::{Body, ChangeCondition, ClientChange, ClientMetadata, ClientReply};
-
-const MARKER: &[u8] = b"\0register";
+use crate::versioning::{EncodedExpiry, Stamp};
+use crate::wire::{ChangeCondition, Version};
 
 /// What to do with the key.
 #[derive(Debug, Clone)]
@@ -105,40 +101,12 @@ enum EncodedOperation {
     Increment(i64),
 }
 
-impl RegisterRequest {
-    /// `None` if the payload is another type of request.
-    pub(crate) fn decode_request(payload: &Bytes) -> Option<Result<Self, Error>> {
-        let encoded = payload.starts_with(MARKER).then(|| Encoded::decode(payload.slice(MARKER.len()..)))?;
-        Some(encoded.ok().and_then(Self::of).ok_or_else(|| Error::invalid_request("malformed request for a key")))
-    }
-
-    fn of(encoded: Encoded) -> Option<Self> {
-        let Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry } = encoded;
-        let options = WriteOptions { schema_version, expiry: expiry.map(Into::into) };
-        let patch = |patch| RegisterOperation::Modify(Modification::Patch(patch));
-        let operation = match operation? {
-            EncodedOperation::Read(_) => RegisterOperation::Read,
-            EncodedOperation::Put(value) => RegisterOperation::Write(Some(value)),
-            EncodedOperation::Delete(_) => RegisterOperation::Write(None),
-            EncodedOperation::MergePatch(text) => patch(Patch::Merge(text)),
-            EncodedOperation::JsonPatch(text) => patch(Patch::Operations(text)),
-            EncodedOperation::Increment(by) => RegisterOperation::Modify(Modification::Increment { path, by }),
-        };
-        let condition = match condition {
-            Some(condition) => Some(Condition::from_wire(condition)?),
-            None => None,
-        };
-        Some(Self { keyspace, level, command: RegisterCommand { key, operation, condition, options, revision } })
-    }
-}
-
-impl Rpc for Box<RegisterRequest> {
-    type Reply = RegisterReply;
-
-    fn into_body(self, timeout_micros: u64) -> Body {
+impl Payload for Box<RegisterRequest> {
+    fn into_bytes(self) -> Bytes {
         let RegisterRequest { keyspace, level, command } = *self;
         let RegisterCommand { key, operation, condition, options, revision } = command;
-        let (schema_version, expiry) = (options.schema_version, options.expiry.map(Into::into));
+        let schema_version = options.schema_version;
+        let expiry = options.expiry.map(Into::into);
         let mut path = String::new();
         let operation = Some(match operation {
             RegisterOperation::Read => EncodedOperation::Read(true),
@@ -153,41 +121,99 @@ impl Rpc for Box<RegisterRequest> {
             }
         });
         let condition = condition.as_ref().map(Condition::to_wire);
-        let encoded = Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry };
-        let mut request = MARKER.to_vec();
-        encoded.encode(&mut request).expect("a vector grows");
-        Body::ClientMetadata(ClientMetadata { request: request.into(), timeout_micros })
+        Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry }.into_bytes()
     }
 
-    fn encode(reply: RegisterReply) -> ClientReply {
-        let error = |kind: u8, text: String| [&[kind], text.as_bytes()].concat().into();
-        let metadata = match reply {
-            RegisterReply::Applied(written, value) => {
-                return ClientReply { value, ..<Box<ClientChange> as Rpc>::encode(ChangeReply::Applied(written)) };
-            }
-            RegisterReply::Current(current) => {
-                return <Box<ClientChange> as Rpc>::encode(ChangeReply::Differs(current));
-            }
-            RegisterReply::Inapplicable(DocumentError::Malformed(text)) => error(b'm', text),
-            RegisterReply::Inapplicable(DocumentError::Conflict(text)) => error(b'c', text),
-            RegisterReply::Inapplicable(DocumentError::TooLarge(text)) => error(b'l', text),
+    fn from_bytes(bytes: Bytes) -> Option<Self> {
+        let Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry } =
+            Encoded::from_bytes(bytes)?;
+        let options = WriteOptions { schema_version, expiry: expiry.map(Into::into) };
+        let patch = |patch| RegisterOperation::Modify(Modification::Patch(patch));
+        let operation = match operation? {
+            EncodedOperation::Read(_) => RegisterOperation::Read,
+            EncodedOperation::Put(value) => RegisterOperation::Write(Some(value)),
+            EncodedOperation::Delete(_) => RegisterOperation::Write(None),
+            EncodedOperation::MergePatch(text) => patch(Patch::Merge(text)),
+            EncodedOperation::JsonPatch(text) => patch(Patch::Operations(text)),
+            EncodedOperation::Increment(by) => RegisterOperation::Modify(Modification::Increment { path, by }),
         };
-        ClientReply { metadata, ..Default::default() }
+        let condition = match condition {
+            Some(condition) => Some(Condition::from_wire(condition)?),
+            None => None,
+        };
+        let command = RegisterCommand { key, operation, condition, options, revision };
+        Some(Box::new(RegisterRequest { keyspace, level, command }))
+    }
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct EncodedReply {
+    #[prost(oneof = "EncodedResult", tags = "1, 2, 3, 4, 5")]
+    result: Option<EncodedResult>,
+    #[prost(bytes = "bytes", optional, tag = "10")]
+    value: Option<Bytes>,
+    #[prost(message, optional, tag = "11")]
+    version: Option<Version>,
+    #[prost(string, repeated, tag = "12")]
+    warnings: Vec<String>,
+    #[prost(uint64, tag = "13")]
+    revision: u64,
+    /// 0 for never.
+    #[prost(uint64, tag = "14")]
+    expires_micros: u64,
+}
+
+#[derive(Clone, PartialEq, prost::Oneof)]
+enum EncodedResult {
+    #[prost(bool, tag = "1")]
+    Applied(bool),
+    #[prost(bool, tag = "2")]
+    Current(bool),
+    #[prost(string, tag = "3")]
+    Malformed(String),
+    #[prost(string, tag = "4")]
+    Conflict(String),
+    #[prost(string, tag = "5")]
+    TooLarge(String),
+}
+
+impl Payload for RegisterReply {
+    fn into_bytes(self) -> Bytes {
+        let of = |result| EncodedReply { result: Some(result), ..EncodedReply::default() };
+        let encoded = match self {
+            Self::Applied(WriteReply { version, warnings }, value) => {
+                EncodedReply { value, version: Some(version.into()), warnings, ..of(EncodedResult::Applied(true)) }
+            }
+            Self::Current(GetReply { value, version, revision, expires, siblings: _ }) => EncodedReply {
+                value,
+                version: version.map(Into::into),
+                revision,
+                expires_micros: expires.map_or(0, NonZeroU64::get),
+                ..of(EncodedResult::Current(true))
+            },
+            Self::Inapplicable(DocumentError::Malformed(why)) => of(EncodedResult::Malformed(why)),
+            Self::Inapplicable(DocumentError::Conflict(why)) => of(EncodedResult::Conflict(why)),
+            Self::Inapplicable(DocumentError::TooLarge(why)) => of(EncodedResult::TooLarge(why)),
+        };
+        encoded.into_bytes()
     }
 
-    fn decode(reply: ClientReply) -> Result<RegisterReply, Error> {
-        if let Some((kind, text)) = reply.metadata.split_first() {
-            let text = String::from_utf8_lossy(text).into_owned();
-            return Ok(RegisterReply::Inapplicable(match kind {
-                b'c' => DocumentError::Conflict(text),
-                b'l' => DocumentError::TooLarge(text),
-                _ => DocumentError::Malformed(text),
-            }));
-        }
-        let value = reply.value.clone();
-        Ok(match <Box<ClientChange> as Rpc>::decode(reply)? {
-            ChangeReply::Applied(written) => RegisterReply::Applied(written, value),
-            ChangeReply::Differs(current) => RegisterReply::Current(current),
+    fn from_bytes(bytes: Bytes) -> Option<Self> {
+        let EncodedReply { result, value, version, warnings, revision, expires_micros } =
+            EncodedReply::from_bytes(bytes)?;
+        let version = version.map(Stamp::try_from).transpose().ok()?;
+        Some(match result? {
+            EncodedResult::Applied(_) => Self::Applied(WriteReply { version: version?, warnings }, value),
+            EncodedResult::Current(_) => Self::Current(GetReply {
+                value,
+                version,
+                siblings: None,
+                revision,
+                expires: NonZeroU64::new(expires_micros),
+            }),
+            EncodedResult::Malformed(why) => Self::Inapplicable(DocumentError::Malformed(why)),
+            EncodedResult::Conflict(why) => Self::Inapplicable(DocumentError::Conflict(why)),
+            EncodedResult::TooLarge(why) => Self::Inapplicable(DocumentError::TooLarge(why)),
         })
     }
 }

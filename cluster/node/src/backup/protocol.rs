@@ -4,8 +4,7 @@
 //!   Checkpoint ─▶ all nodes fix rows and metadata in one epoch ─▶ Copy ─▶ all have their part ─▶ Commit
 //! ```
 //!
-//! Requests are idempotent: the client repeats one to poll. They travel as JSON in `ClientMetadata`, so a node that predates them
-//! refuses at once, as a bad request.
+//! Requests are idempotent: the client repeats one to poll. A node that predates them refuses at once, as a bad request.
 
 use serde::{Deserialize, Serialize};
 

@@ -223,7 +223,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
     }
 
     async fn ask(&mut self, request: &BackupRequest) -> Result<BackupReply, Failure> {
-        match (self.client.call(request.clone(), self.timeout).await.result, request) {
+        match (self.client.call(Box::new(request.clone()), self.timeout).await.result, request) {
             (Err(failure), BackupRequest::Checkpoint { .. })
                 if failure.kind == FailureKind::BadRequest && !failure.code().is_denial() =>
             {

@@ -16,7 +16,7 @@ use super::{Client, Values, malformed};
 use crate::api::{Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, WriteOptions, check_batch};
 use crate::cells::Address;
 use crate::limits::{check_key, check_value};
-use crate::outcome::{Error, ErrorCode, Failure, FailureKind, Level};
+use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
 use crate::versioning::{Expiry, Stamp};
 use crate::world::ClusterWorld;
 
@@ -117,12 +117,10 @@ impl<W: ClusterWorld> Client<W> {
         match self.call(batch, timeout).await.result {
             Ok(replies) => {
                 for (item, reply) in items.iter().zip(replies) {
-                    results.push(reply.map_err(|failure| Error::from(failure).into()).map(
-                        |PutItemReply { version, warnings }| {
-                            self.note(&item.key, Some(version.into()));
-                            Written { version: version.into(), warnings }
-                        },
-                    ));
+                    results.push(reply.map_err(Failure::from).map(|PutItemReply { version, warnings }| {
+                        self.note(&item.key, Some(version.into()));
+                        Written { version: version.into(), warnings }
+                    }));
                 }
             }
             Err(failure) if lacks_batches(&failure) => {
@@ -202,7 +200,7 @@ impl<W: ClusterWorld> Client<W> {
             Ok(replies) => {
                 for (key, reply) in keys.iter().zip(replies) {
                     results.push(reply.map(|reply| {
-                        let GetItemReply { values, version, context, expires } = reply.map_err(Error::from)?;
+                        let GetItemReply { values, version, context, expires } = reply?;
                         self.note_expiry(key, expires);
                         let (values, version) = (values.into_iter().map(|value| value.0), version.map(Stamp::from));
                         self.note(key, version);

@@ -116,7 +116,7 @@ impl<W: ClusterWorld> Client<W> {
 
     /// Returns the keyspace's schema versions, and the documents that this node's backfill could not convert.
     pub async fn migration_report(&mut self, keyspace: &str, timeout: Duration) -> Result<MigrationReport, Failure> {
-        self.call(MigrationReportRequest { migration_report: keyspace.to_string() }, timeout).await.result
+        self.call(MigrationReportRequest { keyspace: keyspace.to_string() }, timeout).await.result
     }
 
     /// Returns the status of a keyspace's indexes on the node.

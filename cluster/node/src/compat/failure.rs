@@ -36,7 +36,27 @@ impl FailureKind {
         }
     }
 
-    fn general_code(self) -> ErrorCode {
+    pub(crate) fn to_wire(self) -> u32 {
+        match self {
+            Self::Other => 0,
+            Self::BadRequest => 1,
+            Self::Timeout => 2,
+            Self::Refused => 3,
+            Self::Overloaded => 4,
+        }
+    }
+
+    pub(crate) fn from_wire(number: u32) -> Self {
+        match number {
+            1 => Self::BadRequest,
+            2 => Self::Timeout,
+            3 => Self::Refused,
+            4 => Self::Overloaded,
+            _ => Self::Other,
+        }
+    }
+
+    pub(crate) fn general_code(self) -> ErrorCode {
         match self {
             Self::BadRequest => ErrorCode::InvalidRequest,
             Self::Timeout => ErrorCode::Timeout,
@@ -93,25 +113,13 @@ impl Failure {
 
     /// Converts to the wire format.
     pub fn to_wire(&self) -> wire::Failure {
-        let kind = match self.kind {
-            FailureKind::Other => 0,
-            FailureKind::BadRequest => 1,
-            FailureKind::Timeout => 2,
-            FailureKind::Refused => 3,
-            FailureKind::Overloaded => 4,
-        };
+        let kind = self.kind.to_wire();
         wire::Failure { certainly_not_applied: !self.unknown, kind, reason: self.reason.clone() }
     }
 
     /// Converts from the wire format.
     pub fn from_wire(failure: wire::Failure) -> Self {
-        let kind = match failure.kind {
-            1 => FailureKind::BadRequest,
-            2 => FailureKind::Timeout,
-            3 => FailureKind::Refused,
-            4 => FailureKind::Overloaded,
-            _ => FailureKind::Other,
-        };
+        let kind = FailureKind::from_wire(failure.kind);
         Self { unknown: !failure.certainly_not_applied, kind, reason: failure.reason }
     }
 }
@@ -147,11 +155,11 @@ impl Error {
         Failure { unknown: false, kind: FailureKind::Refused, reason: reason.to_string() }.into()
     }
 
-    pub(crate) fn to_wire(&self) -> wire::Failure {
+    pub(super) fn to_wire(&self) -> wire::Failure {
         Failure::from(self.clone()).to_wire()
     }
 
-    pub(crate) fn from_wire(failure: wire::Failure) -> Self {
+    pub(super) fn from_wire(failure: wire::Failure) -> Self {
         Failure::from_wire(failure).into()
     }
 }
@@ -163,16 +171,16 @@ impl ErrorCode {
     }
 
     /// Appends this code to a message.
-    pub(crate) fn attach(self, message: &str) -> String {
+    pub(super) fn attach(self, message: &str) -> String {
         format!("{message} [{self}]")
     }
 
     /// Splits a reason into its message and the attached code, if this build knows it.
-    pub(crate) fn detach(reason: &str) -> (&str, Option<Self>) {
+    fn detach(reason: &str) -> (&str, Option<Self>) {
         let attached = reason
             .strip_suffix(']')
             .and_then(|rest| rest.rsplit_once(" ["))
-            .and_then(|(message, name)| Some((message, Self::ALL.iter().copied().find(|code| code.as_str() == name)?)));
+            .and_then(|(message, name)| Some((message, Self::named(name)?)));
         attached.map_or((reason, None), |(message, code)| (message, Some(code)))
     }
 }

@@ -6,9 +6,15 @@
 //! | file | released | working |
 //! |---|---|---|
 //! | `failure.rs`, `ending.rs` | `Failure`, `Completed`, codes as a suffix | `Error`, `Reported` |
+//! | `wire.rs`, `frames.rs` | `Body`, `ReplicaReply` | `Message` |
+//! | `requests.rs`, `replies.rs` | several requests in one body, `ClientReply` | `api` |
 //! | `metadata/`, `group.rs` | `Command`, `Request`, `Reply`, commands as a `Set` of `/command` | `metadata::command` |
 
 mod ending;
 pub(crate) mod failure;
+pub(crate) mod frames;
 mod group;
 pub(crate) mod metadata;
+pub(crate) mod replies;
+pub(crate) mod requests;
+pub(crate) mod wire;

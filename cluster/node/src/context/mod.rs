@@ -20,12 +20,12 @@ pub(crate) use self::keyspaces::{Access, ModelFactory, Route, Target};
 use crate::config::NodeConfig;
 use crate::coordinator::Coordinator;
 use crate::limits::MAX_TIMEOUT_MICROS;
+use crate::message::EncodedReply;
 use crate::metadata::{Group, Keyspaces};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
 use crate::rpc::Exchanges;
 use crate::swim::DownNodes;
-use crate::wire::ClientReply;
 use crate::world::{ClusterWorld, NodeId};
 
 /// See the module.
@@ -37,8 +37,8 @@ pub(crate) struct NodeContext<W: ClusterWorld> {
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) down: Arc<DownNodes>,
     pub(crate) access: access::Access,
-    /// The requests that this node has forwarded to others.
-    pub(crate) forwarded: Exchanges<ClientReply>,
+    /// The requests that this node has sent to the services of others.
+    pub(crate) forwarded: Exchanges<EncodedReply>,
     /// The coordinator of the default keyspace.
     coordinator: ArcSwap<Coordinator<W>>,
     of_keyspaces: Coordinators<W>,

@@ -22,13 +22,14 @@ use super::fail_fast::{Wanted as Asked, in_vain};
 use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
 use super::vote_failures::{not_its_turn, refused, timed_out};
 use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Said, Tried, majority};
+use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer, Standing, Tally, Vote, Wanted};
 use crate::replica_set::Configuration;
 use crate::rpc::Exchange;
 use crate::versioning::{ReadRow, Stamp};
-use crate::wire::{Body, ReplicaReply, ReplicaVote, ReplicaVoted};
+use crate::wire::{ReplicaVote, ReplicaVoted};
 use crate::world::{ClusterWorld, NodeId};
 
 /// The initial bound of the random backoff after a preemption. It doubles each time.
@@ -453,7 +454,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 votes.is_beaten = true;
                 (Said::Refused(format!("preempted by the higher ballot {ahead}")), None)
             }
-            Answer::Refused(reason) => (Said::Refused(reason), None),
+            Answer::Refused(said) => (said, None),
         };
         report.note(from, said, self.micros_since(agreement.started));
         votes.held.entry(from).or_insert(vote);
@@ -496,7 +497,7 @@ struct Votes {
 impl Votes {
     fn ask<W: ClusterWorld>(coordinator: &Coordinator<W>, asking: &Asking, ask: ReplicaVote) -> Self {
         let exchange = coordinator.exchanges.open();
-        coordinator.ask(&exchange, &asking.nodes, &Body::ReplicaVote(ask));
+        coordinator.ask(&exchange, &asking.nodes, &ReplicaRequest::Vote(ask));
         Self { exchange, first: None, held: BTreeMap::new(), is_beaten: false }
     }
 
@@ -505,7 +506,7 @@ impl Votes {
         let silent: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !self.held.contains_key(node)).collect();
         // Replicas drop a repeated request id.
         self.first.get_or_insert(std::mem::replace(&mut self.exchange, coordinator.exchanges.open()));
-        coordinator.ask(&self.exchange, &silent, &Body::ReplicaVote(ask));
+        coordinator.ask(&self.exchange, &silent, &ReplicaRequest::Vote(ask));
     }
 
     async fn reply(&mut self) -> (NodeId, ReplicaReply) {
@@ -527,15 +528,15 @@ impl Votes {
 enum Answer {
     Given(Vote, Said),
     Beaten(Stamp),
-    Refused(String),
+    Refused(Said),
 }
 
 fn read_vote(reply: ReplicaReply) -> Answer {
     let makes_no_sense =
-        || Answer::Refused("malformed response; check that all nodes run the same version".to_string());
+        || Answer::Refused(Said::Refused("malformed response; check that all nodes run the same version".to_string()));
     let ReplicaReply { refused, row, version, voted, .. } = reply;
     if let Some(refused) = refused {
-        return Answer::Refused(refused.reason);
+        return Answer::Refused(Said::refusal(&refused));
     }
     let Some(ReplicaVoted { is_refused, ahead, is_vote }) = voted.map(|voted| *voted) else { return makes_no_sense() };
     let (Ok(ahead), Ok(row)) = (ahead.map(Stamp::try_from).transpose(), row.map(ReadRow::decode).transpose()) else {

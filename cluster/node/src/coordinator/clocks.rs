@@ -12,9 +12,9 @@ use std::time::Duration;
 use engine::world::{Clock, Instant, WallTime};
 
 use super::Coordinator;
+use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::outcome::{Error, ErrorCode};
 use crate::versioning::{ClockWatch, Expires, Readings, Stamp, Standing, has_expired};
-use crate::wire::{self, Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
 /// The interval after which an unanswered probe is resent.
@@ -156,11 +156,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let (clock, members) = (self.world.clock(), self.placement.members());
         let mut silent: Vec<NodeId> = members.iter().copied().filter(|member| *member != self.node).collect();
         let (mut exchange, asked) = (self.exchanges.open(), clock.now());
-        self.ask(
-            &exchange,
-            &silent,
-            &Body::ReplicaScan(ReplicaScan { is_probe: true, limit: 1, ..Default::default() }),
-        );
+        self.ask(&exchange, &silent, &ReplicaRequest::Probe(1));
         while !is_enough(silent.is_empty()) {
             let (from, reply) = tokio::select! {
                 biased;
@@ -168,8 +164,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 () = clock.sleep_until(until) => return,
             };
             silent.retain(|node| *node != from);
-            // Older builds do not guard their time.
-            let wall = WallTime { micros: reply.version.map_or(reply.wall_micros, |version| version.time) };
+            let wall = WallTime { micros: reply.unguarded_micros.unwrap_or(reply.wall_micros) };
             let theirs = Readings { wall, guarded: WallTime { micros: reply.wall_micros } };
             self.replica.time().with(clock, |guard, now, _| {
                 if guard.jumped().is_none_or(|jumped| jumped <= asked) {
@@ -204,7 +199,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     /// Records the clock sample in a reply. Returns whether the sender's clock is more than `max_clock_offset` from ours.
-    pub(crate) fn watch_clock(&self, from: NodeId, reply: &wire::ReplicaReply, asked: Instant) -> bool {
+    pub(crate) fn watch_clock(&self, from: NodeId, reply: &ReplicaReply, asked: Instant) -> bool {
         if from == self.node || reply.wall_micros == 0 {
             return false;
         }

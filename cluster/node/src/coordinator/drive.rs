@@ -10,12 +10,13 @@ use super::fail_fast::{Wanted, in_vain};
 use super::read::{ReadOperation, ReadStep};
 use super::write::{WriteAnswer, WriteOperation};
 use super::{ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
+use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
-use crate::outcome::{Error, Reported};
+use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::Origin;
 use crate::rpc::Exchange;
 use crate::versioning::{ReadRow, Stamp};
-use crate::wire::{Body, ReplicaGet, ReplicaPut, ReplicaReply};
+use crate::wire::{ReplicaGet, ReplicaPut};
 use crate::world::{ClusterWorld, NodeId};
 
 /// How long to wait for slow replicas after replying to the client, in order to repair them.
@@ -101,7 +102,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let NewWrite { stamp, started, timeout, .. } = *write;
         let asked: Vec<NodeId> = operation.report.answers.keys().copied().collect();
         let put = ReplicaPut { key: write.key.clone(), row: write.row.clone(), origin: Origin::New.to_wire() };
-        self.ask(exchange, &asked, &Body::ReplicaPut(put));
+        self.ask(exchange, &asked, &ReplicaRequest::Put(put));
         let deadline = self.world.clock().sleep_until(started + timeout);
         tokio::pin!(deadline);
         loop {
@@ -162,7 +163,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let operation = ReadOperation::new(report, counted).after(token);
         let exchange = self.exchanges.open();
-        self.ask(&exchange, &replicas, &Body::ReplicaGet(ReplicaGet { key: key.clone() }));
+        self.ask(&exchange, &replicas, &ReplicaRequest::Get(ReplicaGet { key: key.clone() }));
         let mut late = LateAnswers { operation, exchange, key, deadline: started + timeout };
         let result = self.drive_read(&mut late, started).await;
         late.operation.report.took_micros = self.micros_since(started);
@@ -261,8 +262,8 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 }
 
-fn repair(key: Bytes, row: &ReadRow) -> Body {
-    Body::ReplicaPut(ReplicaPut { key, row: row.stored.clone(), origin: Origin::Repair.to_wire() })
+fn repair(key: Bytes, row: &ReadRow) -> ReplicaRequest {
+    ReplicaRequest::Put(ReplicaPut { key, row: row.stored.clone(), origin: Origin::Repair.to_wire() })
 }
 
 /// Waits for the next write-back reply: the replica, whether it stored the row, and its newer epoch. Pending forever without a write-back.
@@ -279,7 +280,7 @@ async fn stored(write_back: &mut Option<(Exchange, Stamp)>) -> (NodeId, bool, u6
 
 fn write_answer(reply: ReplicaReply, stamp: Stamp) -> WriteAnswer {
     if let Some(refused) = reply.refused {
-        return WriteAnswer { said: Said::Refused(refused.reason), may_have_applied: !refused.certainly_not_applied };
+        return WriteAnswer { said: Said::refusal(&refused), may_have_applied: refused.is_unknown() };
     }
     let held = reply.version.map(Stamp::try_from);
     match held {
@@ -292,10 +293,12 @@ fn write_answer(reply: ReplicaReply, stamp: Stamp) -> WriteAnswer {
     }
 }
 
-pub(super) fn read_answer(reply: ReplicaReply) -> Result<Option<ReadRow>, String> {
+pub(super) fn read_answer(reply: ReplicaReply) -> Result<Option<ReadRow>, Error> {
     match (reply.refused, reply.row) {
-        (Some(refused), _) => Err(refused.reason),
-        (None, Some(row)) => ReadRow::decode(row).map(Some).map_err(|error| error.to_string()),
+        (Some(refused), _) => Err(refused),
+        (None, Some(row)) => ReadRow::decode(row)
+            .map(Some)
+            .map_err(|error| Error::not_applied(ErrorCode::Unavailable, error.to_string())),
         (None, None) => Ok(None),
     }
 }

@@ -1,7 +1,7 @@
 //! Checks, without writing, whether a write at each keyspace's default consistency level would succeed.
 //!
 //! ```text
-//!   own engine, own clock ──▶ ReplicaScan { is_probe } to all others ──▶ a quorum for every partition? ─▶ no obstacle
+//!   own engine, own clock ──▶ a probe to all others ──▶ a quorum for every partition? ─▶ no obstacle
 //!                                                                          timeout ─▶ report unresponsive and refusing nodes
 //! ```
 
@@ -11,9 +11,9 @@ use std::time::Duration;
 use engine::world::Clock;
 
 use super::{Coordinator, Demand};
+use crate::message::ReplicaRequest;
 use crate::metadata::Keyspaces;
 use crate::ring::PartitionId;
-use crate::wire::{Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
 /// The reasons why writes would fail, each with a remedy.
@@ -107,7 +107,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let mut refused = BTreeMap::<_, String>::new();
         let mut exchange = self.exchanges.open();
-        self.ask(&exchange, &asked, &Body::ReplicaScan(ReplicaScan { limit: 1, is_probe: true, ..Default::default() }));
+        self.ask(&exchange, &asked, &ReplicaRequest::Probe(1));
         let began = self.world.clock().now();
         let deadline = self.world.clock().sleep_until(began + patience);
         tokio::pin!(deadline);
@@ -129,9 +129,9 @@ impl<W: ClusterWorld> Coordinator<W> {
                 None => tally.count(node),
                 Some(refusal) if reply.newer_epoch > self.placement.epoch() => {
                     tally.newer_epoch = Some(reply.newer_epoch);
-                    return vec![super::refusal_by(node, &refusal.reason)];
+                    return vec![super::refusal_by(node, &refusal.message)];
                 }
-                Some(refusal) => drop(refused.insert(node, refusal.reason)),
+                Some(refusal) => drop(refused.insert(node, refusal.message)),
             }
         }
         Vec::new()

@@ -39,6 +39,7 @@ use engine::world::{Clock, Instant, Tasks, WallTime, linger};
 
 use crate::data_model::DataModel;
 use crate::limits;
+use crate::message::{Header, Message, ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Replica, is_point_read, serve_replica};
@@ -46,7 +47,7 @@ use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
 use crate::swim::DownNodes;
 use crate::versioning::{ClockWatch, Expires, HybridClock, Row, Stamp};
-use crate::wire::{self, Body};
+use crate::wire::{self};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 pub use availability::{Demand, Shortfall};
@@ -346,24 +347,25 @@ impl<W: ClusterWorld> Coordinator<W> {
         clock.next(wall, floor).map_err(|error| Error::not_applied(ErrorCode::Unavailable, error.to_string()))
     }
 
-    /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.
-    pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], body: &Body) {
+    /// Sends `request` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.
+    pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], request: &ReplicaRequest) {
         let lineage = self.replica.epochs().lineage();
         // The others would accept this node's hints and repairs as soon as they reach the same epoch number.
         if lineage.divergence().is_some() {
             return;
         }
-        let frame = lineage.stamp(wire::encode_to_replica(&self.placement, exchange.number(), body.clone()));
+        let header = Header::to_replica(exchange.number(), &self.placement).with_sender(lineage.sender_state());
+        let frame = Message::Replica(request.clone()).encode(header);
         let buggify = self.world.buggify();
         let first = if buggify.fires("replicas are asked in another order") { to.len() / 2 } else { 0 };
         for node in to[first..].iter().chain(&to[..first]) {
             if *node == self.node {
                 let (replica, exchanges, node) = (self.replica.clone(), self.exchanges.clone(), self.node);
-                let (number, is_brief, body) = (exchange.number(), is_point_read(body), body.clone());
+                let (number, is_brief, request) = (exchange.number(), is_point_read(request), request.clone());
                 let own_part = async move {
                     let world = replica.world();
                     linger(world, "a node does its own part late").await;
-                    let reply = serve_replica(&replica, body).await;
+                    let reply = serve_replica(&replica, request).await;
                     exchanges.deliver(number, node, reply);
                 };
                 match is_brief {
@@ -380,9 +382,14 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     /// Sends a request to one node and waits for the reply; `None` on timeout.
-    pub(crate) async fn ask_one(&self, node: NodeId, body: &Body, patience: Duration) -> Option<wire::ReplicaReply> {
+    pub(crate) async fn ask_one(
+        &self,
+        node: NodeId,
+        request: &ReplicaRequest,
+        patience: Duration,
+    ) -> Option<ReplicaReply> {
         let mut exchange = self.exchanges.open();
-        self.ask(&exchange, &[node], body);
+        self.ask(&exchange, &[node], request);
         let deadline = self.world.clock().sleep_until(self.world.clock().now() + patience);
         tokio::pin!(deadline);
         tokio::select! {
@@ -411,9 +418,9 @@ impl TryFrom<wire::Version> for Stamp {
     }
 }
 
-/// A replica's refusal as part of a longer message: prefixed with the node, and without its error code.
-fn refusal_by(node: NodeId, reason: &str) -> String {
-    format!("{node}: {}", ErrorCode::detach(reason).0)
+/// A replica's refusal as part of a longer message.
+fn refusal_by(node: NodeId, message: &str) -> String {
+    format!("{node}: {message}")
 }
 
 #[cfg(test)]

@@ -145,7 +145,7 @@ impl ReadOperation {
     pub(super) fn on_answer(
         &mut self,
         from: NodeId,
-        answer: Result<Option<ReadRow>, String>,
+        answer: Result<Option<ReadRow>, Error>,
         after_micros: u64,
     ) -> Option<ReadStep> {
         if !self.report.answers.contains_key(&from) || self.held.contains_key(&from) || self.refused.contains_key(&from)
@@ -158,13 +158,13 @@ impl ReadOperation {
                     Said::Refused("the replica is being rebuilt and does not serve reads yet".to_string())
                 }
                 Ok(row) => Said::Holds(stamp_of(row.as_ref())),
-                Err(reason) => Said::Refused(reason.clone()),
+                Err(error) => Said::refusal(error),
             };
             self.report.note(from, said, after_micros);
         }
         match answer {
             Ok(row) => self.on_row(from, row),
-            Err(reason) => self.on_refusal(from, reason),
+            Err(error) => self.on_refusal(from, error.message),
         }
     }
 
@@ -447,7 +447,7 @@ mod tests {
 
         let mut refused = operation(3, Level::ONE).after(seen);
         assert_eq!((1..3).find_map(|node| refused.on_answer(NodeId(node), Ok(Some(held(5))), 1)), None);
-        let last = refused.on_answer(NodeId(3), Err("no".to_string()), 1);
+        let last = refused.on_answer(NodeId(3), Err(Error::not_applied(ErrorCode::Unavailable, "no")), 1);
         assert!(matches!(last, Some(ReadStep::Fail(failure)) if !failure.is_unknown()));
     }
 
@@ -461,8 +461,8 @@ mod tests {
     #[test]
     fn a_read_fails_when_too_many_refuse_and_goes_on_when_enough_are_left() {
         let mut read = operation(3, Level::Quorum);
-        assert_eq!(read.on_answer(NodeId(1), Err("poisoned".to_string()), 1), None);
-        let step = read.on_answer(NodeId(2), Err("poisoned".to_string()), 1);
+        assert_eq!(read.on_answer(NodeId(1), Err(Error::not_applied(ErrorCode::Unavailable, "poisoned")), 1), None);
+        let step = read.on_answer(NodeId(2), Err(Error::not_applied(ErrorCode::Unavailable, "poisoned")), 1);
         assert!(
             matches!(step, Some(ReadStep::Fail(failure)) if !failure.is_unknown() && failure.message.contains("n1: poisoned"))
         );
@@ -484,7 +484,7 @@ mod tests {
         let filling = BTreeMap::from([(NodeId(1), NewDisk { disk: 9, instead_of: 1 })]);
         let placement = Placement::new(1, &nodes, 3, 8).unwrap().with_new_disks(filling);
         read.counted = placement.configuration(PartitionId(0)).into();
-        read.on_answer(NodeId(1), Err("the replica is being rebuilt".to_string()), 1);
+        read.on_answer(NodeId(1), Err(Error::not_applied(ErrorCode::Unavailable, "the replica is being rebuilt")), 1);
         read.on_answer(NodeId(2), Ok(Some(held(5))), 1);
         assert!(matches!(read.on_answer(NodeId(3), Ok(None), 1), Some(ReadStep::WriteBack { .. })));
         assert_eq!(read.on_stored(NodeId(1)), None, "a rebuilding replica does not count toward the quorum");

@@ -9,17 +9,16 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use prost::Message;
 
 use super::Coordinator;
+use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::ErrorCode;
 use crate::repair::{Pass, Tree};
 use crate::replica::{Compared, Refusal};
 use crate::ring::PartitionId;
 use crate::wire::{
-    Body, RepairRange, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaMissing, ReplicaReply, ReplicaRow,
-    ReplicaSettle,
+    RepairRange, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaMissing, ReplicaRow, ReplicaSettle,
 };
 use crate::world::{ClusterWorld, NodeId};
 
@@ -112,7 +111,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             return false;
         }
         for other in comparison.others.clone() {
-            if self.ask_to_repair(other, Body::ReplicaSettle(step), &mut comparison.pass).await.is_err() {
+            if self.ask_to_repair(other, ReplicaRequest::Settle(step), &mut comparison.pass).await.is_err() {
                 return false;
             }
         }
@@ -130,7 +129,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         pass: &mut Pass,
     ) -> Result<u64, Failed> {
         let compare = ReplicaCompare { range: Some(range.clone()), root: tree.root() };
-        let (_, compared) = self.ask_to_repair(other, Body::ReplicaCompare(compare), pass).await?;
+        let (_, compared) = self.ask_to_repair(other, ReplicaRequest::Compare(compare), pass).await?;
         if compared.leaves.is_empty() {
             return Ok(0);
         }
@@ -142,7 +141,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let (keys, digests): (Vec<Bytes>, Vec<u64>) =
             tree.within(&leaves).map(|(key, digest)| (key.clone(), digest)).unzip();
         let missing = ReplicaMissing { range: Some(range.clone()), leaves: leaves.into_iter().collect(), digests };
-        let (rows, compared) = self.ask_to_repair(other, Body::ReplicaMissing(missing), pass).await?;
+        let (rows, compared) = self.ask_to_repair(other, ReplicaRequest::Missing(missing), pass).await?;
         let own = |reason: String| Failed::Stopped(Stopped::Own(reason));
         let given: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
         let mut stored = self.replica.take_in(&given).await.map_err(|refusal| own(refusal.reason))? as u64;
@@ -169,14 +168,14 @@ impl<W: ClusterWorld> Coordinator<W> {
         if rows.is_empty() {
             return Ok(0);
         }
-        let (_, compared) = self.ask_to_repair(other, Body::ReplicaHeal(ReplicaHeal { rows }), pass).await?;
+        let (_, compared) = self.ask_to_repair(other, ReplicaRequest::Heal(ReplicaHeal { rows }), pass).await?;
         Ok(u64::from(compared.stored))
     }
 
     async fn ask_to_repair(
         &self,
         other: NodeId,
-        body: Body,
+        body: ReplicaRequest,
         pass: &mut Pass,
     ) -> Result<(Vec<ReplicaRow>, ReplicaCompared), Failed> {
         let mut reply = None;
@@ -184,7 +183,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             pass.sent_bytes += body.encoded_len() as u64;
             reply = self.ask_one(other, &body, PATIENCE).await;
             let is_overloaded = |reply: &ReplicaReply| {
-                reply.refused.clone().is_some_and(|refused| Error::from_wire(refused).code == ErrorCode::Overloaded)
+                reply.refused.as_ref().is_some_and(|refused| refused.code == ErrorCode::Overloaded)
             };
             if reply.as_ref().is_some_and(|reply| !is_overloaded(reply)) {
                 break;
@@ -197,7 +196,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             return Err(Failed::Stopped(Stopped::Epoch));
         }
         match (refused, compared) {
-            (Some(refused), _) => Err(Failed::Refused(refused.reason)),
+            (Some(refused), _) => Err(Failed::Refused(refused.message)),
             (None, None) => {
                 Err(Failed::Refused("malformed response; check that all nodes run the same version".into()))
             }

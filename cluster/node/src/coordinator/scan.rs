@@ -24,12 +24,12 @@ use super::read::ReadOperation;
 use super::scan_quorum::Through;
 use super::{Agreement, Coordinator, Level, Tried, majority};
 use crate::limits::MAX_SCAN_ROWS;
+use crate::message::{IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::register::{Ended, Wanted};
 use crate::replica::PAGE_BYTES;
 use crate::rpc::together;
 use crate::versioning::{ReadRow, Tagged};
-use crate::wire::{Body, FoundBy, ReplicaReply, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
@@ -44,7 +44,7 @@ pub(crate) trait ScanOrder: std::fmt::Debug + Send + Sync {
     fn position_of(&self, key: &Bytes, value: &[u8]) -> Option<Bytes>;
 
     /// The index and the range of entries that replicas read.
-    fn to_wire(&self) -> FoundBy;
+    fn range(&self) -> IndexRange;
 }
 
 /// The parameters of a scan.
@@ -93,11 +93,14 @@ impl Listing {
         self.by.as_ref().map_or_else(|| Some(key.clone()), |by| by.position_of(key, value))
     }
 
-    fn ask(&self) -> Body {
-        let found_by = self.by.as_ref().map(|by| Box::new(by.to_wire()));
-        let (from, until) = (self.from.clone(), self.until.clone());
-        let (limit, is_agreed) = (self.limit as u32, self.is_agreed);
-        Body::ReplicaScan(ReplicaScan { from, until, limit, is_probe: false, is_agreed, found_by })
+    fn ask(&self) -> ReplicaRequest {
+        ReplicaRequest::Scan(ScanRequest {
+            from: self.from.clone(),
+            until: self.until.clone(),
+            limit: self.limit as u32,
+            is_linearizable: self.is_agreed,
+            index: self.by.as_ref().map(|by| Box::new(by.range())),
+        })
     }
 }
 
@@ -300,7 +303,7 @@ fn fitting(rows: &[(Bytes, Tagged)], limit: usize) -> Option<usize> {
 
 fn decode_page(reply: ReplicaReply) -> Result<NodePage, String> {
     if let Some(refused) = reply.refused {
-        return Err(refused.reason);
+        return Err(refused.message);
     }
     let undecided = reply.undecided.iter().filter_map(|place| Some(reply.rows.get(*place as usize)?.key.clone()));
     let undecided = undecided.collect();

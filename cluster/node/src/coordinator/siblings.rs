@@ -14,9 +14,10 @@ use engine::world::Clock;
 
 use super::{Coordinator, Level, NewWrite};
 use crate::Feature;
+use crate::message::ReplicaRequest;
 use crate::outcome::{Error, ErrorCode};
 use crate::versioning::Row;
-use crate::wire::{Body, ReplicaUpdate};
+use crate::wire::ReplicaUpdate;
 use crate::world::{ClusterWorld, NodeId};
 
 /// Why a write was not begun.
@@ -62,7 +63,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         for node in candidates {
             let update = ReplicaUpdate { key: key.clone(), knowing: knowing.clone(), value: value.clone(), time };
             let left = (started + timeout).saturating_since(self.world.clock().now());
-            let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left).await else {
+            let Some(reply) = self.ask_one(node, &ReplicaRequest::Update(update), left).await else {
                 self.last_replies.forget(node);
                 let reason =
                     format!("timed out waiting for {node}; read the key to find out whether the write was applied");
@@ -75,8 +76,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 let failure = Error::not_applied(ErrorCode::Unavailable, reason).unknown_if(pinned.is_some());
                 return Err(NotBegun { failure, newer_epoch: Some(reply.newer_epoch), pinned });
             }
-            if let Some(refusal) = reply.refused {
-                let failure = Error::from_wire(refusal);
+            if let Some(failure) = reply.refused {
                 if failure.is_unknown() {
                     return Err(failure.into());
                 }

@@ -2,7 +2,7 @@
 //! A response is not always a vote: a replica may refuse, disagree with the others, or have promised a higher ballot.
 
 use super::write::join;
-use super::{ConsistencyReport, Said, refusal_by};
+use super::{ConsistencyReport, refusal_by};
 use crate::outcome::{Error, ErrorCode};
 use crate::world::NodeId;
 
@@ -35,16 +35,13 @@ pub(super) fn refused(report: &ConsistencyReport) -> Error {
 }
 
 fn refusals(report: &ConsistencyReport) -> impl Iterator<Item = (NodeId, &str)> {
-    report.answers.iter().filter_map(|(node, answer)| match &answer.said {
-        Said::Refused(reason) => Some((*node, reason.as_str())),
-        _ => None,
-    })
+    report.answers.iter().filter_map(|(node, answer)| Some((*node, answer.said.refusal_message()?)))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::coordinator::Level;
+    use crate::coordinator::{Level, Said};
 
     #[test]
     fn a_timeout_never_claims_that_a_quorum_responded() {

@@ -118,8 +118,8 @@ impl WriteOperation {
 
     /// One message for each response that did not count.
     fn refusals(&self) -> Vec<String> {
-        let refusal = |(node, answer): (&NodeId, &WriteAnswer)| match &answer.said {
-            Said::Refused(reason) => Some(super::refusal_by(*node, reason)),
+        let refusal = |(node, answer): (&NodeId, &WriteAnswer)| match answer.said.refusal_message() {
+            Some(reason) => Some(super::refusal_by(*node, reason)),
             _ if !self.counted.serves(*node) => {
                 Some(format!("{node} stored the write, but is being rebuilt and does not count toward the quorum"))
             }

@@ -38,11 +38,12 @@ use super::store::{Identity, OpenError, Store};
 use super::voters;
 use crate::access::Principals;
 use crate::compat::metadata::{decode_request, decode_response, encode_request, encode_response};
+use crate::message::{Header, Message};
 use crate::outcome::{Error, ErrorCode};
 use crate::raft::{HardState, Membership, Snapshot, Stored};
 use crate::ring::Placement;
 use crate::rpc::{Exchanges, Lineage};
-use crate::wire::{self, Body, GroupMessage, MetadataAsk, MetadataReply};
+use crate::wire::{self, GroupMessage, MetadataAsk, MetadataReply};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// Capacity of the member's inbox. When it is full, messages are dropped and requests rejected.
@@ -506,8 +507,9 @@ impl<W: ClusterWorld> Group<W> {
     ) -> Response {
         let mut exchange = self.shared.exchanges.open();
         let ask = MetadataAsk { request: encode_request(request.clone()), client: number.0, sequence: number.1, since };
-        let frame = wire::encode_in(self.placement().cluster(), exchange.number(), 0, Body::MetadataAsk(ask));
-        self.shared.world.network().send(Peer::Node(leader), self.shared.lineage.stamp(frame));
+        let header = Header::new(exchange.number(), (self.placement().cluster(), 0))
+            .with_sender(self.shared.lineage.sender_state());
+        self.shared.world.network().send(Peer::Node(leader), Message::MetadataRequest(ask).encode(header));
         let clock = self.shared.world.clock();
         let deadline = clock.sleep_until(clock.now() + patience.max(PATIENCE));
         tokio::pin!(deadline);

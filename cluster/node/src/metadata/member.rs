@@ -46,6 +46,7 @@ use super::store::{Identity, Store};
 use super::voters::next_membership;
 use crate::Feature;
 use crate::compat::metadata::decode_entry;
+use crate::message::{Header, Message};
 use crate::outcome::{Error, ErrorCode};
 use crate::raft::{Body, Machine, Outputs, Settings, Stored};
 use crate::ring::Placement;
@@ -319,9 +320,11 @@ impl<W: ClusterWorld> Participant<W> {
                 own.hear_living(from);
             }
             let stranger = wire::Stranger { cluster, disk, speaks: SPEAK_VERSION, founding, restored };
-            let frame = wire::encode(0, 0, wire::Body::Stranger(stranger));
             let responder = self.responder(from, &message);
-            return self.world.network().send(Peer::Node(from), responder.append_to(&frame));
+            return self
+                .world
+                .network()
+                .send(Peer::Node(from), Message::Identity(stranger, responder).encode(Header::default()));
         }
         if let Some(own) = &mut self.restored {
             own.hear_living(from);
@@ -482,9 +485,9 @@ impl<W: ClusterWorld> Participant<W> {
             if !body.is_answer() {
                 body.address = self.address();
             }
-            let frame = wire::encode(0, 0, wire::Body::Group(Box::new(body)));
-            let frame = self.acknowledgements_for(&message, to_disk).append_to(frame);
-            self.world.network().send(Peer::Node(message.to), self.stamp_election(&message, frame));
+            let raft = Message::Raft(Box::new(body), self.acknowledgements_for(&message, to_disk));
+            let header = Header::default().with_sender(self.sender_state(&message));
+            self.world.network().send(Peer::Node(message.to), raft.encode(header));
         }
     }
 
@@ -515,7 +518,9 @@ impl<W: ClusterWorld> Participant<W> {
         let Identity { cluster, disk: from_disk } = self.identity;
         let to_disk = self.members.get(&node).map_or(0, |member| member.disk);
         let ask = GroupMessage { cluster, from_disk, to_disk, term: 0, address, follows, said: None };
-        self.world.network().send(Peer::Node(node), wire::encode(0, 0, wire::Body::Group(Box::new(ask))));
+        self.world
+            .network()
+            .send(Peer::Node(node), Message::Raft(Box::new(ask), Default::default()).encode(Header::default()));
     }
 
     /// Applies the entries that are committed and locally durable.

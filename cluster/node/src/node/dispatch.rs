@@ -10,8 +10,7 @@ use super::bootstrap::AddressReporter;
 use crate::access::Credential;
 use crate::kinds::documents::{Backfill, IndexBuilder};
 use crate::kinds::wide::CellReclaimer;
-use crate::service::ReplyTo;
-use crate::wire::Body;
+use crate::service::{Incoming, ReplyTo};
 use crate::workers::{
     AntiEntropy, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, HintReplay, HintWriter,
     PrincipalCheck, Streaming, TimeWriter, WorkerStatus, spawn,
@@ -22,7 +21,7 @@ pub(super) trait Dispatch: Send + Sync {
     /// Handles a frame from the network.
     fn receive(&self, from: Peer, frame: Bytes);
     /// Handles a request from this process.
-    fn submit(&self, number: (ClientId, u64), credential: &Credential, body: Body, reply_to: ReplyTo);
+    fn submit(&self, number: (ClientId, u64), credential: &Credential, incoming: Incoming, reply_to: ReplyTo);
     /// Spawns the background jobs.
     fn start_workers(&self);
 }
@@ -32,8 +31,8 @@ impl<W: ClusterWorld> Dispatch for Parts<W> {
         self.inbox.receive(from, frame);
     }
 
-    fn submit(&self, number: (ClientId, u64), credential: &Credential, body: Body, reply_to: ReplyTo) {
-        self.service.submit(number, credential, body, reply_to);
+    fn submit(&self, number: (ClientId, u64), credential: &Credential, incoming: Incoming, reply_to: ReplyTo) {
+        self.service.submit(number, credential, incoming, reply_to);
     }
 
     fn start_workers(&self) {

@@ -11,12 +11,14 @@ use bytes::Bytes;
 use engine::world::{Clock, Tasks};
 
 use crate::access::Credential;
+use crate::api::Encoding;
 use crate::context::NodeContext;
+use crate::message::{Header, Message};
 use crate::metadata::Group;
 use crate::metrics::Metrics;
 use crate::rpc::{Duplicates, RecentRequests};
-use crate::service::{ReplicaService, ReplyTo, Service};
-use crate::wire::{self, Body, Message};
+use crate::service::{Incoming, ReplicaService, ReplyTo, Service};
+use crate::wire::MetadataAsk;
 use crate::workers::GossipInbox;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
@@ -32,115 +34,116 @@ pub(super) struct Inbox<W: ClusterWorld> {
 
 impl<W: ClusterWorld> Inbox<W> {
     pub(super) fn receive(&self, from: Peer, frame: Bytes) {
-        match (from, wire::decode(frame.clone())) {
-            (Peer::Client(client), Ok(message)) => self.receive_from_client(client, message),
-            (Peer::Node(node), Ok(message)) => self.receive_from_node(node, message, &frame),
-            (_, Err(_)) => Metrics::add(&self.context.metrics.frames_malformed, 1),
+        match (from, Message::decode(frame)) {
+            (Peer::Client(client), Ok((header, message))) => self.receive_from_client(client, header, message),
+            (Peer::Node(node), Ok((header, message))) => self.receive_from_node(node, header, message),
+            (_, Err(_)) => self.count_malformed(),
         }
     }
 
-    fn receive_from_client(&self, client: ClientId, message: Message) {
+    fn count_malformed(&self) {
+        Metrics::add(&self.context.metrics.frames_malformed, 1);
+    }
+
+    fn count_if_late(&self, is_delivered: bool) {
+        if !is_delivered {
+            Metrics::add(&self.context.metrics.replies_late, 1);
+        }
+    }
+
+    fn is_first_from(&self, node: NodeId, request: u64) -> bool {
+        self.forwarded.lock().unwrap_or_else(PoisonError::into_inner).is_first(node, request)
+    }
+
+    fn receive_from_client(&self, client: ClientId, header: Header, message: Message) {
         let mut duplicates = self.client_requests.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_first = duplicates.is_first(client, message.request);
+        let is_first = duplicates.is_first(client, header.request);
         drop(duplicates);
         if !is_first {
             return Metrics::add(&self.context.metrics.client_duplicates, 1);
         }
+        let (encoding, incoming) = match message {
+            Message::Request(request) => (request.encoding(), Incoming::Encoded(request)),
+            _ => (Encoding::Released, Incoming::NotARequest),
+        };
         let credential = self.context.access.credential(client);
-        self.service.submit((client, message.request), &credential, message.body, ReplyTo::Network);
+        self.service.submit((client, header.request), &credential, incoming, ReplyTo::Client(encoding));
     }
 
-    fn receive_from_node(&self, node: NodeId, message: Message, frame: &[u8]) {
+    fn receive_from_node(&self, node: NodeId, header: Header, message: Message) {
         let context = &self.context;
-        let cluster = if let Body::Group(said) = &message.body { said.cluster } else { message.cluster };
-        if context.group.as_ref().is_some_and(|group| group.lineage().contradicts(cluster, frame)) {
-            return Metrics::add(&context.metrics.frames_malformed, 1);
+        let cluster = if let Message::Raft(raft, _) = &message { raft.cluster } else { header.cluster };
+        if context.group.as_ref().is_some_and(|group| group.lineage().contradicts(cluster, header.sender)) {
+            return self.count_malformed();
         }
         // A node of another cluster may have the same name.
-        if context.down.has(node) && [0, context.cluster_and_epoch().0].contains(&message.cluster) {
+        if context.down.has(node) && [0, context.cluster_and_epoch().0].contains(&header.cluster) {
             context.down.is_there(node, context.world.clock().now());
         }
-        match message.body {
-            Body::Presence(presence) => {
-                if context.observe_epoch(node, message.cluster, message.epoch) {
-                    self.gossip.deliver(presence.said);
-                }
-            }
-            Body::ReplicaReply(reply) => {
-                let is_ours = context.observe_epoch(node, message.cluster, message.epoch);
+        let is_ours = || context.observe_epoch(node, header.cluster, header.epoch);
+        match (message, &context.group) {
+            (Message::Replica(request), _) => self.replicas.submit(node, header, request),
+            (Message::ReplicaReply(reply), _) => {
                 // From a node of another cluster, accept only refusals.
-                if !is_ours && reply.refused.is_none() {
-                    return Metrics::add(&context.metrics.frames_malformed, 1);
+                if !is_ours() && reply.refused.is_none() {
+                    return self.count_malformed();
                 }
                 let coordinator = context.coordinator();
                 coordinator.note_reply(node);
-                if !coordinator.exchanges().deliver(message.request, node, reply) {
-                    Metrics::add(&context.metrics.replies_late, 1);
+                self.count_if_late(coordinator.exchanges().deliver(header.request, node, reply));
+            }
+            (Message::Gossip(gossip), _) => {
+                if is_ours() {
+                    self.gossip.deliver(gossip);
                 }
             }
-            Body::ClientMetadata(_) if context.observe_epoch(node, message.cluster, message.epoch) => {
-                let mut recent = self.forwarded.lock().unwrap_or_else(PoisonError::into_inner);
-                if !recent.is_first(node, message.request) {
+            (Message::Request(request), _) => {
+                if !is_ours() {
+                    return self.count_malformed();
+                }
+                if !self.is_first_from(node, header.request) {
                     return Metrics::add(&context.metrics.client_duplicates, 1);
                 }
-                drop(recent);
-                let number = (ClientId(u64::from(node.0)), message.request);
-                self.service.submit(number, &Credential::Node, message.body, ReplyTo::Node(node));
+                let number = (ClientId(u64::from(node.0)), header.request);
+                let reply_to = ReplyTo::Node(node, request.encoding());
+                self.service.submit(number, &Credential::Node, Incoming::Encoded(request), reply_to);
             }
-            Body::ClientReply(reply) => {
+            (Message::Reply(reply), _) => {
                 context.coordinator().note_reply(node);
-                if !context.forwarded.deliver(message.request, node, reply) {
-                    Metrics::add(&context.metrics.replies_late, 1);
-                }
+                self.count_if_late(context.forwarded.deliver(header.request, node, reply));
             }
-            Body::ReplicaGet(_)
-            | Body::ReplicaPut(_)
-            | Body::ReplicaScan(_)
-            | Body::ReplicaFill(_)
-            | Body::ReplicaCompare(_)
-            | Body::ReplicaMissing(_)
-            | Body::ReplicaHeal(_)
-            | Body::ReplicaSettle(_)
-            | Body::ReplicaHints(_)
-            | Body::ReplicaUpdate(_)
-            | Body::ReplicaVote(_)
-            | Body::ReplicaCells(_) => self.replicas.submit(node, message),
-            _ => match &context.group {
-                Some(group) => self.serve_group(group, node, message, frame),
-                None => Metrics::add(&context.metrics.frames_malformed, 1),
-            },
+            (Message::Raft(raft, acknowledgements), Some(group)) => {
+                group.hear_acknowledged(node, raft, acknowledgements)
+            }
+            (Message::Identity(identity, responder), Some(group)) => group.meet_responder(node, identity, responder),
+            (Message::MetadataRequest(request), Some(group)) => self.answer_for_node(group, node, header, request),
+            (Message::MetadataResponse(response), Some(group)) => {
+                self.count_if_late(group.hear_reply(header.request, node, response))
+            }
+            (
+                Message::Raft(..) | Message::Identity(..) | Message::MetadataRequest(_) | Message::MetadataResponse(_),
+                None,
+            ) => {
+                self.count_malformed();
+            }
         }
     }
 
-    /// Passes a message to this node's member of the metadata group.
-    fn serve_group(&self, group: &Group<W>, node: NodeId, message: Message, frame: &[u8]) {
-        let metrics = &self.context.metrics;
-        match message.body {
-            Body::Group(said) => group.hear_acknowledged(node, said, wire::Acknowledgements::of(frame)),
-            Body::Stranger(stranger) => group.meet_responder(node, stranger, wire::Responder::of(frame)),
-            Body::MetadataReply(reply) => {
-                if !group.hear_reply(message.request, node, reply) {
-                    Metrics::add(&metrics.replies_late, 1);
-                }
-            }
-            Body::MetadataAsk(ask) => {
-                if message.cluster != group.placement().cluster() {
-                    return Metrics::add(&metrics.frames_malformed, 1);
-                }
-                let mut recent = self.forwarded.lock().unwrap_or_else(PoisonError::into_inner);
-                if !recent.is_first(node, message.request) {
-                    return Metrics::add(&metrics.replica_duplicates, 1);
-                }
-                drop(recent);
-                let (group, context) = (group.clone(), self.context.clone());
-                let part = async move {
-                    let reply = group.answer(ask).await;
-                    let frame = wire::encode_in(message.cluster, message.request, 0, Body::MetadataReply(reply));
-                    context.world.network().send(Peer::Node(node), group.lineage().stamp(frame));
-                };
-                drop(self.context.world.tasks().spawn("metadata for another node", part));
-            }
-            _ => Metrics::add(&metrics.frames_malformed, 1),
+    /// Passes a forwarded metadata request to this node's member of the metadata group.
+    fn answer_for_node(&self, group: &Group<W>, node: NodeId, header: Header, request: MetadataAsk) {
+        if header.cluster != group.placement().cluster() {
+            return self.count_malformed();
         }
+        if !self.is_first_from(node, header.request) {
+            return Metrics::add(&self.context.metrics.replica_duplicates, 1);
+        }
+        let group = group.clone();
+        let context = self.context.clone();
+        let answering = async move {
+            let response = Message::MetadataResponse(group.answer(request).await);
+            let header = Header::new(header.request, (header.cluster, 0)).with_sender(group.lineage().sender_state());
+            context.world.network().send(Peer::Node(node), response.encode(header));
+        };
+        drop(self.context.world.tasks().spawn("metadata for another node", answering));
     }
 }

@@ -2,6 +2,7 @@
 //! The transport is in [`crate::world`].
 
 mod feature;
+pub(crate) mod message;
 pub mod outcome;
 pub mod replica_set;
 pub mod ring;

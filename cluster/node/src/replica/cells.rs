@@ -18,10 +18,11 @@ use engine::{Direction, IterateOptions, ScanPage, Sequence};
 use super::keys::PREFIX_BYTES;
 use super::{PAGE_BYTES, Refusal, Replica, engine_key, keys_of};
 use crate::cells::{Picked, Picker, Reclaimer, Retention, Scopes, Selection};
+use crate::message::ReplicaReply;
 use crate::metrics::Metrics;
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
-use crate::wire::{CellsCost, ReplicaCells, ReplicaReply, ReplicaRow};
+use crate::wire::{CellsCost, ReplicaCells, ReplicaRow};
 
 /// Cells to step over before seeking to the next selected one.
 const PASSED_MOST: u32 = 1;

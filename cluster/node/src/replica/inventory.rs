@@ -1,7 +1,7 @@
 //! Lists the ranges, each one partition of one keyspace, in which this disk has rows or a GC watermark.
 //!
-//! A receiver skips all other ranges, so empty keyspaces cost it no requests. The request is a `ReplicaFill` of a partition that cannot
-//! exist. An older node refuses that, and is then asked for every range.
+//! A receiver skips all other ranges, so empty keyspaces cost it no requests. An older node refuses the
+//! request, and is then asked for every range.
 
 use std::ops::Bound;
 use std::time::Duration;
@@ -12,9 +12,6 @@ use engine::world::{Clock, World};
 
 use super::{Refusal, Replica, ReplicaPage, engine_key, keys_of};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
-
-/// The partition number of the request.
-pub(crate) const INVENTORY: u32 = u32::MAX;
 
 /// Keyspace ids from here on hold index entries and promises.
 const KEYSPACES_END: u32 = 1 << 29;

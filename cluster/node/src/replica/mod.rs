@@ -54,7 +54,7 @@ pub(crate) use compare::Compared;
 pub(crate) use epochs::Epochs;
 pub(crate) use fitness::disk_fault;
 pub(crate) use indexes::{IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace};
-pub(crate) use inventory::{INVENTORY, range_of};
+pub(crate) use inventory::range_of;
 pub use keys::readable_key;
 pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};
 pub(crate) use owner::{OF_GROUP, is_of_group, system_key};

@@ -5,44 +5,46 @@
 use bytes::Bytes;
 use engine::world::World;
 
-use super::{INVENTORY, Origin, Refusal, Replica, ReplicaPage};
+use super::{Origin, Refusal, Replica, ReplicaPage};
+use crate::message::{ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Refused, Vote};
 use crate::repair::Missing;
 use crate::versioning::Readings;
 use crate::versioning::Stamp;
 use crate::wire::{
-    Body, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaReply, ReplicaRow,
-    ReplicaScan, ReplicaUpdate, ReplicaVote, ReplicaVoted, Version,
+    ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaRow, ReplicaUpdate, ReplicaVote,
+    ReplicaVoted,
 };
 
 /// A replica's reply to a request from an older epoch.
 pub(crate) fn outdated(asked: u64, own: u64) -> ReplicaReply {
     let reason = format!("the request is for epoch {asked}, but the replica is in epoch {own}");
-    let refused = Error::not_applied(ErrorCode::Unavailable, reason).to_wire();
+    let refused = Error::not_applied(ErrorCode::Unavailable, reason);
     ReplicaReply { refused: Some(refused), newer_epoch: own, ..Default::default() }
 }
 
 /// Whether a request is brief and never blocks its thread, so that it needs no task of its own. A write blocks if the disk hangs.
-pub(crate) fn is_point_read(body: &Body) -> bool {
-    matches!(body, Body::ReplicaGet(_))
+pub(crate) fn is_point_read(request: &ReplicaRequest) -> bool {
+    matches!(request, ReplicaRequest::Get(_))
 }
 
 /// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
 ///
 /// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
-pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) -> ReplicaReply {
+pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> ReplicaReply {
     let (own, mut answer) = (replica.placement().epoch(), Ok(ReplicaReply::default()));
-    let (mut has_made_dot, is_probe) = (false, matches!(&body, Body::ReplicaScan(scan) if scan.is_probe));
+    let mut has_made_dot = false;
+    let is_probe = matches!(request, ReplicaRequest::Probe(_));
     if replica.newer_epoch().is_none() {
-        let is_update = matches!(body, Body::ReplicaUpdate(_));
-        let held = match &body {
-            Body::ReplicaPut(put) => put.key.len() + put.row.len(),
-            Body::ReplicaVote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
+        let is_update = matches!(request, ReplicaRequest::Update(_));
+        let held = match &request {
+            ReplicaRequest::Put(put) => put.key.len() + put.row.len(),
+            ReplicaRequest::Vote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
             _ => 0,
         };
         answer = match (replica.load().hold(held), replica.enter().await) {
-            (Ok(_held), Ok(())) => answer_replica(replica, body).await,
+            (Ok(_held), Ok(())) => answer_replica(replica, request).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
         has_made_dot = is_update && answer.as_ref().err().is_none_or(|refusal| refusal.may_have_applied);
@@ -55,19 +57,18 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) ->
         let general = if refusal.is_damage { ErrorCode::CorruptData } else { ErrorCode::Unavailable };
         let error =
             Error::not_applied(refusal.code.unwrap_or(general), refusal.reason).unknown_if(refusal.may_have_applied);
-        ReplicaReply { refused: Some(error.to_wire()), ..Default::default() }
+        ReplicaReply { refused: Some(error), ..Default::default() }
     });
     let Readings { wall, guarded } = replica.time().read(replica.world().clock());
-    let version = if is_probe { Some(Version { time: wall.micros, node: 0 }) } else { reply.version };
-    ReplicaReply { wall_micros: guarded.micros, version, ..reply }
+    ReplicaReply { wall_micros: guarded.micros, unguarded_micros: is_probe.then_some(wall.micros), ..reply }
 }
 
-async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<ReplicaReply, Refusal> {
-    match body {
-        Body::ReplicaGet(get) => {
+async fn answer_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
+    match request {
+        ReplicaRequest::Get(get) => {
             replica.get(&get.key).await.map(|row| ReplicaReply { row: row.map(|row| row.stored), ..Default::default() })
         }
-        Body::ReplicaPut(put) => {
+        ReplicaRequest::Put(put) => {
             let stored = match Origin::from_wire(put.origin) {
                 Ok(origin) => Box::pin(replica.put(&put.key, put.row, origin)).await,
                 Err(refusal) => Err(refusal),
@@ -80,39 +81,36 @@ async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<Re
             };
             stored.map(|stamp| ReplicaReply { version: Some(stamp.into()), ..Default::default() })
         }
-        Body::ReplicaUpdate(update) => {
+        ReplicaRequest::Update(update) => {
             let ReplicaUpdate { key, knowing, value, time } = update;
             let row = Box::pin(replica.update(&key, knowing, value, time)).await?;
             Ok(ReplicaReply { row: Some(row), ..Default::default() })
         }
-        Body::ReplicaVote(vote) => Box::pin(answer_vote(replica, vote)).await,
-        Body::ReplicaScan(scan) if scan.is_probe => {
+        ReplicaRequest::Vote(vote) => Box::pin(answer_vote(replica, vote)).await,
+        ReplicaRequest::Probe(_) => {
             replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| ReplicaReply::default())
         }
         // Boxed to keep the future of every read small.
-        Body::ReplicaScan(scan) => {
-            let ReplicaScan { from, until, limit, is_agreed, found_by, .. } = scan;
-            let page = match found_by {
+        ReplicaRequest::Scan(scan) => {
+            let ScanRequest { from, until, limit, is_linearizable, index } = scan;
+            let page = match index {
                 Some(by) => Box::pin(replica.scan_index(*by, &from, limit as usize)).await,
-                None => Box::pin(replica.scan(&from, &until, limit as usize, is_agreed)).await,
+                None => Box::pin(replica.scan(&from, &until, limit as usize, is_linearizable)).await,
             };
             page.map(page_reply)
         }
-        Body::ReplicaFill(fill) if fill.partition == INVENTORY => {
-            Box::pin(replica.inventory(fill.from)).await.map(page_reply)
-        }
-        Body::ReplicaFill(fill) => {
+        ReplicaRequest::Inventory { from } => Box::pin(replica.inventory(from)).await.map(page_reply),
+        ReplicaRequest::Fill(fill) => {
             let (page, closed) = Box::pin(replica.page_of(fill.partition, &fill.from)).await?;
             let compared = (closed > 0).then(|| Box::new(ReplicaCompared { closed, ..Default::default() }));
             Ok(ReplicaReply { compared, ..page_reply(page) })
         }
-        Body::ReplicaCells(ask) => Box::pin(replica.cells(*ask)).await,
-        Body::ReplicaCompare(_)
-        | Body::ReplicaMissing(_)
-        | Body::ReplicaHeal(_)
-        | Body::ReplicaSettle(_)
-        | Body::ReplicaHints(_) => Box::pin(answer_repair(replica, body)).await,
-        _ => Err(Refusal::definite("this message type is not a replica request")),
+        ReplicaRequest::Cells(ask) => Box::pin(replica.cells(*ask)).await,
+        ReplicaRequest::Compare(_)
+        | ReplicaRequest::Missing(_)
+        | ReplicaRequest::Heal(_)
+        | ReplicaRequest::Settle(_)
+        | ReplicaRequest::Hints(_) => Box::pin(answer_repair(replica, request)).await,
     }
 }
 
@@ -150,18 +148,18 @@ async fn answer_vote<W: World>(replica: &Replica<W>, vote: ReplicaVote) -> Resul
 }
 
 /// Handles a repair or hint request on a replica.
-async fn answer_repair<W: World>(replica: &Replica<W>, body: Body) -> Result<ReplicaReply, Refusal> {
-    let are_hints = matches!(body, Body::ReplicaHints(_));
-    let (rows, compared) = match body {
-        Body::ReplicaCompare(ReplicaCompare { range: Some(range), root }) => {
+async fn answer_repair<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
+    let are_hints = matches!(request, ReplicaRequest::Hints(_));
+    let (rows, compared) = match request {
+        ReplicaRequest::Compare(ReplicaCompare { range: Some(range), root }) => {
             (Vec::new(), replica.compare(&range, root).await?)
         }
-        Body::ReplicaMissing(ReplicaMissing { range: Some(range), leaves, digests }) => {
+        ReplicaRequest::Missing(ReplicaMissing { range: Some(range), leaves, digests }) => {
             let (Missing { rows, lacks }, complete_until) = replica.missing(&range, &leaves, &digests).await?;
             let rows = rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
             (rows, ReplicaCompared { lacks, complete_until, ..Default::default() })
         }
-        Body::ReplicaHeal(ReplicaHeal { rows }) | Body::ReplicaHints(ReplicaHints { rows, .. }) => {
+        ReplicaRequest::Heal(ReplicaHeal { rows }) | ReplicaRequest::Hints(ReplicaHints { rows, .. }) => {
             let rows = rows.into_iter().filter(|row| !are_hints || !replica.is_below_promise(&row.key, &row.row));
             let rows: Vec<(Bytes, Bytes)> = rows.map(|row| (row.key, row.row)).collect();
             let stored = replica.take_in(&rows).await? as u32;
@@ -169,7 +167,7 @@ async fn answer_repair<W: World>(replica: &Replica<W>, body: Body) -> Result<Rep
             replica.sync_relaxed_writes().await?;
             (Vec::new(), ReplicaCompared { stored, ..Default::default() })
         }
-        Body::ReplicaSettle(step) => {
+        ReplicaRequest::Settle(step) => {
             replica.settle(&step).await?;
             (Vec::new(), ReplicaCompared::default())
         }

@@ -13,11 +13,10 @@ use bytes::Bytes;
 use engine::world::Clock;
 
 use crate::Feature;
-use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Rpc, completed};
+use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
 use crate::context::{NodeContext, Target};
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::wire;
-use crate::world::{ClusterWorld, Network, NodeId, Peer};
+use crate::world::{ClusterWorld, NodeId};
 
 /// The node to forward to, if any. Older builds do not take forwarded requests.
 pub(super) fn proposer<W: ClusterWorld>(target: &Target<W>, key: &Bytes) -> Option<NodeId> {
@@ -41,18 +40,11 @@ pub(super) async fn forward<W: ClusterWorld>(
     let timeout = if is_read && target.timeout >= 2 * ballot { ballot } else { target.timeout };
     let request =
         RegisterRequest { keyspace: target.keyspace.clone(), level: target.level.to_wire(), command: command.clone() };
-    let (mut exchange, (cluster, epoch), started) =
-        (context.forwarded.open(), context.cluster_and_epoch(), clock.now());
-    let body = Box::new(request).into_body((timeout.as_micros() as u64).max(1));
-    context.world.network().send(Peer::Node(proposer), wire::encode_in(cluster, exchange.number(), epoch, body));
-    let mut completed = tokio::select! {
-        biased;
-        (_, reply) = exchange.reply() => completed::<Box<RegisterRequest>>(reply),
-        () = clock.sleep_until(started + timeout) => {
-            let reason = format!("timed out waiting for {proposer}, which proposes for this contended key");
-            Reported { result: Err(Error::unknown(ErrorCode::Timeout, reason)), report: None }
-        }
-    };
+    let started = clock.now();
+    let mut completed = context.call_node(proposer, Box::new(request), timeout).await.unwrap_or_else(|| {
+        let reason = format!("timed out waiting for {proposer}, which proposes for this contended key");
+        Reported { result: Err(Error::unknown(ErrorCode::Timeout, reason)), report: None }
+    });
     let failure = completed.result.as_ref().err().filter(|failure| !failure.code.is_caller_error());
     // A timeout neither prolongs the forwarding nor ends it: the proposer may only be slow, and competing with it would keep it slow.
     if failure.is_none_or(|it| it.code != ErrorCode::Timeout) {

@@ -21,8 +21,9 @@ pub(super) struct Admin<W: ClusterWorld> {
     pub(super) workers: WorkerStatus<W>,
 }
 
-impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
-    async fn handle(&self, call: Call, mut request: Request) -> Result<Outcome<Answer, W>, Error> {
+impl<W: ClusterWorld> Handler<Box<Request>, W> for Admin<W> {
+    async fn handle(&self, call: Call, request: Box<Request>) -> Result<Outcome<Answer, W>, Error> {
+        let mut request = *request;
         let Some(group) = &self.context.group else {
             let reason = "a cluster with static membership has no metadata group";
             return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));

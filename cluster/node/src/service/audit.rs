@@ -4,13 +4,65 @@
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
-use super::rules::Action;
-use crate::access::{AuditEvent, Caller};
+use crate::access::{AuditEvent, Caller, Token};
+use crate::api::Request;
+use crate::backup::BackupRequest;
+use crate::metadata::command::{self, Command};
 use crate::outcome::Error;
-use crate::wire::ClientReply;
 
 /// How many polled actions are remembered.
 const POLLED_MAX: usize = 64;
+
+/// An administrative action, for the audit log.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Action {
+    pub(super) name: String,
+    pub(super) target: String,
+    /// Whether the client repeats the request to poll, so that only the first is recorded.
+    pub(super) is_polled: bool,
+}
+
+impl Request {
+    /// `Some` for a request that changes the cluster or starts maintenance.
+    pub(super) fn action(&self) -> Option<Action> {
+        let (target, is_polled) = match self {
+            Self::Metadata(request) => match &**request {
+                command::Request::Change(command) => return Some(command_action(command)),
+                command::Request::Status | command::Request::Read { .. } => return None,
+                command::Request::Transfer { to } => (to.to_string(), false),
+                command::Request::Bootstrap(_) | command::Request::Rejoin { .. } | command::Request::Recover => {
+                    (String::new(), false)
+                }
+            },
+            Self::ClusterBackup(backup) if matches!(**backup, BackupRequest::Checkpoint { .. }) => {
+                (format!("{:016x}", backup.id()), true)
+            }
+            Self::NodeBackup(backup) if backup.number != 0 => (backup.number.to_string(), false),
+            Self::Maintenance(request) => (format!("{:?} {:016x}", request.maintenance, request.id), true),
+            Self::Repair(repair) if repair.begin => (String::new(), false),
+            _ => return None,
+        };
+        Some(Action { name: self.with_rule(|name, _| name.to_string()), target, is_polled })
+    }
+}
+
+/// Names a command as the log does, with the names among its fields. Other fields may hold users' values.
+pub(super) fn command_action(command: &Command) -> Action {
+    let encoded = serde_json::to_value(command).expect("a command serializes to JSON");
+    let tagged = encoded.as_object().and_then(|fields| fields.iter().next());
+    let name = tagged.map_or_else(|| encoded.as_str().unwrap_or_default(), |(name, _)| name).to_string();
+    let names = ["node", "keyspace", "name"].into_iter().filter_map(|field| tagged?.1[field].as_str());
+    let mut target = names.map(|name| format!("{name:.255}")).collect::<Vec<_>>().join(" ");
+    match command {
+        Command::SetPrincipal { principal: Some(principal), .. } => {
+            let tokens: Vec<&str> = principal.tokens.keys().map(|digest| Token::id(digest)).collect();
+            target += &format!(": {}; tokens [{}]", principal.grants, tokens.join(", "));
+        }
+        Command::SetPrincipal { principal: None, .. } => target += ": dropped",
+        _ => {}
+    }
+    Action { name, target, is_polled: false }
+}
 
 #[derive(Default)]
 pub(super) struct Auditor {
@@ -19,7 +71,7 @@ pub(super) struct Auditor {
 
 impl Auditor {
     /// The event for a finished action, unless it only polled.
-    pub(super) fn event(&self, caller: &Caller, action: Action, reply: &ClientReply) -> Option<AuditEvent> {
+    pub(super) fn event(&self, caller: &Caller, action: Action, error: Option<&Error>) -> Option<AuditEvent> {
         if action.is_polled {
             let mut polled = self.polled.lock().unwrap_or_else(PoisonError::into_inner);
             if polled.contains(&action) {
@@ -28,10 +80,10 @@ impl Auditor {
             polled.truncate(POLLED_MAX - 1);
             polled.push_front(action.clone());
         }
-        let outcome = match reply.failure.clone().map(Error::from_wire) {
+        let outcome = match error {
             None => "ok",
-            Some(failure) if failure.is_unknown() => "unknown",
-            Some(failure) => failure.code.as_str(),
+            Some(error) if error.is_unknown() => "unknown",
+            Some(error) => error.code.as_str(),
         };
         let Action { name, target, .. } = action;
         Some(AuditEvent { principal: caller.name().to_string(), action: name, target, outcome, is_denied: false })

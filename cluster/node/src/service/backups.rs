@@ -78,8 +78,13 @@ impl<W: ClusterWorld> Handler<ClientBackup, W> for Arc<Backups<W>> {
     }
 }
 
-impl<W: ClusterWorld> Handler<BackupRequest, W> for Arc<Backups<W>> {
-    async fn handle(&self, _: Call, request: BackupRequest) -> Result<Outcome<(BackupReply, BackupState), W>, Error> {
+impl<W: ClusterWorld> Handler<Box<BackupRequest>, W> for Arc<Backups<W>> {
+    async fn handle(
+        &self,
+        _: Call,
+        request: Box<BackupRequest>,
+    ) -> Result<Outcome<(BackupReply, BackupState), W>, Error> {
+        let request = *request;
         Ok(Outcome::of(Ok(self.serve_backup(request))))
     }
 }

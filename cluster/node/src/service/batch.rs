@@ -17,8 +17,8 @@ use super::data::DataService;
 use super::follow_up::FollowUps;
 use super::{Admission, Call, Handler};
 use crate::api::{
-    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemFailure, ItemVersion, Put, PutBatch, PutItem, PutItemReply,
-    Rpc, WriteOptions, WriteReply, check_batch,
+    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemVersion, Put, PutBatch, PutItem, PutItemReply, Rpc,
+    WriteOptions, WriteReply, check_batch,
 };
 use crate::context::{Access, NodeContext, Outcome, Route};
 use crate::limits::MAX_BATCH_BYTES;
@@ -288,8 +288,8 @@ fn get_reply(GetReply { value, version, siblings, expires, .. }: GetReply) -> Ge
     GetItemReply { values, version: version.map(Into::into), context: Base64(context), expires }
 }
 
-fn item_failure(failure: Error) -> ItemFailure {
-    Error { message: shortened(&failure.message), ..failure }.into()
+fn item_failure(failure: Error) -> Error {
+    Error { message: shortened(&failure.message), ..failure }
 }
 
 fn shortened(message: &str) -> String {
@@ -306,7 +306,7 @@ mod tests {
     #[test]
     fn a_long_message_is_shortened_and_keeps_its_code() {
         let failure = Error::invalid(ErrorCode::SchemaViolation, "€".repeat(1_000));
-        let received = Error::from(item_failure(failure));
+        let received = item_failure(failure);
         assert_eq!((received.code, received.message.len()), (ErrorCode::SchemaViolation, 402));
     }
 }

@@ -15,7 +15,7 @@
 //! | `admin.rs` | metadata commands, repair, compaction, scrubbing |
 //! | `backups.rs` | online backups |
 //!
-//! `rules.rs` says what each request needs. `replicas.rs` is the counterpart for requests from other coordinators.
+//! `router.rs` says what each request needs, and which handler gets it. `replicas.rs` is the counterpart for requests from other coordinators.
 
 mod admin;
 mod admission;
@@ -27,13 +27,11 @@ mod follow_up;
 mod monitor;
 mod replicas;
 mod router;
-mod rules;
 mod statistics;
 mod system_tables;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use engine::world::{Clock, Tasks};
 use tokio::sync::oneshot;
@@ -42,45 +40,31 @@ pub(crate) use self::admission::Admission;
 pub use self::backups::usual_folder;
 use self::follow_up::FollowUps;
 pub(crate) use self::replicas::ReplicaService;
-use self::router::{Handlers, Request};
+use self::router::Handlers;
 use crate::access::{Caller, Credential};
-use crate::api::Rpc;
-use crate::context::{FollowUp, NodeContext, Outcome};
+use crate::api::{Call, Encoding, Handler, Reply, Request};
+use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
+use crate::message::{EncodedRequest, Header, Message};
 use crate::metrics::Metrics;
-use crate::outcome::Error;
-use crate::wire::{self, Body, ClientReply};
+use crate::outcome::{Error, Reported};
 use crate::workers::WorkerStatus;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
-/// Who is calling, and how long the call may take.
-#[derive(Debug, Clone)]
-struct Call {
-    caller: Caller,
-    client: ClientId,
-    request: u64,
-    timeout: Duration,
-    /// Whether another node received it first.
-    is_forwarded: bool,
-}
-
-/// Executes one type of request. `Err` means that the request was rejected before any replica was contacted.
-trait Handler<R: Rpc, W: ClusterWorld> {
-    fn handle(&self, call: Call, request: R) -> impl Future<Output = Result<Outcome<R::Reply, W>, Error>> + Send;
-}
-
-/// An encoded reply, and the work that remains after sending it.
-struct Response<W: ClusterWorld> {
-    reply: ClientReply,
-    follow_up: Option<FollowUp<W>>,
+/// A request as it arrives.
+pub(crate) enum Incoming {
+    /// From this process, with its timeout in microseconds.
+    Decoded(Request, u64),
+    Encoded(EncodedRequest),
+    /// A client sent another type of message.
+    NotARequest,
 }
 
 /// Where a reply goes.
 pub(crate) enum ReplyTo {
-    Network,
-    /// The node that forwarded the request.
-    Node(NodeId),
-    InProcess(oneshot::Sender<ClientReply>),
+    Client(Encoding),
+    Node(NodeId, Encoding),
+    InProcess(oneshot::Sender<Reported<Reply>>),
 }
 
 /// See the module.
@@ -109,25 +93,30 @@ impl<W: ClusterWorld> Service<W> {
         self: &Arc<Self>,
         (client, request): (ClientId, u64),
         credential: &Credential,
-        body: Body,
+        incoming: Incoming,
         reply_to: ReplyTo,
     ) {
-        let admitted = self.authorize(credential, body).and_then(|(caller, decoded, timeout_micros)| {
+        let admitted = self.authorize(credential, incoming).and_then(|(caller, decoded, timeout_micros)| {
             let slot = self.admission.admit(decoded.class(), &self.context.metrics)?;
-            let (timeout, is_forwarded) = (self.context.timeout(timeout_micros), matches!(reply_to, ReplyTo::Node(_)));
+            let timeout = self.context.timeout(timeout_micros);
+            let is_forwarded = matches!(reply_to, ReplyTo::Node(..));
             Ok((decoded, Call { caller, client, request, timeout, is_forwarded }, slot))
         });
         let (decoded, call, slot) = match admitted {
             Ok(admitted) => admitted,
-            Err(failure) => return self.reply((client, request), failed(&failure), reply_to),
+            Err(error) => {
+                return self.reply((client, request), Reported { result: Err(error), report: None }, reply_to);
+            }
         };
         let action = self.context.access.security.get().and_then(|_| decoded.action());
         let (service, audited) = (self.clone(), action.map(|action| Box::new((call.caller.clone(), action))));
         // A read that the local replica can answer never waits.
         let is_brief = matches!(decoded, Request::Get(_));
         let serving = async move {
-            let Response { reply, follow_up } = service.handlers.call(call, decoded).await;
-            if let Some(event) = audited.and_then(|audited| service.auditor.event(&audited.0, audited.1, &reply)) {
+            let Outcome { completed: reply, follow_up } = service.handlers.call(call, decoded).await;
+            if let Some(event) =
+                audited.and_then(|audited| service.auditor.event(&audited.0, audited.1, reply.result.as_ref().err()))
+            {
                 service.context.access.audit(|| event);
             }
             service.reply((client, request), reply, reply_to);
@@ -143,9 +132,13 @@ impl<W: ClusterWorld> Service<W> {
     }
 
     /// Returns the caller, the request and its timeout in microseconds, if the credential allows the request.
-    fn authorize(&self, credential: &Credential, body: Body) -> Result<(Caller, Request, u64), Error> {
+    fn authorize(&self, credential: &Credential, incoming: Incoming) -> Result<(Caller, Request, u64), Error> {
         let (access, caller) = (&self.context.access, self.context.authenticate(credential, "request")?);
-        let (request, timeout_micros) = Request::decode(body)?;
+        let (request, timeout_micros) = match incoming {
+            Incoming::Decoded(request, timeout_micros) => (request, timeout_micros),
+            Incoming::Encoded(encoded) => Request::decode(encoded)?,
+            Incoming::NotARequest => return Err(Error::invalid_request("this message type is not a client request")),
+        };
         request.with_rule(|name, need| access.authorize(&caller, need, name))?;
         if caller.is_anonymous() {
             access.anonymous.fetch_add(1, Ordering::Relaxed);
@@ -158,38 +151,34 @@ impl<W: ClusterWorld> Service<W> {
         self.follow_ups.bytes() + self.handlers.data.bytes()
     }
 
-    fn reply(&self, (client, request): (ClientId, u64), reply: ClientReply, reply_to: ReplyTo) {
+    fn reply(&self, (client, request): (ClientId, u64), reply: Reported<Reply>, reply_to: ReplyTo) {
         // The node that the client called counts a forwarded request.
-        if !matches!(reply_to, ReplyTo::Node(_)) {
-            self.count(&reply);
+        if !matches!(reply_to, ReplyTo::Node(..)) {
+            self.count(reply.result.as_ref().err());
         }
-        let peer = match reply_to {
+        let (peer, encoding) = match reply_to {
             // The receiver is gone if the caller timed out.
             ReplyTo::InProcess(sender) => return drop(sender.send(reply)),
-            ReplyTo::Network => Peer::Client(client),
-            ReplyTo::Node(node) => Peer::Node(node),
+            ReplyTo::Client(encoding) => (Peer::Client(client), encoding),
+            ReplyTo::Node(node, encoding) => (Peer::Node(node), encoding),
         };
-        let (cluster, epoch) = self.context.cluster_and_epoch();
-        self.context.world.network().send(peer, wire::encode_in(cluster, request, epoch, Body::ClientReply(reply)));
+        let header = Header::new(request, self.context.cluster_and_epoch());
+        self.context.world.network().send(peer, Message::Reply(reply.encode(encoding)).encode(header));
     }
 
-    fn count(&self, reply: &ClientReply) {
+    fn count(&self, error: Option<&Error>) {
         let context = &self.context;
-        let counter = match &reply.failure {
+        let counter = match error {
             None => &context.metrics.operations_ok,
-            Some(failure) if !failure.certainly_not_applied => &context.metrics.operations_unknown,
+            Some(error) if error.is_unknown() => &context.metrics.operations_unknown,
             Some(_) => &context.metrics.operations_not_applied,
         };
         Metrics::add(counter, 1);
-        if let Some(failure) = &reply.failure {
-            // The summary is for monitoring, and a reason may quote a key or a value.
-            let code = context.access.security.get().map(|_| Error::from_wire(failure.clone()).code.as_str());
-            let requests = &self.handlers.monitor.statistics.requests;
-            requests.note_failure(code.unwrap_or(&failure.reason), context.world.clock().wall());
+        if let Some(error) = error {
+            // The summary is for monitoring, and a message may quote a key or a value.
+            let summary =
+                if context.access.security.get().is_some() { error.code.to_string() } else { error.to_reason() };
+            self.handlers.monitor.statistics.requests.note_failure(&summary, context.world.clock().wall());
         }
     }
-}
-
-fn failed(failure: &Error) -> ClientReply {
-    ClientReply { failure: Some(failure.to_wire()), ..Default::default() }
 }

@@ -100,8 +100,8 @@ impl<W: ClusterWorld> Handler<IndexStatus, W> for Monitor<W> {
 
 impl<W: ClusterWorld> Handler<MigrationReportRequest, W> for Monitor<W> {
     async fn handle(&self, call: Call, request: MigrationReportRequest) -> Result<Outcome<MigrationReport, W>, Error> {
-        let mut report = self.migrations.report(&self.context.keyspaces(), &request.migration_report);
-        if !call.caller.may(Need::Read(&request.migration_report)) {
+        let mut report = self.migrations.report(&self.context.keyspaces(), &request.keyspace);
+        if !call.caller.may(Need::Read(&request.keyspace)) {
             report.examples.clear();
         }
         Ok(Outcome::of(Ok(report)))

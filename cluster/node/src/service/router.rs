@@ -1,107 +1,76 @@
-//! The table of client requests: how each is recognized, admitted and handled.
-//!
-//! A new request type gets a variant of [`Request`], a line in `decode_json`, a line in [`Handlers::call`] and a rule in `rules.rs`.
+//! The table of requests: what each needs, how it is admitted, and which handler executes it.
+//! The matches for permission and handler have no wildcard arm, so a new request does not compile without both.
 
 use std::sync::Arc;
 
-use bytes::Bytes;
-
+use super::Admission;
 use super::admin::Admin;
 use super::admission::Class;
+use super::audit::command_action;
 use super::backups::Backups;
 use super::batch::Batches;
 use super::data::DataService;
 use super::follow_up::FollowUps;
 use super::monitor::Monitor;
 use super::statistics::RequestStatistics;
-use super::{Admission, Call, Handler, Response, failed};
-use crate::api::{
-    GetBatch, IndexStatus, MigrationReportRequest, NodeStatus, Put, PutBatch, RegisterRequest, Rpc, SystemTable,
-    WriteOptions,
-};
-use crate::backup::BackupRequest;
-use crate::compat::metadata::decode_request;
+use crate::access::Need;
+use crate::api::{Call, Handler, RegisterOperation, Reply, Request, Rpc};
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
-use crate::maintenance::MaintenanceRequest;
-use crate::metadata::command as metadata;
-use crate::outcome::{Error, Reported};
-use crate::wire::{
-    Body, ClientBackup, ClientCells, ClientChange, ClientDelete, ClientGet, ClientHot, ClientRepair, ClientScan,
-    ClientStatus,
-};
+use crate::metadata::command;
 use crate::workers::WorkerStatus;
 use crate::world::ClusterWorld;
 
-/// A decoded client request.
-pub(super) enum Request {
-    Get(ClientGet),
-    Put(Put),
-    Delete(ClientDelete),
-    Change(Box<ClientChange>),
-    Register(Box<RegisterRequest>),
-    Scan(ClientScan),
-    Cells(Box<ClientCells>),
-    GetBatch(GetBatch),
-    PutBatch(PutBatch),
-    Metadata(Box<metadata::Request>),
-    NodeStatus(NodeStatus),
-    IndexStatus(IndexStatus),
-    MigrationReport(MigrationReportRequest),
-    SystemTable(SystemTable),
-    Hot(ClientHot),
-    Repair(ClientRepair),
-    NodeBackup(ClientBackup),
-    ClusterBackup(Box<BackupRequest>),
-    Maintenance(MaintenanceRequest),
-}
-
 impl Request {
-    /// Returns the request and the timeout that it asks for, in microseconds.
-    pub(super) fn decode(body: Body) -> Result<(Self, u64), Error> {
-        let (timeout_micros, request) = match body {
-            Body::ClientGet(get) => (get.timeout_micros, Self::Get(get)),
-            Body::ClientPut(put) => {
-                (put.timeout_micros, Self::Put(Put { message: put, options: WriteOptions::default() }))
+    /// Calls `check` with the request's name and what it needs.
+    pub(super) fn with_rule<T>(&self, check: impl FnOnce(&str, Need<'_>) -> T) -> T {
+        let (name, need) = match self {
+            Self::Get(get) => ("get", Need::Read(&get.keyspace)),
+            Self::Scan(scan) => ("scan", Need::Read(&scan.keyspace)),
+            Self::Cells(cells) => ("get_cells", Need::Read(&cells.keyspace)),
+            Self::GetBatch(batch) => ("get_batch", Need::Read(&batch.keyspace)),
+            Self::Put(put) => ("put", Need::Write(&put.message.keyspace)),
+            Self::Delete(delete) => ("delete", Need::Write(&delete.keyspace)),
+            Self::PutBatch(batch) => ("put_batch", Need::Write(&batch.keyspace)),
+            Self::Change(change) if change.condition.is_none() && change.shape.is_none() => {
+                ("change", Need::Write(&change.keyspace))
             }
-            Body::ClientDelete(delete) => (delete.timeout_micros, Self::Delete(delete)),
-            Body::ClientChange(change) => (change.timeout_micros, Self::Change(change)),
-            Body::ClientScan(scan) => (scan.timeout_micros, Self::Scan(scan)),
-            Body::ClientCells(cells) => (cells.timeout_micros, Self::Cells(cells)),
-            Body::ClientMetadata(json) => (json.timeout_micros, Self::decode_json(&json.request)?),
-            Body::ClientStatus(status) => (0, Self::decode_status(status)),
-            Body::ClientHot(hot) => (0, Self::Hot(hot)),
-            Body::ClientRepair(repair) => (0, Self::Repair(repair)),
-            Body::ClientBackup(backup) => (0, Self::NodeBackup(backup)),
-            _ => return Err(Error::invalid_request("this message type is not a client request")),
+            Self::Change(change) => ("change", Need::ReadWrite(&change.keyspace)),
+            Self::Register(request) => {
+                let (keyspace, command) = (&request.keyspace, &request.command);
+                let is_conditional = command.condition.is_some() || command.revision.is_some();
+                match command.operation {
+                    RegisterOperation::Read => ("get", Need::Read(keyspace)),
+                    RegisterOperation::Write(_) if !is_conditional => ("change", Need::Write(keyspace)),
+                    RegisterOperation::Write(_) | RegisterOperation::Modify(_) => ("change", Need::ReadWrite(keyspace)),
+                }
+            }
+            Self::IndexStatus(status) => ("index_status", Need::Describe(&status.keyspace)),
+            // It lists the keys of unconverted documents, which its handler hides if need be.
+            Self::MigrationReport(report) => ("migration_report", Need::Describe(&report.keyspace)),
+            Self::NodeStatus(_) => ("status", Need::Monitor),
+            Self::Hot(_) => ("hot_keys", Need::Monitor),
+            Self::SystemTable(table) => ("system_table", Need::of_table(&table.table, &table.keyspace)),
+            Self::Repair(repair) if !repair.begin => ("repair_status", Need::Monitor),
+            Self::NodeBackup(backup) if backup.number == 0 => ("backup_status", Need::Monitor),
+            Self::Repair(_) => ("repair", Need::ClusterAdmin),
+            Self::NodeBackup(_) | Self::ClusterBackup(_) => ("backup", Need::ClusterAdmin),
+            Self::Maintenance(_) => ("maintenance", Need::ClusterAdmin),
+            Self::Metadata(request) => match &**request {
+                command::Request::Status => ("metadata_status", Need::Authentication),
+                command::Request::Read { prefix, .. } => ("read_metadata", Need::of_prefix(prefix)),
+                command::Request::Bootstrap(_) | command::Request::Rejoin { .. } => ("bootstrap", Need::ClusterAdmin),
+                command::Request::Recover => ("recover", Need::ClusterAdmin),
+                command::Request::Transfer { .. } => ("transfer_leadership", Need::ClusterAdmin),
+                command::Request::Change(command) => {
+                    return check(
+                        &command_action(command).name,
+                        command.keyspace().map_or(Need::ClusterAdmin, Need::Admin),
+                    );
+                }
+            },
         };
-        Ok((request, timeout_micros))
-    }
-
-    fn decode_json(json: &Bytes) -> Result<Self, Error> {
-        if let Some(request) = RegisterRequest::decode_request(json) {
-            return request.map(|request| Self::Register(Box::new(request)));
-        }
-        if let Some(put) = Put::decode_request(json) {
-            return put.map(Self::Put);
-        }
-        (serde_json::from_slice(json).map(Self::PutBatch))
-            .or_else(|_| serde_json::from_slice(json).map(Self::GetBatch))
-            .or_else(|_| serde_json::from_slice(json).map(Self::ClusterBackup))
-            .or_else(|_| serde_json::from_slice(json).map(Self::Maintenance))
-            .or_else(|_| serde_json::from_slice(json).map(Self::MigrationReport))
-            .or_else(|_| decode_request(json).map(|request| Self::Metadata(Box::new(request))))
-            .map_err(|error| Error::invalid_request(format!("malformed request: {error}")))
-    }
-
-    fn decode_status(ClientStatus { patience_micros, indexes_of, table, key, keyspace }: ClientStatus) -> Self {
-        if !indexes_of.is_empty() {
-            Self::IndexStatus(IndexStatus { keyspace: indexes_of })
-        } else if !table.is_empty() {
-            Self::SystemTable(SystemTable { table, key, keyspace })
-        } else {
-            Self::NodeStatus(NodeStatus { probe_micros: patience_micros })
-        }
+        check(name, need)
     }
 
     pub(super) fn class(&self) -> Class {
@@ -152,7 +121,7 @@ impl<W: ClusterWorld> Handlers<W> {
     }
 
     /// Executes a request. All but the most frequent are boxed, to keep their future small.
-    pub(super) async fn call(&self, call: Call, request: Request) -> Response<W> {
+    pub(super) async fn call(&self, call: Call, request: Request) -> Outcome<Reply, W> {
         match request {
             Request::Get(request) => dispatch(&*self.data, call, request).await,
             Request::Put(request) => dispatch(&*self.data, call, request).await,
@@ -168,19 +137,15 @@ impl<W: ClusterWorld> Handlers<W> {
             Request::MigrationReport(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::SystemTable(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::Hot(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
-            Request::Metadata(request) => Box::pin(dispatch(&self.admin, call, *request)).await,
+            Request::Metadata(request) => Box::pin(dispatch(&self.admin, call, request)).await,
             Request::Repair(request) => Box::pin(dispatch(&self.admin, call, request)).await,
             Request::Maintenance(request) => Box::pin(dispatch(&self.admin, call, request)).await,
             Request::NodeBackup(request) => Box::pin(dispatch(&self.backups, call, request)).await,
-            Request::ClusterBackup(request) => Box::pin(dispatch(&self.backups, call, *request)).await,
+            Request::ClusterBackup(request) => Box::pin(dispatch(&self.backups, call, request)).await,
         }
     }
 }
 
-async fn dispatch<R: Rpc, W: ClusterWorld>(handler: &impl Handler<R, W>, call: Call, request: R) -> Response<W> {
-    let outcome = handler.handle(call, request).await.unwrap_or_else(|failure| Outcome::of(Err(failure)));
-    let Outcome { completed: Reported { result, report }, follow_up } = outcome;
-    let mut reply = result.map_or_else(|failure| failed(&failure), R::encode);
-    reply.report = report.map(|report| report.to_wire());
-    Response { reply, follow_up }
+async fn dispatch<R: Rpc, W: ClusterWorld>(handler: &impl Handler<R, W>, call: Call, request: R) -> Outcome<Reply, W> {
+    handler.handle(call, request).await.unwrap_or_else(|error| Outcome::of(Err(error))).map(R::into_reply)
 }

@@ -21,10 +21,10 @@ pub(crate) use self::status::Repairs;
 use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::coordinator::{Comparison, Coordinator, Stopped};
+use crate::message::ReplicaRequest;
 use crate::repair::Pass;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::versioning::Stamp;
-use crate::wire::{Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Rows younger than this are excluded, since they may still be in flight to some replicas.
@@ -155,7 +155,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         }
         for other in replicas.iter().take_while(|other| **other != node) {
             if !heard.there.contains(other) && !heard.away.contains(other) {
-                let ask = Body::ReplicaScan(ReplicaScan { is_probe: true, ..Default::default() });
+                let ask = ReplicaRequest::Probe(0);
                 let answer = coordinator.ask_one(*other, &ask, PROBE_TIMEOUT).await;
                 let heard_in = if answer.is_some() { &mut heard.there } else { &mut heard.away };
                 heard_in.insert(*other);

@@ -16,8 +16,8 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 
 use super::{Next, Worker};
 use crate::context::NodeContext;
+use crate::message::{Header, Message};
 use crate::swim::Swim;
-use crate::wire::{self, Body, Presence};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// The inbox capacity. Further messages are dropped, like packet loss.
@@ -87,9 +87,9 @@ impl<W: ClusterWorld> Worker for FailureDetector<W> {
         logged_down.difference(&down).for_each(|node| tracing::info!("{node} is no longer marked as down"));
         logged_down.clone_from(&down);
         context.down.set(down, now);
-        let (cluster, epoch) = context.cluster_and_epoch();
+        let header = Header::new(0, context.cluster_and_epoch());
         for (node, said) in send {
-            let frame = wire::encode_in(cluster, 0, epoch, Body::Presence(Presence { said }));
+            let frame = Message::Gossip(said).encode(header);
             context.world.network().send(Peer::Node(node), frame);
         }
         Next::Continue

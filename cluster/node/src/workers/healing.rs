@@ -22,6 +22,7 @@ use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::healing::{Content, region, sources};
 use crate::hints::Hints;
+use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, Conflict, Group, Keyspaces, Kind, Plan};
 use crate::outcome::{Error, ErrorCode};
@@ -32,7 +33,7 @@ use crate::replica::{
 };
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::startup::ownership;
-use crate::wire::{Body, ReplicaFill, ReplicaReply};
+use crate::wire::ReplicaFill;
 use crate::world::{ClusterWorld, NodeId};
 
 /// For a request to the metadata group, or for a page. Doubled for each further attempt at a page.
@@ -232,7 +233,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
             return Err(format!("too few other replicas hold it; {GIVE_UP}"));
         }
         let from = range.start.slice(PREFIX_BYTES.min(range.start.len())..);
-        let request = Body::ReplicaFill(ReplicaFill { partition: u32::from(partition.0), from });
+        let request = ReplicaRequest::Fill(ReplicaFill { partition: u32::from(partition.0), from });
         let (mut candidates, mut watermark) = (Candidates::new(), 0);
         for node in nodes {
             let page = recheck.during(self.context, self.read_page(&coordinator, node, &request)).await;
@@ -272,7 +273,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
         &mut self,
         coordinator: &Coordinator<W>,
         node: NodeId,
-        request: &Body,
+        request: &ReplicaRequest,
     ) -> Result<ReplicaReply, Error> {
         let (clock, mut refusal) = (self.context.world.clock(), None);
         let attempts = if self.unreachable.contains(&node) { 0 } else { PAGE_ATTEMPTS };
@@ -288,7 +289,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
             clock.sleep_until(clock.now() + PAUSE).await;
         }
         self.unreachable.extend(refusal.is_none().then_some(node));
-        Err(refusal.map_or_else(|| Error::not_applied(ErrorCode::Timeout, "no response"), Error::from_wire))
+        Err(refusal.unwrap_or_else(|| Error::not_applied(ErrorCode::Timeout, "no response")))
     }
 
     /// Every system record that safety depends on must be a candidate here, except the placement, which the fence has rewritten.

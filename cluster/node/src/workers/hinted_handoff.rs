@@ -19,8 +19,9 @@ use super::{Next, Status, Worker};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::hints::{Hint, Hints, Of, Page};
+use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
-use crate::wire::{Body, ReplicaHints, ReplicaRow, ReplicaScan};
+use crate::wire::{ReplicaHints, ReplicaRow};
 use crate::world::{ClusterWorld, NodeId};
 
 /// The window in which hints are batched into one write.
@@ -101,7 +102,7 @@ impl<W: ClusterWorld> HintReplay<W> {
         let placement = coordinator.placement();
         let is_member = placement.members().contains(&node) || placement.arriving().contains(&node);
         if is_member {
-            let ask = Body::ReplicaScan(ReplicaScan { is_probe: true, ..Default::default() });
+            let ask = ReplicaRequest::Probe(0);
             coordinator.ask_one(node, &ask, PROBE_TIMEOUT).await.ok_or(Later)?;
         }
         loop {
@@ -194,7 +195,8 @@ impl<W: ClusterWorld> HintReplay<W> {
         rows: Vec<ReplicaRow>,
         beyond: Vec<u32>,
     ) -> Result<(), Later> {
-        let reply = coordinator.ask_one(node, &Body::ReplicaHints(ReplicaHints { rows, beyond }), PAGE_TIMEOUT).await;
+        let reply =
+            coordinator.ask_one(node, &ReplicaRequest::Hints(ReplicaHints { rows, beyond }), PAGE_TIMEOUT).await;
         reply.filter(|reply| reply.refused.is_none()).map(drop).ok_or(Later)
     }
 }

@@ -17,10 +17,11 @@ use engine::world::{Clock, World};
 use engine::{Batch, ScanLimits};
 
 use crate::context::NodeContext;
+use crate::message::ReplicaRequest;
 use crate::metadata::{Group, Keyspaces};
 use crate::replica::{Replica, forget_entries, forget_promises, generation, keys_of};
 use crate::ring::{KeyspaceGroup, PartitionId, Placement};
-use crate::wire::{Body, ReplicaHeal, ReplicaRow};
+use crate::wire::{ReplicaHeal, ReplicaRow};
 use crate::world::{ClusterWorld, NodeId};
 
 /// How long a replica may take to store an offered page.
@@ -125,7 +126,7 @@ async fn offer<W: ClusterWorld>(
             // The rows of an unconfirmed disk may be of a diverged epoch.
             coordinator.replica().enter().await.ok()?;
             let rows = page.rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
-            let heal = Body::ReplicaHeal(ReplicaHeal { rows });
+            let heal = ReplicaRequest::Heal(ReplicaHeal { rows });
             for replica in coordinator.placement().concerned(partition).iter() {
                 coordinator.ask_one(*replica, &heal, OFFER_TIMEOUT).await.filter(|reply| reply.refused.is_none())?;
             }

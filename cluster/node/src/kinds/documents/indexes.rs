@@ -16,11 +16,12 @@ use crate::context::NodeContext;
 use crate::coordinator::{Listed, ScanOrder};
 use crate::data_model::Definition;
 use crate::documents::{Query, key_of};
+use crate::message::IndexRange;
 use crate::metadata::{Group, Index, Kind};
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
 use crate::ring::Placement;
-use crate::wire::{FoundBy, IndexQuery, IndexState, QueryCost};
+use crate::wire::{IndexQuery, IndexState, QueryCost};
 use crate::workers::{Next, Worker};
 use crate::world::ClusterWorld;
 
@@ -91,10 +92,8 @@ impl ScanOrder for IndexScan {
         self.query.place(key, value)
     }
 
-    fn to_wire(&self) -> FoundBy {
-        let (first, behind) = self.query.bounds();
-        let order = if self.in_value_order { FoundBy::IN_VALUE_ORDER } else { 0 };
-        FoundBy { index: self.index.id | order, first, behind }
+    fn range(&self) -> IndexRange {
+        IndexRange { id: self.index.id, bounds: self.query.bounds(), in_value_order: self.in_value_order }
     }
 }
 

@@ -7,8 +7,9 @@ use bytes::Bytes;
 
 use crate::cells::{Picked, Picker, Resume, Scopes};
 use crate::coordinator::{ReadOperation, Through, wanted};
+use crate::message::ReplicaReply;
 use crate::versioning::{Row, Stamp};
-use crate::wire::{CellsCost, ReplicaReply};
+use crate::wire::CellsCost;
 use crate::world::NodeId;
 
 /// Maximum cells read-repaired per response. The rest is left to anti-entropy repair.
@@ -53,7 +54,7 @@ pub(super) enum Merged {
 
 pub(super) fn decode_page(reply: ReplicaReply) -> Result<NodePage, String> {
     if let Some(refused) = reply.refused {
-        return Err(refused.reason);
+        return Err(refused.message);
     }
     let mut rows = BTreeMap::new();
     for row in reply.rows {

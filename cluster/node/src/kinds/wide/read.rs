@@ -21,13 +21,14 @@ use crate::cells::{Layout, Picked, Picker, Resume, Retention, Scopes, Selection}
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Through, Tried, join, wanted};
 use crate::limits::MAX_SCAN_ROWS;
+use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Level, Reported};
 use crate::replica::{Origin, PAGE_BYTES};
 use crate::ring::{PartitionId, Placement};
 use crate::rpc::together;
 use crate::versioning::Row;
-use crate::wire::{Body, CellsCost, ReplicaCells, ReplicaPut, ReplicaRow};
+use crate::wire::{CellsCost, ReplicaCells, ReplicaPut, ReplicaRow};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Cells re-read concurrently.
@@ -281,7 +282,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         Metrics::add(&self.coordinator.metrics().read_repairs_late, behind.len() as u64);
         for Behind { key, row, nodes } in behind {
             let put = ReplicaPut { key, row, origin: Origin::Repair.to_wire() };
-            self.coordinator.ask(&self.coordinator.exchanges().open(), &nodes, &Body::ReplicaPut(put));
+            self.coordinator.ask(&self.coordinator.exchanges().open(), &nodes, &ReplicaRequest::Put(put));
         }
     }
 
@@ -412,7 +413,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             whole,
         };
         let (mut exchange, asked) = (self.coordinator.exchanges().open(), self.world.clock().now());
-        self.coordinator.ask(&exchange, &members, &Body::ReplicaCells(Box::new(ask)));
+        self.coordinator.ask(&exchange, &members, &ReplicaRequest::Cells(Box::new(ask)));
         let deadline = self.world.clock().sleep_until(terms.deadline);
         tokio::pin!(deadline);
         let (mut pages, mut refused) = (BTreeMap::new(), BTreeMap::new());

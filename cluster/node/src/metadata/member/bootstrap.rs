@@ -15,6 +15,7 @@ use tokio::sync::oneshot;
 
 use super::{Participant, Stopped};
 use crate::config::is_wildcard;
+use crate::message::{Header, Message};
 use crate::metadata::command::Response;
 use crate::metadata::group::begin;
 use crate::metadata::records::{Answer, Founding, Member, Stranger};
@@ -160,7 +161,7 @@ impl<W: ClusterWorld> Participant<W> {
             follows: 0,
             said: None,
         };
-        let frame = wire::encode(0, 0, wire::Body::Group(Box::new(ask)));
+        let frame = Message::Raft(Box::new(ask), Default::default()).encode(Header::default());
         for node in by_file.file.addresses.keys().filter(|node| **node != self.node) {
             self.world.network().send(Peer::Node(*node), frame.clone());
         }
@@ -190,7 +191,7 @@ impl<W: ClusterWorld> Participant<W> {
         let Identity { cluster, disk } = self.identity;
         let stranger =
             wire::Stranger { cluster, disk, speaks: SPEAK_VERSION, founding: self.founded.clone(), restored: None };
-        let frame = wire::encode(0, 0, wire::Body::Stranger(stranger));
+        let frame = Message::Identity(stranger, Default::default()).encode(Header::default());
         for node in self.members.keys().filter(|node| is_founder && **node != self.node) {
             self.world.network().send(Peer::Node(*node), frame.clone());
         }

@@ -1,10 +1,9 @@
 //! Detects a leader that was elected with the vote of a rolled-back disk, and lacks entries that this member has applied.
 //! Also maintains the hashes with which the rest of the node checks its peers (`protocol/rpc/lineage.rs`).
 
-use bytes::Bytes;
-
 use super::Participant;
 use crate::Feature;
+use crate::message::SenderState;
 use crate::metadata::store::StoredHashes;
 use crate::raft::{Message, MessageBody};
 use crate::rpc::Contact;
@@ -53,11 +52,11 @@ impl<W: ClusterWorld> Participant<W> {
 
     /// Lets a node of another history drop an election message. A returning node with a longer log or a higher term would otherwise
     /// take the majority from the nodes that have served meanwhile.
-    pub(super) fn stamp_election(&self, message: &Message, frame: Bytes) -> Bytes {
+    pub(super) fn sender_state(&self, message: &Message) -> Option<SenderState> {
         use MessageBody::{PreVote, PreVoted, Vote, Voted};
         match message.body {
-            PreVote { .. } | PreVoted { .. } | Vote { .. } | Voted { .. } => self.lineage.stamp(frame),
-            _ => frame,
+            PreVote { .. } | PreVoted { .. } | Vote { .. } | Voted { .. } => self.lineage.sender_state(),
+            _ => None,
         }
     }
 

@@ -18,6 +18,7 @@ use std::time::Duration;
 use engine::world::{Clock, Instant};
 
 use super::{Participant, Stopped};
+use crate::message::{Header, Message};
 use crate::metadata::disks::RestoredDisk;
 use crate::metadata::records::{Member, Stranger};
 use crate::metadata::state::Metadata;
@@ -184,7 +185,7 @@ impl<W: ClusterWorld> Participant<W> {
             follows: 0,
             said: None,
         };
-        let frame = wire::encode(0, 0, wire::Body::Group(Box::new(ask)));
+        let frame = Message::Raft(Box::new(ask), Default::default()).encode(Header::default());
         for node in self.members.keys().filter(|node| **node != self.node) {
             self.world.network().send(Peer::Node(*node), frame.clone());
         }

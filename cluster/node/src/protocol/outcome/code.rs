@@ -124,6 +124,11 @@ impl ErrorCode {
         }
     }
 
+    /// The code with this name, if this build knows it.
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|code| code.as_str() == name)
+    }
+
     /// Whether the caller lacks a valid credential or a grant.
     pub fn is_denial(self) -> bool {
         matches!(self, Self::Unauthenticated | Self::PermissionDenied)

@@ -12,7 +12,7 @@ use std::future::poll_fn;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 
-use crate::wire::ReplicaReply;
+use crate::message::ReplicaReply;
 use crate::world::NodeId;
 
 /// Every exchange that a node has open.

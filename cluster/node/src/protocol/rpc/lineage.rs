@@ -13,19 +13,10 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use arc_swap::ArcSwapOption;
-use bytes::Bytes;
 
 use super::history::History;
+use crate::message::SenderState;
 use crate::wire::StateHash;
-
-/// A further envelope field. Older builds neither send nor read it.
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-struct Trailer {
-    #[prost(message, optional, tag = "106")]
-    sender: Option<StateHash>,
-    #[prost(bool, tag = "107")]
-    is_detached: bool,
-}
 
 /// How closely a node follows the metadata leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -86,20 +77,16 @@ impl Lineage {
         self.diverged.get().map(String::as_str)
     }
 
-    /// Appends the current state to an outgoing frame.
-    pub(crate) fn stamp(&self, frame: Bytes) -> Bytes {
-        let Some((_, state)) = self.current.load().as_deref().copied() else { return frame };
-        let trailer = Trailer { sender: Some(state), is_detached: self.is(Contact::Detached) };
-        let mut frame = Vec::from(frame);
-        frame.reserve_exact(prost::Message::encoded_len(&trailer));
-        prost::Message::encode(&trailer, &mut frame).expect("a vector grows as needed");
-        frame.into()
+    /// The current state, for the header of an outgoing frame.
+    pub(crate) fn sender_state(&self) -> Option<SenderState> {
+        let (_, state) = self.current.load().as_deref().copied()?;
+        Some(SenderState { state, is_detached: self.is(Contact::Detached) })
     }
 
     /// Whether the sender of a frame of `cluster` has metadata of another history.
-    pub(crate) fn contradicts(&self, cluster: u64, frame: &[u8]) -> bool {
+    pub(crate) fn contradicts(&self, cluster: u64, sender: Option<SenderState>) -> bool {
         let Some((own_cluster, own)) = self.current.load().as_deref().copied() else { return false };
-        let Ok(Trailer { sender: Some(sender), is_detached }) = prost::Message::decode(frame) else { return false };
+        let Some(SenderState { state: sender, is_detached }) = sender else { return false };
         if cluster != own_cluster || sender == own {
             return false;
         }
@@ -113,14 +100,11 @@ impl Lineage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::{self, Body};
 
-    fn frame_at(index: u64, hash: u64) -> Bytes {
-        let (sender, frame) = (Lineage::default(), wire::encode_in(51, 1, 2, Body::ReplicaReply(Default::default())));
+    fn sender_at(index: u64, hash: u64) -> Option<SenderState> {
+        let sender = Lineage::default();
         sender.set_current(Some((51, StateHash { index, hash })));
-        let stamped = sender.stamp(frame.clone());
-        assert_eq!(wire::decode(stamped.clone()).unwrap(), wire::decode(frame).unwrap());
-        stamped
+        sender.sender_state()
     }
 
     #[test]
@@ -129,7 +113,7 @@ mod tests {
         own.set_current(Some((51, StateHash { index: 7, hash: 70 })));
         for contact in [Contact::Detached, Contact::Following, Contact::Current] {
             own.set_contact(contact);
-            assert_eq!(own.contradicts(51, &frame_at(8, 80)), contact == Contact::Current);
+            assert_eq!(own.contradicts(51, sender_at(8, 80)), contact == Contact::Current);
             own.fall_behind();
             assert!(own.is(if contact == Contact::Detached { contact } else { Contact::Following }));
         }
@@ -141,10 +125,10 @@ mod tests {
         own.history().record((51, 1), (7..=9).map(|index| StateHash { index, hash: index * 10 }));
         own.set_current(Some((51, StateHash { index: 9, hash: 90 })));
         for index in 6..=10 {
-            assert!(!own.contradicts(51, &frame_at(index, index * 10)));
-            assert_eq!(own.contradicts(51, &frame_at(index, 1)), (7..=9).contains(&index));
+            assert!(!own.contradicts(51, sender_at(index, index * 10)));
+            assert_eq!(own.contradicts(51, sender_at(index, 1)), (7..=9).contains(&index));
         }
         own.set_current(Some((87, StateHash { index: 20, hash: 2 })));
-        assert!(!own.contradicts(51, &frame_at(20, 1)) && !own.contradicts(87, &frame_at(9, 1)));
+        assert!(!own.contradicts(51, sender_at(20, 1)) && !own.contradicts(87, sender_at(9, 1)));
     }
 }

@@ -231,32 +231,18 @@ pub struct Stranger {
     pub restored: Option<Restored>,
 }
 
-/// Further envelope fields of a [`Stranger`] frame. They are appended to it, because the released types cannot gain fields. Older
-/// builds neither send nor read them.
-#[derive(Clone, PartialEq, prost::Message)]
+/// Which process sends its identity, and to which. Older builds leave it empty.
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Responder {
     /// The disk whose message is answered; 0 if unknown. Frames are routed by name, so a response to a copy reaches the original.
-    #[prost(fixed64, tag = "100")]
     pub(crate) to_disk: u64,
     /// The address that the responding process announces.
-    #[prost(string, tag = "101")]
     pub(crate) address: String,
     /// For a member that has moved: where the responder reaches each member, by number.
-    #[prost(btree_map = "uint32, string", tag = "102")]
     pub(crate) peers: BTreeMap<u32, String>,
 }
 
-impl Responder {
-    pub(crate) fn append_to(&self, frame: &[u8]) -> Bytes {
-        [frame, &prost::Message::encode_to_vec(self)].concat().into()
-    }
-
-    pub(crate) fn of(frame: &[u8]) -> Self {
-        prost::Message::decode(frame).unwrap_or_default()
-    }
-}
-
-/// The highest committed index that disks have acknowledged. Appended to a [`GroupMessage`] frame like a [`Responder`], and stored.
+/// The highest committed index that disks have acknowledged. It is sent with a [`GroupMessage`], and stored.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Acknowledgements {
     /// The cluster whose log the indexes refer to.
@@ -299,13 +285,8 @@ impl Acknowledgement {
 }
 
 impl Acknowledgements {
-    pub(crate) fn append_to(&self, frame: Bytes) -> Bytes {
-        let is_empty = self.disks.is_empty() && self.leader.is_none() && self.history.is_empty();
-        if is_empty { frame } else { [&frame[..], &prost::Message::encode_to_vec(self)].concat().into() }
-    }
-
-    pub(crate) fn of(frame: &[u8]) -> Self {
-        prost::Message::decode(frame).unwrap_or_default()
+    pub(crate) fn is_empty(&self) -> bool {
+        self.disks.is_empty() && self.leader.is_none() && self.history.is_empty()
     }
 
     /// Each node, disk and index, without invalid node ids.
@@ -525,30 +506,6 @@ mod tests {
             assert_eq!((read.cluster, read.from_disk, read.to_disk), (1, 2, 3));
             assert_eq!(read.into_message(NodeId(1), NodeId(2)), Some(message));
         }
-    }
-
-    #[test]
-    fn responder_fields_do_not_disturb_the_frame_that_carries_them() {
-        let plain = crate::wire::encode(0, 0, crate::wire::Body::Stranger(Stranger { disk: 9, ..Stranger::default() }));
-        let responder = Responder { to_disk: 7, address: "h:1".to_string(), peers: [(2, "h:2".to_string())].into() };
-        let frame = responder.append_to(&plain);
-        assert_eq!((Responder::of(&frame), Responder::of(&plain)), (responder, Responder::default()));
-        assert_eq!(crate::wire::decode(frame), crate::wire::decode(plain));
-    }
-
-    #[test]
-    fn acknowledgements_do_not_disturb_the_frame_that_carries_them() {
-        let plain = crate::wire::encode(0, 0, crate::wire::Body::Group(Box::default()));
-        let leader = Some(StateHash { index: 41, hash: 9 });
-        let sent = Acknowledgements {
-            cluster: 51,
-            disks: vec![Acknowledgement::new(NodeId(1), 7, 40)],
-            leader,
-            history: Vec::from_iter(leader),
-        };
-        let frame = sent.append_to(plain.clone());
-        assert_eq!((Acknowledgements::of(&frame), Acknowledgements::of(&plain)), (sent, Acknowledgements::default()));
-        assert_eq!(crate::wire::decode(frame), crate::wire::decode(plain));
     }
 
     #[test]

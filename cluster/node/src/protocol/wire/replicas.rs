@@ -8,8 +8,7 @@
 
 use bytes::Bytes;
 
-use super::cells::CellsCost;
-use super::messages::{Failure, Version};
+use super::messages::Version;
 
 /// Reads one row of a replica.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -78,48 +77,6 @@ pub struct ReplicaVoted {
     /// Whether its row counts as its vote in this epoch.
     #[prost(bool, tag = "3")]
     pub is_vote: bool,
-}
-
-/// Reads a page of rows from all partitions that the replica holds, in key order, including tombstones.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ReplicaScan {
-    /// The inclusive start key.
-    #[prost(bytes = "bytes", tag = "1")]
-    pub from: Bytes,
-    /// The exclusive end key; empty for no end.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub until: Bytes,
-    /// The maximum number of rows.
-    #[prost(uint32, tag = "3")]
-    pub limit: u32,
-    /// Makes this a health probe: the replica reads nothing and refuses, with a reason, if it cannot accept writes.
-    #[prost(bool, tag = "4")]
-    pub is_probe: bool,
-    /// The keyspace is linearizable: the reply lists the rows that do not count as votes.
-    #[prost(bool, tag = "5")]
-    pub is_agreed: bool,
-    /// Makes this an index scan, in index order. `from` and the keys in the reply are then index entries.
-    #[prost(message, optional, boxed, tag = "6")]
-    pub found_by: Option<Box<FoundBy>>,
-}
-
-/// A range of a secondary index.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct FoundBy {
-    /// The index number. From cluster version 3 on, the highest bit is a flag.
-    #[prost(fixed64, tag = "1")]
-    pub index: u64,
-    /// The inclusive start value, in order-preserving encoding (`documents/ordered.rs`).
-    #[prost(bytes = "vec", tag = "2")]
-    pub first: Vec<u8>,
-    /// The exclusive end value.
-    #[prost(bytes = "vec", tag = "3")]
-    pub behind: Vec<u8>,
-}
-
-impl FoundBy {
-    /// The flag that asks for a range in the order of whole values, instead of the order of index entries.
-    pub(crate) const IN_VALUE_ORDER: u64 = 1 << 63;
 }
 
 /// Reads a page of one partition for streaming, including tombstones.
@@ -232,44 +189,6 @@ pub struct ReplicaSettle {
     /// All replicas have durably received every row below this hybrid time.
     #[prost(fixed64, tag = "3")]
     pub closed: u64,
-}
-
-/// A replica's answer.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ReplicaReply {
-    /// Set when the replica refused; then nothing else is.
-    #[prost(message, optional, tag = "1")]
-    pub refused: Option<Failure>,
-    /// Get: the row, when there is one.
-    #[prost(bytes = "bytes", optional, tag = "2")]
-    pub row: Option<Bytes>,
-    /// Put: the version that the replica holds now. Probe: `time` is its unguarded wall clock, in microseconds since 1970.
-    #[prost(message, optional, tag = "3")]
-    pub version: Option<Version>,
-    /// Scan: rows in key order.
-    #[prost(message, repeated, tag = "4")]
-    pub rows: Vec<ReplicaRow>,
-    /// Scan: every row before this key is in the page; empty when the page reaches the end.
-    #[prost(bytes = "bytes", tag = "5")]
-    pub complete_until: Bytes,
-    /// The replica's guarded time when it replied, in microseconds since 1970.
-    #[prost(fixed64, tag = "6")]
-    pub wall_micros: u64,
-    /// The replica's epoch, if it rejected the request for having an older one.
-    #[prost(uint64, tag = "7")]
-    pub newer_epoch: u64,
-    /// Compare, missing, heal and hints: the result.
-    #[prost(message, optional, boxed, tag = "8")]
-    pub compared: Option<Box<ReplicaCompared>>,
-    /// Vote: the result.
-    #[prost(message, optional, boxed, tag = "9")]
-    pub voted: Option<Box<ReplicaVoted>>,
-    /// Scan: the positions of rows that do not count as votes.
-    #[prost(uint32, repeated, tag = "10")]
-    pub undecided: Vec<u32>,
-    /// Cells: the read cost.
-    #[prost(message, optional, boxed, tag = "15")]
-    pub cells_cost: Option<Box<CellsCost>>,
 }
 
 /// A row of a replica's page.

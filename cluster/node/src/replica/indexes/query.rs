@@ -15,10 +15,10 @@ use engine::{ScanLimits, Snapshot};
 
 use super::{Stage, prefix};
 use crate::documents::{Query, key_of};
+use crate::message::IndexRange;
 use crate::replica::scan::{Merged, ReplicaPage};
 use crate::replica::{Refusal, Replica, engine_key};
 use crate::versioning::ReadRow;
-use crate::wire::FoundBy;
 
 /// The summaries and displaced documents that one page may read, in bytes.
 const EXAMINED_BYTES_MAX: usize = 256 << 20;
@@ -36,7 +36,12 @@ struct Search<'a> {
 
 impl<W: World> Replica<W> {
     /// Up to `limit` documents that this index finds, from the position `from` on.
-    pub(crate) async fn scan_index(&self, by: FoundBy, from: &Bytes, limit: usize) -> Result<ReplicaPage, Refusal> {
+    pub(crate) async fn scan_index(
+        &self,
+        range: IndexRange,
+        from: &Bytes,
+        limit: usize,
+    ) -> Result<ReplicaPage, Refusal> {
         self.check_page(limit)?;
         let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
         // Use the same snapshot: an index is incomplete before it is built and after it is dropped.
@@ -46,9 +51,9 @@ impl<W: World> Replica<W> {
                 "the index is still being built on this replica; try again later, or lower the consistency level",
             )
         };
-        let (id, in_value_order) = (by.index & !FoundBy::IN_VALUE_ORDER, by.index & FoundBy::IN_VALUE_ORDER != 0);
+        let IndexRange { id, bounds, in_value_order } = range;
         let index = catalogue.indexes.into_iter().find(|index| index.id == id && index.stage == Stage::Built);
-        let query = Query::of(index.ok_or_else(not_yet)?.on, (by.first, by.behind)).in_value_order(in_value_order);
+        let query = Query::of(index.ok_or_else(not_yet)?.on, bounds).in_value_order(in_value_order);
         self.index_usage.note_page(id);
         let page_bytes = self.page_bytes();
         let (limits, found) = (ScanLimits { entries: limit, bytes: page_bytes }, Merged::new(limit, page_bytes));

@@ -15,12 +15,12 @@ use engine::world::Clock;
 
 use super::{PAUSE, Round};
 use crate::coordinator::Coordinator;
-use crate::outcome::Error;
-use crate::replica::{INVENTORY, Refusal, range_of};
+use crate::message::{ReplicaReply, ReplicaRequest};
+use crate::replica::{Refusal, range_of};
 use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::transfer::{Cursor, SetId, Setback};
-use crate::wire::{Body, ReplicaFill, ReplicaReply};
+use crate::wire::ReplicaFill;
 use crate::world::{ClusterWorld, NodeId};
 
 /// Replica sets that are read from one source at a time.
@@ -93,7 +93,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
         }
         let (mut ranges, mut from) = (BTreeSet::new(), Bytes::new());
         loop {
-            let ask = Body::ReplicaFill(ReplicaFill { partition: INVENTORY, from });
+            let ask = ReplicaRequest::Inventory { from };
             let reply = self.round.coordinator.ask_one(self.source, &ask, TIMEOUT_MIN).await.ok_or(Setback::Silent)?;
             if reply.refused.is_some() {
                 return Ok(None);
@@ -201,13 +201,13 @@ impl<W: ClusterWorld> Stream<'_, W> {
         from: Bytes,
     ) -> Result<ReplicaReply, Setback> {
         let (clock, timeout) = (self.round.context.world.clock(), self.timeouts.of(self.source));
-        let (began, ask) = (clock.now(), Body::ReplicaFill(ReplicaFill { partition: u32::from(partition.0), from }));
+        let (began, ask) = (clock.now(), ReplicaRequest::Fill(ReplicaFill { partition: u32::from(partition.0), from }));
         let Some(mut reply) = coordinator.ask_one(self.source, &ask, timeout).await else {
             self.timeouts.set(self.source, timeout * 2);
             return Err(Setback::Silent);
         };
         if let Some(refused) = reply.refused.take() {
-            return Err(Setback::Refused(Error::from_wire(refused).message));
+            return Err(Setback::Refused(refused.message));
         }
         self.timeouts.set(self.source, (clock.now().saturating_since(began) * 4).max(timeout * 3 / 4));
         Ok(reply)

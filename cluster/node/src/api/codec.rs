@@ -1,0 +1,198 @@
+//! Puts requests and replies on the wire, and generates the types of the table in `mod.rs`.
+//!
+//! A reply has the encoding of its request. A client sends the released encoding if there is one, because the node may be older.
+
+use bytes::Bytes;
+
+use super::{Kind, Reply, Request, Rpc};
+use crate::compat::{replies, requests};
+use crate::message::{Call, EncodedReply, EncodedRequest, Return};
+use crate::outcome::{ConsistencyReport, Error, ErrorCode, Reported};
+
+/// The bytes of a typed request or reply. Every protobuf message is one.
+pub(crate) trait Payload: Sized {
+    fn into_bytes(self) -> Bytes;
+
+    /// `None` if the bytes are malformed.
+    fn from_bytes(bytes: Bytes) -> Option<Self>;
+}
+
+impl<M: prost::Message + Default> Payload for M {
+    fn into_bytes(self) -> Bytes {
+        self.encode_to_vec().into()
+    }
+
+    fn from_bytes(bytes: Bytes) -> Option<Self> {
+        Self::decode(bytes).ok()
+    }
+}
+
+macro_rules! table {
+    ($($name:ident: $request:ty => $reply:ty $(, tag $tag:literal)?;)*) => {
+        /// Any request.
+        pub(crate) enum Request {
+            $($name($request),)*
+        }
+
+        /// The reply to the request of the same name.
+        pub(crate) enum Reply {
+            $($name($reply),)*
+        }
+
+        /// The type of a request.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub(crate) enum Kind {
+            $($name,)*
+        }
+
+        $(
+            impl From<$request> for Request {
+                fn from(request: $request) -> Self {
+                    Self::$name(request)
+                }
+            }
+
+            impl Rpc for $request {
+                type Reply = $reply;
+
+                const KIND: Kind = Kind::$name;
+
+                fn into_reply(reply: $reply) -> Reply {
+                    Reply::$name(reply)
+                }
+
+                fn from_reply(reply: Reply) -> Result<$reply, Error> {
+                    if let Reply::$name(reply) = reply { Ok(reply) } else { Err(malformed()) }
+                }
+            }
+        )*
+
+        #[deny(unreachable_patterns, reason = "two requests with one tag")]
+        impl Request {
+            /// Its tag and payload; the request itself if it has no tag.
+            fn into_payload(self) -> Result<(u32, bytes::Bytes), Box<Self>> {
+                match self {
+                    $($(Self::$name(request) => Ok(($tag, Payload::into_bytes(request))),)?)*
+                    other => Err(Box::new(other)),
+                }
+            }
+
+            /// `None` for an unknown tag, and `Some(None)` for a malformed payload.
+            fn from_payload(tag: u32, payload: bytes::Bytes) -> Option<Option<Self>> {
+                match tag {
+                    $($($tag => Some(Payload::from_bytes(payload).map(Self::$name)),)?)*
+                    _ => None,
+                }
+            }
+        }
+
+        impl Reply {
+            fn into_payload(self) -> Option<bytes::Bytes> {
+                match self {
+                    $($(Self::$name(reply) if $tag > 0 => Some(Payload::into_bytes(reply)),)?)*
+                    _ => None,
+                }
+            }
+
+            fn from_payload(kind: Kind, payload: bytes::Bytes) -> Option<Self> {
+                match kind {
+                    $($(Kind::$name if $tag > 0 => Payload::from_bytes(payload).map(Self::$name),)?)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+pub(super) use table;
+
+/// How a request and its reply are encoded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Encoding {
+    Typed,
+    Released,
+}
+
+impl EncodedRequest {
+    pub(crate) fn encoding(&self) -> Encoding {
+        if matches!(self, Self::Typed(_)) { Encoding::Typed } else { Encoding::Released }
+    }
+}
+
+impl Request {
+    /// Uses the other encoding if the request lacks the preferred one. Requests that have a timeout field of their own ignore
+    /// `timeout_micros`.
+    pub(crate) fn encode(self, preferred: Encoding, timeout_micros: u64) -> EncodedRequest {
+        let typed = |request: Self| {
+            let call = |(tag, payload)| EncodedRequest::Typed(Box::new(Call { tag, timeout_micros, payload }));
+            request.into_payload().map(call)
+        };
+        let released = |request| requests::encode(request, timeout_micros).map(EncodedRequest::Released);
+        let encoded = match preferred {
+            Encoding::Typed => typed(self).or_else(|request| released(*request)),
+            Encoding::Released => released(self).or_else(|request| typed(*request)),
+        };
+        encoded.ok().expect("a request without a released encoding has a tag")
+    }
+
+    /// Returns the request and the timeout that it asks for, in microseconds.
+    pub(crate) fn decode(encoded: EncodedRequest) -> Result<(Self, u64), Error> {
+        match encoded {
+            EncodedRequest::Released(body) => requests::decode(body),
+            EncodedRequest::Typed(call) => {
+                let request = Self::from_payload(call.tag, call.payload).ok_or_else(unknown_request)?;
+                Ok((request.ok_or_else(|| Error::invalid_request("malformed request"))?, call.timeout_micros))
+            }
+        }
+    }
+}
+
+impl Reported<Reply> {
+    pub(crate) fn encode(self, encoding: Encoding) -> EncodedReply {
+        let report = self.report.map(|report| report.to_wire());
+        match encoding {
+            Encoding::Released => EncodedReply::Released(replies::encode(self.result, report)),
+            Encoding::Typed => {
+                let payload = self.result.and_then(|reply| reply.into_payload().ok_or_else(malformed));
+                EncodedReply::Typed(Box::new(Return::new(payload, report)))
+            }
+        }
+    }
+
+    /// Decodes the reply to a request of this kind, which was sent in this encoding.
+    pub(crate) fn decode(kind: Kind, sent: Encoding, encoded: EncodedReply) -> Self {
+        let (report, result) = match encoded {
+            EncodedReply::Released(mut reply) => (reply.report.take(), replies::decode(kind, reply)),
+            EncodedReply::Typed(mut returned) => {
+                let report = returned.report.take();
+                let result =
+                    returned.into_result().and_then(|payload| Reply::from_payload(kind, payload).ok_or_else(malformed));
+                return Self { result, report: report.as_ref().and_then(ConsistencyReport::from_wire) };
+            }
+        };
+        // Only a node that predates typed requests answers one in the released encoding.
+        let is_unknown = |error: &Error| sent == Encoding::Typed && error.code == ErrorCode::InvalidRequest;
+        let result = result.map_err(|error| if is_unknown(&error) { unknown_request() } else { error });
+        Self { result, report: report.as_ref().and_then(ConsistencyReport::from_wire) }
+    }
+
+    /// The reply as the type that its request names.
+    pub(crate) fn of<R: Rpc>(self) -> Reported<R::Reply> {
+        self.and_then(R::from_reply)
+    }
+}
+
+fn unknown_request() -> Error {
+    Error::not_applied(ErrorCode::UpgradeRequired, "the node does not know this type of request; upgrade it")
+}
+
+/// The error for a reply that lacks the fields of its request type.
+pub(crate) fn malformed() -> Error {
+    Error::unknown(
+        ErrorCode::Internal,
+        "malformed reply from the node; check that the client and node versions are compatible",
+    )
+}
+
+#[cfg(test)]
+#[path = "codec_tests.rs"]
+mod tests;
