@@ -129,7 +129,7 @@ impl<W: ClusterWorld> Node<W> {
             ownership::join_group(&node.context().db(), config.node).await?;
         }
         if group.view().status.cluster == 0 {
-            group.found_by_file(bootstrap::nodes_of(config, zones));
+            group.bootstrap_from(bootstrap::nodes_of(config, zones));
         }
         Ok(node)
     }

@@ -1,6 +1,7 @@
 //! A new public type can gain fields and variants: it has a private field, is `#[non_exhaustive]`, or is hidden from the documentation.
 //!
-//! A released type is recognized by its shape, which is its name with those of its fields or variants. So it may move to any file.
+//! A released type is recognized by its shape, which is its name with those of its fields or variants. So it may move to any file,
+//! and take a new name if it is re-exported under the former one.
 
 use std::collections::BTreeSet;
 
@@ -18,13 +19,18 @@ pub(crate) fn new_exhaustive_types(sources: &[Source], released: &str) -> Vec<Vi
     let parse = |source: &Source| syn::parse_file(&source.text).expect("the source parses");
     let files: Vec<_> = sources.iter().filter(is_library).map(|source| (source, parse(source))).collect();
     let hidden: Vec<String> = files.iter().flat_map(|(source, file)| hidden_modules(&source.path, file)).collect();
+    let is_released = |shape: &str| {
+        let (name, members) = shape.split_once(' ').unwrap_or((shape, ""));
+        released.contains(shape)
+            || former_names(sources, name).any(|former| released.contains(format!("{former} {members}").as_str()))
+    };
     let mut violations = Vec::new();
     for (source, file) in &files {
         let module = module_of(&source.path);
         if hidden.iter().any(|hidden| module.starts_with(hidden)) {
             continue;
         }
-        for shape in shapes(&file.items).into_iter().filter(|shape| !released.contains(shape.as_str())) {
+        for shape in shapes(&file.items).into_iter().filter(|shape| !is_released(shape)) {
             let name = shape.split(' ').next().unwrap_or_default();
             let declares =
                 |line: &str| ["struct", "enum"].iter().any(|kind| line.contains(&format!("pub {kind} {name}")));
@@ -37,6 +43,13 @@ pub(crate) fn new_exhaustive_types(sources: &[Source], released: &str) -> Vec<Vi
         }
     }
     violations
+}
+
+/// The names under which a type is re-exported, as in `pub use Name as Former;`.
+fn former_names<'a>(sources: &'a [Source], name: &str) -> impl Iterator<Item = &'a str> {
+    let renamed = format!("{name} as ");
+    let lines = sources.iter().flat_map(|source| source.code.lines()).filter(|line| line.starts_with("pub use "));
+    lines.filter_map(move |line| line.split_once(&renamed)?.1.split([';', ',', '}']).next())
 }
 
 /// The folder of a file's submodules, with a final slash.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use serde_json::json;
-use stormglass_node::metadata::{GroupStatus, Member, Stranger};
+use stormglass_node::metadata::{GroupStatus, Member, PeerIdentity};
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::{Roster, describe_copy, members, status_of};
@@ -115,11 +115,11 @@ fn state(
     (node, cluster): (NodeId, u64),
     member: &Member,
     own: Option<&GroupStatus>,
-    stranger: Option<&Stranger>,
+    mismatch: Option<&PeerIdentity>,
 ) -> String {
-    match (own, stranger) {
-        (_, Some(stranger)) if ![0, cluster].contains(&stranger.cluster) => {
-            format!("belongs to cluster {:016x}", stranger.cluster)
+    match (own, mismatch) {
+        (_, Some(mismatch)) if ![0, cluster].contains(&mismatch.cluster) => {
+            format!("belongs to cluster {:016x}", mismatch.cluster)
         }
         (_, Some(_)) => {
             format!("{node} has a new disk; it is readmitted once a majority commits without the old one")

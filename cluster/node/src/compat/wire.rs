@@ -6,11 +6,14 @@ use prost::Message as _;
 
 use crate::wire::{
     BackupState, CellsCost, CellsPage, ClientBackup, ClientCells, ClientChange, ClientDelete, ClientGet, ClientHot,
-    ClientPut, ClientRepair, ClientScan, DocumentReply, Fact, GroupMessage, HotState, KeyValue, MalformedMessage,
-    MetadataAsk, MetadataReply, Presence, RepairState, ReplicaCells, ReplicaCompare, ReplicaCompared, ReplicaFill,
-    ReplicaGet, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaPut, ReplicaRow, ReplicaSettle, ReplicaUpdate,
-    ReplicaVote, ReplicaVoted, Report, SPEAK_VERSION, SiblingValues, Stranger, Version,
+    ClientPut, ClientRepair, ClientScan, DocumentReply, Fact, GroupMessage, HotState, IdentityReply, KeyValue,
+    MalformedMessage, MetadataAsk, MetadataReply, Presence, RepairState, ReplicaCells, ReplicaCompare, ReplicaCompared,
+    ReplicaFill, ReplicaGet, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaPut, ReplicaRow, ReplicaSettle,
+    ReplicaUpdate, ReplicaVote, ReplicaVoted, Report, SPEAK_VERSION, SiblingValues, Version,
 };
+
+/// The former name of [`IdentityReply`].
+pub use crate::wire::IdentityReply as Stranger;
 
 /// What every frame carries.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -112,7 +115,7 @@ pub enum Body {
     Group(Box<GroupMessage>),
     /// The reply of a node that received a metadata group message meant for another cluster or disk.
     #[prost(message, tag = "31")]
-    Stranger(Stranger),
+    Stranger(IdentityReply),
     /// Any node to the leader of the metadata group.
     #[prost(message, tag = "32")]
     MetadataAsk(MetadataAsk),

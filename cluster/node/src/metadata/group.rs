@@ -31,7 +31,7 @@ use super::command::{Request, Response};
 use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
-use super::member::{Ask, Event, NodesOfFile, Participant, Restored};
+use super::member::{Caller, ConfiguredNodes, Event, Participant};
 use super::records::{Answer, Founding, GroupStatus, Keyspace};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
@@ -122,26 +122,26 @@ impl<W: ClusterWorld> Group<W> {
     pub async fn start(world: W, node: NodeId, data: &Path, founding: Option<&Founding>) -> Result<Self, OpenError> {
         let (store, mut found) = Store::open(world.clone(), data).await?;
         let db = store.db().clone();
-        let (starts, is_restored) = (found.starts, found.restored.is_some());
+        let starts = found.starts;
+        let is_restored = found.restored.is_some();
         if is_restored {
             // A restored log may conflict with those of other members. The term and vote are safe to keep.
             found.stored = Stored { hard_state: found.stored.hard_state, ..Stored::default() };
         }
-        let restored = found.restored.map(|disk| Restored::new(node, disk, &found.metadata, found.applied));
-        let (identity, is_new, stored, state) = match (found.identity, founding) {
-            (Some(identity), _) => (identity, false, found.stored, (found.metadata, found.applied)),
-            (None, Some(founding)) => begin(node, founding)?,
+        let identity = match (found.identity, founding) {
+            (Some(identity), _) => identity,
+            (None, Some(founding)) => {
+                let identity;
+                (identity, found.stored, found.metadata, found.applied) = begin(node, founding)?;
+                identity
+            }
             (None, None) => {
-                let disk = world.rng("disk").next_u64().max(1);
-                (Identity { cluster: 0, disk }, true, found.stored, (found.metadata, 0))
+                found.applied = 0;
+                Identity { cluster: 0, disk: world.rng("disk").next_u64().max(1) }
             }
         };
-        let mut participant = Participant::new(world.clone(), node, (identity, is_new), stored, state, store);
-        participant.remember_address(found.listened);
-        participant.remember_acknowledgements(&found.acknowledged);
-        participant.remember_history(found.history);
-        restored.into_iter().for_each(|restored| participant.was_restored(restored));
-        participant.keep_founding().await?;
+        let mut participant = Participant::new(world.clone(), node, identity, found, store);
+        participant.persist_identity().await?;
         let (inbox, events) = mpsc::channel(INBOX_EVENTS_MAX);
         let view = ArcSwap::from_pointee(view(&participant));
         let placement = participant.placement().unwrap_or_else(Placement::nowhere);
@@ -169,13 +169,13 @@ impl<W: ClusterWorld> Group<W> {
             rollback_bell: Notify::new(),
             matches_leader: AtomicBool::new(false),
             match_bell: Notify::new(),
-            lineage: participant.lineage.clone(),
+            lineage: participant.lineage().clone(),
             starts: AtomicU64::new(starts),
             is_restored,
             has_disk_failed: AtomicBool::new(false),
             is_advertised: AtomicBool::new(false),
         });
-        participant.publish();
+        participant.publish_lineage();
         drop(world.tasks().spawn("metadata group", task::run(shared.clone(), participant, events)));
         Ok(Self { shared })
     }
@@ -324,7 +324,7 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Persists all metadata committed so far, before a backup copies the disk. If no quorum answers in time, persists what this
     /// node has applied.
-    pub(crate) async fn keep_agreed(&self, patience: Duration) {
+    pub(crate) async fn persist_committed(&self, patience: Duration) {
         let clock = self.shared.world.clock();
         let deadline = clock.now() + patience;
         let request = Request::Read { prefix: "cluster".to_string(), after: String::new(), stale: false };
@@ -334,7 +334,7 @@ impl<W: ClusterWorld> Group<W> {
             }
         }
         let (done, written) = oneshot::channel();
-        if self.shared.inbox.send(Event::Keep(done)).await.is_ok() {
+        if self.shared.inbox.send(Event::Persist(done)).await.is_ok() {
             // A member that has stopped writes nothing more.
             let _ = written.await;
         }
@@ -360,18 +360,18 @@ impl<W: ClusterWorld> Group<W> {
     }
 
     /// Delivers the identity that a node returned for a probe or a misaddressed message.
-    pub fn meet(&self, from: NodeId, stranger: wire::Stranger) {
-        self.meet_responder(from, stranger, wire::Responder::default());
+    pub fn meet(&self, from: NodeId, identity: wire::IdentityReply) {
+        self.meet_responder(from, identity, wire::Responder::default());
     }
 
-    pub(crate) fn meet_responder(&self, from: NodeId, stranger: wire::Stranger, responder: wire::Responder) {
-        let _ = self.shared.inbox.try_send(Event::Stranger(from, stranger, responder));
+    pub(crate) fn meet_responder(&self, from: NodeId, identity: wire::IdentityReply, responder: wire::Responder) {
+        let _ = self.shared.inbox.try_send(Event::Identity(from, identity, responder));
     }
 
     /// Bootstraps a cluster from these nodes once all are reachable, unless one already belongs to a cluster.
-    pub(crate) fn found_by_file(&self, file: NodesOfFile) {
+    pub(crate) fn bootstrap_from(&self, file: ConfiguredNodes) {
         self.shared.has_file.store(true, Ordering::Release);
-        let _ = self.shared.inbox.try_send(Event::File(file));
+        let _ = self.shared.inbox.try_send(Event::Bootstrap(file));
     }
 
     /// Supplies the addresses from the configuration file, including this node's own.
@@ -488,8 +488,8 @@ impl<W: ClusterWorld> Group<W> {
             return Response::Done(Answer::Status(Box::new(self.view().status.clone())));
         }
         let (reply, answer) = oneshot::channel();
-        let ask = Ask { request, client, sequence, since, reply };
-        if self.shared.inbox.try_send(Event::Ask(Box::new(ask))).is_err() {
+        let caller = Caller { client, sequence, since, reply };
+        if self.shared.inbox.try_send(Event::Request(Box::new(request), caller)).is_err() {
             let stopped = self.view().status.stopped.clone();
             return Response::NotStarted(Error::of_reason(
                 stopped.as_deref().unwrap_or("the metadata request queue is full"),
@@ -532,11 +532,11 @@ impl<W: ClusterWorld> Shared<W> {
     }
 }
 
-/// The initial on-disk state of a bootstrap member.
+/// The initial on-disk state of a bootstrap member, with its applied index.
 pub(super) fn begin(
     node: NodeId,
     founding: &Founding,
-) -> Result<(Identity, bool, Stored, (Metadata, u64)), super::table::Unreadable> {
+) -> Result<(Identity, Stored, Metadata, u64), super::table::Unreadable> {
     let metadata = Metadata::found(founding).map_err(|error| super::table::Unreadable {
         name: "bootstrap record".to_string(),
         reason: error.to_string(),
@@ -547,7 +547,7 @@ pub(super) fn begin(
     // Entry 1 represents the bootstrap state, so members that join later must receive it as a snapshot.
     let snapshot = Snapshot { index: 1, term: 1, membership, data: metadata.encode() };
     let stored = Stored { hard_state: HardState { term: 1, vote: None }, snapshot, entries: Vec::new() };
-    Ok((Identity { cluster: founding.cluster, disk }, true, stored, (metadata, 1)))
+    Ok((Identity { cluster: founding.cluster, disk }, stored, metadata, 1))
 }
 
 fn view<W: ClusterWorld>(participant: &Participant<W>) -> View {

@@ -1,4 +1,4 @@
-//! One member of the metadata Raft group: it drives the Raft machine, its storage and the replicated metadata.
+//! One member of the metadata Raft group: it passes each event to the job that it concerns, and then performs the resulting work.
 //!
 //! ```text
 //!   inbox ─▶ batch of queued events ─▶ machine ─▶ messages ─▶ one write, one sync ─▶ replies ─▶ apply ─▶ client responses
@@ -6,53 +6,59 @@
 //!                                         ╰──────── persisted ───────╯
 //! ```
 //!
-//! A reply is sent only once the state that it promises is durable, and an entry is applied only once it is durable locally.
 //! Messages are still processed while a write is in flight. Their changes go into the next write, as do the applied documents and
-//! the applied index.
+//! the applied index. `effects.rs` performs the work, and `transitions.rs` replaces the log. Every other file has one job and its state.
 
 mod addresses;
 mod bootstrap;
-mod disk;
+mod contacts;
+mod effects;
 mod forks;
+mod leadership;
+mod local;
+mod preconditions;
 mod recovery;
 mod rejoin;
 mod requests;
 mod restored;
 mod rollback;
 mod routes;
-mod strangers;
+mod transitions;
+mod writer;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Rng};
+use engine::world::Clock;
 use tokio::sync::oneshot;
 
 use self::addresses::Addresses;
-use self::bootstrap::ByFile;
-pub(crate) use self::bootstrap::NodesOfFile;
-use self::disk::Writing;
+use self::bootstrap::Bootstrap;
+pub(crate) use self::bootstrap::ConfiguredNodes;
+use self::contacts::Contacts;
+use self::forks::Forks;
+use self::leadership::Leadership;
+use self::local::Local;
 use self::rejoin::Successors;
-use self::requests::refused;
-pub(super) use self::restored::Restored;
-use super::acknowledged::Acknowledged;
+pub(super) use self::requests::Caller;
+use self::requests::{Requests, read_page, transfer_leadership};
+use self::restored::Restored;
+use self::rollback::Rollbacks;
+use self::transitions::Pending;
+use self::writer::Writer;
 use super::command::{Command, Request, Response};
-use super::comparison::Comparison;
-use super::records::{Answer, Founding, Member, Stranger};
-use super::state::{Diverged, Metadata, Rejection};
-use super::store::{Identity, Store};
-use super::voters::next_membership;
-use crate::Feature;
-use crate::compat::metadata::decode_entry;
-use crate::message::{Header, Message};
+use super::records::{Answer, GroupStatus, Member, PeerIdentity};
+use super::state::{Diverged, Metadata};
+use super::store::{Found, Identity, Store};
+use crate::message::Message;
 use crate::outcome::{Error, ErrorCode};
-use crate::raft::{Body, Machine, Outputs, Settings, Stored};
+use crate::raft::{Machine, Outputs, Settings};
 use crate::ring::Placement;
 use crate::rpc::Lineage;
-use crate::wire::{self, GroupMessage, SPEAK_VERSION, Said, StateHash};
-use crate::world::{ClusterWorld, Network, NodeId, Peer};
+use crate::wire::{Acknowledgements, GroupMessage, IdentityReply, Responder, SPEAK_VERSION};
+use crate::world::{ClusterWorld, NodeId};
 
 /// The Raft tick interval. An election starts after 10 to 20 ticks without a leader.
 pub(super) const TICK: Duration = Duration::from_millis(100);
@@ -63,45 +69,25 @@ const LOG_ENTRIES_MAX: u64 = 8_192;
 /// Number of entries between comparisons of the members' state hashes.
 const COMPARED_EVERY: u64 = 1_024;
 
-const FORGOTTEN: &str =
-    "the request is too old to deduplicate and may already have been applied; check the current state before retrying";
-
 /// An input to the member.
 pub(super) enum Event {
     /// A message from another member.
-    Message(NodeId, Box<GroupMessage>, wire::Acknowledgements),
+    Message(NodeId, Box<GroupMessage>, Acknowledgements),
     /// A node's identity, returned for a probe or a misaddressed message.
-    Stranger(NodeId, wire::Stranger, wire::Responder),
+    Identity(NodeId, IdentityReply, Responder),
     /// This disk is a stale copy: discard its state and return a new disk id.
-    BeginAnew(oneshot::Sender<u64>),
+    ResetDisk(oneshot::Sender<u64>),
     /// The cluster's members, from the configuration file.
-    File(NodesOfFile),
+    Bootstrap(ConfiguredNodes),
     /// The addresses from the configuration file, including this node's own.
     Addresses(BTreeMap<NodeId, String>),
     /// This node's configured address is one that its peers can reach.
     Advertise,
-    /// A metadata request.
-    Ask(Box<Ask>),
-    /// Persist all applied state, before a backup copies the disk.
-    Keep(oneshot::Sender<()>),
+    Request(Box<Request>, Caller),
+    /// Persist all applied state, before a backup copies the disk: a restored node discards its log.
+    Persist(oneshot::Sender<()>),
     /// Shut down.
     Close(oneshot::Sender<Result<(), engine::Error>>),
-}
-
-/// A request and its reply channel.
-pub(super) struct Ask {
-    pub(super) request: Request,
-    pub(super) client: u64,
-    pub(super) sequence: u64,
-    pub(super) since: u64,
-    pub(super) reply: oneshot::Sender<Response>,
-}
-
-/// A read that is waiting for its read index to be confirmed or applied.
-struct Read {
-    prefix: String,
-    after: String,
-    reply: oneshot::Sender<Response>,
 }
 
 /// Why a member has stopped.
@@ -124,456 +110,299 @@ impl Stopped {
 
 /// A member of the metadata group. See the module docs.
 pub(super) struct Participant<W: ClusterWorld> {
-    world: W,
-    node: NodeId,
-    identity: Identity,
-    /// Whether the identity is still to be written.
-    is_new: bool,
-    machine: Machine,
-    store: Store<W>,
-    /// The write in flight.
-    writing: Option<Writing>,
-    metadata: Metadata,
-    members: BTreeMap<NodeId, Member>,
-    applied: u64,
-    /// The last index at which this node, as leader, proposed a state comparison.
-    compared: u64,
-    pub(super) lineage: Arc<Lineage>,
-    outputs: Outputs,
-    /// Changes to be proposed together.
-    proposals: Vec<(Bytes, oneshot::Sender<Response>)>,
-    /// Proposed changes by log index, with the entry's term and the reply channel.
-    proposed: BTreeMap<u64, (u64, oneshot::Sender<Response>)>,
-    reads: BTreeMap<u64, Read>,
-    reads_begun: u64,
-    /// The index that must be applied before this leader proposes another change of its own.
-    asked: u64,
-    /// The reported identity of members whose disk differs from the recorded one.
-    strangers: BTreeMap<NodeId, Stranger>,
-    /// When each node was last heard from, and the disk of its last request, which responses are addressed to.
-    heard: BTreeMap<NodeId, (Instant, u64)>,
-    /// Whether an applied change must be persisted at once, because the node depends on it.
-    is_urgent: bool,
-    /// The last leader heard from, and when. `is_called` is set by a leadership transfer to this node.
-    led_by: Option<(NodeId, Instant)>,
-    began: Instant,
-    is_called: bool,
-    /// While this node leads: when and why it was elected.
-    elected: Option<String>,
-    /// A pending bootstrap request.
-    founding: Option<(Founding, oneshot::Sender<Response>)>,
-    /// A pending request to recover from quorum loss.
-    recovering: Option<oneshot::Sender<Response>>,
-    /// Requests that have changed the cluster id. Their callers read it next, so the reply waits until the status is published.
-    pub(super) awaiting_view: Vec<oneshot::Sender<Response>>,
-    successors: Successors,
-    acknowledged: Acknowledged,
-    /// Whether this disk has lost log entries that it acknowledged.
-    pub(super) is_rolled_back: bool,
-    comparison: Comparison,
-    /// A pending request to reset this disk, which is a stale copy.
-    beginning_anew: Option<oneshot::Sender<u64>>,
-    /// Callers waiting for all applied state to be persisted.
-    copying: Vec<oneshot::Sender<()>>,
+    local: Local<W>,
+    writer: Writer<W>,
+    requests: Requests,
+    contacts: Contacts,
+    leadership: Leadership,
     addresses: Addresses,
-    /// State of a node restored from a backup, until it rejoins a cluster.
+    bootstrap: Bootstrap,
+    /// Until a node that was restored from a backup belongs to a cluster again.
     restored: Option<Restored>,
-    /// State of a bootstrap from the configuration file, until there is a cluster.
-    by_file: Option<ByFile>,
-    /// The encoded bootstrap record, for the other nodes in the file. Empty unless this process bootstrapped from the file.
-    founded: Bytes,
-    rng: Rng,
-    settings: Settings,
-    /// Number of entries after the snapshot that triggers a new one.
-    log_entries_max: u64,
-    /// Number of entries between comparisons of the members' state hashes.
-    compared_every: u64,
+    successors: Successors,
+    rollbacks: Rollbacks,
+    forks: Forks,
+    pending: Pending,
+    /// See [`Event::Persist`].
+    awaiting_persistence: Vec<oneshot::Sender<()>>,
 }
 
 impl<W: ClusterWorld> Participant<W> {
-    pub(super) fn new(
-        world: W,
-        node: NodeId,
-        (identity, is_new): (Identity, bool),
-        stored: Stored,
-        (metadata, applied): (Metadata, u64),
-        store: Store<W>,
-    ) -> Self {
+    /// `found` is what the store holds, or what a bootstrap puts there. `identity` is written first if `found` has none.
+    pub(super) fn new(world: W, node: NodeId, identity: Identity, found: Found, store: Store<W>) -> Self {
         let rng = world.rng("elections");
         // Both normally take thousands of changes. The site is evaluated once per process, so an active site always fires.
         let is_hasty =
             world.buggify().fires_one_in(1, "the metadata's log is cut early, and its states often compared");
-        let (log_entries_max, compared_every) = if is_hasty { (8, 8) } else { (LOG_ENTRIES_MAX, COMPARED_EVERY) };
         let mut settings = Settings::default();
         if is_hasty {
             settings.piece_bytes = 512;
         }
-        let began = world.clock().now();
-        let mut participant = Self {
+        let contacts = Contacts::new(world.clock().now());
+        let restored = found.restored.map(|disk| Restored::new(node, disk, &found.metadata, found.applied));
+        let local = Local {
             world,
             node,
             identity,
-            is_new,
-            machine: Machine::new(node, settings, stored),
-            store,
-            writing: None,
-            metadata,
-            members: BTreeMap::new(),
-            applied,
-            compared: 0,
-            lineage: Arc::default(),
+            is_identity_unsaved: found.identity.is_none(),
+            machine: Machine::new(node, settings, found.stored),
             outputs: Outputs::default(),
-            proposals: Vec::new(),
-            proposed: BTreeMap::new(),
-            reads: BTreeMap::new(),
-            reads_begun: 0,
-            asked: 0,
-            strangers: BTreeMap::new(),
-            heard: BTreeMap::new(),
-            is_urgent: false,
-            led_by: None,
-            began,
-            is_called: false,
-            elected: None,
             settings,
-            log_entries_max,
-            compared_every,
-            founding: None,
-            recovering: None,
-            awaiting_view: Vec::new(),
-            successors: Successors::default(),
-            acknowledged: Acknowledged::default(),
-            is_rolled_back: false,
-            comparison: Comparison::default(),
-            beginning_anew: None,
-            copying: Vec::new(),
-            addresses: Addresses::default(),
-            restored: None,
-            by_file: None,
-            founded: Bytes::new(),
+            metadata: found.metadata,
+            members: BTreeMap::new(),
+            applied: found.applied,
             rng,
         };
-        participant.meet_members();
+        let mut participant = Self {
+            writer: Writer::new(store, if is_hasty { 8 } else { LOG_ENTRIES_MAX }),
+            requests: Requests::default(),
+            contacts,
+            leadership: Leadership::new(if is_hasty { 8 } else { COMPARED_EVERY }),
+            addresses: Addresses::new(found.listened),
+            bootstrap: Bootstrap::default(),
+            restored,
+            successors: Successors::default(),
+            rollbacks: Rollbacks::new(&found.acknowledged),
+            forks: Forks::new(&local, found.history),
+            pending: Pending::default(),
+            awaiting_persistence: Vec::new(),
+            local,
+        };
+        participant.reload_members();
         participant
     }
 
-    pub(super) fn metadata(&self) -> &Metadata {
-        &self.metadata
-    }
-
-    /// The placement, once the metadata records this disk. Before that, the node would mistake itself for its previous disk.
-    pub(super) fn placement(&self) -> Option<Placement> {
-        let is_other = |member: &Member| member.disk != 0 && member.disk != self.identity.disk;
-        let is_unknown = self.restored.is_some() || self.members.get(&self.node).is_some_and(is_other);
-        if is_unknown { None } else { self.metadata.placement() }
-    }
-
     /// Reloads the members from the metadata and passes their addresses to the network.
-    fn meet_members(&mut self) {
-        self.members = self.metadata.members();
-        self.reach_members();
+    fn reload_members(&mut self) {
+        self.local.members = self.local.metadata.members();
+        self.addresses.reach_members(&self.local);
+    }
+
+    /// Whether this member's metadata is about to be replaced by a leader's.
+    fn is_provisional(&self) -> bool {
+        self.rollbacks.is_rolled_back || self.restored.is_some() || self.successors.is_joining
     }
 
     /// Processes an event. `carry_out` performs the resulting work.
     pub(super) fn take(&mut self, event: Event) {
         match event {
             Event::Message(from, message, acknowledgements) => self.hear(from, *message, &acknowledgements),
-            // The response is for another process with this node's name.
-            Event::Stranger(_, _, responder) if ![0, self.identity.disk].contains(&responder.to_disk) => {}
-            Event::Stranger(from, wire::Stranger { cluster, disk, speaks, founding, restored }, responder) => {
-                let stranger = Stranger { cluster, disk, speaks };
-                self.hear_response(from, disk, responder);
-                match self.identity.cluster {
-                    _ if self.restored.is_some() => self.meet_restored(from, stranger, restored),
-                    0 => self.meet_of_file(from, stranger, &founding),
-                    _ => self.meet(from, stranger),
-                }
-            }
-            Event::BeginAnew(done) => self.beginning_anew = Some(done),
-            Event::File(file) => {
-                self.by_file = Some(ByFile::new(file));
+            Event::Identity(from, identity, responder) => self.hear_identity(from, identity, responder),
+            Event::ResetDisk(done) => self.pending.reset = Some(done),
+            Event::Bootstrap(nodes) => {
+                self.bootstrap.configure(nodes);
                 // A node that is alone in its file can bootstrap at once.
-                self.found_by_file();
+                self.pending.bootstrap_automatically(self.bootstrap.tick(&mut self.local));
             }
-            Event::Addresses(addresses) => self.read_file(addresses),
+            Event::Addresses(addresses) => self.addresses.configure(&self.local, addresses),
             Event::Advertise => self.addresses.advertise(),
-            Event::Ask(ask) => self.ask(*ask),
-            Event::Keep(done) => self.copying.push(done),
+            Event::Request(request, caller) => self.serve(*request, caller),
+            Event::Persist(done) => self.awaiting_persistence.push(done),
             Event::Close(_) => unreachable!("the group task handles `Close`"),
         }
     }
 
-    fn hear(&mut self, from: NodeId, message: GroupMessage, acknowledgements: &wire::Acknowledgements) {
-        if !self.hear_address(from, &message) {
+    fn hear(&mut self, from: NodeId, message: GroupMessage, acknowledgements: &Acknowledgements) {
+        let local = &mut self.local;
+        if !self.addresses.hear_sender(local, from, &message, self.restored.is_some()) {
             return;
         }
-        if message.follows != 0 && message.follows == self.identity.cluster {
-            self.hear_successor(from, &message);
-        }
-        let is_known = message.cluster == self.identity.cluster || self.identity.cluster == 0;
-        if message.to_disk != self.identity.disk || !is_known || message.said.is_none() {
-            // Tell the sender who is really here. Above all, a leader must learn that a disk it counts on is gone.
-            let Identity { cluster, disk } = self.identity;
-            let founding = if message.cluster == 0 { self.founded.clone() } else { Bytes::new() };
-            let restored = self.restored.as_ref().map(Restored::to_wire);
-            if let Some(own) = self.restored.as_mut().filter(|_| message.said.is_some()) {
-                own.hear_living(from);
+        if message.follows != 0 && message.follows == local.identity.cluster {
+            if self.restored.is_none() {
+                self.successors.hear(message.cluster, from, local.now());
+            } else if message.to_disk == local.identity.disk {
+                // It addresses the disk id that the restore chose, so it has met this node since.
+                local.identity.cluster = message.cluster;
+                local.is_identity_unsaved = true;
             }
-            let stranger = wire::Stranger { cluster, disk, speaks: SPEAK_VERSION, founding, restored };
-            let responder = self.responder(from, &message);
-            return self
-                .world
-                .network()
-                .send(Peer::Node(from), Message::Identity(stranger, responder).encode(Header::default()));
         }
-        if let Some(own) = &mut self.restored {
-            own.hear_living(from);
+        if let Some(restored) = self.restored.as_mut().filter(|_| message.said.is_some()) {
+            restored.hear_live_member(from);
         }
-        let now = self.world.clock().now();
-        if message.is_answer() {
-            // A response counts only if it comes from the disk that the request was sent to. Requests from an unknown disk are
-            // accepted, because this node's metadata may be stale.
-            if self.members.get(&from).is_some_and(|member| member.disk != message.from_disk) {
-                return;
-            }
-        } else {
-            self.heard.insert(from, (now, message.from_disk));
+        let is_known = message.cluster == local.identity.cluster || local.identity.cluster == 0;
+        if message.to_disk != local.identity.disk || !is_known || message.said.is_none() {
+            // Above all, a leader must learn that a disk it counts on is gone.
+            return self.send_identity(from, &message);
         }
-        let disk = self.heard.get(&from).map_or(message.from_disk, |(_, disk)| *disk);
-        self.heard.insert(from, (now, disk));
-        if self.identity.cluster == 0 {
+        // A response counts only if it comes from the disk that the request was sent to. Requests from an unknown disk are accepted,
+        // because this node's metadata may be stale.
+        if message.is_answer() && local.members.get(&from).is_some_and(|member| member.disk != message.from_disk) {
+            return;
+        }
+        self.contacts.hear(from, &message, local.now());
+        if local.identity.cluster == 0 {
             // A leader addressed this exact disk, so this node joins its cluster.
-            (self.identity.cluster, self.is_new) = (message.cluster, true);
+            local.identity.cluster = message.cluster;
+            local.is_identity_unsaved = true;
         }
-        match &message.said {
-            Some(Said::Append(_) | Said::Heartbeat(_) | Said::Piece(_)) => self.led_by = Some((from, now)),
-            Some(Said::Campaign(_)) => self.is_called = true,
-            _ => {}
-        }
-        self.hear_acknowledgements(acknowledgements);
-        let message = message.into_message(from, self.node);
-        if let Some(message) = message.and_then(|message| self.screen(message, acknowledgements)) {
-            let outputs = self.machine.receive(message);
-            self.outputs.and_then(outputs);
+        self.rollbacks.hear_acknowledgements(local, acknowledgements);
+        let Some(message) = message.into_message(from, local.node) else { return };
+        self.rollbacks.hear(local, &message);
+        let is_provisional = self.is_provisional();
+        self.forks.compare_with_leader(&self.local, &message, acknowledgements, is_provisional);
+        if let Some(message) = self.rollbacks.filter(message).filter(|_| self.forks.differs_at().is_none()) {
+            let outputs = self.local.machine.receive(message);
+            self.local.outputs.and_then(outputs);
         }
     }
 
-    /// Proposes a change on the leader's own behalf. Callers retry until it is applied, so the reply is discarded.
+    /// Tells the sender of a probe or a misaddressed message who is really here.
+    fn send_identity(&self, to: NodeId, message: &GroupMessage) {
+        let Identity { cluster, disk } = self.local.identity;
+        let founding = if message.cluster == 0 { self.bootstrap.record.clone() } else { Bytes::new() };
+        let restored = self.restored.as_ref().map(Restored::to_wire);
+        let identity = IdentityReply { cluster, disk, speaks: SPEAK_VERSION, founding, restored };
+        self.local.send(to, Message::Identity(identity, self.addresses.responder(&self.local, to, message)));
+    }
+
+    fn hear_identity(&mut self, from: NodeId, identity: IdentityReply, responder: Responder) {
+        if ![0, self.local.identity.disk].contains(&responder.to_disk) {
+            // The response is for another process with this node's name.
+            return;
+        }
+        let peer = PeerIdentity { cluster: identity.cluster, disk: identity.disk, speaks: identity.speaks };
+        self.addresses.hear_response(&self.local, from, peer.disk, responder, self.restored.is_some());
+        if let Some(restored) = &mut self.restored {
+            restored.hear_identity(from, self.local.now(), peer, identity.restored);
+        } else if self.local.identity.cluster == 0 {
+            self.pending.bootstrap_automatically(self.bootstrap.hear_identity(
+                &self.local,
+                from,
+                peer,
+                &identity.founding,
+            ));
+        } else if let Some(command) = self.leadership.hear_identity(&self.local, from, peer) {
+            self.propose_own(command);
+        }
+    }
+
+    fn serve(&mut self, request: Request, caller: Caller) {
+        let local = &mut self.local;
+        match request {
+            Request::Status => caller.respond(Response::Done(Answer::Status(Box::new(self.status())))),
+            Request::Bootstrap(founding) => self.pending.bootstrap = Some((founding, Some(caller.reply))),
+            Request::Rejoin { cluster } => self.pending.rejoin = Some((cluster, caller.reply)),
+            Request::Recover => self.pending.recovery = Some(caller.reply),
+            Request::Read { prefix, after, stale: true } => caller.respond(read_page(local, &prefix, &after)),
+            _ if !local.machine.is_leader() => {
+                caller.respond(Response::NotLeader { leader: local.machine.status().leader })
+            }
+            Request::Read { prefix, after, stale: false } => self.requests.begin_read(local, prefix, after, caller),
+            Request::Transfer { to } => caller.respond(transfer_leadership(local, to)),
+            Request::Change(command) => match preconditions::check(&command, local, &self.contacts, &self.addresses) {
+                Ok(()) => self.requests.queue(local, command, caller),
+                Err(error) => caller.respond(Response::NotStarted(error)),
+            },
+        }
+    }
+
+    /// Proposes a change on the leader's own behalf. It is proposed again until it is applied, so the reply is discarded.
     fn propose_own(&mut self, command: Command) {
         // A fresh client id avoids collisions with proposals from other leaders and earlier incarnations.
-        let (client, sequence) = (self.rng.next_u64(), 1);
-        let since = self.applied;
-        let (reply, _) = oneshot::channel();
-        self.ask(Ask { request: Request::Change(command), client, sequence, since, reply });
+        let client = self.local.rng.next_u64();
+        let caller = Caller { client, sequence: 1, since: self.local.applied, reply: oneshot::channel().0 };
+        self.serve(Request::Change(command), caller);
     }
 
     pub(super) fn tick(&mut self) {
-        self.found_by_file();
-        self.ask_restored();
-        self.look_for_members();
-        self.record_acknowledgements();
-        self.tick_comparison();
-        let outputs = self.machine.tick(&mut self.rng);
-        self.outputs.and_then(outputs);
-        if !self.machine.is_leader() {
-            return self.strangers.clear();
+        let local = &mut self.local;
+        self.pending.bootstrap_automatically(self.bootstrap.tick(local));
+        if self.restored.is_some() {
+            local.other_members().for_each(|node| local.probe_disk((node, 0), self.addresses.announced(local), 0));
         }
-        // Probe members that were never contacted or that reported a different disk.
-        for (node, member) in &self.members {
-            if *node != self.node && (member.disk == 0 || self.strangers.contains_key(node)) {
-                self.probe(*node, self.address(), self.metadata.follows());
-            }
-        }
-        let (members, cluster) = (&self.members, self.identity.cluster);
-        self.strangers.retain(|node, stranger| {
-            members.get(node).is_some_and(|member| (member.disk, cluster) != (stranger.disk, stranger.cluster))
-        });
-        let strangers = self.new_disks().map(|(node, _)| node).collect();
-        let is_silent = |node| self.is_silent(node);
-        if let Some(next) = next_membership(&self.members, &strangers, is_silent, &self.machine.status()) {
-            // If a change is in progress or the leader is new, retry on the next tick.
-            if let Ok(outputs) = self.machine.change(next) {
-                self.outputs.and_then(outputs);
-            }
-        }
-        self.take_back();
-        if self.has_heard_its_own()
-            && let Some(command) = self.metadata.next_step()
-        {
-            self.asked = self.machine.status().last_index + 1;
+        self.addresses.tick(local, &self.contacts);
+        self.rollbacks.tick(local);
+        self.forks.tick(local);
+        let outputs = local.machine.tick(&mut local.rng);
+        local.outputs.and_then(outputs);
+        let address = self.addresses.announced(local);
+        for command in self.leadership.tick(local, &self.contacts, &address) {
             self.propose_own(command);
         }
-        if !self.metadata.supports(Feature::ResultCodes) && self.has_heard_its_own() {
-            self.asked = self.machine.status().last_index + 1;
-            self.propose_own(Command::Rules { version: self.metadata.version() + 1 });
-        }
-        if self.applied >= self.compared + self.compared_every {
-            self.compared = self.applied;
-            self.propose_own(Command::Compare { index: self.applied, hash: self.metadata.hash() });
-        }
+    }
+}
+
+/// What the group's task publishes.
+impl<W: ClusterWorld> Participant<W> {
+    pub(super) fn metadata(&self) -> &Metadata {
+        &self.local.metadata
     }
 
-    /// Whether this leader's last proposal of its own was applied, or never entered the log.
-    fn has_heard_its_own(&self) -> bool {
-        self.applied >= self.asked.min(self.machine.status().last_index)
+    pub(super) fn lineage(&self) -> &Arc<Lineage> {
+        &self.forks.lineage
     }
 
-    /// Performs all work that results from the processed events.
-    ///
-    /// If `is_due`, applied state is persisted now instead of with the next write.
-    pub(super) async fn carry_out(&mut self, is_due: bool) -> Result<(), Stopped> {
-        if let Some(index) = self.comparison.differs_at {
-            return Err(Diverged::State { index }.into());
-        }
-        self.found().await?;
-        self.keep_address().await?;
-        self.recover().await?;
-        self.rejoin().await?;
-        self.go_on_restored().await?;
-        self.begin_anew().await?;
-        self.keep_applied().await?;
-        self.propose();
-        let messages = std::mem::take(&mut self.outputs.messages);
-        self.send(messages);
-        self.write_next(is_due)?;
-        self.apply_all()?;
-        if self.is_urgent {
-            self.write_next(is_due)?;
-        }
-        self.answer_reads();
-        self.note_election();
-        if !self.machine.is_leader() {
-            // The next leader may or may not keep these entries. Clients retry with the same sequence number.
-            for (_, (_, reply)) in std::mem::take(&mut self.proposed) {
-                let _ = reply.send(Response::Unknown("the metadata leader changed".to_string()));
-            }
-        }
-        Ok(())
+    /// The placement, once the metadata records this disk. Before that, the node would mistake itself for its previous disk.
+    pub(super) fn placement(&self) -> Option<Placement> {
+        let local = &self.local;
+        let is_other = |member: &Member| member.disk != 0 && member.disk != local.identity.disk;
+        let is_unknown = self.restored.is_some() || local.members.get(&local.node).is_some_and(is_other);
+        if is_unknown { None } else { local.metadata.placement() }
     }
 
-    fn propose(&mut self) {
-        if self.proposals.is_empty() {
-            return;
-        }
-        let (entries, replies): (Vec<Bytes>, Vec<_>) = std::mem::take(&mut self.proposals).into_iter().unzip();
-        match self.machine.propose(entries) {
-            Ok((first, outputs)) => {
-                self.outputs.and_then(outputs);
-                let term = self.machine.status().term;
-                self.proposed.extend((first..).zip(replies.into_iter().map(|reply| (term, reply))));
-            }
-            Err(refusal) => {
-                for reply in replies {
-                    let _ = reply.send(refused(refusal));
-                }
-            }
-        }
+    /// What a node without a cluster waits for, if it has a file or was restored.
+    pub(super) fn waits_for(&self) -> Option<String> {
+        let restored = self.restored.as_ref().map(|restored| restored.waits_for(&self.local));
+        restored.or_else(|| self.bootstrap.waits_for(&self.local))
     }
 
-    fn send(&self, messages: Vec<crate::raft::Message>) {
-        for message in messages {
-            let Identity { cluster, disk } = self.identity;
-            let mut body = GroupMessage::new(cluster, disk, 0, &message);
-            let to_disk = if body.is_answer() {
-                self.heard.get(&message.to).map(|(_, disk)| *disk)
-            } else {
-                self.members.get(&message.to).map(|member| member.disk)
-            };
-            // A member that was never contacted has no disk id to address.
-            let Some(to_disk) = to_disk.filter(|disk| *disk != 0) else { continue };
-            (body.to_disk, body.follows) = (to_disk, self.metadata.follows());
-            if !body.is_answer() {
-                body.address = self.address();
-            }
-            let raft = Message::Raft(Box::new(body), self.acknowledgements_for(&message, to_disk));
-            let header = Header::default().with_sender(self.sender_state(&message));
-            self.world.network().send(Peer::Node(message.to), raft.encode(header));
-        }
+    /// The current address and the recorded one, if the node has moved away from the recorded one.
+    pub(super) fn moved(&self) -> Option<(String, String)> {
+        self.addresses.moved(&self.local)
     }
 
-    /// Notes when and why this node became the leader.
-    fn note_election(&mut self) {
-        if !self.machine.is_leader() {
-            self.elected = None;
-        } else if self.elected.is_none() {
-            let (term, now) = (self.machine.status().term, self.world.clock().now());
-            let why = match self.led_by {
-                _ if std::mem::take(&mut self.is_called) => "leadership was transferred to it".to_string(),
-                Some((leader, at)) => {
-                    let silence =
-                        humantime::format_duration(Duration::from_millis(now.saturating_since(at).as_millis() as u64));
-                    format!("{leader} had been silent for {silence}")
-                }
-                None => "there was no known leader".to_string(),
-            };
-            let micros = self.world.clock().wall().micros;
-            let at =
-                humantime::format_rfc3339_seconds(std::time::SystemTime::UNIX_EPOCH + Duration::from_micros(micros));
-            self.elected = Some(format!("{} in term {term}, {at}, because {why}", self.node));
-        }
+    pub(super) fn outgoing_voters(&self) -> Vec<NodeId> {
+        self.local.machine.log().membership().0.outgoing.iter().copied().collect()
     }
 
-    /// Asks a member for its identity. `address` is this node's, or empty.
-    fn probe(&self, node: NodeId, address: String, follows: u64) {
-        let Identity { cluster, disk: from_disk } = self.identity;
-        let to_disk = self.members.get(&node).map_or(0, |member| member.disk);
-        let ask = GroupMessage { cluster, from_disk, to_disk, term: 0, address, follows, said: None };
-        self.world
-            .network()
-            .send(Peer::Node(node), Message::Raft(Box::new(ask), Default::default()).encode(Header::default()));
+    /// Whether the write in flight has taken long enough to block the member.
+    pub(super) fn is_stalled(&self) -> bool {
+        self.writer.is_stalled(self.local.now())
     }
 
-    /// Applies the entries that are committed and locally durable.
-    fn apply_all(&mut self) -> Result<(), Stopped> {
-        while self.applied < self.machine.applicable() {
-            let index = self.applied + 1;
-            let entry =
-                self.machine.log().entry(index).expect("a committed entry is in the log or the snapshot").clone();
-            if let Body::Command(command) = entry.body {
-                let proposal = decode_entry(&command, self.metadata.version())
-                    .map_err(|error| Diverged::Unreadable { index, reason: error.to_string() })?;
-                if let Command::Compare { index: at, hash } = &proposal.command
-                    && self.lineage.history().contradicts(self.identity.cluster, StateHash { index: *at, hash: *hash })
-                {
-                    return Err(Diverged::State { index: *at }.into());
-                }
-                let applied = self.metadata.apply_entry(index, &proposal);
-                if let Some((term, reply)) = self.proposed.remove(&index) {
-                    let _ = reply.send(match applied {
-                        _ if term != entry.term => {
-                            Response::Unknown("a new metadata leader replaced the log entry".to_string())
-                        }
-                        Ok(index) => Response::Done(Answer::Changed { index }),
-                        Err(Rejection::Refused(error)) => Response::Rejected(error),
-                        Err(Rejection::Forgotten) => Response::not_started(ErrorCode::Unavailable, FORGOTTEN),
-                    });
-                }
-                if proposal.command.changes_cluster() {
-                    self.is_urgent = true;
-                    self.meet_members();
-                }
-            }
-            self.metadata.sweep(index);
-            self.applied = index;
-            self.comparison.applied(self.state_hash());
-            self.record_state();
-        }
-        Ok(())
+    pub(super) fn is_rolled_back(&self) -> bool {
+        self.rollbacks.is_rolled_back
     }
 
-    /// Answers the reads whose read index has been applied.
-    fn answer_reads(&mut self) {
-        for ready in std::mem::take(&mut self.outputs.reads) {
-            if ready.index.is_some_and(|index| index > self.applied) {
-                self.outputs.reads.push(ready);
-                continue;
-            }
-            let Some(read) = self.reads.remove(&ready.read) else { continue };
-            let answer = match ready.index {
-                Some(_) => self.read(&read.prefix, &read.after),
-                None => Response::NotLeader { leader: self.machine.status().leader },
-            };
-            let _ = read.reply.send(answer);
+    /// Whether this member's metadata is known to be of the same history as the leader's.
+    pub(super) fn matches_leader(&self) -> bool {
+        self.forks.has_matched_leader() || self.local.machine.is_leader()
+    }
+
+    pub(super) fn publish_lineage(&self) {
+        self.forks.publish(&self.local, self.is_provisional());
+    }
+
+    /// Answers the requests that waited for the status to be published.
+    pub(super) fn status_published(&mut self) {
+        self.pending.answer();
+    }
+
+    /// This node's view of the group.
+    pub(super) fn status(&self) -> GroupStatus {
+        let local = &self.local;
+        let status = local.machine.status();
+        let is_silent = |voter: &NodeId| local.machine.is_leader() && self.contacts.is_silent(local, *voter);
+        GroupStatus {
+            node: local.node,
+            cluster: local.identity.cluster,
+            disk: local.identity.disk,
+            speaks: SPEAK_VERSION,
+            role: status.role.to_string(),
+            term: status.term,
+            leader: status.leader,
+            epoch: local.metadata.plan().map_or(0, |plan| plan.epoch),
+            last: status.last_index,
+            committed: status.committed,
+            applied: local.applied,
+            voters: status.membership.voters.iter().copied().collect(),
+            learners: status.membership.learners.iter().copied().collect(),
+            disks: local.members.iter().map(|(node, member)| (*node, member.disk)).collect(),
+            held: status.held,
+            silent: status.membership.voters.iter().copied().filter(is_silent).collect(),
+            strangers: self.leadership.mismatches.clone(),
+            elected: self.contacts.election.clone(),
+            stopped: None,
         }
     }
 }

@@ -50,15 +50,15 @@ pub use group::{Group, View};
 pub(crate) use handover::{PLACEMENT_PREFIX, SetSources};
 pub use keyspaces::Keyspaces;
 pub use kinds::{Index, KeyspaceSchema, Kind};
-pub(crate) use member::NodesOfFile;
+pub(crate) use member::ConfiguredNodes;
 pub(crate) use migrations::MigrationOrigin;
 pub use migrations::{Migration, MigrationStep, Turn};
 pub use outcome::{Done, Refused};
 pub use principals::PRINCIPAL_PREFIX;
 pub use rebalance::{Planned, PlannedNode};
 pub use records::{
-    Answer, Balance, Change, Conflict, ExpectedSetting, Founding, GroupStatus, Keyspace, Member, Plan, Setting,
-    Stranger,
+    Answer, Balance, Change, Conflict, ExpectedSetting, Founding, GroupStatus, Keyspace, Member, PeerIdentity, Plan,
+    Setting,
 };
 pub(crate) use replication::TARGETS;
 pub use state::{Diverged, Metadata};
@@ -68,4 +68,4 @@ pub(crate) use store::{FOLDER, mark_restored};
 pub use table::Unreadable;
 pub use version::CLUSTER_VERSION;
 
-pub use crate::compat::metadata::{Applied, Command, NotDone, Proposal, Reply, Request};
+pub use crate::compat::metadata::{Applied, Command, NotDone, Proposal, Reply, Request, Stranger};

@@ -197,7 +197,7 @@ pub struct GroupStatus {
     /// Leader only: voters not heard from recently.
     pub silent: Vec<NodeId>,
     /// Leader only: members whose identity differs from the recorded one, and that are therefore not replicated to.
-    pub strangers: BTreeMap<NodeId, Stranger>,
+    pub strangers: BTreeMap<NodeId, PeerIdentity>,
     /// Leader only: when and why it was elected.
     pub elected: Option<String>,
     /// Why this member has stopped, if it has.
@@ -206,7 +206,7 @@ pub struct GroupStatus {
 
 /// The identity reported by a node at a member's address, when it is not the recorded member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Stranger {
+pub struct PeerIdentity {
     /// Its cluster id; 0 for none.
     pub cluster: u64,
     /// Its disk id.

@@ -271,7 +271,7 @@ impl<W: World> Store<W> {
     }
 
     /// Erases the Raft state and metadata, and stores a new disk id.
-    pub(super) async fn begin_anew(&mut self, disk: u64, documents: Vec<String>) -> Result<(), engine::Error> {
+    pub(super) async fn reset_disk(&mut self, disk: u64, documents: Vec<String>) -> Result<(), engine::Error> {
         let (first, next) = std::mem::replace(&mut self.entries, (1, 1));
         let (of, pieces) = std::mem::take(&mut self.pieces);
         let batch = Batch::new().put("identity", [0_u64.to_be_bytes(), disk.to_be_bytes()].concat());

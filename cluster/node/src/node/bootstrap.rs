@@ -16,7 +16,7 @@ use std::time::Duration;
 use crate::config::{NodeConfig, is_wildcard};
 use crate::context::NodeContext;
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Answer, Founding, Group, Member, NodesOfFile};
+use crate::metadata::{Answer, ConfiguredNodes, Founding, Group, Member};
 use crate::ring::Token;
 use crate::workers::{Next, Worker};
 use crate::world::{ClusterWorld, NodeId};
@@ -41,9 +41,9 @@ pub(super) fn of_fixed_members(config: &NodeConfig) -> Founding {
     Founding { cluster, members, replication: config.replication, partitions: config.partitions }
 }
 
-pub(super) fn nodes_of(config: &NodeConfig, zones: BTreeMap<NodeId, String>) -> NodesOfFile {
+pub(super) fn nodes_of(config: &NodeConfig, zones: BTreeMap<NodeId, String>) -> ConfiguredNodes {
     let NodeConfig { nodes, replication, partitions, .. } = config;
-    NodesOfFile { addresses: nodes.clone(), zones, replication: *replication, partitions: *partitions }
+    ConfiguredNodes { addresses: nodes.clone(), zones, replication: *replication, partitions: *partitions }
 }
 
 /// Reports this node's configured addresses for members that have none in the metadata.

@@ -285,7 +285,7 @@ impl<W: ClusterWorld> Backups<W> {
     async fn checkpoint(&self) -> Result<NodeCheckpoint<W>, engine::Error> {
         let rows = Checkpoint::of(self.context.coordinator().replica().db()).await?;
         if let Some(group) = &self.context.group {
-            group.keep_agreed(AGREED).await;
+            group.persist_committed(AGREED).await;
         }
         NodeCheckpoint::of(rows, self.context.group.as_ref().map(|group| group.db())).await
     }

@@ -137,7 +137,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
     async fn take_new_disk(&mut self) {
         // Stop serving as the old disk before the new id is known.
         self.context.coordinator().replica().becomes(NO_DISK);
-        if let Some(disk) = self.group.begin_anew().await {
+        if let Some(disk) = self.group.reset_disk().await {
             self.context.coordinator().replica().becomes(disk);
             self.number += 1;
         }

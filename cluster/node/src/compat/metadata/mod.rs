@@ -20,6 +20,9 @@ use crate::metadata::{
 use crate::ring::PartitionId;
 use crate::world::NodeId;
 
+/// The former name of [`PeerIdentity`](crate::metadata::PeerIdentity).
+pub use crate::metadata::PeerIdentity as Stranger;
+
 /// A change to the metadata.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]

@@ -27,9 +27,9 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Discards the cluster state and takes a new disk id, which it returns. Used when the disk is a stale copy, whose metadata
     /// may be far out of date.
-    pub(crate) async fn begin_anew(&self) -> Option<u64> {
+    pub(crate) async fn reset_disk(&self) -> Option<u64> {
         let (done, disk) = oneshot::channel();
-        self.shared.inbox.send(Event::BeginAnew(done)).await.ok()?;
+        self.shared.inbox.send(Event::ResetDisk(done)).await.ok()?;
         let disk = disk.await.ok()?;
         self.shared.starts.store(1, Ordering::Release);
         self.shared.is_rolled_back.store(false, Ordering::Release);

@@ -8,9 +8,7 @@ use engine::world::Clock;
 use tokio::sync::mpsc;
 
 use super::{Shared, view};
-use crate::metadata::command::Response;
 use crate::metadata::member::{Event, Participant, Stopped, TICK};
-use crate::metadata::records::Answer;
 use crate::metadata::state::Diverged;
 use crate::rpc::Contact;
 use crate::world::ClusterWorld;
@@ -50,7 +48,7 @@ pub(super) async fn run<W: ClusterWorld>(
             participant.tick();
             next_tick = clock.now() + TICK;
         }
-        if participant.is_held_up() {
+        if participant.is_stalled() {
             shared.lineage.fall_behind();
             written = participant.written().await;
         }
@@ -58,7 +56,7 @@ pub(super) async fn run<W: ClusterWorld>(
             Ok(()) => participant.carry_out(is_tick).await,
             Err(error) => Err(error.into()),
         };
-        participant.publish();
+        participant.publish_lineage();
         let mut next = view(&participant);
         if done.is_ok() && next.status.epoch > shared.placement.load().epoch() {
             participant.placement().into_iter().for_each(|placement| shared.advance(placement));
@@ -88,7 +86,7 @@ pub(super) async fn run<W: ClusterWorld>(
         }
         let has_disk_failed = matches!(&done, Err(Stopped::Disk(error)) if !error.is_corruption());
         shared.has_disk_failed.store(has_disk_failed, Ordering::Release);
-        if participant.is_rolled_back {
+        if participant.is_rolled_back() {
             shared.is_rolled_back.store(true, Ordering::Release);
             shared.rollback_bell.notify_one();
         }
@@ -103,9 +101,7 @@ pub(super) async fn run<W: ClusterWorld>(
             tracing::info!("{leader} is the metadata leader in term {}", next.status.term);
         }
         shared.view.store(Arc::new(next));
-        for reply in participant.awaiting_view.drain(..) {
-            let _ = reply.send(Response::Done(Answer::Founded));
-        }
+        participant.status_published();
         if let Some(closed) = closing {
             let _ = closed.send(participant.close().await);
             return;

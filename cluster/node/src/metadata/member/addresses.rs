@@ -14,9 +14,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use engine::world::Clock;
-
-use super::Participant;
+use super::contacts::Contacts;
+use super::local::Local;
 use super::routes::{Routes, Source};
 use crate::Feature;
 use crate::config::is_wildcard;
@@ -43,102 +42,122 @@ pub(super) struct Addresses {
     announces_when_lost: bool,
 }
 
-impl Addresses {
-    pub(super) fn advertise(&mut self) {
-        (self.is_advertised, self.announces_when_lost) = (true, true);
-    }
-}
-
 /// A node with no recorded address is found through its peers' files: its own listen address may be unreachable for them. A wildcard
 /// reaches only its own machine, so it replaces only another wildcard.
-fn has_moved(known: &str, listened: &str, listens: &str) -> bool {
+fn is_move(known: &str, listened: &str, listens: &str) -> bool {
     !known.is_empty() && known == listened && known != listens && (is_wildcard(known) || !is_wildcard(listens))
 }
 
-impl<W: ClusterWorld> Participant<W> {
-    /// Sets the previous listen address.
-    pub(in crate::metadata) fn remember_address(&mut self, listened: String) {
-        self.addresses.listened = listened;
+impl Addresses {
+    /// `listened` is this node's entry at its previous start.
+    pub(super) fn new(listened: String) -> Self {
+        Self { listened, ..Self::default() }
     }
 
-    pub(super) fn read_file(&mut self, addresses: BTreeMap<NodeId, String>) {
-        self.addresses.of_file = addresses;
-        self.reach_members();
+    pub(super) fn advertise(&mut self) {
+        self.is_advertised = true;
+        self.announces_when_lost = true;
+    }
+
+    pub(super) fn configure<W: ClusterWorld>(&mut self, local: &Local<W>, addresses: BTreeMap<NodeId, String>) {
+        self.of_file = addresses;
+        self.reach_members(local);
     }
 
     /// Tells the network where to reach each member.
-    pub(super) fn reach_members(&mut self) {
-        let (members, Addresses { of_file, routes, .. }) = (&self.members, &mut self.addresses);
+    pub(super) fn reach_members<W: ClusterWorld>(&mut self, local: &Local<W>) {
+        let members = &local.members;
+        let Self { of_file, routes, .. } = self;
         routes.keep_current(|node| members.get(&node).map(|member| member.address.as_str()));
         for (node, member) in members {
             let recorded = Some(&member.address).filter(|address| !address.is_empty()).or(of_file.get(node));
             if let Some(address) = routes.detour(*node).or(recorded.map(String::as_str)) {
-                self.world.network().know(*node, address);
+                local.world.network().know(*node, address);
             }
         }
     }
 
     /// Handles the sender's address in a message. Returns false if the message may come from a copy of a member, and must be dropped.
-    pub(super) fn hear_address(&mut self, from: NodeId, message: &GroupMessage) -> bool {
-        let (address, cluster) = (message.address.as_str(), self.identity.cluster);
+    pub(super) fn hear_sender<W: ClusterWorld>(
+        &mut self,
+        local: &Local<W>,
+        from: NodeId,
+        message: &GroupMessage,
+        is_restored: bool,
+    ) -> bool {
+        let address = message.address.as_str();
+        let cluster = local.identity.cluster;
         if address.is_empty() {
             return true;
         }
-        let Some(member) = self.members.get(&from) else {
+        let Some(member) = local.members.get(&from) else {
             // Before the bootstrap, a node knows only what it calls itself, which may be `localhost`.
             let is_local = message.cluster == 0 || is_wildcard(address);
-            if !(is_local && self.addresses.of_file.contains_key(&from)) {
-                self.world.network().know(from, address);
+            if !(is_local && self.of_file.contains_key(&from)) {
+                local.world.network().know(from, address);
             }
             return true;
         };
         // After a restore, every node has a new disk.
         let is_member = member.disk == message.from_disk
-            || (self.restored.is_some() && ([0, cluster].contains(&message.cluster) || message.follows == cluster));
+            || (is_restored && ([0, cluster].contains(&message.cluster) || message.follows == cluster));
         // A member that lags may know neither the sender's current disk nor its address, and cannot catch up without replying.
         let is_successor = message.cluster == cluster && message.said.is_some();
         if !(is_member || is_successor) {
             return true;
         }
         if member.address == address {
-            if self.addresses.routes.forget_guesses(|node| node == from) {
-                self.reach_members();
+            if self.routes.forget_guesses(|node| node == from) {
+                self.reach_members(local);
             }
             return true;
         }
-        let routes = &mut self.addresses.routes;
-        routes.offer(from, (address, Source::Member), &member.address, self.world.clock().now());
+        let routes = &mut self.routes;
+        routes.offer(from, (address, Source::Member), &member.address, local.now());
         if !is_member {
             return true;
         }
         // A copy of a sole voter elects itself. Older builds do not say which process responds, so they cannot be told apart.
-        message.said.is_none() || routes.reaches(from, address) || !self.metadata.supports(Feature::AddressSwaps)
+        message.said.is_none() || routes.reaches(from, address) || !local.metadata.supports(Feature::AddressSwaps)
     }
 
     /// What this node adds to its identity in response to `message`.
-    pub(super) fn responder(&self, from: NodeId, message: &GroupMessage) -> Responder {
+    pub(super) fn responder<W: ClusterWorld>(
+        &self,
+        local: &Local<W>,
+        from: NodeId,
+        message: &GroupMessage,
+    ) -> Responder {
         let has_moved =
             |member: &Member| member.disk == message.from_disk && !["", &member.address].contains(&&*message.address);
         let peer = |(node, member): (&NodeId, &Member)| {
-            (u32::from(node.0), self.addresses.routes.detour(*node).unwrap_or(&member.address).to_string())
+            (u32::from(node.0), self.routes.detour(*node).unwrap_or(&member.address).to_string())
         };
-        let peers = match self.members.get(&from).is_some_and(has_moved) {
-            true => self.members.iter().map(peer).collect(),
+        let peers = match local.members.get(&from).is_some_and(has_moved) {
+            true => local.members.iter().map(peer).collect(),
             false => BTreeMap::new(),
         };
-        Responder { to_disk: message.from_disk, address: self.address(), peers }
+        Responder { to_disk: message.from_disk, address: self.announced(local), peers }
     }
 
     /// Handles a response to a probe, from the process with this disk.
-    pub(super) fn hear_response(&mut self, from: NodeId, disk: u64, responder: Responder) {
-        if self.restored.is_none() && self.members.get(&from).is_none_or(|member| member.disk != disk) {
+    pub(super) fn hear_response<W: ClusterWorld>(
+        &mut self,
+        local: &Local<W>,
+        from: NodeId,
+        disk: u64,
+        responder: Responder,
+        is_restored: bool,
+    ) {
+        if !is_restored && local.members.get(&from).is_none_or(|member| member.disk != disk) {
             return;
         }
-        let (routes, now) = (&mut self.addresses.routes, self.world.clock().now());
+        let routes = &mut self.routes;
+        let now = local.now();
         if let Some(copy) = routes.hear(from, responder.address, now) {
             tracing::warn!("ignoring a second {from} at {copy}, because the first still responds; stop the copy");
         }
-        for (node, member) in self.members.iter().filter(|(node, _)| ![self.node, from].contains(node)) {
+        for (node, member) in local.members.iter().filter(|(node, _)| ![local.node, from].contains(node)) {
             if let Some(address) = responder.peers.get(&u32::from(node.0))
                 && !["", &member.address].contains(&address.as_str())
             {
@@ -147,58 +166,56 @@ impl<W: ClusterWorld> Participant<W> {
         }
         for (node, address) in &responder.peers {
             if let Ok(node) = u16::try_from(*node).map(NodeId)
-                && !(address.is_empty() || node == self.node || self.members.contains_key(&node))
+                && !(address.is_empty() || node == local.node || local.members.contains_key(&node))
             {
-                self.world.network().know(node, address);
-                self.addresses.introduced.insert(node);
+                local.world.network().know(node, address);
+                self.introduced.insert(node);
             }
         }
     }
 
-    /// Whether a member is known to run at its recorded address.
-    pub(super) fn is_at_its_address(&self, node: NodeId) -> bool {
-        let has_moved =
-            if node == self.node { self.moved().is_some() } else { self.addresses.routes.detour(node).is_some() };
-        !has_moved && !self.is_silent(node)
+    /// Whether a member is known to have left its recorded address.
+    pub(super) fn has_moved<W: ClusterWorld>(&self, local: &Local<W>, node: NodeId) -> bool {
+        if node == local.node { self.moved(local).is_some() } else { self.routes.detour(node).is_some() }
     }
 
     /// The address that this node announces.
-    pub(super) fn address(&self) -> String {
-        let recorded = || Some(self.members.get(&self.node)?.address.clone());
-        self.moved().map(|(address, _)| address).or_else(recorded).unwrap_or_default()
+    pub(super) fn announced<W: ClusterWorld>(&self, local: &Local<W>) -> String {
+        let recorded = || Some(local.members.get(&local.node)?.address.clone());
+        self.moved(local).map(|(address, _)| address).or_else(recorded).unwrap_or_default()
     }
 
     /// The current address and the recorded one, if the node has moved away from the recorded one.
-    pub(in crate::metadata) fn moved(&self) -> Option<(String, String)> {
-        let (own, listens) = (self.members.get(&self.node)?, self.addresses.of_file.get(&self.node)?);
-        let is_advertised = self.addresses.is_advertised && own.address != *listens;
-        (is_advertised || has_moved(&own.address, &self.addresses.listened, listens))
+    pub(super) fn moved<W: ClusterWorld>(&self, local: &Local<W>) -> Option<(String, String)> {
+        let own = local.members.get(&local.node)?;
+        let listens = self.of_file.get(&local.node)?;
+        let is_advertised = self.is_advertised && own.address != *listens;
+        (is_advertised || is_move(&own.address, &self.listened, listens))
             .then(|| (listens.clone(), own.address.clone()))
     }
 
-    /// Persists the listen address once there is no move left to announce.
-    pub(super) async fn keep_address(&mut self) -> Result<(), engine::Error> {
-        let Some(listens) = self.addresses.of_file.get(&self.node) else { return Ok(()) };
-        if self.members.get(&self.node).is_some_and(|own| own.address == *listens) {
+    /// The listen address to persist, once there is no move left to announce.
+    pub(super) fn take_unsaved<W: ClusterWorld>(&mut self, local: &Local<W>, is_restored: bool) -> Option<&str> {
+        let listens = self.of_file.get(&local.node)?;
+        if local.members.get(&local.node).is_some_and(|own| own.address == *listens) {
             // From now on, `cluster move` decides. But a restored node may yet get the metadata of a later backup, with a later address.
-            self.addresses.is_advertised = self.restored.is_some() && !is_wildcard(listens);
+            self.is_advertised = is_restored && !is_wildcard(listens);
         }
-        if self.addresses.listened == *listens || self.moved().is_some() {
-            return Ok(());
+        if self.listened == *listens || self.moved(local).is_some() {
+            return None;
         }
-        self.addresses.listened = listens.clone();
-        self.store.keep_address(&self.addresses.listened).await
+        self.listened = listens.clone();
+        Some(&self.listened)
     }
 
     /// Announces a move of this node, and probes the members that may have moved.
-    pub(super) fn look_for_members(&mut self) {
-        let now = self.world.clock().now();
-        let led = self.led_by.map_or(self.began, |(_, at)| at);
-        let Addresses { of_file, routes, .. } = &mut self.addresses;
-        let is_lost = !self.machine.is_leader() && now.saturating_since(led) > LOST;
+    pub(super) fn tick<W: ClusterWorld>(&mut self, local: &Local<W>, contacts: &Contacts) {
+        let now = local.now();
+        let Self { of_file, routes, .. } = self;
+        let is_lost = !local.machine.is_leader() && contacts.without_leader(now) > LOST;
         if is_lost {
-            for (node, address) in of_file.iter().filter(|(node, _)| **node != self.node) {
-                if let Some(member) = self.members.get(node)
+            for (node, address) in of_file.iter().filter(|(node, _)| **node != local.node) {
+                if let Some(member) = local.members.get(node)
                     && !["", address].contains(&member.address.as_str())
                 {
                     routes.offer(*node, (address, Source::File), &member.address, now);
@@ -207,16 +224,16 @@ impl<W: ClusterWorld> Participant<W> {
         }
         if routes.forget_guesses(|_| !is_lost) || routes.in_doubt().next().is_some() {
             routes.tick(now);
-            self.reach_members();
+            self.reach_members(local);
         }
-        let announces = self.moved().is_some() || (is_lost && self.addresses.announces_when_lost);
-        match announces.then(|| self.address()) {
+        let announces = self.moved(local).is_some() || (is_lost && self.announces_when_lost);
+        match announces.then(|| self.announced(local)) {
             Some(address) => {
-                self.addresses.introduced.retain(|node| !self.members.contains_key(node));
-                let others = self.members.keys().chain(&self.addresses.introduced).filter(|node| **node != self.node);
-                others.for_each(|node| self.probe(*node, address.clone(), 0));
+                self.introduced.retain(|node| !local.members.contains_key(node));
+                let others = local.members.keys().chain(&self.introduced).filter(|node| **node != local.node);
+                others.for_each(|node| local.probe(*node, address.clone(), 0));
             }
-            None => self.addresses.routes.in_doubt().for_each(|node| self.probe(node, String::new(), 0)),
+            None => self.routes.in_doubt().for_each(|node| local.probe(node, String::new(), 0)),
         }
     }
 }
@@ -227,15 +244,15 @@ mod tests {
 
     #[test]
     fn a_node_has_moved_only_if_the_metadata_had_its_previous_address() {
-        assert!(has_moved("h:1", "h:1", "h:2"));
-        assert!(!has_moved("h:1", "h:1", "h:1"));
-        assert!(!has_moved("mapped:9", "h:1", "h:2"));
-        assert!(!has_moved("", "", "localhost:1"));
+        assert!(is_move("h:1", "h:1", "h:2"));
+        assert!(!is_move("h:1", "h:1", "h:1"));
+        assert!(!is_move("mapped:9", "h:1", "h:2"));
+        assert!(!is_move("", "", "localhost:1"));
     }
 
     #[test]
     fn a_wildcard_never_replaces_the_address_of_a_host() {
-        assert!(!has_moved("h:1", "h:1", "0.0.0.0:1") && !has_moved("h:1", "h:1", "[::]:1"));
-        assert!(has_moved("0.0.0.0:1", "0.0.0.0:1", "0.0.0.0:2") && has_moved("0.0.0.0:1", "0.0.0.0:1", "h:1"));
+        assert!(!is_move("h:1", "h:1", "0.0.0.0:1") && !is_move("h:1", "h:1", "[::]:1"));
+        assert!(is_move("0.0.0.0:1", "0.0.0.0:1", "0.0.0.0:2") && is_move("0.0.0.0:1", "0.0.0.0:1", "h:1"));
     }
 }

@@ -11,23 +11,20 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use tokio::sync::oneshot;
 
-use super::{Participant, Stopped};
+use super::local::Local;
 use crate::config::is_wildcard;
-use crate::message::{Header, Message};
+use crate::message::Message;
 use crate::metadata::command::Response;
-use crate::metadata::group::begin;
-use crate::metadata::records::{Answer, Founding, Member, Stranger};
+use crate::metadata::records::{Answer, Founding, Member, PeerIdentity};
 use crate::metadata::store::Identity;
 use crate::outcome::ErrorCode;
-use crate::raft::Machine;
-use crate::wire::{self, GroupMessage, SPEAK_VERSION};
-use crate::world::{ClusterWorld, Network, NodeId, Peer};
+use crate::wire::{IdentityReply, Responder, SPEAK_VERSION};
+use crate::world::{ClusterWorld, NodeId};
 
 /// The bootstrap settings from a configuration file.
 #[derive(Debug, Clone)]
-pub(crate) struct NodesOfFile {
+pub(crate) struct ConfiguredNodes {
     /// Each node's listen address.
     pub(crate) addresses: BTreeMap<NodeId, String>,
     /// The zone of each node that has one.
@@ -38,22 +35,22 @@ pub(crate) struct NodesOfFile {
 
 /// Bootstrap state of a node that has a configuration file but no cluster yet.
 #[derive(Debug)]
-pub(super) struct ByFile {
-    file: NodesOfFile,
+struct FileBootstrap {
+    file: ConfiguredNodes,
     /// The identities that the other nodes reported.
-    others: BTreeMap<NodeId, Stranger>,
+    others: BTreeMap<NodeId, PeerIdentity>,
 }
 
 /// The bootstrap decision.
 #[derive(Debug, PartialEq, Eq)]
 enum Step {
-    Found(BTreeMap<NodeId, Member>),
+    Bootstrap(BTreeMap<NodeId, Member>),
     /// With a human-readable reason.
     Wait(String),
 }
 
-impl ByFile {
-    pub(super) fn new(file: NodesOfFile) -> Self {
+impl FileBootstrap {
+    fn new(file: ConfiguredNodes) -> Self {
         Self { file, others: BTreeMap::new() }
     }
 
@@ -90,117 +87,98 @@ impl ByFile {
             let address = if is_unknown { String::new() } else { address.clone() };
             (*node, Member { address, disk, speaks, zone, ..Member::default() })
         };
-        Step::Found(self.file.addresses.iter().map(member).collect())
+        Step::Bootstrap(self.file.addresses.iter().map(member).collect())
     }
 }
 
-impl<W: ClusterWorld> Participant<W> {
-    /// Handles a pending bootstrap request.
-    pub(super) async fn found(&mut self) -> Result<(), Stopped> {
-        let Some((founding, reply)) = self.founding.take() else { return Ok(()) };
-        while self.writing.is_some() {
-            self.written().await?;
-        }
-        let own = founding.members.get(&self.node).map(|member| member.disk);
-        let refused = match self.identity.cluster {
-            0 if own == Some(self.identity.disk) => None,
-            0 => Some(Response::rejected(
-                ErrorCode::Conflict,
-                format!("the disk id of {} does not match the bootstrap request; run the command again", self.node),
-            )),
-            // Another bootstrap member is already leader and reached this node first. It will send the initial state.
-            cluster if cluster == founding.cluster => Some(Response::Done(Answer::Founded)),
-            cluster => Some(Response::rejected(
-                ErrorCode::AlreadyExists,
-                format!("{} already belongs to cluster {cluster:016x}", self.node),
-            )),
-        };
-        if let Some(refused) = refused {
-            let _ = reply.send(refused);
-            return Ok(());
-        }
-        match begin(self.node, &founding) {
-            Ok((identity, is_new, stored, (metadata, applied))) => {
-                self.machine = Machine::new(self.node, self.settings, stored);
-                (self.identity, self.is_new, self.applied) = (identity, is_new, applied);
-                self.metadata = metadata;
-                self.meet_members();
-                self.keep_founding().await?;
-                self.tell_of_founding();
-                self.awaiting_view.push(reply);
-            }
-            Err(error) => drop(reply.send(Response::rejected(ErrorCode::InvalidRequest, error.to_string()))),
-        }
-        Ok(())
+/// The state of a node that bootstraps from its configuration file.
+#[derive(Debug, Default)]
+pub(super) struct Bootstrap {
+    /// Until there is a cluster.
+    from_file: Option<FileBootstrap>,
+    /// The encoded bootstrap record, for the other nodes in the file. Empty unless this process bootstrapped from the file.
+    pub(super) record: Bytes,
+}
+
+impl Bootstrap {
+    pub(super) fn configure(&mut self, file: ConfiguredNodes) {
+        self.from_file = Some(FileBootstrap::new(file));
     }
 
-    /// What a node without a cluster waits for, if it has a file or was restored.
-    pub(in crate::metadata) fn waits_for(&self) -> Option<String> {
-        if self.restored.is_some() {
-            return self.restored_waits_for();
-        }
-        let by_file = self.by_file.as_ref().filter(|_| self.identity.cluster == 0)?;
-        match by_file.decide(self.node, self.identity.disk) {
+    /// What a node without a cluster waits for.
+    pub(super) fn waits_for<W: ClusterWorld>(&self, local: &Local<W>) -> Option<String> {
+        let from_file = self.from_file.as_ref().filter(|_| local.identity.cluster == 0)?;
+        match from_file.decide(local.node, local.identity.disk) {
             Step::Wait(reason) => Some(reason),
-            Step::Found(_) => None,
+            Step::Bootstrap(_) => None,
         }
     }
 
-    /// Probes the other nodes in the file, and bootstraps the cluster if this node is responsible.
-    pub(super) fn found_by_file(&mut self) {
-        if self.identity.cluster != 0 {
-            self.by_file = None;
+    /// Probes the other nodes in the file. Returns the cluster to bootstrap, if this node is responsible.
+    pub(super) fn tick<W: ClusterWorld>(&mut self, local: &mut Local<W>) -> Option<Founding> {
+        if local.identity.cluster != 0 {
+            self.from_file = None;
         }
-        let Some(by_file) = &self.by_file else { return };
-        let ask = GroupMessage {
-            cluster: 0,
-            from_disk: self.identity.disk,
-            to_disk: 0,
-            term: 0,
-            address: by_file.file.addresses[&self.node].clone(),
-            follows: 0,
-            said: None,
-        };
-        let frame = Message::Raft(Box::new(ask), Default::default()).encode(Header::default());
-        for node in by_file.file.addresses.keys().filter(|node| **node != self.node) {
-            self.world.network().send(Peer::Node(*node), frame.clone());
+        let from_file = self.from_file.as_ref()?;
+        let ConfiguredNodes { addresses, replication, partitions, .. } = &from_file.file;
+        for node in addresses.keys().filter(|node| **node != local.node) {
+            local.probe_disk((*node, 0), addresses[&local.node].clone(), 0);
         }
-        if let Step::Found(members) = by_file.decide(self.node, self.identity.disk) {
-            let NodesOfFile { replication, partitions, .. } = by_file.file;
-            let cluster = self.rng.next_u64().max(1);
-            self.begin_founding(Founding { cluster, members, replication, partitions });
-        }
+        let Step::Bootstrap(members) = from_file.decide(local.node, local.identity.disk) else { return None };
+        let founding =
+            Founding { cluster: local.new_id(), members, replication: *replication, partitions: *partitions };
+        Some(self.adopt(founding))
     }
 
-    /// Handles the identity of another node in the file, and its bootstrap record if it has just bootstrapped.
-    pub(super) fn meet_of_file(&mut self, from: NodeId, stranger: Stranger, founding: &Bytes) {
-        let Some(by_file) = self.by_file.as_mut().filter(|by_file| by_file.file.addresses.contains_key(&from)) else {
-            return;
-        };
-        by_file.others.insert(from, stranger);
-        if let Ok(founding) = serde_json::from_slice::<Founding>(founding)
-            && founding.members.get(&self.node).is_some_and(|member| member.disk == self.identity.disk)
-        {
-            self.begin_founding(founding);
-        }
+    /// Handles the identity of another node in the file. Returns its cluster, if it has just bootstrapped one with this disk.
+    pub(super) fn hear_identity<W: ClusterWorld>(
+        &mut self,
+        local: &Local<W>,
+        from: NodeId,
+        peer: PeerIdentity,
+        record: &Bytes,
+    ) -> Option<Founding> {
+        let from_file = self.from_file.as_mut().filter(|from_file| from_file.file.addresses.contains_key(&from))?;
+        from_file.others.insert(from, peer);
+        let founding: Founding = serde_json::from_slice(record).ok()?;
+        let has_this_disk = founding.members.get(&local.node).is_some_and(|member| member.disk == local.identity.disk);
+        has_this_disk.then(|| self.adopt(founding))
     }
 
     /// Sends the bootstrap record to the other nodes at once, so that they do not reject this node's next messages.
-    pub(super) fn tell_of_founding(&self) {
-        let is_founder = self.members.keys().next() == Some(&self.node) && !self.founded.is_empty();
-        let Identity { cluster, disk } = self.identity;
-        let stranger =
-            wire::Stranger { cluster, disk, speaks: SPEAK_VERSION, founding: self.founded.clone(), restored: None };
-        let frame = Message::Identity(stranger, Default::default()).encode(Header::default());
-        for node in self.members.keys().filter(|node| is_founder && **node != self.node) {
-            self.world.network().send(Peer::Node(*node), frame.clone());
+    pub(super) fn announce<W: ClusterWorld>(&self, local: &Local<W>) {
+        if local.members.keys().next() != Some(&local.node) || self.record.is_empty() {
+            return;
         }
+        let Identity { cluster, disk } = local.identity;
+        let identity =
+            IdentityReply { cluster, disk, speaks: SPEAK_VERSION, founding: self.record.clone(), restored: None };
+        local
+            .other_members()
+            .for_each(|node| local.send(node, Message::Identity(identity.clone(), Responder::default())));
     }
 
-    fn begin_founding(&mut self, founding: Founding) {
-        self.founded = serde_json::to_vec(&founding).expect("a bootstrap record serializes to JSON").into();
-        // No caller waits for an automatic bootstrap.
-        self.founding = Some((founding, oneshot::channel().0));
+    fn adopt(&mut self, founding: Founding) -> Founding {
+        self.record = serde_json::to_vec(&founding).expect("a bootstrap record serializes to JSON").into();
+        founding
+    }
+}
+
+/// The response to a bootstrap request that this node must not execute.
+pub(super) fn refusal<W: ClusterWorld>(local: &Local<W>, founding: &Founding) -> Option<Response> {
+    let node = local.node;
+    match local.identity.cluster {
+        0 if founding.members.get(&node).is_some_and(|member| member.disk == local.identity.disk) => None,
+        0 => Some(Response::rejected(
+            ErrorCode::Conflict,
+            format!("the disk id of {node} does not match the bootstrap request; run the command again"),
+        )),
+        // Another bootstrap member is already leader and reached this node first. It will send the initial state.
+        cluster if cluster == founding.cluster => Some(Response::Done(Answer::Founded)),
+        cluster => Some(Response::rejected(
+            ErrorCode::AlreadyExists,
+            format!("{node} already belongs to cluster {cluster:016x}"),
+        )),
     }
 }
 
@@ -208,43 +186,44 @@ impl<W: ClusterWorld> Participant<W> {
 mod tests {
     use super::*;
 
-    fn by_file(others: &[(u16, u64)]) -> ByFile {
+    fn from_file(others: &[(u16, u64)]) -> FileBootstrap {
         let addresses = (1..=3).map(|node| (NodeId(node), format!("h{node}:1"))).collect();
-        let mut by_file = ByFile::new(NodesOfFile { addresses, zones: BTreeMap::new(), replication: 3, partitions: 8 });
+        let mut from_file =
+            FileBootstrap::new(ConfiguredNodes { addresses, zones: BTreeMap::new(), replication: 3, partitions: 8 });
         for (node, cluster) in others {
-            let stranger = Stranger { cluster: *cluster, disk: u64::from(*node) * 10, speaks: 1 };
-            by_file.others.insert(NodeId(*node), stranger);
+            let peer = PeerIdentity { cluster: *cluster, disk: u64::from(*node) * 10, speaks: 1 };
+            from_file.others.insert(NodeId(*node), peer);
         }
-        by_file
+        from_file
     }
 
     #[track_caller]
-    fn waits(by_file: &ByFile, node: u16, reason: &str) {
-        let step = by_file.decide(NodeId(node), 10);
+    fn waits(from_file: &FileBootstrap, node: u16, reason: &str) {
+        let step = from_file.decide(NodeId(node), 10);
         assert!(matches!(&step, Step::Wait(why) if why.contains(reason)), "{step:?}");
     }
 
     #[test]
     fn the_first_node_bootstraps_once_all_others_are_up_and_in_no_cluster() {
-        let Step::Found(members) = by_file(&[(2, 0), (3, 0)]).decide(NodeId(1), 10) else {
+        let Step::Bootstrap(members) = from_file(&[(2, 0), (3, 0)]).decide(NodeId(1), 10) else {
             panic!("expected a bootstrap")
         };
         assert_eq!(members.values().map(|member| member.disk).collect::<Vec<_>>(), [10, 20, 30]);
-        waits(&by_file(&[(1, 0), (3, 0)]), 2, "n1 is about to bootstrap");
-        waits(&by_file(&[(3, 0)]), 1, "no response yet from n2");
+        waits(&from_file(&[(1, 0), (3, 0)]), 2, "n1 is about to bootstrap");
+        waits(&from_file(&[(3, 0)]), 1, "no response yet from n2");
     }
 
     #[test]
     fn the_wildcard_that_the_founder_listens_on_is_not_recorded() {
-        let mut by_file = by_file(&[(2, 0), (3, 0)]);
-        by_file.file.addresses.insert(NodeId(1), "0.0.0.0:1".to_string());
-        let Step::Found(members) = by_file.decide(NodeId(1), 10) else { panic!("expected a bootstrap") };
+        let mut from_file = from_file(&[(2, 0), (3, 0)]);
+        from_file.file.addresses.insert(NodeId(1), "0.0.0.0:1".to_string());
+        let Step::Bootstrap(members) = from_file.decide(NodeId(1), 10) else { panic!("expected a bootstrap") };
         assert_eq!(members.values().map(|member| &member.address).collect::<Vec<_>>(), ["", "h2:1", "h3:1"]);
     }
 
     #[test]
     fn an_empty_node_does_not_bootstrap_beside_cluster_members() {
-        waits(&by_file(&[(2, 5), (3, 0)]), 1, "n2 belongs to a cluster, but n1 does not");
-        waits(&by_file(&[(2, 5)]), 1, "cluster add n1 h1:1");
+        waits(&from_file(&[(2, 5), (3, 0)]), 1, "n2 belongs to a cluster, but n1 does not");
+        waits(&from_file(&[(2, 5)]), 1, "cluster add n1 h1:1");
     }
 }

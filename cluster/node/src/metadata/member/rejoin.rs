@@ -10,16 +10,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant};
-use tokio::sync::oneshot;
+use engine::world::Instant;
 
-use super::{Participant, Stopped};
-use crate::metadata::command::Response;
-use crate::metadata::comparison::Comparison;
-use crate::outcome::ErrorCode;
-use crate::raft::{Machine, Outputs, Stored};
-use crate::wire::GroupMessage;
-use crate::world::{ClusterWorld, NodeId};
+use crate::outcome::{Error, ErrorCode};
+use crate::world::NodeId;
 
 /// A successor that has been silent for this long is forgotten.
 const SILENCE: Duration = Duration::from_secs(5);
@@ -29,15 +23,36 @@ const SILENCE: Duration = Duration::from_secs(5);
 pub(super) struct Successors {
     /// By cluster id: the node that last made contact, and when.
     heard: BTreeMap<u64, (NodeId, Instant)>,
-    /// A pending request to join one.
-    pub(super) asked: Option<(u64, oneshot::Sender<Response>)>,
     /// Whether the new cluster id is still to be stored. It is written with the first snapshot, so it never meets the old log.
     pub(super) is_joining: bool,
 }
 
 impl Successors {
+    pub(super) fn joining() -> Self {
+        Self { is_joining: true, ..Self::default() }
+    }
+
+    /// Handles a message from a cluster that follows this node's, and advises the operator once.
+    pub(super) fn hear(&mut self, cluster: u64, from: NodeId, now: Instant) {
+        if self.note(cluster, from, now) {
+            tracing::warn!("{}", advice(cluster, from));
+        }
+    }
+
+    /// Fails unless `cluster` is a successor that still runs.
+    pub(super) fn check(&self, own: NodeId, cluster: u64, now: Instant) -> Result<(), Error> {
+        if self.present(now).any(|(present, _)| present == cluster) {
+            return Ok(());
+        }
+        let message = format!(
+            "{own} has not heard from a cluster {cluster:016x} that was recovered from its own; check the id, and the address of {own} in \
+             that cluster's `stormglass cluster status`"
+        );
+        Err(Error::not_applied(ErrorCode::InvalidState, message))
+    }
+
     /// Returns whether this successor is new.
-    fn hear(&mut self, cluster: u64, from: NodeId, now: Instant) -> bool {
+    fn note(&mut self, cluster: u64, from: NodeId, now: Instant) -> bool {
         self.heard.retain(|_, (_, at)| now.saturating_since(*at) < SILENCE);
         self.heard.insert(cluster, (from, now)).is_none()
     }
@@ -60,56 +75,15 @@ fn advice(cluster: u64, node: NodeId) -> String {
     )
 }
 
-impl<W: ClusterWorld> Participant<W> {
-    /// Handles a message from a cluster that follows this node's.
-    pub(super) fn hear_successor(&mut self, from: NodeId, message: &GroupMessage) {
-        if self.restored.is_none() {
-            if self.successors.hear(message.cluster, from, self.world.clock().now()) {
-                tracing::warn!("{}", advice(message.cluster, from));
-            }
-        } else if message.to_disk == self.identity.disk {
-            // It addresses the disk id that the restore chose, so it has met this node since.
-            (self.identity.cluster, self.is_new) = (message.cluster, true);
-        }
-    }
-
-    /// Handles a pending request to join a successor.
-    pub(super) async fn rejoin(&mut self) -> Result<(), Stopped> {
-        let Some((cluster, reply)) = self.successors.asked.take() else { return Ok(()) };
-        if cluster == 0 || cluster != self.identity.cluster {
-            if !self.successors.present(self.world.clock().now()).any(|(present, _)| present == cluster) {
-                let reason = format!(
-                    "{} has not heard from a cluster {cluster:016x} that was recovered from its own; check the id, and \
-                     the address of {0} in that cluster's `stormglass cluster status`",
-                    self.node
-                );
-                let _ = reply.send(Response::not_started(ErrorCode::InvalidState, reason));
-                return Ok(());
-            }
-            while self.writing.is_some() {
-                self.written().await?;
-            }
-            // The old log may be of a later term than the new one, and must win no election there.
-            let stored = Stored { hard_state: self.machine.stored().0, ..Stored::default() };
-            self.machine = Machine::new(self.node, self.settings, stored);
-            (self.identity.cluster, self.is_new, self.outputs) = (cluster, false, Outputs::default());
-            self.successors = Successors { is_joining: true, ..Successors::default() };
-            self.reads.clear();
-            self.comparison = Comparison::default();
-        }
-        self.awaiting_view.push(reply);
-        Ok(())
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn a_successor_forbids_a_second_recovery_only_while_it_runs() {
-        let (mut successors, start) = (Successors::default(), Instant::from_micros(1));
-        assert!(successors.hear(0x87, NodeId(3), start) && !successors.hear(0x87, NodeId(3), start));
+        let mut successors = Successors::default();
+        let start = Instant::from_micros(1);
+        assert!(successors.note(0x87, NodeId(3), start) && !successors.note(0x87, NodeId(3), start));
         assert!(successors.forbids_recovery(start).unwrap().contains("cluster rejoin 0000000000000087"));
         assert_eq!(successors.forbids_recovery(start + SILENCE), None);
     }

@@ -1,27 +1,24 @@
-//! Request handling: local answers, requests that need a quorum, and preconditions that only the leader can check.
+//! The changes and reads that wait for the Raft group, each with its caller.
 //!
 //! ```text
-//!   status, stale read ─▶ answered locally      read ─▶ confirm leadership ─▶ answered once applied      change ─▶ the log
+//!   read ─▶ confirm leadership ─▶ answered once applied      change ─▶ queued ─▶ proposed with the others ─▶ answered once applied
 //! ```
 
-use std::collections::BTreeSet;
-use std::time::Duration;
+use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use engine::world::Clock;
+use tokio::sync::oneshot;
 
-use super::{Ask, Participant, Read};
-use crate::Feature;
+use super::local::Local;
 use crate::compat::metadata::encode_entry;
-use crate::metadata::command::{Command, Proposal, Request, Response};
-use crate::metadata::outcome::{Refused, told};
-use crate::metadata::records::{Answer, GroupStatus};
+use crate::metadata::command::{Command, Proposal, Response};
+use crate::metadata::outcome::told;
+use crate::metadata::records::Answer;
+use crate::metadata::state::Rejection;
 use crate::outcome::ErrorCode;
 use crate::raft::Refusal;
-use crate::wire::SPEAK_VERSION;
 use crate::world::{ClusterWorld, NodeId};
-
-/// A member that is silent for this long counts as down.
-const AWAY: Duration = Duration::from_secs(3);
 
 /// Limits on one response: document count and bytes. A single document may exceed the byte limit.
 const DOCUMENTS_MAX: usize = 10_000;
@@ -31,190 +28,167 @@ const DOCUMENTS_BYTES_MAX: usize = 4 << 20;
 /// Checked before proposing, because a logged entry must fit every later stage.
 const COMMAND_BYTES_MAX: usize = 1 << 20;
 
-impl<W: ClusterWorld> Participant<W> {
-    pub(super) fn ask(&mut self, ask: Ask) {
-        let Ask { request, client, sequence, since, reply } = ask;
-        let answer = match request {
-            Request::Status => Response::Done(Answer::Status(Box::new(self.status()))),
-            Request::Rejoin { cluster } => {
-                self.successors.asked = Some((cluster, reply));
-                return;
-            }
-            Request::Bootstrap(founding) => {
-                self.founding = Some((founding, reply));
-                return;
-            }
-            Request::Recover => {
-                self.recovering = Some(reply);
-                return;
-            }
-            Request::Read { prefix, after, stale: true } => self.read(&prefix, &after),
-            _ if !self.machine.is_leader() => Response::NotLeader { leader: self.machine.status().leader },
-            Request::Read { prefix, after, stale: false } => {
-                self.reads_begun += 1;
-                match self.machine.read(self.reads_begun) {
-                    Ok(outputs) => {
-                        self.outputs.and_then(outputs);
-                        self.reads.insert(self.reads_begun, Read { prefix, after, reply });
-                        return;
-                    }
-                    Err(refusal) => refused(refusal),
-                }
-            }
-            Request::Transfer { to } => match self.machine.transfer(to) {
-                Ok(outputs) => {
-                    self.outputs.and_then(outputs);
-                    Response::Done(Answer::Transferring)
-                }
-                Err(refusal) => refused(refusal),
-            },
-            Request::Change(command) => match self.check(&command) {
-                Err((code, message)) => Response::not_started(code, message),
-                Ok(()) => {
-                    // Translate the command of older builds, so that the new disk is rebuilt before it serves.
-                    let command = match command {
-                        Command::KnowDisk { node, disk, instead_of, speaks } if instead_of != 0 => {
-                            Command::ReplaceDisk { node, disk, instead_of, speaks }
-                        }
-                        command => command,
-                    };
-                    let at_micros = self.world.clock().wall().micros;
-                    let proposal = Proposal { client, sequence, since, at_micros, command };
-                    let entry =
-                        encode_entry(proposal, self.metadata.version()).expect("the cluster supports the command");
-                    if entry.len() <= COMMAND_BYTES_MAX {
-                        self.proposals.push((entry, reply));
-                        return;
-                    }
-                    Response::rejected(
-                        ErrorCode::ValueTooLarge,
-                        format!(
-                            "the metadata change is {} bytes, above the limit of {COMMAND_BYTES_MAX}; store \
-                                 large values in a keyspace",
-                            entry.len()
-                        ),
-                    )
-                }
-            },
-        };
+const FORGOTTEN: &str =
+    "the request is too old to deduplicate and may already have been applied; check the current state before retrying";
+
+/// Who waits for a response, and how the state machine recognizes its retries.
+pub(in crate::metadata) struct Caller {
+    pub(in crate::metadata) client: u64,
+    pub(in crate::metadata) sequence: u64,
+    /// The applied index of the node that received the request, at that time.
+    pub(in crate::metadata) since: u64,
+    pub(in crate::metadata) reply: oneshot::Sender<Response>,
+}
+
+impl Caller {
+    pub(super) fn respond(self, response: Response) {
         // The caller may have stopped waiting.
-        let _ = reply.send(answer);
-    }
-
-    /// Checks the preconditions that depend on leader-only state.
-    fn check(&self, command: &Command) -> Result<(), (ErrorCode, String)> {
-        if let Some(feature) = command.feature().filter(|feature| !self.metadata.supports(*feature)) {
-            return Err((ErrorCode::UpgradeRequired, feature.needs_upgrade()));
-        }
-        let membership = &self.machine.status().membership;
-        match command {
-            Command::RemoveNode { node } if !self.is_silent(*node) && self.is_handing_over(*node) => {
-                Err((ErrorCode::Conflict, format!("{node} is still handing over its rows; retry shortly")))
-            }
-            Command::AcceptLoss { node } if !self.is_silent(*node) && self.metadata.filling(*node).is_err() => {
-                Err((ErrorCode::InvalidState, format!("no loss to accept: {node} is up and is not being rebuilt")))
-            }
-            Command::RemoveNode { node } if membership.is_voter(*node) => {
-                let left: BTreeSet<NodeId> = membership.voters.iter().copied().filter(|voter| voter != node).collect();
-                let alive = left.iter().filter(|voter| !self.is_silent(**voter)).count();
-                if left.is_empty() || alive <= left.len() / 2 {
-                    let left = left.len();
-                    return Err((
-                        if left == 0 { ErrorCode::InvalidState } else { ErrorCode::Unavailable },
-                        format!(
-                            "removing {node} would lose the metadata quorum: {alive} of the {left} remaining \
-                                 voters are up"
-                        ),
-                    ));
-                }
-                Ok(())
-            }
-            Command::MoveNode { node, address, .. } if self.metadata.supports(Feature::AddressSwaps) => {
-                let mut others = self.members.iter().filter(|(other, _)| *other != node);
-                match others.find(|(other, member)| member.address == *address && self.is_at_its_address(**other)) {
-                    Some((other, _)) => {
-                        let taken = Refused::AddressTaken(*other, address.clone());
-                        Err((taken.code(), taken.to_string()))
-                    }
-                    None => Ok(()),
-                }
-            }
-            Command::KnowDisk { node, instead_of, .. } | Command::ReplaceDisk { node, instead_of, .. }
-                if *instead_of != 0 && membership.nodes().contains(node) =>
-            {
-                Err((
-                    ErrorCode::Conflict,
-                    format!("the old disk of {node} is still a member of the metadata group; retry shortly"),
-                ))
-            }
-            _ => Ok(()),
-        }
-    }
-
-    fn is_handing_over(&self, node: NodeId) -> bool {
-        let is_pending = self.metadata.handover().is_some_and(|handover| handover.sources().contains_key(&node));
-        is_pending && self.metadata.held(node) == Ok(0)
-    }
-
-    /// Whether another node has not been heard from recently.
-    pub(super) fn is_silent(&self, node: NodeId) -> bool {
-        let now = self.world.clock().now();
-        let heard = self.heard.get(&node).is_some_and(|(at, _)| now.saturating_since(*at) < AWAY);
-        node != self.node && !heard
-    }
-
-    /// Reads a page of documents from local state.
-    pub(super) fn read(&self, prefix: &str, after: &str) -> Response {
-        let mut bytes = 0;
-        let page = self.metadata.documents(prefix, after).take(DOCUMENTS_MAX).take_while(|(_, document)| {
-            let is_first = bytes == 0;
-            bytes += document.len();
-            is_first || bytes <= DOCUMENTS_BYTES_MAX
-        });
-        let documents = page.map(|(name, document)| {
-            let document = serde_json::from_slice(document).expect("documents were written as JSON");
-            (name.to_string(), told(name, document))
-        });
-        Response::Done(Answer::Documents { applied: self.applied, documents: documents.collect() })
-    }
-
-    pub(in crate::metadata) fn outgoing_voters(&self) -> Vec<NodeId> {
-        self.machine.log().membership().0.outgoing.iter().copied().collect()
-    }
-
-    /// This node's view of the group.
-    pub(in crate::metadata) fn status(&self) -> GroupStatus {
-        let status = self.machine.status();
-        GroupStatus {
-            node: self.node,
-            cluster: self.identity.cluster,
-            disk: self.identity.disk,
-            speaks: SPEAK_VERSION,
-            role: status.role.to_string(),
-            term: status.term,
-            leader: status.leader,
-            epoch: self.metadata.plan().map_or(0, |plan| plan.epoch),
-            last: status.last_index,
-            committed: status.committed,
-            applied: self.applied,
-            voters: status.membership.voters.iter().copied().collect(),
-            learners: status.membership.learners.iter().copied().collect(),
-            disks: self.members.iter().map(|(node, member)| (*node, member.disk)).collect(),
-            held: status.held,
-            silent: if self.machine.is_leader() {
-                status.membership.voters.iter().copied().filter(|voter| self.is_silent(*voter)).collect()
-            } else {
-                Vec::new()
-            },
-            strangers: self.strangers.clone(),
-            elected: self.elected.clone(),
-            stopped: None,
-        }
+        let _ = self.reply.send(response);
     }
 }
 
+/// A read that is waiting for its read index to be confirmed or applied.
+struct Read {
+    prefix: String,
+    after: String,
+    caller: Caller,
+}
+
+#[derive(Default)]
+pub(super) struct Requests {
+    /// Changes to be proposed together.
+    queued: Vec<(Bytes, Caller)>,
+    /// Proposed changes by log index, with the entry's term.
+    proposed: BTreeMap<u64, (u64, Caller)>,
+    reads: BTreeMap<u64, Read>,
+    reads_begun: u64,
+}
+
+impl Requests {
+    /// Queues a change for the next call of [`Requests::propose`].
+    pub(super) fn queue<W: ClusterWorld>(&mut self, local: &Local<W>, command: Command, caller: Caller) {
+        // Translate the command of older builds, so that the new disk is rebuilt before it serves.
+        let command = match command {
+            Command::KnowDisk { node, disk, instead_of, speaks } if instead_of != 0 => {
+                Command::ReplaceDisk { node, disk, instead_of, speaks }
+            }
+            command => command,
+        };
+        let at_micros = local.world.clock().wall().micros;
+        let proposal =
+            Proposal { client: caller.client, sequence: caller.sequence, since: caller.since, at_micros, command };
+        match encode_entry(proposal, local.metadata.version()) {
+            Some(entry) if entry.len() <= COMMAND_BYTES_MAX => self.queued.push((entry, caller)),
+            Some(entry) => {
+                let message = format!(
+                    "the metadata change is {} bytes, above the limit of {COMMAND_BYTES_MAX}; store large values in a keyspace",
+                    entry.len()
+                );
+                caller.respond(Response::rejected(ErrorCode::ValueTooLarge, message));
+            }
+            None => caller.respond(Response::not_started(
+                ErrorCode::UpgradeRequired,
+                "this command needs a newer cluster version",
+            )),
+        }
+    }
+
+    pub(super) fn propose<W: ClusterWorld>(&mut self, local: &mut Local<W>) {
+        if self.queued.is_empty() {
+            return;
+        }
+        let (entries, callers): (Vec<Bytes>, Vec<Caller>) = std::mem::take(&mut self.queued).into_iter().unzip();
+        match local.machine.propose(entries) {
+            Ok((first, outputs)) => {
+                local.outputs.and_then(outputs);
+                let term = local.machine.status().term;
+                self.proposed.extend((first..).zip(callers.into_iter().map(|caller| (term, caller))));
+            }
+            Err(refusal) => callers.into_iter().for_each(|caller| caller.respond(refused(refusal))),
+        }
+    }
+
+    /// Answers the change that was proposed at `index`, now that the entry of `term` was applied there.
+    pub(super) fn answer_change(&mut self, (index, term): (u64, u64), result: Result<u64, Rejection>) {
+        let Some((proposed_term, caller)) = self.proposed.remove(&index) else { return };
+        caller.respond(match result {
+            _ if proposed_term != term => Response::Unknown("a new metadata leader replaced the log entry".to_string()),
+            Ok(index) => Response::Done(Answer::Changed { index }),
+            Err(Rejection::Refused(error)) => Response::Rejected(error),
+            Err(Rejection::Forgotten) => Response::not_started(ErrorCode::Unavailable, FORGOTTEN),
+        });
+    }
+
+    /// The next leader may or may not keep the proposed entries. Clients retry with the same sequence number.
+    pub(super) fn abandon_changes(&mut self) {
+        for (_, caller) in std::mem::take(&mut self.proposed).into_values() {
+            caller.respond(Response::Unknown("the metadata leader changed".to_string()));
+        }
+    }
+
+    /// Begins a linearizable read.
+    pub(super) fn begin_read<W: ClusterWorld>(
+        &mut self,
+        local: &mut Local<W>,
+        prefix: String,
+        after: String,
+        caller: Caller,
+    ) {
+        self.reads_begun += 1;
+        match local.machine.read(self.reads_begun) {
+            Ok(outputs) => {
+                local.outputs.and_then(outputs);
+                self.reads.insert(self.reads_begun, Read { prefix, after, caller });
+            }
+            Err(refusal) => caller.respond(refused(refusal)),
+        }
+    }
+
+    /// Answers the reads whose read index has been applied.
+    pub(super) fn answer_reads<W: ClusterWorld>(&mut self, local: &mut Local<W>) {
+        for ready in std::mem::take(&mut local.outputs.reads) {
+            if ready.index.is_some_and(|index| index > local.applied) {
+                local.outputs.reads.push(ready);
+                continue;
+            }
+            let Some(Read { prefix, after, caller }) = self.reads.remove(&ready.read) else { continue };
+            caller.respond(match ready.index {
+                Some(_) => read_page(local, &prefix, &after),
+                None => Response::NotLeader { leader: local.machine.status().leader },
+            });
+        }
+    }
+
+    /// Drops the reads, because the machine that would confirm them was replaced.
+    pub(super) fn abandon_reads(&mut self) {
+        self.reads.clear();
+    }
+}
+
+/// Reads a page of documents from local state.
+pub(super) fn read_page<W: ClusterWorld>(local: &Local<W>, prefix: &str, after: &str) -> Response {
+    let mut bytes = 0;
+    let page = local.metadata.documents(prefix, after).take(DOCUMENTS_MAX).take_while(|(_, document)| {
+        let is_first = bytes == 0;
+        bytes += document.len();
+        is_first || bytes <= DOCUMENTS_BYTES_MAX
+    });
+    let documents = page.map(|(name, document)| {
+        let document = serde_json::from_slice(document).expect("documents were written as JSON");
+        (name.to_string(), told(name, document))
+    });
+    Response::Done(Answer::Documents { applied: local.applied, documents: documents.collect() })
+}
+
+pub(super) fn transfer_leadership<W: ClusterWorld>(local: &mut Local<W>, to: NodeId) -> Response {
+    local.machine.transfer(to).map_or_else(refused, |outputs| {
+        local.outputs.and_then(outputs);
+        Response::Done(Answer::Transferring)
+    })
+}
+
 /// Converts a Raft refusal into a client reply.
-pub(super) fn refused(refusal: Refusal) -> Response {
+fn refused(refusal: Refusal) -> Response {
     let unable = |code: ErrorCode| Response::not_started(code, refusal.to_string());
     match refusal {
         Refusal::NotLeader { leader } => Response::NotLeader { leader },

@@ -15,15 +15,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant};
+use engine::world::Instant;
 
-use super::{Participant, Stopped};
-use crate::message::{Header, Message};
+use super::local::Local;
 use crate::metadata::disks::RestoredDisk;
-use crate::metadata::records::{Member, Stranger};
+use crate::metadata::records::{Member, PeerIdentity};
 use crate::metadata::state::Metadata;
-use crate::wire::{self, GroupMessage, SPEAK_VERSION};
-use crate::world::{ClusterWorld, Network, NodeId, Peer};
+use crate::outcome::{Error, ErrorCode};
+use crate::wire::{self, SPEAK_VERSION};
+use crate::world::{ClusterWorld, NodeId};
 
 /// How long a restored node waits before forming a cluster, in case live members unknown to its backup contact it.
 const LISTENING: Duration = Duration::from_secs(2);
@@ -33,7 +33,7 @@ const FRESH: Duration = Duration::from_secs(1);
 
 /// A restored node's progress. The node with the highest applied index forms the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Known {
+struct Progress {
     /// The applied index of its metadata.
     applied: u64,
     /// Whether its disk held all its replicas at backup time.
@@ -43,17 +43,17 @@ struct Known {
 /// Another member's latest probe response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Other {
-    stranger: Stranger,
+    peer: PeerIdentity,
     /// `None` when it was not restored.
-    known: Option<Known>,
+    progress: Option<Progress>,
 }
 
 /// State of a restored node that has not rejoined a cluster yet.
 #[derive(Debug)]
-pub(in crate::metadata) struct Restored {
+pub(super) struct Restored {
     /// The cluster id at backup time.
     cluster: u64,
-    known: Known,
+    progress: Progress,
     others: BTreeMap<NodeId, (Instant, Other)>,
     /// A live cluster member that was not restored. While one is known, this node must not form a cluster.
     living: Option<NodeId>,
@@ -62,38 +62,45 @@ pub(in crate::metadata) struct Restored {
 /// The restored node's decision.
 #[derive(Debug, PartialEq, Eq)]
 enum Step {
-    GoOn,
+    Restart,
     /// With a human-readable reason.
     Wait(String),
 }
 
 impl Restored {
     /// `disk` is the node's disk id at backup time.
-    pub(in crate::metadata) fn new(node: NodeId, disk: u64, metadata: &Metadata, applied: u64) -> Self {
+    pub(super) fn new(node: NodeId, disk: u64, metadata: &Metadata, applied: u64) -> Self {
         let is_own = metadata.members().get(&node).is_some_and(|member| member.disk == disk);
         let is_filled = is_own && metadata.placement().is_some_and(|placement| !placement.is_filling(node, disk));
-        let known = Known { applied, is_filled };
-        Self { cluster: metadata.cluster(), known, others: BTreeMap::new(), living: None }
+        let progress = Progress { applied, is_filled };
+        Self { cluster: metadata.cluster(), progress, others: BTreeMap::new(), living: None }
     }
 
     pub(super) fn to_wire(&self) -> wire::Restored {
-        wire::Restored { applied: self.known.applied, is_filled: self.known.is_filled }
+        wire::Restored { applied: self.progress.applied, is_filled: self.progress.is_filled }
     }
 
     /// Records that a member of a live cluster contacted this node.
-    pub(super) fn hear_living(&mut self, node: NodeId) {
+    pub(super) fn hear_live_member(&mut self, node: NodeId) {
         self.living = Some(node);
     }
 
-    fn meet(&mut self, node: NodeId, now: Instant, stranger: Stranger, restored: Option<wire::Restored>) {
-        let known = restored.map(|wire::Restored { applied, is_filled }| Known { applied, is_filled });
-        if known.is_none() && stranger.cluster != 0 {
+    /// Handles a probe response.
+    pub(super) fn hear_identity(
+        &mut self,
+        node: NodeId,
+        now: Instant,
+        peer: PeerIdentity,
+        restored: Option<wire::Restored>,
+    ) {
+        let progress = restored.map(|wire::Restored { applied, is_filled }| Progress { applied, is_filled });
+        if progress.is_none() && peer.cluster != 0 {
             self.living = Some(node);
         } else if self.living == Some(node) {
             // That node has since been restored too.
             self.living = None;
         }
-        self.others.insert(node, (now, Other { stranger, known }));
+        self.others.insert(node, (now, Other { peer, progress }));
     }
 
     /// The members that responded recently.
@@ -111,7 +118,7 @@ impl Restored {
                      {living}"
             ));
         }
-        let is_other = |other: &Other| ![0, self.cluster].contains(&other.stranger.cluster);
+        let is_other = |other: &Other| ![0, self.cluster].contains(&other.peer.cluster);
         if let Some((other, _)) = present.iter().find(|(_, other)| is_other(other)) {
             return Some(format!(
                 "{own} and {other} were restored from backups of different clusters; restore both from the \
@@ -119,9 +126,9 @@ impl Restored {
             ));
         }
         // Ties go to the lowest node id.
-        let rank = |node: NodeId, known: Known| (known.applied, std::cmp::Reverse(node));
-        let restored = present.iter().filter_map(|(node, other)| Some(rank(*node, other.known?)));
-        let (_, std::cmp::Reverse(first)) = restored.chain([rank(own, self.known)]).max()?;
+        let rank = |node: NodeId, progress: Progress| (progress.applied, std::cmp::Reverse(node));
+        let restored = present.iter().filter_map(|(node, other)| Some(rank(*node, other.progress?)));
+        let (_, std::cmp::Reverse(first)) = restored.chain([rank(own, self.progress)]).max()?;
         (first != own).then(|| {
             format!(
                 "{first} was restored with the latest metadata and restarts the cluster once all members are \
@@ -144,85 +151,38 @@ impl Restored {
                      are up; to start with fewer, run `stormglass cluster recover`",
                 silent.join(" and ")
             )),
-            _ => Step::GoOn,
-        }
-    }
-}
-
-impl<W: ClusterWorld> Participant<W> {
-    /// Marks this node as restored from a backup and not yet readmitted.
-    pub(in crate::metadata) fn was_restored(&mut self, restored: Restored) {
-        self.restored = Some(restored);
-    }
-
-    /// Why a restored node does not serve yet.
-    pub(super) fn restored_waits_for(&self) -> Option<String> {
-        match self.restored.as_ref()?.decide(self.node, &self.members, self.world.clock().now()) {
-            Step::Wait(reason) => Some(reason),
-            Step::GoOn => Some(format!("{} was restored from a backup and is about to restart the cluster", self.node)),
+            _ => Step::Restart,
         }
     }
 
-    /// Handles a probe response.
-    pub(super) fn meet_restored(&mut self, from: NodeId, stranger: Stranger, restored: Option<wire::Restored>) {
-        let now = self.world.clock().now();
-        if let Some(own) = &mut self.restored {
-            own.meet(from, now, stranger, restored);
+    /// Why the node does not serve yet.
+    pub(super) fn waits_for<W: ClusterWorld>(&self, local: &Local<W>) -> String {
+        match self.decide(local.node, &local.members, local.now()) {
+            Step::Wait(reason) => reason,
+            Step::Restart => format!("{} was restored from a backup and is about to restart the cluster", local.node),
         }
     }
 
-    /// Probes the other members.
-    pub(super) fn ask_restored(&self) {
-        if self.restored.is_none() {
-            return;
-        }
-        let ask = GroupMessage {
-            cluster: self.identity.cluster,
-            from_disk: self.identity.disk,
-            to_disk: 0,
-            term: 0,
-            address: self.address(),
-            follows: 0,
-            said: None,
+    /// Whether all members were restored, and this one has the most recent metadata.
+    pub(super) fn may_restart<W: ClusterWorld>(&self, local: &Local<W>, started: Instant) -> bool {
+        let now = local.now();
+        now.saturating_since(started) >= LISTENING && self.decide(local.node, &local.members, now) == Step::Restart
+    }
+
+    /// Fails if an operator may not force this node to form a cluster with the reachable members.
+    pub(super) fn check_recovery<W: ClusterWorld>(&self, local: &Local<W>) -> Result<(), Error> {
+        let obstacle = self.successor(local.node, &self.present(local.now()));
+        obstacle.map_or(Ok(()), |message| Err(Error::not_applied(ErrorCode::InvalidState, message)))
+    }
+
+    /// The disks of this node and of the reachable members. The others are readmitted when they return.
+    pub(super) fn disks<W: ClusterWorld>(&self, local: &Local<W>) -> BTreeMap<NodeId, RestoredDisk> {
+        let disk = |(node, other): (NodeId, Other)| {
+            let is_filled = other.progress.is_some_and(|progress| progress.is_filled);
+            (node, RestoredDisk { disk: other.peer.disk, speaks: other.peer.speaks, is_filled })
         };
-        let frame = Message::Raft(Box::new(ask), Default::default()).encode(Header::default());
-        for node in self.members.keys().filter(|node| **node != self.node) {
-            self.world.network().send(Peer::Node(*node), frame.clone());
-        }
-    }
-
-    /// Forms the cluster if all members were restored and this one has the most recent metadata.
-    pub(super) async fn go_on_restored(&mut self) -> Result<(), Stopped> {
-        let now = self.world.clock().now();
-        if let Some(restored) = &self.restored
-            && now.saturating_since(self.began) >= LISTENING
-            && restored.decide(self.node, &self.members, now) == Step::GoOn
-        {
-            self.begin_restored().await?;
-        }
-        Ok(())
-    }
-
-    /// Why an operator may not force this restored node to form a cluster with the reachable members.
-    pub(super) fn refuses_restored(&self) -> Option<String> {
-        let restored = self.restored.as_ref()?;
-        restored.successor(self.node, &restored.present(self.world.clock().now()))
-    }
-
-    /// Forms a cluster from the reachable members. The others are readmitted when they return.
-    pub(super) async fn begin_restored(&mut self) -> Result<(), Stopped> {
-        let Some(restored) = self.restored.take() else { return Ok(()) };
-        let present = restored.present(self.world.clock().now());
-        let disk = |other: &Other| RestoredDisk {
-            disk: other.stranger.disk,
-            speaks: other.stranger.speaks,
-            is_filled: other.known.is_some_and(|known| known.is_filled),
-        };
-        let mut disks: BTreeMap<NodeId, RestoredDisk> =
-            present.iter().map(|(node, other)| (*node, disk(other))).collect();
-        let own = RestoredDisk { disk: self.identity.disk, speaks: SPEAK_VERSION, is_filled: restored.known.is_filled };
-        disks.insert(self.node, own);
-        self.go_on_alone(|metadata| metadata.know_restored(&disks)).await
+        let own = RestoredDisk { disk: local.identity.disk, speaks: SPEAK_VERSION, is_filled: self.progress.is_filled };
+        self.present(local.now()).into_iter().map(disk).chain([(local.node, own)]).collect()
     }
 }
 
@@ -242,12 +202,12 @@ mod tests {
     /// A node with metadata up to index 90. Each peer is given with its cluster and its applied index if it was
     /// restored.
     fn restored(others: &[(u16, u64, Option<u64>)]) -> Restored {
-        let known = |applied| Known { applied, is_filled: true };
-        let mut restored = Restored { cluster: 51, known: known(90), others: BTreeMap::new(), living: None };
+        let progress = |applied| Progress { applied, is_filled: true };
+        let mut restored = Restored { cluster: 51, progress: progress(90), others: BTreeMap::new(), living: None };
         for (node, cluster, applied) in others {
-            let stranger = Stranger { cluster: *cluster, disk: 9, speaks: 1 };
-            let told = applied.map(|applied| wire::Restored { applied, is_filled: true });
-            restored.meet(NodeId(*node), NOW, stranger, told);
+            let peer = PeerIdentity { cluster: *cluster, disk: 9, speaks: 1 };
+            let reported = applied.map(|applied| wire::Restored { applied, is_filled: true });
+            restored.hear_identity(NodeId(*node), NOW, peer, reported);
         }
         restored
     }
@@ -260,9 +220,10 @@ mod tests {
 
     #[test]
     fn the_latest_metadata_restarts_the_cluster_when_all_are_restored_or_empty() {
-        let goes_on = |restored: &Restored, own| restored.decide(NodeId(own), &members(&[1, 2, 3]), NOW) == Step::GoOn;
-        assert!(goes_on(&restored(&[(2, 51, Some(80)), (3, 51, Some(90))]), 1));
-        assert!(goes_on(&restored(&[(2, 51, Some(80)), (3, 0, None)]), 1));
+        let restarts =
+            |restored: &Restored, own| restored.decide(NodeId(own), &members(&[1, 2, 3]), NOW) == Step::Restart;
+        assert!(restarts(&restored(&[(2, 51, Some(80)), (3, 51, Some(90))]), 1));
+        assert!(restarts(&restored(&[(2, 51, Some(80)), (3, 0, None)]), 1));
         waits(&restored(&[(2, 51, Some(91)), (3, 51, Some(90))]), 1, "n2 was restored with the latest");
         waits(&restored(&[(1, 51, Some(90)), (3, 51, Some(90))]), 2, "n1 was restored with the latest");
     }
@@ -280,12 +241,12 @@ mod tests {
         later.others.insert(NodeId(3), (Instant::from_micros(0), later.others[&NodeId(3)].1));
         waits(&later, 1, "is waiting for n3");
         let mut restored_since = restored(&[(2, 51, None), (3, 51, Some(80))]);
-        let stranger = Stranger { cluster: 51, disk: 9, speaks: 1 };
-        restored_since.meet(NodeId(2), NOW, stranger, Some(wire::Restored { applied: 80, is_filled: true }));
-        assert_eq!(restored_since.decide(NodeId(1), &members(&[1, 2, 3]), NOW), Step::GoOn);
+        let peer = PeerIdentity { cluster: 51, disk: 9, speaks: 1 };
+        restored_since.hear_identity(NodeId(2), NOW, peer, Some(wire::Restored { applied: 80, is_filled: true }));
+        assert_eq!(restored_since.decide(NodeId(1), &members(&[1, 2, 3]), NOW), Step::Restart);
         // Contact from a member that is not in the backup.
         let mut alone = restored(&[]);
-        alone.hear_living(NodeId(4));
+        alone.hear_live_member(NodeId(4));
         assert!(matches!(alone.decide(NodeId(1), &members(&[1]), NOW), Step::Wait(why) if why.contains("n4 was not")));
     }
 }

@@ -17,7 +17,7 @@ use bytes::Bytes;
 pub(crate) use self::call::{Call, EncodedReply, EncodedRequest, Return};
 pub(crate) use self::replica::{IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::ring::{DATA_KEYSPACE, Placement};
-use crate::wire::{Acknowledgements, GroupMessage, MetadataAsk, MetadataReply, Responder, StateHash, Stranger};
+use crate::wire::{Acknowledgements, GroupMessage, IdentityReply, MetadataAsk, MetadataReply, Responder, StateHash};
 
 /// What a frame says.
 #[derive(Debug, Clone, PartialEq)]
@@ -30,7 +30,7 @@ pub(crate) enum Message {
     /// Between members of the metadata group.
     Raft(Box<GroupMessage>, Acknowledgements),
     /// The response to a Raft message that was meant for another cluster or disk.
-    Identity(Stranger, Responder),
+    Identity(IdentityReply, Responder),
     /// To the leader of the metadata group.
     MetadataRequest(MetadataAsk),
     MetadataResponse(MetadataReply),

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   GroupMessage { cluster, from_disk, to_disk, term, ..., said }        Entry { index, term, command | membership | nothing }
-//!                  ╰──────────────┴─ on a mismatch, the receiver only replies with its identity (Stranger)
+//!                  ╰──────────────┴─ on a mismatch, the receiver only replies with its identity (IdentityReply)
 //! ```
 //!
 //! A message with a missing field or an unknown variant is dropped, as if the network had lost it.
@@ -213,7 +213,7 @@ pub struct Members {
 
 /// The identity of a node that received a message meant for another cluster or disk.
 #[derive(Clone, PartialEq, prost::Message)]
-pub struct Stranger {
+pub struct IdentityReply {
     /// Its cluster; 0 for none yet.
     #[prost(fixed64, tag = "1")]
     pub cluster: u64,

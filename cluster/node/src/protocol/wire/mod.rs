@@ -11,14 +11,14 @@ mod replicas;
 pub use cells::*;
 pub use documents::*;
 pub(crate) use group::{Acknowledgement, Acknowledgements, Responder, StateHash};
-pub use group::{Entry, GroupMessage, Members, Restored, Said, Stranger};
+pub use group::{Entry, GroupMessage, IdentityReply, Members, Restored, Said};
 pub use messages::*;
 pub use operators::*;
 pub use replicas::*;
 
 pub use crate::compat::wire::{
     Body, ClientMetadata, ClientReply, ClientStatus, Envelope, Failure, FoundBy, Message, ReplicaReply, ReplicaScan,
-    decode, encode, encode_in,
+    Stranger, decode, encode, encode_in,
 };
 
 /// The protocol version of this build.

@@ -1,0 +1,72 @@
+//! What every job of a member works on: its identity, its Raft machine, and the metadata that it has applied.
+//! The other files of this folder each own the state of one job, and borrow this.
+
+use std::collections::BTreeMap;
+
+use engine::world::{Clock, Instant, Rng};
+
+use crate::message::{Header, Message};
+use crate::metadata::records::Member;
+use crate::metadata::state::Metadata;
+use crate::metadata::store::Identity;
+use crate::raft::{Machine, Outputs, Settings, Stored};
+use crate::wire::{Acknowledgements, GroupMessage, StateHash};
+use crate::world::{ClusterWorld, Network, NodeId, Peer};
+
+pub(super) struct Local<W: ClusterWorld> {
+    pub(super) world: W,
+    pub(super) node: NodeId,
+    pub(super) identity: Identity,
+    /// Whether the identity is still to be written.
+    pub(super) is_identity_unsaved: bool,
+    pub(super) machine: Machine,
+    /// What the machine has asked for, and the member has not done yet.
+    pub(super) outputs: Outputs,
+    pub(super) settings: Settings,
+    pub(super) metadata: Metadata,
+    /// The members in `metadata`, parsed.
+    pub(super) members: BTreeMap<NodeId, Member>,
+    pub(super) applied: u64,
+    pub(super) rng: Rng,
+}
+
+impl<W: ClusterWorld> Local<W> {
+    pub(super) fn now(&self) -> Instant {
+        self.world.clock().now()
+    }
+
+    pub(super) fn state_hash(&self) -> StateHash {
+        StateHash { index: self.applied, hash: self.metadata.hash() }
+    }
+
+    /// Replaces the Raft state.
+    pub(super) fn restart_machine(&mut self, stored: Stored) {
+        self.machine = Machine::new(self.node, self.settings, stored);
+    }
+
+    /// A random cluster id or disk id.
+    pub(super) fn new_id(&mut self) -> u64 {
+        self.rng.next_u64().max(1)
+    }
+
+    pub(super) fn other_members(&self) -> impl Iterator<Item = NodeId> {
+        self.members.keys().copied().filter(|node| *node != self.node)
+    }
+
+    pub(super) fn send(&self, to: NodeId, message: Message) {
+        self.world.network().send(Peer::Node(to), message.encode(Header::default()));
+    }
+
+    /// Asks a member for its identity. `address` is this node's, or empty.
+    pub(super) fn probe(&self, node: NodeId, address: String, follows: u64) {
+        let to_disk = self.members.get(&node).map_or(0, |member| member.disk);
+        self.probe_disk((node, to_disk), address, follows);
+    }
+
+    /// Like [`Local::probe`], addressed to this disk, or to any for 0.
+    pub(super) fn probe_disk(&self, (node, to_disk): (NodeId, u64), address: String, follows: u64) {
+        let Identity { cluster, disk: from_disk } = self.identity;
+        let probe = GroupMessage { cluster, from_disk, to_disk, term: 0, address, follows, said: None };
+        self.send(node, Message::Raft(Box::new(probe), Acknowledgements::default()));
+    }
+}

@@ -1,0 +1,156 @@
+//! The requests that replace a member's log or identity: bootstrap, recovery, rejoin, restart after a restore, and a reset of the disk.
+//! Each waits for the write in flight first. Whether one is allowed is decided in the file of its job.
+
+use tokio::sync::oneshot;
+
+use super::rejoin::Successors;
+use super::{Participant, Stopped, bootstrap, recovery};
+use crate::metadata::command::Response;
+use crate::metadata::group::begin;
+use crate::metadata::records::{Answer, Founding};
+use crate::metadata::state::Metadata;
+use crate::metadata::store::Identity;
+use crate::outcome::ErrorCode;
+use crate::raft::{Outputs, Stored};
+use crate::world::ClusterWorld;
+
+/// The transitions that were asked for, and have not begun.
+#[derive(Default)]
+pub(super) struct Pending {
+    /// No caller waits for an automatic one.
+    pub(super) bootstrap: Option<(Founding, Option<oneshot::Sender<Response>>)>,
+    pub(super) recovery: Option<oneshot::Sender<Response>>,
+    pub(super) rejoin: Option<(u64, oneshot::Sender<Response>)>,
+    /// The disk is a stale copy. The caller gets the new disk id.
+    pub(super) reset: Option<oneshot::Sender<u64>>,
+    /// Requests that have changed the cluster id. Their callers read it next, so the reply waits until the status is published.
+    done: Vec<oneshot::Sender<Response>>,
+}
+
+impl Pending {
+    pub(super) fn bootstrap_automatically(&mut self, founding: Option<Founding>) {
+        if let Some(founding) = founding {
+            self.bootstrap = Some((founding, None));
+        }
+    }
+
+    /// Call after the status is published.
+    pub(super) fn answer(&mut self) {
+        self.done.drain(..).for_each(|reply| respond(Some(reply), Response::Done(Answer::Founded)));
+    }
+}
+
+fn respond(reply: Option<oneshot::Sender<Response>>, response: Response) {
+    // The caller may have stopped waiting.
+    let _ = reply.map(|reply| reply.send(response));
+}
+
+impl<W: ClusterWorld> Participant<W> {
+    pub(super) async fn bootstrap(&mut self) -> Result<(), Stopped> {
+        let Some((founding, reply)) = self.pending.bootstrap.take() else { return Ok(()) };
+        self.finish_write().await?;
+        if let Some(response) = bootstrap::refusal(&self.local, &founding) {
+            respond(reply, response);
+            return Ok(());
+        }
+        match begin(self.local.node, &founding) {
+            Ok((identity, stored, metadata, applied)) => {
+                self.local.restart_machine(stored);
+                self.local.identity = identity;
+                self.local.is_identity_unsaved = true;
+                self.local.metadata = metadata;
+                self.local.applied = applied;
+                self.reload_members();
+                self.persist_identity().await?;
+                self.bootstrap.announce(&self.local);
+                self.pending.done.extend(reply);
+            }
+            Err(error) => respond(reply, Response::rejected(ErrorCode::InvalidRequest, error.to_string())),
+        }
+        Ok(())
+    }
+
+    pub(super) async fn recover(&mut self) -> Result<(), Stopped> {
+        let Some(reply) = self.pending.recovery.take() else { return Ok(()) };
+        self.finish_write().await?;
+        let allowed = match &self.restored {
+            Some(restored) => restored.check_recovery(&self.local),
+            None => recovery::check(&self.local, &self.contacts, &self.successors),
+        };
+        match allowed {
+            Ok(()) => {
+                self.start_alone().await?;
+                self.pending.done.push(reply);
+            }
+            Err(error) => respond(Some(reply), Response::Rejected(error)),
+        }
+        Ok(())
+    }
+
+    pub(super) async fn restart_restored(&mut self) -> Result<(), Stopped> {
+        if self.restored.as_ref().is_some_and(|restored| restored.may_restart(&self.local, self.contacts.started)) {
+            self.start_alone().await?;
+        }
+        Ok(())
+    }
+
+    /// Forms a new single-voter cluster from this node's metadata. A restored node brings the reachable members' disks into it.
+    async fn start_alone(&mut self) -> Result<(), Stopped> {
+        let restored_disks = self.restored.take().map(|restored| restored.disks(&self.local));
+        self.finish_write().await?;
+        if let Some(disks) = restored_disks {
+            self.local.metadata.know_restored(&disks);
+        }
+        recovery::start_alone(&mut self.local);
+        self.leadership.reset();
+        self.forks.reset();
+        self.reload_members();
+        Ok(self.persist_identity().await?)
+    }
+
+    pub(super) async fn rejoin(&mut self) -> Result<(), Stopped> {
+        let Some((cluster, reply)) = self.pending.rejoin.take() else { return Ok(()) };
+        if cluster == 0 || cluster != self.local.identity.cluster {
+            if let Err(error) = self.successors.check(self.local.node, cluster, self.local.now()) {
+                respond(Some(reply), Response::NotStarted(error));
+                return Ok(());
+            }
+            self.finish_write().await?;
+            // The old log may be of a later term than the new one, and must win no election there.
+            self.discard_log(Stored { hard_state: self.local.machine.stored().0, ..Stored::default() });
+            self.local.identity.cluster = cluster;
+            self.successors = Successors::joining();
+        }
+        self.pending.done.push(reply);
+        Ok(())
+    }
+
+    /// Discards the Raft state and rejoins as a new disk. The original may have voted or acknowledged entries since it was copied.
+    pub(super) async fn reset_disk(&mut self) -> Result<(), Stopped> {
+        let Some(done) = self.pending.reset.take() else { return Ok(()) };
+        self.finish_write().await?;
+        let documents = self.local.metadata.documents("", "").map(|(name, _)| name.to_string()).collect();
+        let disk = self.local.new_id();
+        self.writer.store.reset_disk(disk, documents).await?;
+        self.discard_log(Stored::default());
+        self.local.identity = Identity { cluster: 0, disk };
+        self.local.metadata = Metadata::default();
+        self.local.applied = 0;
+        self.rollbacks.is_rolled_back = false;
+        self.restored = None;
+        self.leadership.reset();
+        self.contacts.forget_members();
+        self.reload_members();
+        let _ = done.send(disk);
+        Ok(())
+    }
+
+    /// What the old log was about to store, send or confirm must not reach the new one.
+    fn discard_log(&mut self, stored: Stored) {
+        self.local.restart_machine(stored);
+        self.local.outputs = Outputs::default();
+        self.local.is_identity_unsaved = false;
+        self.requests.abandon_reads();
+        self.forks.reset();
+    }
+}
