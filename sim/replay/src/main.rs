@@ -26,7 +26,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
     name = "cargo replay",
     max_term_width = 100,
     after_help = "Examples:\n  \
-    cargo replay a-cut-off-minority-refuses --seed 42\n  \
+    cargo replay network-minority-partition --seed 42\n  \
     cargo replay swarm --seed 17\n\n\
     `cargo storm` is the full simulator: cargo storm list, cargo storm run NAME --out DIR, cargo storm fuzz.\n\n\
     Exit codes: 0 all checks passed; 1 a check failed, or too little happened to prove anything; 2 invalid input or \
