@@ -1,4 +1,4 @@
-name: a backlog on one register still makes progress
+name: a register with a backlog of writes still makes progress
 about: >-
   Many clients write one linearizable key, and a request has time for only two ballots. If the oldest request always
   ran the ballot, or a coordinator competed with the proposer after each timeout, almost no ballot would finish.

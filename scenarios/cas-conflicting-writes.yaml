@@ -1,4 +1,4 @@
-name: of two who change the same value one is told so
+name: of two conflicting compare-and-sets, at most one succeeds
 about: >-
   Ten clients read, write and delete five keys of a linearizable keyspace through all nodes, half of the time
   conditionally on their last read. Nodes are partitioned and lose power, one clock is ahead, and another is two seconds

@@ -1,4 +1,4 @@
-name: who competes for a key does not wait for the dead
+name: competing proposers do not wait for a replica that is down
 about: >-
   Clients compare-and-set one key through all nodes while one of three nodes is down. A preempted proposer can succeed
   only if both live replicas agree, so it must retry without waiting for the node that is down.

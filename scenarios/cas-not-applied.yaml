@@ -1,4 +1,4 @@
-name: what was refused for certain never appears
+name: a write reported as not applied never appears
 about: >-
   Two of three disks are repeatedly full for short periods. The third replica may accept a linearizable write before the
   others reject it, and the next proposer then completes it, so it must not be reported as not applied. Requests are

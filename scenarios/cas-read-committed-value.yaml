@@ -1,4 +1,4 @@
-name: a read returns what is there to stay
+name: a linearizable read returns only a committed value
 about: >-
   One of three disks is slow, so a new value is briefly on only one or two replicas. A read returns it only if a
   majority accepted it under one ballot of the current epoch, or after getting it accepted. No later read may miss a

@@ -1,4 +1,4 @@
-name: a linearizable read needs time for one round trip
+name: a linearizable read succeeds with time for only one round trip
 about: >-
   A round trip between replicas takes more than half of the timeout. The coordinator asks again in case a message was lost, but only the
   replies to its first request can arrive in time, so they must still count.

@@ -1,4 +1,4 @@
-name: a change that most replicas refuse is not made
+name: a write that most replicas reject is not applied
 about: >-
   Two of three disks are read-only for a while. A linearizable write needs two replicas to persist their votes, so it is
   rejected with both replicas' errors and is definitely not applied. An engine that failed a write accepts writes again

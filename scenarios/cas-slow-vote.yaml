@@ -1,4 +1,4 @@
-name: a slow vote is not taken for a lost one
+name: a slow vote is not mistaken for a lost one
 about: >-
   The replicas of linearizable keys are a round trip of 160 ms apart. A read should take one round trip. A coordinator that retransmits
   sooner discards the votes in flight, and turns every read into a ballot that all replicas must sync.

@@ -1,4 +1,4 @@
-name: clocks that were ahead from the start are corrected
+name: correcting clocks that started ahead blocks no write
 about: >-
   All nodes start five minutes ahead, so their rows have timestamps from the future. Then the clocks are corrected, and later all nodes
   lose power. Their time must not step back, not even across the restart, or those keys could not be written for five minutes.

@@ -1,4 +1,4 @@
-name: a version from the far future is refused and not followed
+name: a node does not follow a version from the far future
 about: >-
   One of three clocks is ten seconds ahead, and its node holds every key. Before it samples the other clocks it stores a
   few rows with future timestamps, and read repair spreads them. Overwriting such a key would need a timestamp ten

@@ -1,4 +1,4 @@
-name: a node whose clock is ahead of most others' stops writing and stops nobody else
+name: a node whose clock is ahead of the majority stops coordinating writes
 about: >-
   One of three clocks is 400 ms ahead, below the 500 ms at which replicas reject a timestamp, so each of its writes
   would shadow the others' writes for 400 ms. Every internode response therefore carries the sender's clock. A node that

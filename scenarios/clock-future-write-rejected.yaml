@@ -1,4 +1,4 @@
-name: writes stamped far in the future are refused and do no harm
+name: writes with timestamps far in the future are rejected
 about: >-
   One node's clock is three seconds ahead. Under last-write-wins its writes would shadow the others' acknowledged writes
   for three seconds. A replica therefore rejects a new write whose timestamp is ahead of its own clock by more than the

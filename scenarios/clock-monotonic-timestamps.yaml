@@ -1,4 +1,4 @@
-name: a coordinator whose clock steps back stamps no write before an earlier one
+name: a coordinator's timestamps stay monotonic when its clock steps back
 about: >-
   Each key has one replica, and clients use the other node as coordinator, which timestamps writes without seeing the
   row. When that node's clock steps back by 200 ms, wall-clock timestamps would fall below those just issued, and older

@@ -1,4 +1,4 @@
-name: two wrong clocks of five stop only the nodes that have them
+name: two skewed clocks of five stop only their own nodes
 about: >-
   Two of five clocks are 400 ms ahead, and both nodes stop coordinating writes because they differ from most others.
   Each of the other three sees two skewed and two matching clocks, is in the majority, and continues. A node that

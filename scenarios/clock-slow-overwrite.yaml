@@ -1,4 +1,4 @@
-name: a clock two seconds slow loses no write that follows soon after another
+name: a clock two seconds slow loses no write that closely follows another
 about: >-
   A node with a slow clock timestamps its write 300 ms below one that was acknowledged 1.7 s earlier. The winning
   version is within the maximum clock offset of the node's clock, so the version alone does not reveal the skew. The

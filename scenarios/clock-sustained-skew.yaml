@@ -1,4 +1,4 @@
-name: clocks half a minute off lose nothing for minutes
+name: clocks that stay half a minute off lose no write
 about: >-
   Of five clocks, one stays half a minute fast and another half a minute slow. Under last-write-wins the fast node's
   writes would always win and the slow node's always lose. Both detect their skew from most other nodes, even after idle

@@ -1,4 +1,4 @@
-name: a first write with a wrong clock is refused by the replicas
+name: replicas reject a node's first write if its clock is wrong
 about: >-
   A write at `one` does not wait for a clock check, so a node's first write may have a timestamp far in the future or in the past. The
   replicas reject the former. They report the latter as superseded, which the coordinator must not count as stored. Both nodes

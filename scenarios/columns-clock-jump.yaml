@@ -1,4 +1,4 @@
-name: a clock that jumps ahead for a moment removes no cell
+name: a brief forward clock jump expires no cell
 about: >-
   The only node's clock is an hour ahead while retention makes its first pass, so every cell with an age limit looks expired. Cells leave
   the disk by a clock that follows a jump only after it has lasted, and the ledger finds them all.

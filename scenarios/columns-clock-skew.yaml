@@ -1,4 +1,4 @@
-name: cells follow no single clock
+name: cell order and retention do not depend on one node's clock
 about: >-
   One node's clock is slightly behind, and another's steps back by more than a family's maximum cell age. A cell written
   after its column was deleted must be visible, even if its coordinator's clock is behind the delete. Cells must also

@@ -1,4 +1,4 @@
-name: deleted cells stay deleted, also for those who missed the deletion
+name: deleted cells stay deleted when a replica misses the tombstone
 about: >-
   Columns, families and rows are deleted while nodes are partitioned, and their hints are dropped. One replica then has
   the cells without the tombstone. A quorum read must still see the delete and write it back, and a cell once observed

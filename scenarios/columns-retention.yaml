@@ -1,4 +1,4 @@
-name: the latest cells are there and none that are too old
+name: reads return the latest cells, and none that retention excludes
 about: >-
   Clients write cells, delete rows, families and columns, and read the latest three cells of each, by row and in forward
   and reverse scans. Half of the rows keep three versions per column, and the others keep cells for three seconds. Nodes

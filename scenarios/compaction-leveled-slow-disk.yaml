@@ -1,4 +1,4 @@
-name: leveled compaction that needs more than its disk gives holds writers back
+name: leveled compaction throttles writes on a disk that is too slow for it
 about: >-
   Compaction rewrites and rereads every byte several times. Here clients write 400 kB/s, which leveled compaction
   amplifies to more than 6 MB/s on a disk that sustains 4.5 MB/s. `storm amplify

@@ -1,4 +1,4 @@
-name: tiered compaction keeps up on the disk that leveled compaction is too much for
+name: tiered compaction keeps up on a disk that is too slow for leveled
 about: >-
   The workload and slow disk on which leveled compaction falls behind, with the first change that `storm amplify`
   recommends: tiered compaction. It merges four sorted runs at a time, which halves write amplification. `storm amplify

@@ -1,4 +1,4 @@
-name: a disk that gives twice what compaction needs lets writers pass
+name: a disk with twice the bandwidth that compaction needs throttles no write
 about: >-
   The slow-disk leveled compaction workload runs on the disk that `storm amplify sim/amplify/leveled-on-a-slow-disk.yaml
   --seeds 10` recommends, with twice the 6.5 MB/s that compaction needs. The headroom is necessary: compactions come in

@@ -1,4 +1,4 @@
-name: what a client has replaced stays replaced
+name: an overwrite wins over the value that its client read, despite clock skew
 about: >-
   Clocks are 200 ms off, within the maximum clock offset, so either of two causally unrelated writes may win. A client
   that reads a value and overwrites it through another node must not lose to that value. Its request carries the version

@@ -1,4 +1,4 @@
-name: one key under twenty writers still behaves like one register
+name: one key with twenty writers stays linearizable
 about: >-
   All operations target one key, so nearly all are concurrent and replicas receive them in different orders. Timestamps
   must order them identically everywhere, a read that saw a write must make it visible to later reads, and a coordinator

@@ -1,4 +1,4 @@
-name: a client that remembers never goes back, not even at one
+name: a session has read-your-writes and monotonic reads at one
 about: >-
   Two of five nodes are partitioned away, and clients read and write at `one`, where even a stale replica may answer.
   Each client sends the latest version of the key that it has seen and never gets an older one, which gives

@@ -1,4 +1,4 @@
-name: writes to all replicas let a read of one be fresh, and stop when one replica is gone
+name: reads at one see writes at all, which fail while a replica is down
 about: >-
   This is one extreme of R + W > N: every replica stores every write, so a read of any single replica is fresh. Writers
   bear the cost: while one replica of a key is down, writes to that key fail, and reads continue. See

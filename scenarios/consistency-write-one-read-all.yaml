@@ -1,4 +1,4 @@
-name: reads of all replicas find what a single replica took, and stop when one replica is gone
+name: reads at all see writes at one, and fail while a replica is down
 about: >-
   This is the other extreme of R + W > N: the first replica acknowledges a write, and a read queries all replicas, so it
   cannot miss it. Readers bear the cost: while one replica of a key is down, reads of that key fail, because that

@@ -1,4 +1,4 @@
-name: a rotten table is refused by its node and its rows are read elsewhere
+name: a corrupt table is never served, and its rows are read from other replicas
 about: >-
   Disks silently return corrupt data: 400,000 corrupt blocks were found in 1.5 million drives over 41 months
   (Bairavasundaram et al., FAST 2008), and most distributed stores then spread the corruption or lost the data (Ganesan

@@ -1,4 +1,4 @@
-name: a dead replica keeps no intact block in quarantine
+name: intact blocks leave quarantine while another replica is down
 about: >-
   While n1 is down, n3 misreads its tables for a while and quarantines intact blocks. Rebuilding them needs n1. n3 must keep rechecking
   the blocks while it waits, because no quorum can read their keys until it releases them.

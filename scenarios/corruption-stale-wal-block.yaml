@@ -1,4 +1,4 @@
-name: a stale block in the middle of a log is not taken for its end
+name: a stale block inside the WAL is not mistaken for its end
 about: >-
   A drive may acknowledge a sync but leave one block unwritten while it writes later ones, so a power loss reverts that
   block. The resulting hole in the WAL looks like a torn tail, and truncating there would discard synced, acknowledged

@@ -1,4 +1,4 @@
-name: a read error that passes leaves no block in quarantine
+name: a transient read error leaves no block in quarantine
 about: >-
   For a while reads of table files return too few bytes, so a scrub quarantines blocks that are intact. No other replica could rebuild
   them. The node reads them again, and serves them once the fault is over.

@@ -1,4 +1,4 @@
-name: a coordinator that dies in the middle of a write leaves it unknown, never half true
+name: a write whose coordinator crashes is unknown, and never half applied
 about: >-
   A coordinator sends a write to three replicas and crashes when only one has it. The client gets no result, and the
   write stays incomplete until the key is read. Either reads never see the value, or one sees it and all later reads do

@@ -1,4 +1,4 @@
-name: power loss while the log goes on in new segments loses nothing
+name: power loss during WAL rotation loses nothing
 about: >-
   The WAL rotates every few dozen writes here, instead of every 64 MiB. At each rotation the old segment is synced and
   sealed before the new one is created, the new one records the old one's length, and its directory entry is durable

@@ -1,4 +1,4 @@
-name: a node that is told to stop leaves nothing unsynced
+name: a graceful shutdown leaves nothing unsynced
 about: >-
   Writes are acknowledged before they are synced, each key has one replica, and a power loss discards unsynced data.
   Every node is restarted in turn, most with a graceful shutdown: the node rejects new requests, finishes those in

@@ -1,4 +1,4 @@
-name: values larger than a block arrive whole or not at all
+name: values larger than a block are recovered whole or not at all
 about: >-
   A 100 kB value spans many WAL blocks and fills a memtable by itself, so a power loss nearly always tears one, and
   every table holds entries larger than its blocks. A recovered value must match the written one byte for byte; sled

@@ -1,4 +1,4 @@
-name: a single node keeps every promise through a loop of crashes
+name: a single node loses no acknowledged write in a crash loop
 about: >-
   A single node has no replica to repair from, so this tests the engine alone behind the full cluster code. Every
   acknowledged write must be recovered in order after each power loss, whatever was torn. A database that passes its

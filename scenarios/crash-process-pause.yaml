@@ -1,4 +1,4 @@
-name: a node that stood still for seconds wakes up in the past and harms nobody
+name: a node that resumes after a long pause causes no anomaly
 about: >-
   In a GC pause, a VM suspension or a laptop sleep, a process stops and later resumes with requests whose clients have
   long timed out. Its late responses must not match newer requests, its late writes must lose to writes made meanwhile,

@@ -1,4 +1,4 @@
-name: five replicas on seven nodes outlive two crashes at a time
+name: five replicas on seven nodes survive two crashes at a time
 about: >-
   Three replicas tolerate one failure; surviving a crash during maintenance takes five. Here any two of seven nodes are
   repeatedly down at once, and every key still has three of its five replicas. The cost is latency: a quorum waits for

@@ -1,4 +1,4 @@
-name: recoveries that fail leave no segment in the cache alone
+name: repeatedly failing recoveries leave no WAL segment only in the page cache
 about: >-
   Half of all WAL syncs fail, and the nodes keep reopening their data. After a failed sync, the page cache shows bytes that the disk
   lacks, so recovery rewrites the segment. If that recovery fails in turn, the next one must still know that the rewrite is due.

@@ -1,4 +1,4 @@
-name: what a failed sync left in the page cache alone is written again after a restart
+name: recovery rewrites data that a failed sync left only in the page cache
 about: >-
   A WAL sync fails on n1, its engine stops writing, and the process is restarted as the error advises. The machine stays
   up, so recovery reads bytes from the page cache that never reached the disk: the kernel considers them clean, and no

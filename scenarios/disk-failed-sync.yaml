@@ -1,4 +1,4 @@
-name: a failed sync is never acknowledged and never tried again
+name: a failed sync is never acknowledged or retried
 about: >-
   When fsync fails, Linux marks the pages clean: the data is lost, and the next fsync succeeds. PostgreSQL discovered
   this in 2018 after twenty years of retrying ("fsyncgate"), and Rebello et al. (ATC 2020) found the same in five more

@@ -1,4 +1,4 @@
-name: a node whose disk is full refuses writes and takes them again when there is room
+name: a node with a full disk rejects writes, and resumes when space is free
 about: >-
   A full disk is a common fault whose error paths are rarely tested. The WAL cannot grow, tables cannot be written, and
   compaction needs space before it can free any. The node must reject writes with a clear error, keep serving reads,

@@ -1,4 +1,4 @@
-name: reading from one replica needs one that can be read
+name: a read at one skips a replica with a disk error
 about: >-
   Every table read on n2 fails with a disk error. Reads need one response, and two other replicas have the data, but the
   error from n2 often arrives first because n2 is the local replica. An error is not a response: the read must continue

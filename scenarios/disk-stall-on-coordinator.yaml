@@ -1,4 +1,4 @@
-name: a coordinator whose own disk stands still writes through the other two replicas
+name: a coordinator with a stalled disk writes through the other replicas
 about: >-
   A coordinator reads its local version of a key before it timestamps a write. If its disk stalls, that read must not
   block the write: the other two replicas are a quorum, and its clock is known to be synchronized. Cassandra's

@@ -1,4 +1,4 @@
-name: documents written while their first index is made are found
+name: documents written while the first index is built are indexed
 about: >-
   A keyspace without indexes repeatedly gets three at once and drops them again, while clients write documents. A write
   that started before any index existed may be stored after the build has finished. It must detect this and add its

@@ -1,4 +1,4 @@
-name: documents that move are found
+name: index queries find every document after rebuilds and moves
 about: >-
   Clients query documents by content while disks are lost and rebuilt and data is rebalanced. A rebuilt replica must
   index every row that it received, whether its index was built before, during or after the rebuild. A paginated query

@@ -1,4 +1,4 @@
-name: an index that is made again and again lacks nothing
+name: an index that is repeatedly dropped and recreated misses no document
 about: >-
   An index is repeatedly dropped and recreated while clients write, with delays injected wherever possible. A write that
   started before its replica knew of the index must still add its entries, or be picked up by the build. Entries left by

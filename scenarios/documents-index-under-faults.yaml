@@ -1,4 +1,4 @@
-name: documents are found by what is in them, whatever fails
+name: index queries find every document under crashes and partitions
 about: >-
   Clients write and patch documents, and query them by key or by a group field that most writes change, while an index
   is built, nodes lose power and links fail. Each replica updates its local index in the same batch as the row. A query

@@ -1,4 +1,4 @@
-name: what was acknowledged between two syncs is lost when all nodes lose power
+name: power loss on all nodes loses the writes since the last interval sync
 about: >-
   With a sync every half second, an acknowledgement means only that a quorum has the write in memory. Replication covers
   the crash of one node, but a power loss on all nodes loses everything since each node's last sync, acknowledged or

@@ -1,4 +1,4 @@
-name: an acknowledgement waits for a slow sync, as every power loss proves
+name: an acknowledgement waits for a slow sync
 about: >-
   Syncs take 20 ms or more, so at any moment many writes are in the page cache, neither durable nor acknowledged. All
   three nodes then repeatedly lose power at once. A few power losses expose a node that acknowledges a write, or shows

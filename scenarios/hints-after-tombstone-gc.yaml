@@ -1,4 +1,4 @@
-name: what is kept for a node undoes no deletion
+name: a late hint does not resurrect a deleted key
 about: >-
   Hints are replayed to a node after a partition, and half of them arrive fifteen seconds late. By then their keys have
   been deleted and the tombstones purged everywhere. No newer version shadows the old value, but it must still be

@@ -1,4 +1,4 @@
-name: what a node has no room for is kept until it has
+name: hints are kept until the target's full disk has space
 about: >-
   A node returns with a full disk and rejects its hints. The hints must be kept, and replayed once the node has space
   again. Background repair races with the replay and may send a page or two of about 40 rows; without the hints it

@@ -1,4 +1,4 @@
-name: what a node misses is kept for it
+name: hinted handoff delivers every missed write
 about: >-
   Each node in turn is partitioned or down while hundreds of keys are written. The coordinator stores a hint for each
   replica that did not acknowledge a write, and replays it when the replica returns, so the later repair finds no

@@ -1,4 +1,4 @@
-name: what a node misses while all know that it is gone is kept for it
+name: hints are stored for a node that is marked down
 about: >-
   One of five nodes is down for fifteen seconds. After a few seconds the failure detector marks it down, and requests
   stop waiting for it. Hints must still be stored for it and replayed when it returns, so the later repair finds no

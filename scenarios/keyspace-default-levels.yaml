@@ -1,4 +1,4 @@
-name: Requests without a level get that of their keyspace
+name: requests without a consistency level use their keyspace's
 about: >-
   Clients specify no consistency level. Their keyspace defaults to reads at one and writes at all, so any replica has
   the latest write, and it is altered repeatedly but never to weaker levels. Such reads would miss writes made at any

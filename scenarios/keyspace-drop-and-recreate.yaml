@@ -1,4 +1,4 @@
-name: A new keyspace has nothing of a dropped one
+name: a recreated keyspace has no data of the dropped one
 about: >-
   Keyspaces are created, written, dropped during writes and recreated, while data is rebalanced, metadata leaders lose
   power, links fail and a disk is lost. Some nodes learn of a drop late and accept writes until then. The recreated

@@ -1,4 +1,4 @@
-name: A keyspace is used as soon as it is made
+name: a keyspace is usable through every node as soon as it is created
 about: >-
   Clients write to a keyspace as soon as it is created, through nodes that do not know it yet, while metadata leaders
   lose power and epochs change. A node looks up an unknown name in the metadata group instead of rejecting it, and a

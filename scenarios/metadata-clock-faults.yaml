@@ -1,4 +1,4 @@
-name: clocks that lie break no agreement
+name: Raft stays safe when clocks drift, jump and freeze
 about: >-
   Clocks drift, jump by seconds in both directions and freeze. Raft's safety does not depend on them: time only
   schedules retries. A leader with a clock-based lease would serve stale reads here, as TiDB and YugabyteDB did in

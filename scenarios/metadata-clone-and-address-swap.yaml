@@ -1,4 +1,4 @@
-name: a clone and swapped addresses disturb no quorum
+name: a cloned node and swapped addresses disturb no quorum
 about: >-
   A snapshot of one node is started beside the original, and two nodes restart at each other's addresses. An address is not an
   identity: the members must ignore the copy, find the two that moved, and serve requests again without losing a write.

@@ -1,4 +1,4 @@
-name: a late copy of a change does not undo the next one
+name: a delayed duplicate of a change does not undo the next one
 about: >-
   Twelve clients write three settings unconditionally while leaders are partitioned, a third of all messages are
   duplicated, and some take most of a second. A node that gets no response from the leader retries, and both copies

@@ -1,4 +1,4 @@
-name: elections end on a flapping, lossy network
+name: elections finish on a flapping, lossy network
 about: >-
   A node is partitioned and reconnected several times a second, and a tenth of all messages are dropped, duplicated or
   delayed. A node that returned with a higher term would repeatedly depose a healthy leader. Candidates therefore use

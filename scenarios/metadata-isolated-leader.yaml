@@ -1,4 +1,4 @@
-name: a leader that is cut off answers no read
+name: an isolated leader serves no read
 about: >-
   The metadata leader is partitioned from all other nodes, but not from its clients. It does not yet know that the
   others have elected a new leader and continue to write. It must not serve reads from local state until a majority

@@ -1,4 +1,4 @@
-name: a group goes on when its leader dies again and again
+name: the metadata group survives repeated leader crashes
 about: >-
   Five nodes replicate settings with Raft. The leader loses power every few seconds, and the others elect a new one.
   Acknowledged writes survive under every later leader, because a leader needs a majority of votes, and one of those

@@ -1,4 +1,4 @@
-name: leadership passes on under load without a lost change
+name: a leadership transfer under load loses no change
 about: >-
   An operator transfers leadership to another voter every second, as before each restart in a rolling upgrade. The old
   leader accepts no new proposals until its successor has the whole log and has started its election. Requests that

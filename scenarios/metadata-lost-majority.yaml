@@ -1,4 +1,4 @@
-name: a group that lost its majority waits for it
+name: the metadata group rejects requests until its majority returns
 about: >-
   Three of five nodes are down. The remaining two reject all reads and writes for as long as that lasts and report why,
   since a majority could be deciding elsewhere. When one of the three returns, the group resumes with every acknowledged

@@ -1,4 +1,4 @@
-name: a node without its disk elects no leader that lacks a change
+name: a node with a new disk elects no leader that lacks a committed change
 about: >-
   One of three nodes is partitioned away while the other two commit changes. Then one of those two loses its disk, the
   other is partitioned away, and the first returns. Two of three nodes are now connected, and neither has the changes.

@@ -1,4 +1,4 @@
-name: a node that lost its disk votes only after it was taken back
+name: a node with a new disk votes only after it is readmitted
 about: >-
   A node's disk is replaced by an empty one. The node has lost its votes and log, and could help elect a leader that
   lacks committed entries. Each disk therefore has its own id: the metadata group addresses only the disk that it knows,

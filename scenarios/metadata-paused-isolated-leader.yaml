@@ -1,4 +1,4 @@
-name: a stranded leader does not trust its memory
+name: a paused and isolated leader serves no stale read
 about: >-
   The leader is paused while partitioned from the others, which elect a new leader and keep writing. It resumes, still
   partitioned, and by its own clock it heard from a majority a moment ago. A leader that trusts a lease now serves stale

@@ -1,4 +1,4 @@
-name: a leader that wakes up is a leader no more
+name: a leader that resumes after a pause steps down
 about: >-
   The leader's process pauses for seconds, as in a GC pause or a VM migration. It resumes with reads and writes in
   flight, still acting as leader. There are no leases, so safety does not depend on elapsed time: its next message is

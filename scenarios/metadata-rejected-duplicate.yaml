@@ -1,4 +1,4 @@
-name: a refused setting is never set by a late copy
+name: a delayed duplicate never applies a rejected change
 about: >-
   Clients change settings while metadata leadership keeps changing and the network duplicates many messages, some with a
   long delay. A node that rejected the first copy of a request as a non-leader may be leader when the second arrives. It

@@ -1,4 +1,4 @@
-name: a snapshot brings its members along
+name: a node adopts the membership of a Raft snapshot
 about: >-
   Voters change while nodes are partitioned, and the log is compacted meanwhile, so a returning node gets a snapshot
   instead of the membership entries. It must adopt the snapshot's membership. A node that kept the membership from its

@@ -1,4 +1,4 @@
-name: a short log and its snapshot are one state
+name: a compacted Raft log and its snapshot stay consistent
 about: >-
   The metadata log is compacted every few entries, and lagging nodes receive snapshots in small chunks over a network
   that drops and duplicates them. Disks are slow and leaders keep losing power, often between a snapshot and the entries

@@ -1,4 +1,4 @@
-name: a node that dies after its vote remembers it
+name: a Raft vote survives a crash
 about: >-
   Message delays are as long as an election, so several candidates request votes in one term, while nodes frequently
   lose power and restart at once. A node that voted and restarted is asked again in the same term. Unless the vote was

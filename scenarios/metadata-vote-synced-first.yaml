@@ -1,4 +1,4 @@
-name: a vote that was not synced is not given
+name: a Raft vote is sent only after it is synced
 about: >-
   All nodes repeatedly lose power just as one of them appends to the metadata log, and unsynced data is randomly lost,
   torn or kept. Votes and entries share one record and one sync, and no message is sent before it. A node that lost its

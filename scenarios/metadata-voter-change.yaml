@@ -1,4 +1,4 @@
-name: voters change while leaders die
+name: voter changes survive leader crashes
 about: >-
   A node is drained, which changes the three voters of a four-node group: both the old and the new set must agree until
   the change commits (joint consensus, Ongaro, section 4.3). The drain is then cancelled, and the voters change back.

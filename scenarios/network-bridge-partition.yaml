@@ -1,4 +1,4 @@
-name: a node that alone reaches both halves does not let both halves decide
+name: quorums intersect when only one node reaches both halves
 about: >-
   n3 reaches every node, while n1 and n2 are partitioned from n4 and n5. Each half plus the bridge is three of five, so
   both halves keep serving, and their quorums intersect at n3. The history must stay linearizable: a write acknowledged

@@ -1,4 +1,4 @@
-name: a data centre that is cut off serves its own clients
+name: an isolated data centre serves its clients at local_quorum
 about: >-
   Two data centres each hold three of a key's six replicas. At local_quorum both keep serving at the same latency while
   the link between them is down for ten seconds. The run also shows the cost: writes in one data centre are missing from

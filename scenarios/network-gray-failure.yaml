@@ -1,4 +1,4 @@
-name: a node that is slow in everything does not slow the others' quorums
+name: a node that is slow in every respect does not slow the others' quorums
 about: >-
   One node answers pings and is never marked down, but its disk, network and CPU are thirty times slower. Gray failures
   (Huang et al., HotOS 2017) do more harm than crashes, because they slow every caller that waits. A quorum need not

@@ -1,4 +1,4 @@
-name: five nodes that each see another majority never disagree
+name: five nodes that each reach a different majority never disagree
 about: >-
   Every node reaches a majority, but no two reach the same one. This is Jepsen's majorities ring, which misleads leader
   elections. Leaderless quorums only need to intersect, and two majorities of five always do, whatever each node's view

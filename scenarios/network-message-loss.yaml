@@ -1,4 +1,4 @@
-name: a network that loses one frame in ten makes operations fail, never lie
+name: every reported outcome is correct when one message in ten is lost
 about: >-
   A lost request and a lost response look the same to the caller, but only in the second case was the write applied. The
   outcome reported to the client must be correct in both. A timeout reported as a failure would appear here as a phantom

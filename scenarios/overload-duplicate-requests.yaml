@@ -1,4 +1,4 @@
-name: a full node refuses no request that it is carrying out
+name: an overloaded node does not reject a duplicate of a running request
 about: >-
   The network duplicates half of all requests, and nodes admit only a few at a time. An overloaded node rejects a
   request as not applied, so it must detect duplicates before admission control. Otherwise it rejects the duplicate

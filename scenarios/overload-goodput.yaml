@@ -1,4 +1,4 @@
-name: twice the load that the disks take still lets most of what they can take through
+name: at twice the disks' capacity, most of that capacity serves successful writes
 about: >-
   For twenty seconds the offered load exceeds the disks' capacity. If replicas admitted writes in arrival order, each
   would spend half its time on writes that fail elsewhere or have timed out, and at twice the load goodput would

@@ -1,4 +1,4 @@
-name: a disk that stands still fills no node's memory
+name: a stalled disk does not exhaust a node's memory
 about: >-
   The disk of n3 stalls for nine seconds while clients write megabytes. n3 accepts requests up to its memory budget and
   rejects the rest, and the other two nodes form the quorum. A node that limited the number of requests instead of their

@@ -1,4 +1,4 @@
-name: operators who change their minds lose nothing
+name: aborted and reversed moves lose no write
 about: >-
   Node weights are raised and then lowered while data is still streaming. Moves are abandoned halfway, and receiving
   nodes crash and return during the next move. One node joins, another is removed, and nodes shut down and restart at

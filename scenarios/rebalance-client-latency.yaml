@@ -1,4 +1,4 @@
-name: clients hardly notice that data moves
+name: a rebalance keeps p99 latency below three times its baseline
 about: >-
   One of five nodes is drained under load, and the data is then rebalanced back. Streaming is throttled to leave the
   disks to clients half of the time, so p99 latency stays below three times its baseline.

@@ -1,4 +1,4 @@
-name: whoever has given its data away answers no more
+name: a former owner with a stale placement serves no request
 about: >-
   Data is rebalanced repeatedly while two nodes at a time are partitioned from the others, sometimes just as their
   partitions change owner. The two have a stale placement and agree with each other, but must not serve requests.

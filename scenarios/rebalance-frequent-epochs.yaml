@@ -1,4 +1,4 @@
-name: a new epoch every fifth of a second disturbs nobody
+name: a new epoch every 200 ms does not disturb clients
 about: >-
   Epochs change often, as when partitions move one after another in a few steps each. Requests meet replicas that are
   ahead of or behind their coordinator. A coordinator that is behind retries in the newer epoch with the same row and

@@ -1,4 +1,4 @@
-name: keys that all want stay in order while data moves
+name: hot keys stay linearizable while their partitions move
 about: >-
   Many clients read and write three hot keys whose partitions move constantly. A write that meets a newer placement is
   retried there with its original version. Otherwise the retry could overwrite the write of a client that had already

@@ -1,4 +1,4 @@
-name: data moves on though its leader dies at every step
+name: a rebalance continues although the leader crashes at every step
 about: >-
   One of five nodes is drained and then refilled, a few partitions at a time. The metadata leader plans each step, and
   crashes about once a second. The plan is in the replicated log, so the next leader resumes it: no partition moves

@@ -1,4 +1,4 @@
-name: what moves over links that lose frames is whole
+name: a move over lossy links loses no write
 about: >-
   A pending replica streams a partition and also receives new writes, some of which are dropped. A write to a moving key
   therefore needs a quorum of both the current and the pending replicas. Otherwise its last copy may be on the departing

@@ -1,4 +1,4 @@
-name: what one replica has alone outlives its move
+name: a write that only one replica has survives its move
 about: >-
   One replica acknowledges writes while the other is partitioned away, and soon afterwards gives up the partition. The
   new owner streams from the other replica, which missed the writes. The node that acknowledged them must keep them

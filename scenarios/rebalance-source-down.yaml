@@ -1,4 +1,4 @@
-name: writes at ONE survive a move while their only holder is down
+name: writes at one survive a move while their only replica is down
 about: >
   A partition moves while the only node that holds some writes at one is down. That node stays a pending source and keeps its
   rows, and it hands them over to the new replicas when it returns.

@@ -1,4 +1,4 @@
-name: data moves while everything fails
+name: a rebalance loses no write under crashes, partitions and disk loss
 about: >-
   One of five nodes is repeatedly drained and rebalanced back, while the metadata leader crashes, links fail and a disk
   is lost. A partition changes owner only after the new replica has streamed every acknowledged write. Until then the

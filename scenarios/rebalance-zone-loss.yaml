@@ -1,4 +1,4 @@
-name: a zone is lost while a node is emptied
+name: losing a zone while a node is drained loses no write
 about: >-
   Three zones of two nodes each hold one replica of every key. While one node is drained, a whole zone loses power, and
   then its disks. The other two zones still form a quorum, and no write is lost.

@@ -1,4 +1,4 @@
-name: a node that comes back without its disk is filled before it answers
+name: a node with a new disk is rebuilt before it serves reads
 about: >-
   A replica that has lost its disk must not serve reads, because it would report every key as absent. A write that it
   acknowledged with one other node is now on a minority, and a quorum of the empty node and the node that missed the

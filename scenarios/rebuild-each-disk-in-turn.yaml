@@ -1,4 +1,4 @@
-name: three new disks one after the other lose nothing
+name: replacing all three disks in turn loses no write
 about: >-
   Every node's disk is replaced in turn, each time after another node has missed writes, so some acknowledged writes are
   only on the lost disk and one other. Each new disk is rebuilt from both other replicas before it serves reads and

@@ -1,4 +1,4 @@
-name: a rebuild ends while epochs change
+name: a rebuild finishes while epochs change
 about: >
   New placement epochs begin faster than a lost disk can be rebuilt. They leave its replica sets unchanged, so the rebuild must
   keep its progress; one that started again at every epoch would never end.

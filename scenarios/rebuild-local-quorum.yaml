@@ -1,4 +1,4 @@
-name: a rebuilt disk stands only for the disks it has read
+name: a rebuilt replica counts at local_quorum only for the sources that it read
 about: >
   A write at local_quorum is on two nodes, and one of them is rebuilt from a lost disk while the other is down. The rebuilt disk
   has not read the only surviving copy, so local reads must fail until the other node is back.

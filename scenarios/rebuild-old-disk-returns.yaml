@@ -1,4 +1,4 @@
-name: a disk that comes back before its successor is filled has missed nothing
+name: a disk that returns before its replacement is rebuilt has missed no write
 about: >-
   n1 starts with an empty disk while n3 is partitioned away, so the new disk cannot be rebuilt. A write stored by n1 and
   one other node meanwhile has only one valid copy, and must not be acknowledged. The old disk is then remounted and

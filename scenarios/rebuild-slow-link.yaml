@@ -1,4 +1,4 @@
-name: a rebuild ends over a slow link
+name: a rebuild finishes over a slow link
 about: >
   A lost disk is rebuilt over a link so slow that one page takes longer than the first timeout. With a fixed timeout the same page
   would be requested forever, so the timeout must grow until the transfer makes progress.

@@ -1,4 +1,4 @@
-name: a disk that was not mounted for a while costs nothing
+name: starting a node without its volume loses no write
 about: >-
   A node starts before its disk is mounted, finds an empty directory, and is readmitted with that as its new disk. An
   operator then mounts the right disk and restarts it. The first time this happens at once, so the old disk has not been

@@ -1,4 +1,4 @@
-name: what a node has missed it gets without being read
+name: anti-entropy delivers missed writes without reads or hints
 about: >-
   Each node in turn is partitioned away while hundreds of keys are written and never read, and its hints are dropped.
   Anti-entropy continuously compares Merkle trees and sends only the differences, so the replicas converge without read

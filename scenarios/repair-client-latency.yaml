@@ -1,4 +1,4 @@
-name: clients hardly notice that replicas are made equal
+name: hint replay and repair keep p99 latency below three times its baseline
 about: >-
   Two of five nodes are down while a thousand keys are written, and return at the same time. Hint replay and
   anti-entropy repair bring them up to date under load, and p99 latency stays below three times its baseline.

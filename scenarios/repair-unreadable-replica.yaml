@@ -1,4 +1,4 @@
-name: what cannot be compared is not called equal
+name: repair does not report an unreadable replica as in sync
 about: >-
   Blocks are corrupted on one disk, and its node misses writes meanwhile. If part of a partition is unreadable, repair
   cannot compare the replicas and must not report them as equal. An operator might remove a disk on the strength of such

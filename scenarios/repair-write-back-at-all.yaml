@@ -1,4 +1,4 @@
-name: a read at all writes back what one replica has
+name: a read at all writes back a version that only one replica has
 about: >-
   A write reaches only its coordinator and times out. A scan at `all` may return it only once a majority has it, although write-backs are
   slow. Otherwise a quorum read of the other two replicas would go back in time.

@@ -1,4 +1,4 @@
-name: an answer that comes during a write-back is not returned
+name: a reply that arrives during a write-back is not returned
 about: >-
   New versions are slow to reach all replicas but one. While a quorum read writes back the newest version that it found,
   a late response often brings an even newer one. The write-back confirms only the older of the two, so only that one

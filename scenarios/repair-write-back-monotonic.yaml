@@ -1,4 +1,4 @@
-name: a version that one reader has seen is never unseen by the next
+name: no read returns an older version than an earlier read
 about: >-
   Syncs take 80 ms on two replicas, so a write reaches one replica long before a majority. A read whose quorum includes
   the fast replica sees it at once, and the next read, from the two slow ones, would see the old version although all

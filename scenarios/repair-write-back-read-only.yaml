@@ -1,4 +1,4 @@
-name: a node that can store nothing makes no read fail
+name: a replica that rejects all writes makes no read fail
 about: >-
   After a failed sync, n2 rejects writes but still serves reads. Some writes reach only n1, because the link to n3 drops
   them. A quorum read gets such a row from n1, an older one from n2 and no response yet from the distant n3, and needs a

@@ -1,4 +1,4 @@
-name: a replica that refuses a write-back has not stored it
+name: a rejected write-back does not count as stored
 about: >-
   After a failed sync, n2 rejects writes but still serves reads, and many later writes reach only one replica. A quorum
   read that finds such a version, and an older one on n2, must write the newer one to a second replica before returning

@@ -1,4 +1,4 @@
-name: an old backup brings back nothing that was deleted
+name: an old disk copy resurrects no deleted key
 about: >-
   A node restarts with a half-minute-old copy of its disk. The copy holds values that have since been deleted, and their
   tombstones have been purged from every replica. The node is rebuilt from the others, and drops the rows that they no

@@ -1,4 +1,4 @@
-name: an old copy of a disk brings no deleted sibling back
+name: an old disk copy resurrects no deleted sibling
 about: >
   A node returns with an old copy of its disk, which holds siblings that were deleted and purged since. The rebuild must drop
   local siblings below the GC watermark that its sources lack, or repair would spread them again.

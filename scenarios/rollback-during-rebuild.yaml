@@ -1,4 +1,4 @@
-name: a snapshot is not taken for the disk being replaced
+name: a disk snapshot is not mistaken for the disk that is being replaced
 about: >
   n1 loses its disk, and the rebuild waits for n2. Then n1 starts from a snapshot of the lost disk's last incarnation. The lost disk
   itself could serve again at once, but the snapshot lacks writes that n2 missed too.

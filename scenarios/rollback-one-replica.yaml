@@ -1,4 +1,4 @@
-name: one node restored from an old backup loses nothing while the others are whole
+name: rolling back one replica of three loses no write
 about: >-
   An operator restores a machine from an old snapshot and starts it. The node has silently lost what it acknowledged
   since, including deletes, so it has old values where others have tombstones. With one of three replicas rolled back,

@@ -1,4 +1,4 @@
-name: restarts do not disguise an old copy of a disk
+name: restarts do not disguise an old disk copy
 about: >
   An old copy of a disk is started more often than the original before it reaches the metadata group. Its count of starts must not
   overtake the recorded one: it is recognised as old all the same, and rebuilt.

@@ -1,4 +1,4 @@
-name: an old copy of a disk is filled like a new one
+name: an old disk copy is rebuilt like a new disk
 about: >-
   A node is stopped, its data is copied, and it is restarted. Later the copy replaces the disk. Together with the node
   that missed writes meanwhile, the stale copy would form a quorum that lacks them. The metadata group tracks each

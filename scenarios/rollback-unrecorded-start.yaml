@@ -1,4 +1,4 @@
-name: a copy from before a start was recorded is old
+name: a disk copy from before an unrecorded start is detected
 about: >-
   n3 restarts while it is cut off, so the metadata group cannot record that start, and its disk is copied. It restarts again, and
   acknowledges writes that n2 misses. When the copy is put back, under a new metadata leader, it announces the start that the first

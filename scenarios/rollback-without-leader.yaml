@@ -1,4 +1,4 @@
-name: an old copy of a disk counts in no quorum
+name: an unconfirmed disk copy counts in no quorum
 about: >
   An old copy of a disk starts where no metadata leader can be reached, so nothing confirms that it is current. It lacks
   acknowledged writes, and must not answer in any quorum however long it waits.

@@ -1,4 +1,4 @@
-name: a scan that cannot read a row again says so
+name: a scan that cannot resolve a row fails instead of skipping it
 about: >-
   When replicas disagree on a row, a scan resolves it with a point read. Here those requests are often dropped, while
   page requests get through. The scan must then fail and report the range that it could not read. Skipping the row would

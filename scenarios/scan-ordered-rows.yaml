@@ -1,4 +1,4 @@
-name: rows in order are found from both ends, wherever a page ends
+name: forward and reverse scans of ordered rows skip no row
 about: >-
   A wide keyspace keeps its rows in key order, in three ranges of one partition each (with 16 partitions the workload
   splits them). Clients read single rows and run paginated forward and reverse scans while they write and delete. Pages

@@ -1,4 +1,4 @@
-name: a page of a scan ends where the first of its partitions was cut short
+name: a scan page ends where its first partition was truncated
 about: >-
   A replica reads up to 64 KiB from each of its 64 partitions, and here two values reach that limit. The page must end
   at the earliest key where any partition was truncated, however far the others reach. A replica that reported the

@@ -1,4 +1,4 @@
-name: a scan passes over no key, however its pages are cut
+name: a paginated scan skips no key
 about: >-
   Every read here is a scan, three rows per page, that continues past its key and must be as consistent as a point read.
   Each page merges pages from several partitions and replicas, which end at different keys, are shortened by tombstones,

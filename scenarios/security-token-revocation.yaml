@@ -1,4 +1,4 @@
-name: a revoked token stops working on a node that is cut off
+name: a revoked token stops working on an isolated node
 about: >-
   An administrator keeps replacing a principal's token and grants, while one node is cut off for three times the revocation timeout.
   That node cannot hear of the changes, so it must stop accepting tokens when the timeout ends, and accept the newest one after healing.

@@ -1,4 +1,4 @@
-name: thirty writers of one cart leave no heap of siblings
+name: siblings do not accumulate under thirty concurrent writers
 about: >-
   Thirty clients add items to one cart by concurrent read-modify-write, over a slow network that splits in half.
   Concurrent values are kept as siblings. Each later write replaces all siblings that its client has read, so they do

@@ -1,4 +1,4 @@
-name: carts lose nothing that was put in
+name: concurrent additions to a cart are all kept
 about: >-
   Ten clients add items to five carts while nodes are partitioned and crash. Each reads the cart, adds an item and
   writes the whole cart back. Under last-write-wins one of two concurrent updates is lost at any consistency level. A

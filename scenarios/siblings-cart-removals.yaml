@@ -1,4 +1,4 @@
-name: what is taken out of a cart stays out
+name: an item that was removed from a cart does not return
 about: >-
   Clients add and remove cart items while nodes are partitioned in turn, drop messages and crash. Each client reads the
   cart and writes all of it back with its change. A stale replica may still have a removed item, so the merge must know

@@ -1,4 +1,4 @@
-name: siblings written at ONE survive a partition that leaves and returns
+name: siblings written at one survive a partition that moves away and back
 about: >
   A partition moves away from the node that alone holds some siblings, and later moves back. The old owner keeps its rows until
   they are handed over, and writes as a new actor when the partition returns, so that no dot is used twice.

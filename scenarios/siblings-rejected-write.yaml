@@ -1,4 +1,4 @@
-name: a thing that was refused is in no cart
+name: a rejected sibling write never appears
 about: >-
   Clients read carts from any replica and add items at a quorum. On the minority side of a partition, nodes soon detect
   that the others are down and reject writes immediately as not applied. That must hold on the coordinating replica too.

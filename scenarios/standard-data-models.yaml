@@ -1,4 +1,4 @@
-name: data models match their references under faults
+name: data models match their reference models under faults
 about: >
   Keys with TTLs, documents with indexes and migrations, and wide rows with changing retention are drawn from the seed. Every reply must
   equal that of a small reference model, while nodes crash and one loses its disk. Tombstone GC purges expired values within the run.

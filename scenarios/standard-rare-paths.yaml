@@ -1,4 +1,4 @@
-name: what is legal but rare loses nothing when it happens all the time
+name: rare but legal code paths lose no write when they are taken often
 about: >-
   Code usually runs in one typical order: memtables fill before they rotate, a table enters the manifest microseconds
   after its sync, and replicas respond in request order. None of this is guaranteed. In each run, nodes take legal but

@@ -1,4 +1,4 @@
-name: what was deleted stays deleted through crashes, flushes and compactions
+name: deleted keys stay deleted through crashes, flushes and compactions
 about: >-
   Deleted data can be resurrected in two ways. Within a node, a compaction may drop a tombstone while an older value
   remains in a sorted run outside its inputs (RocksDB and LevelDB had this with inputs shared by two compactions).

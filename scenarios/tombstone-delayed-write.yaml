@@ -1,4 +1,4 @@
-name: what was long on its way undoes no deletion
+name: a delayed write does not resurrect a key after tombstone GC
 about: >-
   Some internode writes arrive fifteen seconds late, after their key was deleted and the tombstone purged from every
   replica. No newer version shadows them, but they must not be accepted as new writes.

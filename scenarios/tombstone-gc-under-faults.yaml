@@ -1,4 +1,4 @@
-name: a deletion that has left every disk is not undone
+name: a deleted key does not return after tombstone GC
 about: >-
   Keys are written and deleted continuously. Each tombstone is purged seconds later, once every replica has it, while
   nodes pause, resume with old requests in flight, lose disks or are partitioned, and data is rebalanced. No deleted

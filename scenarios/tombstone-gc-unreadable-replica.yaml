@@ -1,4 +1,4 @@
-name: what cannot be compared lets no deletion go
+name: tombstone GC waits for an unreadable replica
 about: >-
   Keys are deleted while one node is partitioned away, its hints are lost, and some of its blocks are corrupted. The
   others purge tombstones only after every replica has confirmed that it has them. A replica that responds but cannot

@@ -1,4 +1,4 @@
-name: deletions wait for a replica that misses whole passes of repair
+name: tombstone GC waits for a replica that misses whole repair passes
 about: >-
   One of three nodes is down for half a minute, while keys are deleted and its hints are lost. The other two run repair
   repeatedly, and one run in four has a GC grace period of only four seconds. No tombstone may be purged: a replica that

@@ -1,4 +1,4 @@
-name: a deleted row stays away when its mark has left the disks
+name: a deleted wide row does not return after tombstone GC
 about: >-
   A tombstone deletes all earlier writes to a row, a family or a column. Seconds later, once every replica has it, the
   tombstone is purged, after the cells that it shadows. Meanwhile nodes pause and resume with old requests in flight,

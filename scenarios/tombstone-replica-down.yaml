@@ -1,4 +1,4 @@
-name: a node that was away while keys were deleted brings none back
+name: a replica that was down during deletes resurrects no key
 about: >-
   One of three nodes is down for half a minute, during which most keys are deleted. The others keep the tombstones until
   that node has them too, even past the GC grace period. Otherwise its old values would be the only versions left, and

@@ -1,4 +1,4 @@
-name: a node that restarts remembers which deletions have left the disks
+name: GC watermarks survive a restart
 about: >-
   Tombstones are purged once every replica has them, and each node persists its GC watermark. Every node then loses
   power repeatedly, while writes from fifteen seconds earlier are still in flight. A node that lost its watermark would

@@ -1,4 +1,4 @@
-name: threads change what readers see at the same moment
+name: concurrent writes and flushes on several threads lose no write
 about: >-
   Each write fills a memtable, so that writers and flushes replace what readers see hundreds of times a second. With `--real` they do so
   on several threads at once, and whoever replaces what another has just put in loses writes.
