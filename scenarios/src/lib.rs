@@ -2,7 +2,7 @@
 //! scenario by name from any working directory.
 //!
 //! ```text
-//!   hints-full-disk.yaml   the scenario `hints-full-disk`
+//!   hints-full-disk.yaml   the scenario `hints-full-disk`, whose first word is its topic
 //!   aliases.txt            former names, which still work
 //! ```
 //!
@@ -11,8 +11,10 @@
 #![warn(missing_docs, unreachable_pub)]
 
 mod aliases;
+mod topics;
 
 pub use aliases::renamed;
+pub use topics::{TOPICS, Topic, topic};
 
 /// One file of the library.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -131,14 +131,23 @@ fn a_campaign_names_the_seeds_that_do_not_hold() {
 }
 
 #[test]
-fn the_library_is_listed_one_line_each() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
-    let output = storm(&["list", folder.to_str().unwrap()]);
-    let printed = String::from_utf8(output.stdout).unwrap();
-    let is_scenario = |entry: &std::fs::DirEntry| entry.path().extension().is_some_and(|end| end == "yaml");
-    let files = std::fs::read_dir(folder).unwrap().map(Result::unwrap).filter(is_scenario).count();
-    assert_eq!(printed.lines().count(), files, "{printed}");
-    assert!(printed.contains("standard.yaml"));
+fn the_library_is_listed_by_topic_within_80_columns() {
+    let printed = String::from_utf8(storm(&["list"]).stdout).unwrap();
+    assert!(printed.starts_with("Baselines\n  standard "), "{printed}");
+    assert!(printed.lines().all(|line| line.chars().count() <= 80), "{printed}");
+    for scenario in scenarios::LIBRARY {
+        assert_eq!(printed.matches(&format!("\n  {}  ", scenario.name)).count(), 1, "{}", scenario.name);
+    }
+}
+
+#[test]
+fn a_directory_is_listed_as_one_json_object_per_scenario() {
+    let printed = String::from_utf8(storm(&["list", &scenario(""), "--json"]).stdout).unwrap();
+    let entries: Vec<serde_json::Value> = printed.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    assert_eq!(entries.len(), scenarios::LIBRARY.len(), "{printed}");
+    let entry = entries.iter().find(|entry| entry["file"] == scenario("hints-handoff.yaml")).unwrap();
+    assert_eq!(entry["topic"], "hints");
+    assert!(entry["name"].is_string() && entry["summary"].is_string(), "{entry}");
 }
 
 #[test]
