@@ -22,45 +22,45 @@ fn options() -> Options {
 
 /// The outcomes reported for a run's writes.
 #[derive(Debug, Default)]
-struct Told {
+struct WriteOutcomes {
     acknowledged: u64,
     not_applied: Vec<u64>,
     closed: bool,
 }
 
 /// Opens, writes and closes, stopping at the first failure.
-async fn live(disk: &MemoryDisk) -> Told {
+async fn live(disk: &MemoryDisk) -> WriteOutcomes {
     live_with(disk, options()).await
 }
 
-async fn live_with(disk: &MemoryDisk, options: Options) -> Told {
-    let mut told = Told::default();
-    let Ok((db, _)) = MemoryWorld::on(disk.clone()).open(options).await else { return told };
+async fn live_with(disk: &MemoryDisk, options: Options) -> WriteOutcomes {
+    let mut outcomes = WriteOutcomes::default();
+    let Ok((db, _)) = MemoryWorld::on(disk.clone()).open(options).await else { return outcomes };
     for index in 1..=WRITES {
         match db.put(key_of(index), value_of(index)).await {
             Ok(_) => {
-                assert_eq!(told.acknowledged, index - 1, "a write was acknowledged after one that failed");
-                told.acknowledged = index;
+                assert_eq!(outcomes.acknowledged, index - 1, "a write was acknowledged after one that failed");
+                outcomes.acknowledged = index;
             }
-            Err(error) if error.outcome() == Outcome::NotApplied => told.not_applied.push(index),
+            Err(error) if error.outcome() == Outcome::NotApplied => outcomes.not_applied.push(index),
             Err(_) => {}
         }
     }
-    told.closed = db.close().await.is_ok();
+    outcomes.closed = db.close().await.is_ok();
     drop(db);
     settle().await;
-    told
+    outcomes
 }
 
 /// Opens without faults and checks the recovered writes.
-async fn check(disk: MemoryDisk, told: &Told, what: &str) {
+async fn check(disk: MemoryDisk, outcomes: &WriteOutcomes, what: &str) {
     let (db, _) = match MemoryWorld::on(disk).open(options()).await {
         Ok(opened) => opened,
         Err(error) => panic!("{what}: {error}"),
     };
     let recovered = numbered_prefix(&db, WRITES).await;
-    assert!(recovered >= told.acknowledged, "{what}: {recovered} of {} acknowledged", told.acknowledged);
-    assert!(!told.not_applied.contains(&recovered), "{what}: write {recovered} was reported as not applied");
+    assert!(recovered >= outcomes.acknowledged, "{what}: {recovered} of {} acknowledged", outcomes.acknowledged);
+    assert!(!outcomes.not_applied.contains(&recovered), "{what}: write {recovered} was reported as not applied");
     db.put("and it", "goes on").await.expect("a write");
     db.close().await.expect("closing");
 }
@@ -72,8 +72,8 @@ fn survivors(disk: &MemoryDisk, seed: u64) -> [MemoryDisk; 5] {
 
 async fn calls_of_a_whole_life() -> u64 {
     let disk = MemoryDisk::new();
-    let told = live(&disk).await;
-    assert!(told.closed && told.acknowledged == WRITES, "a fault-free run failed");
+    let outcomes = live(&disk).await;
+    assert!(outcomes.closed && outcomes.acknowledged == WRITES, "a fault-free run failed");
     assert!(disk.count("create") > 3, "the log did not rotate");
     disk.calls().len() as u64
 }
@@ -87,9 +87,9 @@ fn power_loss_at_any_call_of_a_run_or_its_recovery_loses_no_acknowledged_write()
         for call in (0..calls_of_a_whole_life().await).step_by(step) {
             let disk = MemoryDisk::new();
             disk.arrange(Trouble::PowerLoss(call));
-            let told = live(&disk).await;
+            let outcomes = live(&disk).await;
             for (first, found) in survivors(&disk, call).into_iter().enumerate() {
-                check(found.after_kill(), &told, &format!("power lost at call {call}, state {first}")).await;
+                check(found.after_kill(), &outcomes, &format!("power lost at call {call}, state {first}")).await;
                 for recovery_call in 0.. {
                     let disk = found.after_kill();
                     disk.arrange(Trouble::PowerLoss(recovery_call));
@@ -100,7 +100,7 @@ fn power_loss_at_any_call_of_a_run_or_its_recovery_loses_no_acknowledged_write()
                     recoveries += 1;
                     for (second, found) in survivors(&disk, recovery_call).into_iter().enumerate() {
                         let what = format!("calls {call} and {recovery_call}, states {first} and {second}");
-                        check(found, &told, &what).await;
+                        check(found, &outcomes, &what).await;
                     }
                 }
             }
@@ -118,12 +118,13 @@ fn without_syncs_power_lost_at_any_call_leaves_a_prefix_and_never_looks_like_cor
         for call in 0..disk.calls().len() as u64 {
             let disk = MemoryDisk::new();
             disk.arrange(Trouble::PowerLoss(call));
-            let told = live_with(&disk, options.clone()).await;
+            let outcomes = live_with(&disk, options.clone()).await;
             // Durability is guaranteed only after a clean close.
-            let told = Told { acknowledged: if told.closed { told.acknowledged } else { 0 }, ..told };
+            let outcomes =
+                WriteOutcomes { acknowledged: if outcomes.closed { outcomes.acknowledged } else { 0 }, ..outcomes };
             for seed in 0..20 {
                 let found = disk.after_power_loss(Keep::Part(seed));
-                check(found, &told, &format!("power lost at call {call}, state {seed}")).await;
+                check(found, &outcomes, &format!("power lost at call {call}, state {seed}")).await;
             }
         }
     });
@@ -184,15 +185,15 @@ fn a_failure_of_any_call_is_an_error_and_never_the_end_of_the_log() {
         for call in 0..calls_of_a_whole_life().await {
             let disk = MemoryDisk::new();
             disk.arrange(Trouble::FailCall(call));
-            let told = live(&disk).await;
-            let noticed = !told.closed || told.acknowledged < WRITES;
+            let outcomes = live(&disk).await;
+            let noticed = !outcomes.closed || outcomes.acknowledged < WRITES;
             assert!(
                 noticed || is_tidying(&disk, call),
                 "call {call} failed but no error was reported: {:?}",
                 disk.calls()[call as usize]
             );
             for (state, found) in survivors(&disk, call).into_iter().enumerate() {
-                check(found, &told, &format!("call {call} failed, state {state}")).await;
+                check(found, &outcomes, &format!("call {call} failed, state {state}")).await;
             }
         }
     });
@@ -204,7 +205,7 @@ fn a_failure_of_any_call_while_recovering_refuses_to_open_and_harms_nothing() {
         let disk = MemoryDisk::new();
         // In the middle of a write: the last segment has a torn tail.
         disk.arrange(Trouble::PowerLoss(calls_of_a_whole_life().await - 6));
-        let told = live(&disk).await;
+        let outcomes = live(&disk).await;
         let found = disk.after_power_loss(Keep::Everything);
         let mut failures = 0;
         for call in 0.. {
@@ -215,7 +216,7 @@ fn a_failure_of_any_call_while_recovering_refuses_to_open_and_harms_nothing() {
                 Err(Error::Disk(_)) => failures += 1,
                 Err(other) => panic!("call {call}: {other}"),
             }
-            check(disk.after_kill(), &told, &format!("call {call} of recovery failed")).await;
+            check(disk.after_kill(), &outcomes, &format!("call {call} of recovery failed")).await;
         }
         assert!(failures > 20, "only {failures} calls were failed");
     });

@@ -14,7 +14,7 @@ use engine::compaction::{Leveled, Strategy};
 use engine::world::DiskErrorKind;
 use engine::{Compression, Db, Error, Options, inspect};
 
-use crate::support::outcomes::Told;
+use crate::support::outcomes::AllowedValues;
 use crate::support::{DIRECTORY, Keep, MemoryDisk, MemoryWorld, Trouble, run, settle};
 
 fn inside(name: &str) -> PathBuf {
@@ -26,25 +26,25 @@ fn options() -> Options {
 }
 
 /// Two tables, a manifest of some edits, and what was written.
-async fn two_tables() -> (MemoryDisk, Told) {
+async fn two_tables() -> (MemoryDisk, AllowedValues) {
     let world = MemoryWorld::new();
-    let mut told = Told::default();
+    let mut allowed = AllowedValues::default();
     let (db, _) = world.open(options()).await.expect("an engine");
     for round in 0..2 {
         for index in round * 6..round * 6 + 12 {
             let (key, value) = (format!("key {index:02}"), format!("{round} and {index} {}", "v".repeat(40)));
             let answer = db.put(&key, &value).await.map(drop);
-            told.note(&key, Some(value), answer);
+            allowed.note(&key, Some(value), answer);
         }
         let answer = db.delete(format!("key {:02}", round + 3)).await.map(drop);
-        told.note(&format!("key {:02}", round + 3), None, answer);
+        allowed.note(&format!("key {:02}", round + 3), None, answer);
         let answer = db.write(db.batch().delete_range("key 10", Some(b"key 11"))).await.map(drop);
-        told.note("key 10", None, answer);
+        allowed.note("key 10", None, answer);
         db.flush().await.expect("a flush");
     }
     db.close().await.expect("closing");
-    assert_eq!(told.refused, 0);
-    (world.disk, told)
+    assert_eq!(allowed.refused, 0);
+    (world.disk, allowed)
 }
 
 fn files(disk: &MemoryDisk, prefix: &str) -> Vec<PathBuf> {
@@ -73,7 +73,7 @@ async fn refusal(disk: &MemoryDisk) -> Error {
 }
 
 /// Flips every byte of a file in turn. Returns the flips that went undetected.
-async fn flip_every_byte(original: &MemoryDisk, told: &Told, path: &Path) -> Vec<usize> {
+async fn flip_every_byte(original: &MemoryDisk, allowed: &AllowedValues, path: &Path) -> Vec<usize> {
     let whole = original.content(path).expect("a file");
     let mut unmet = Vec::new();
     for index in 0..whole.len() {
@@ -91,7 +91,7 @@ async fn flip_every_byte(original: &MemoryDisk, told: &Told, path: &Path) -> Vec
                         met.set(true);
                         is_corrupt(error, path)
                     };
-                    told.check(&db, is_named, &what).await;
+                    allowed.check(&db, is_named, &what).await;
                     if !met.get() {
                         unmet.push(index);
                     }
@@ -105,11 +105,11 @@ async fn flip_every_byte(original: &MemoryDisk, told: &Told, path: &Path) -> Vec
 #[test]
 fn a_flip_of_any_byte_of_a_table_is_met_by_opening_or_by_a_read_and_named() {
     run(async {
-        let (disk, told) = two_tables().await;
+        let (disk, allowed) = two_tables().await;
         let tables = files(&disk, "table-");
         assert_eq!(tables.len(), 2);
         for table in tables {
-            assert_eq!(flip_every_byte(&disk, &told, &table).await, [0; 0]);
+            assert_eq!(flip_every_byte(&disk, &allowed, &table).await, [0; 0]);
         }
     });
 }
@@ -117,8 +117,8 @@ fn a_flip_of_any_byte_of_a_table_is_met_by_opening_or_by_a_read_and_named() {
 #[test]
 fn a_flip_of_any_byte_of_the_pointer_or_of_a_manifest_is_refused() {
     run(async {
-        let (disk, told) = two_tables().await;
-        assert_eq!(flip_every_byte(&disk, &told, &inside("CURRENT")).await, [0; 0]);
+        let (disk, allowed) = two_tables().await;
+        assert_eq!(flip_every_byte(&disk, &allowed, &inside("CURRENT")).await, [0; 0]);
         let manifest = files(&disk, "manifest-").pop().expect("a manifest");
         // A later edit proves that earlier ones were synced; nothing proves that for the last edit.
         let (db, _) = MemoryWorld::on(disk.clone()).open(options()).await.expect("opens");
@@ -128,7 +128,7 @@ fn a_flip_of_any_byte_of_the_pointer_or_of_a_manifest_is_refused() {
         let manifest = files(&disk, "manifest-").pop().expect("a manifest");
         let length = disk.content(&manifest).expect("a manifest").len();
         let last_edit = 32 + "birds".len() + 7;
-        let unmet = flip_every_byte(&disk, &told, &manifest).await;
+        let unmet = flip_every_byte(&disk, &allowed, &manifest).await;
         assert!(
             unmet.iter().all(|index| *index >= length - last_edit),
             "only the last edit may be treated as torn: {unmet:?}"
@@ -140,7 +140,7 @@ fn a_flip_of_any_byte_of_the_pointer_or_of_a_manifest_is_refused() {
 #[test]
 fn a_merge_that_meets_damage_is_undone_and_the_damage_named() {
     run(async {
-        let (disk, told) = two_tables().await;
+        let (disk, allowed) = two_tables().await;
         let table = files(&disk, "table-").remove(0);
         let mut bytes = disk.content(&table).expect("a table");
         bytes[20] ^= 4;
@@ -150,7 +150,7 @@ fn a_merge_that_meets_damage_is_undone_and_the_damage_named() {
         let error = db.compact().await.expect_err("the block is read");
         assert!(is_corrupt(&error, &table), "{error}");
         assert_eq!(files(&disk, "table-"), before);
-        told.check(&db, |error| is_corrupt(error, &table), "after a merge that failed").await;
+        allowed.check(&db, |error| is_corrupt(error, &table), "after a merge that failed").await;
         db.put("and", "writes go on").await.expect("a write");
     });
 }
@@ -164,7 +164,7 @@ fn eager() -> Options {
 #[test]
 fn a_damaged_table_is_left_alone_after_one_merge_and_the_others_are_merged() {
     run(async {
-        let (disk, told) = two_tables().await;
+        let (disk, allowed) = two_tables().await;
         let table = files(&disk, "table-").remove(0);
         let mut bytes = disk.content(&table).expect("a table");
         bytes[20] ^= 4;
@@ -191,7 +191,7 @@ fn a_damaged_table_is_left_alone_after_one_merge_and_the_others_are_merged() {
         let statistics = db.statistics();
         assert!(statistics.compactions.jobs > 0 && statistics.levels[0].runs < 5, "{statistics:?}");
         assert_eq!(statistics.jobs_failed, 1);
-        told.check(&db, |error| is_corrupt(error, &table), "beside a damaged table").await;
+        allowed.check(&db, |error| is_corrupt(error, &table), "beside a damaged table").await;
         // A manual compaction retries.
         assert!(is_corrupt(&db.compact().await.expect_err("it is still damaged"), &table));
     });
@@ -260,7 +260,7 @@ fn a_table_that_is_missing_short_long_or_anothers_is_refused_by_name() {
 #[test]
 fn a_lost_pointer_is_rewritten_only_for_a_manifest_that_fits() {
     run(async {
-        let (original, told) = two_tables().await;
+        let (original, allowed) = two_tables().await;
         let (directory, manifest) = (Path::new(DIRECTORY), files(&original, "manifest-").remove(0));
         let relink = async |disk: &MemoryDisk| engine::db::relink(&MemoryWorld::on(disk.clone()), directory).await;
         assert_eq!(relink(&original.after_kill()).await.expect("an intact pointer"), None);
@@ -284,7 +284,7 @@ fn a_lost_pointer_is_rewritten_only_for_a_manifest_that_fits() {
             assert_eq!(relink(&disk).await.expect("a manifest fits"), Some(manifest.clone()));
             let (db, _) =
                 MemoryWorld::on(disk.after_power_loss(Keep::Nothing)).open(options()).await.expect("it opens");
-            told.check(&db, |_| false, "after relinking").await;
+            allowed.check(&db, |_| false, "after relinking").await;
         }
         for lost in [manifest, files(&original, "table-").remove(0)] {
             let disk = original.after_kill();
@@ -318,14 +318,14 @@ fn without_its_pointer_or_manifest_a_directory_with_tables_is_refused() {
 #[test]
 fn orphans_are_removed_on_open_and_foreign_files_are_left_alone() {
     run(async {
-        let (disk, told) = two_tables().await;
+        let (disk, allowed) = two_tables().await;
         let ours = ["table-00000000000000000077.sst", "manifest-00000000000000000099.log", "CURRENT.tmp"];
         let foreign = ["notes.txt", "table-77.sst", "manifest-old.log", "wal.log", "CURRENT.bak", "tables"];
         for name in ours.iter().chain(&foreign) {
             disk.plant(&inside(name), b"something");
         }
         let (db, _) = MemoryWorld::on(disk.clone()).open(options()).await.expect("opens");
-        told.check(&db, |_| false, "with orphans").await;
+        allowed.check(&db, |_| false, "with orphans").await;
         for name in ours {
             assert_eq!(disk.content(&inside(name)), None, "{name} was left");
         }
@@ -343,7 +343,7 @@ fn orphans_are_removed_on_open_and_foreign_files_are_left_alone() {
 #[test]
 fn a_copy_that_was_not_finished_is_no_data_directory_and_the_original_goes_on() {
     run(async {
-        let (disk, told) = two_tables().await;
+        let (disk, allowed) = two_tables().await;
         let world = MemoryWorld::on(disk.clone());
         let (db, _) = world.open(options()).await.expect("opens");
         let target = Path::new("/data/copy");
@@ -357,7 +357,7 @@ fn a_copy_that_was_not_finished_is_no_data_directory_and_the_original_goes_on() 
         let opened = Db::open(world.clone(), target, options()).await.map(drop);
         assert!(matches!(opened, Err(Error::NotOurs { .. })), "{opened:?}");
         settle().await;
-        told.check(&db, |_| false, "the original").await;
+        allowed.check(&db, |_| false, "the original").await;
         db.checkpoint(Path::new("/data/another")).await.expect("a copy");
     });
 }

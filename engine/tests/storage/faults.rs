@@ -15,7 +15,7 @@ use engine::compaction::{Leveled, Strategy};
 use engine::world::DiskErrorKind;
 use engine::{Db, Error, Options, Outcome};
 
-use crate::support::outcomes::Told;
+use crate::support::outcomes::AllowedValues;
 use crate::support::{DIRECTORY, Keep, MemoryDisk, MemoryWorld, Trouble, run, settle};
 
 /// Small tables and memtables, so that a short run flushes, compacts and rotates manifests.
@@ -38,25 +38,25 @@ const NO_SPACE_FOR_TABLES: Trouble =
     Trouble::FailNamed { operations: &["create", "append"], prefix: "table-", kind: DiskErrorKind::NoSpace };
 
 /// Opens, writes through several flushes, compactions and manifests, checkpoints and closes, ignoring failures.
-async fn live(disk: &MemoryDisk) -> Told {
-    let mut told = Told::default();
+async fn live(disk: &MemoryDisk) -> AllowedValues {
+    let mut allowed = AllowedValues::default();
     let world = MemoryWorld::on(disk.clone());
     world.clock.leap();
     // Every write fills a memtable, so that manifests grow as well.
     let options = Options { memtable_bytes: 1024, ..small() };
-    let Ok((db, _)) = world.open(options).await else { return told };
+    let Ok((db, _)) = world.open(options).await else { return allowed };
     let mut round = async |round: u32| {
         for index in 0..6 {
             let (key, value) = (format!("key {index:02}"), format!("{round} {}", "v".repeat(900)));
             let answer = db.put(&key, &value).await.map(drop);
-            told.note(&key, Some(value), answer);
+            allowed.note(&key, Some(value), answer);
         }
         let (key, answer) = ("key 03", db.delete("key 03").await.map(drop));
-        told.note(key, None, answer);
+        allowed.note(key, None, answer);
         let answer = db.write(db.batch().delete_range("key 04", Some(b"key 06"))).await.map(drop);
-        told.note("key 04", None, answer.clone());
-        told.note("key 05", None, answer);
-        told.check(&db, |_| true, "while it lives").await;
+        allowed.note("key 04", None, answer.clone());
+        allowed.note("key 05", None, answer);
+        allowed.check(&db, |_| true, "while it lives").await;
     };
     round(1).await;
     let _ = db.keyspace("other").await;
@@ -69,15 +69,15 @@ async fn live(disk: &MemoryDisk) -> Told {
     if db.checkpoint(Path::new("/data/copy")).await.is_ok() {
         let opened = Db::open(world.clone(), Path::new("/data/copy"), small()).await;
         if let Ok((copy, _)) = opened {
-            told.check(&copy, |_| true, "the copy").await;
+            allowed.check(&copy, |_| true, "the copy").await;
         }
     }
     settle().await;
-    told.check(&db, |_| true, "before it ends").await;
+    allowed.check(&db, |_| true, "before it ends").await;
     let _ = db.close().await;
     drop(db);
     settle().await;
-    told
+    allowed
 }
 
 #[test]
@@ -96,14 +96,14 @@ fn whatever_single_call_fails_nothing_acknowledged_is_lost_and_no_answer_is_wron
         for call in 0..calls {
             let disk = MemoryDisk::new();
             disk.arrange(Trouble::FailCall(call));
-            let told = live(&disk).await;
+            let allowed = live(&disk).await;
             let failed = disk.calls().get(call as usize).cloned();
             for keep in [Keep::Everything, Keep::Nothing, Keep::Part(call)] {
                 let what = format!("call {call} of {calls}, {failed:?}, failed; {keep:?} is kept");
                 let found = disk.after_power_loss(keep);
                 let opened = MemoryWorld::on(found.clone()).open(small()).await;
                 let (db, _) = opened.unwrap_or_else(|error| panic!("{what}: {error}"));
-                told.check(&db, |_| false, &what).await;
+                allowed.check(&db, |_| false, &what).await;
                 db.put("key 00", "and it goes on").await.expect("a write");
                 db.compact().await.unwrap_or_else(|error| panic!("{what}: {error}"));
                 db.close().await.expect("closing");

@@ -7,7 +7,7 @@ use std::time::Duration;
 use engine::world::DiskErrorKind;
 use engine::{Compression, Db, Durability, Error, Options, Outcome};
 
-use crate::support::outcomes::Told;
+use crate::support::outcomes::AllowedValues;
 use crate::support::{DIRECTORY, MemoryWorld, Trouble, run, settle, with};
 
 /// Memtables small enough that a few fit in the tests' free space.
@@ -16,11 +16,11 @@ fn small() -> Options {
 }
 
 /// Puts values until one is rejected, which must be for lack of space.
-async fn fill(db: &Db<MemoryWorld>, told: &mut Told, name: &str) {
+async fn fill(db: &Db<MemoryWorld>, allowed: &mut AllowedValues, name: &str) {
     for number in 0..10_000 {
         let (key, value) = (format!("{name} {number:04}"), "v".repeat(300));
         let answer = db.put(&key, &value).await.map(drop);
-        told.note(&key, Some(value), answer.clone());
+        allowed.note(&key, Some(value), answer.clone());
         if let Err(error) = answer {
             assert!(matches!(error, Error::OutOfSpace { .. }), "{error}");
             assert_eq!(error.outcome(), Outcome::NotApplied);
@@ -30,8 +30,8 @@ async fn fill(db: &Db<MemoryWorld>, told: &mut Told, name: &str) {
     panic!("the disk never filled up");
 }
 
-async fn delete(db: &Db<MemoryWorld>, told: &mut Told, key: &str) {
-    told.note(key, None, db.delete(key).await.map(drop));
+async fn delete(db: &Db<MemoryWorld>, allowed: &mut AllowedValues, key: &str) {
+    allowed.note(key, None, db.delete(key).await.map(drop));
     assert_eq!(db.get(key.as_bytes()).await.expect("a read"), None, "{key} was not deleted");
 }
 
@@ -40,11 +40,11 @@ fn a_full_disk_refuses_writes_at_once_and_takes_them_again_by_itself() {
     run(async {
         for options in [Options::default(), small()] {
             let world = MemoryWorld::new();
-            let mut told = Told::default();
+            let mut allowed = AllowedValues::default();
             let (db, _) = world.open(options.clone()).await.expect("an engine");
             settle().await;
             world.disk.leave_room(Some(40_000));
-            fill(&db, &mut told, "first").await;
+            fill(&db, &mut allowed, "first").await;
             let statistics = db.statistics();
             assert!(statistics.poisoned.is_none() && statistics.out_of_space.is_some(), "{statistics:?}");
             assert!(matches!(db.check_writable(), Err(Error::OutOfSpace { .. })));
@@ -52,11 +52,11 @@ fn a_full_disk_refuses_writes_at_once_and_takes_them_again_by_itself() {
             assert!(matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. })));
             assert_eq!(world.disk.count("append"), calls, "the disk was already known to be full");
             for number in 0..20 {
-                delete(&db, &mut told, &format!("first {number:04}")).await;
+                delete(&db, &mut allowed, &format!("first {number:04}")).await;
             }
             let as_value = db.batch().put("first 0021", "deleted").as_deletion();
-            told.note("first 0021", Some("deleted".to_string()), db.write(as_value).await.map(drop));
-            told.check(&db, |_| false, "on a full disk").await;
+            allowed.note("first 0021", Some("deleted".to_string()), db.write(as_value).await.map(drop));
+            allowed.check(&db, |_| false, "on a full disk").await;
             assert_eq!(&db.get(b"first 0021").await.expect("a read").expect("a value").value[..], b"deleted");
 
             world.disk.leave_room(Some(1 << 20));
@@ -67,12 +67,12 @@ fn a_full_disk_refuses_writes_at_once_and_takes_them_again_by_itself() {
             assert_eq!(db.statistics().out_of_space, None);
             let answer = db.put("again", "space is available").await.map(drop);
             answer.clone().expect("a write");
-            told.note("again", Some("space is available".to_string()), answer);
+            allowed.note("again", Some("space is available".to_string()), answer);
             world.disk.leave_room(None);
             db.compact().await.expect("a merge");
             db.close().await.expect("closing");
             let (db, _) = world.open(options).await.expect("reopening");
-            told.check(&db, |_| false, "afterwards").await;
+            allowed.check(&db, |_| false, "afterwards").await;
         }
     });
 }
@@ -82,11 +82,11 @@ fn a_full_disk_is_opened_read_and_deleted_from() {
     run(async {
         for (is_closed, options) in [(true, Options::default()), (false, Options::default()), (false, small())] {
             let world = MemoryWorld::new();
-            let mut told = Told::default();
+            let mut allowed = AllowedValues::default();
             let (db, _) = world.open(options.clone()).await.expect("an engine");
             for number in 0..400 {
                 let (key, value) = (format!("key {number:04}"), "v".repeat(300));
-                told.note(&key, Some(value.clone()), db.put(&key, &value).await.map(drop));
+                allowed.note(&key, Some(value.clone()), db.put(&key, &value).await.map(drop));
             }
             settle().await;
             if is_closed {
@@ -95,19 +95,19 @@ fn a_full_disk_is_opened_read_and_deleted_from() {
             let world = MemoryWorld::on(world.disk.after_kill());
             world.disk.leave_room(Some(0));
             let (db, _) = world.open(options.clone()).await.expect("an engine on a full disk");
-            told.check(&db, |_| false, "on a full disk").await;
+            allowed.check(&db, |_| false, "on a full disk").await;
             assert!(matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. })));
             for number in 0..20 {
-                delete(&db, &mut told, &format!("key {number:04}")).await;
+                delete(&db, &mut allowed, &format!("key {number:04}")).await;
             }
             drop(db);
             settle().await;
             let disk = world.disk.after_kill();
             disk.leave_room(None);
             let (db, _) = MemoryWorld::on(disk).open(options).await.expect("reopening");
-            told.check(&db, |_| false, "afterwards").await;
+            allowed.check(&db, |_| false, "afterwards").await;
             db.compact().await.expect("a merge");
-            told.check(&db, |_| false, "merged").await;
+            allowed.check(&db, |_| false, "merged").await;
         }
     });
 }
@@ -117,7 +117,7 @@ fn deleting_everything_on_a_full_disk_makes_room() {
     run(async {
         let world = MemoryWorld::new();
         world.clock.leap();
-        let mut told = Told::default();
+        let mut allowed = AllowedValues::default();
         let (db, _) = world.open(small()).await.expect("an engine");
         for number in 0..800 {
             db.put(format!("old {number:04}"), "v".repeat(300)).await.expect("a write");
@@ -125,13 +125,13 @@ fn deleting_everything_on_a_full_disk_makes_room() {
         db.settle().await.expect("a quiet tree");
         settle().await;
         world.disk.leave_room(Some(4_000));
-        fill(&db, &mut told, "new").await;
+        fill(&db, &mut allowed, "new").await;
         db.write(db.batch().delete_range("old", Some(b"olf"))).await.expect("a deletion");
         db.compact().await.expect("a merge");
         settle().await;
         db.put("again", "space is available").await.expect("a write");
-        told.note("again", Some("space is available".to_string()), Ok(()));
-        told.check(&db, |_| false, "afterwards").await;
+        allowed.note("again", Some("space is available".to_string()), Ok(()));
+        allowed.check(&db, |_| false, "afterwards").await;
     });
 }
 
@@ -141,10 +141,10 @@ async fn live(room: u64) {
     let world = MemoryWorld::new();
     world.clock.leap();
     let options = Options { memtable_bytes: 2048, segment_bytes: 3000, block_bytes: 256, ..small() };
-    let mut told = Told::default();
+    let mut allowed = AllowedValues::default();
     let (db, _) = world.open(options.clone()).await.expect("an engine");
     db.put("key 0", "0").await.expect("a write");
-    told.note("key 0", Some("0".to_string()), Ok(()));
+    allowed.note("key 0", Some("0".to_string()), Ok(()));
     settle().await;
     world.disk.leave_room(Some(room));
     for step in 0..30 {
@@ -155,21 +155,21 @@ async fn live(room: u64) {
             None => db.delete(&key).await.map(drop),
         };
         assert!(matches!(answer, Ok(()) | Err(Error::OutOfSpace { .. })), "{what}: {answer:?}");
-        told.note(&key, value, answer);
+        allowed.note(&key, value, answer);
         if step == 20 {
             let flushed = db.flush().await;
             assert!(matches!(flushed, Ok(()) | Err(Error::OutOfSpace { .. })), "{what}: {flushed:?}");
         }
     }
-    told.check(&db, |_| false, &what).await;
+    allowed.check(&db, |_| false, &what).await;
     assert_eq!(db.statistics().poisoned, None, "{what}");
     let killed = world.disk.after_kill();
     db.close().await.unwrap_or_else(|error| panic!("{what}: {error}"));
     for disk in [killed, world.disk.after_kill()] {
         let (db, _) = MemoryWorld::on(disk).open(options.clone()).await.expect("reopening");
-        told.check(&db, |_| false, &format!("{what}, opened again")).await;
+        allowed.check(&db, |_| false, &format!("{what}, opened again")).await;
         db.compact().await.expect("a merge");
-        told.check(&db, |_| false, &format!("{what}, merged")).await;
+        allowed.check(&db, |_| false, &format!("{what}, merged")).await;
     }
 }
 

@@ -149,22 +149,22 @@ impl Data {
     }
 
     /// Whether a value of this length, beginning with this tag, belongs to the key with this number.
-    pub(crate) fn belongs(&self, number: u64, seen: Seen) -> bool {
-        seen == Seen { length_bytes: self.value_bytes, tag: mix(number) }
+    pub(crate) fn belongs(&self, number: u64, fingerprint: ValueFingerprint) -> bool {
+        fingerprint == ValueFingerprint { length_bytes: self.value_bytes, tag: mix(number) }
     }
 }
 
-/// What a reader looks at of a value.
+/// The parts of a value that a reader verifies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Seen {
+pub(crate) struct ValueFingerprint {
     /// The value's length.
     pub(crate) length_bytes: usize,
     /// Its first bytes.
     pub(crate) tag: u64,
 }
 
-impl Seen {
-    /// Looks at a value.
+impl ValueFingerprint {
+    /// The fingerprint of `value`.
     pub(crate) fn of(value: &[u8]) -> Self {
         let tag = value.first_chunk::<TAG_BYTES>().map_or(0, |tag| u64::from_le_bytes(*tag));
         Self { length_bytes: value.len(), tag }
@@ -196,8 +196,8 @@ mod tests {
         let data = Data::new(10, 100, Compression::Lz4, 7);
         let mut value = Vec::new();
         data.value(data.loaded(3), &mut Random::new(1), &mut value);
-        assert!(data.belongs(data.loaded(3), Seen::of(&value)));
-        assert!(!data.belongs(data.loaded(4), Seen::of(&value)));
-        assert!(!data.belongs(data.loaded(3), Seen::of(&value[1..])));
+        assert!(data.belongs(data.loaded(3), ValueFingerprint::of(&value)));
+        assert!(!data.belongs(data.loaded(4), ValueFingerprint::of(&value)));
+        assert!(!data.belongs(data.loaded(3), ValueFingerprint::of(&value[1..])));
     }
 }

@@ -14,13 +14,13 @@ use super::MemoryWorld;
 
 /// What each key may hold: what was acknowledged last, and what may have been written since.
 #[derive(Debug, Default)]
-pub(crate) struct Told {
+pub(crate) struct AllowedValues {
     /// By key.
     keys: BTreeMap<String, Vec<Option<String>>>,
     pub(crate) refused: usize,
 }
 
-impl Told {
+impl AllowedValues {
     pub(crate) fn note(&mut self, key: &str, value: Option<String>, answer: Result<(), Error>) {
         let held = self.keys.entry(key.to_string()).or_insert_with(|| vec![None]);
         match answer {

@@ -8,7 +8,7 @@ use fjall::config::{BloomConstructionPolicy, CompressionPolicy, FilterPolicy, Fi
 use fjall::{CompressionType, Database, Keyspace, KeyspaceCreateOptions, OwnedWriteBatch, PersistMode};
 
 use super::{Engine, Failure, Visit};
-use crate::data::{Key, Seen};
+use crate::data::{Key, ValueFingerprint};
 use crate::settings::{BLOCK_BYTES, Compression, Durability, FILTER_BITS, MEMTABLE_BYTES, Settings};
 
 /// How often to look whether the background is done.
@@ -100,9 +100,9 @@ impl Engine for Fjall {
         Ok(batch.commit()?)
     }
 
-    fn get(&self, key: &Key) -> Result<Option<Seen>, Failure> {
+    fn get(&self, key: &Key) -> Result<Option<ValueFingerprint>, Failure> {
         let value = self.keyspace.get(key)?;
-        Ok(value.map(|value| Seen::of(&value)))
+        Ok(value.map(|value| ValueFingerprint::of(&value)))
     }
 
     fn scan(&self, from: &Key, entries: usize, visit: Visit<'_>) -> Result<usize, Failure> {

@@ -7,7 +7,7 @@ use heed::types::Bytes;
 use heed::{CommitOrAbort, Database, Env, EnvFlags, EnvOpenOptions, RwTxn, WithTls};
 
 use super::{Engine, Failure, Visit};
-use crate::data::{Key, Seen};
+use crate::data::{Key, ValueFingerprint};
 use crate::settings::{Durability, Settings};
 
 /// Address space for the map, in bytes; the file grows with what is written.
@@ -69,9 +69,9 @@ impl Engine for Lmdb {
         self.commit(|transaction| self.table.delete(transaction, key).map(|_was_there| ()))
     }
 
-    fn get(&self, key: &Key) -> Result<Option<Seen>, Failure> {
+    fn get(&self, key: &Key) -> Result<Option<ValueFingerprint>, Failure> {
         let transaction = self.environment.read_txn()?;
-        Ok(self.table.get(&transaction, key)?.map(Seen::of))
+        Ok(self.table.get(&transaction, key)?.map(ValueFingerprint::of))
     }
 
     fn scan(&self, from: &Key, entries: usize, visit: Visit<'_>) -> Result<usize, Failure> {

@@ -24,7 +24,7 @@ use std::path::Path;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-use crate::data::{Key, Seen};
+use crate::data::{Key, ValueFingerprint};
 use crate::settings::{Durability, Settings};
 
 /// Why an engine could not.
@@ -45,7 +45,7 @@ pub(crate) trait Engine: Send + Sync {
     fn delete(&self, key: &Key) -> Result<(), Failure>;
 
     /// Looks at the value of a key; `None` when it has none.
-    fn get(&self, key: &Key) -> Result<Option<Seen>, Failure>;
+    fn get(&self, key: &Key) -> Result<Option<ValueFingerprint>, Failure>;
 
     /// Visits at most `entries` keys in order, from `from` on. Returns how many.
     fn scan(&self, from: &Key, entries: usize, visit: Visit<'_>) -> Result<usize, Failure>;

@@ -5,7 +5,7 @@ use std::path::Path;
 use redb::{Database, ReadableDatabase, TableDefinition, TableError};
 
 use super::{Engine, Failure, Visit};
-use crate::data::{Key, Seen};
+use crate::data::{Key, ValueFingerprint};
 use crate::settings::{Durability, Settings};
 
 const TABLE: TableDefinition<'static, &[u8], &[u8]> = TableDefinition::new("peers");
@@ -82,9 +82,9 @@ impl Engine for Redb {
         })
     }
 
-    fn get(&self, key: &Key) -> Result<Option<Seen>, Failure> {
+    fn get(&self, key: &Key) -> Result<Option<ValueFingerprint>, Failure> {
         let value = self.table()?.get(key.as_slice())?;
-        Ok(value.map(|value| Seen::of(value.value())))
+        Ok(value.map(|value| ValueFingerprint::of(value.value())))
     }
 
     fn scan(&self, from: &Key, entries: usize, visit: Visit<'_>) -> Result<usize, Failure> {

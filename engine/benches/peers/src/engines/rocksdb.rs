@@ -7,7 +7,7 @@ use rocksdb::{
 };
 
 use super::{Engine, Failure, Visit};
-use crate::data::{Key, Seen};
+use crate::data::{Key, ValueFingerprint};
 use crate::settings::{BLOCK_BYTES, Compression, Durability, FILTER_BITS, MEMTABLE_BYTES, Settings};
 
 /// RocksDB, open.
@@ -66,9 +66,9 @@ impl Engine for Rocksdb {
         Ok(self.database.delete_opt(key, &self.write_options)?)
     }
 
-    fn get(&self, key: &Key) -> Result<Option<Seen>, Failure> {
+    fn get(&self, key: &Key) -> Result<Option<ValueFingerprint>, Failure> {
         let value = self.database.get_pinned(key)?;
-        Ok(value.map(|value| Seen::of(&value)))
+        Ok(value.map(|value| ValueFingerprint::of(&value)))
     }
 
     fn scan(&self, from: &Key, entries: usize, visit: Visit<'_>) -> Result<usize, Failure> {

@@ -9,7 +9,7 @@ use engine::world::real::{self, RealWorld};
 use engine::{Direction, Options};
 
 use super::{Engine, Failure, Visit};
-use crate::data::{Key, Seen};
+use crate::data::{Key, ValueFingerprint};
 use crate::settings::{BLOCK_BYTES, Compression, Durability, FILTER_BITS, MEMTABLE_BYTES, Settings};
 
 /// Our engine, open.
@@ -70,9 +70,9 @@ impl Engine for Stormglass {
         Ok(())
     }
 
-    fn get(&self, key: &Key) -> Result<Option<Seen>, Failure> {
+    fn get(&self, key: &Key) -> Result<Option<ValueFingerprint>, Failure> {
         let entry = self.database.get(key)?;
-        Ok(entry.map(|entry| Seen::of(&entry.value)))
+        Ok(entry.map(|entry| ValueFingerprint::of(&entry.value)))
     }
 
     fn scan(&self, from: &Key, entries: usize, visit: Visit<'_>) -> Result<usize, Failure> {

@@ -30,10 +30,10 @@ fn what_was_written_is_read_again_after_reopening() {
             engine.close().unwrap();
 
             let engine = name.open(&folder, &settings).unwrap();
-            assert_eq!(engine.get(&key(1)).unwrap(), Some(Seen::of(b"first value")), "{name:?}");
-            assert_eq!(engine.get(&key(2)).unwrap(), Some(Seen::of(b"second value")), "{name:?}");
+            assert_eq!(engine.get(&key(1)).unwrap(), Some(ValueFingerprint::of(b"first value")), "{name:?}");
+            assert_eq!(engine.get(&key(2)).unwrap(), Some(ValueFingerprint::of(b"second value")), "{name:?}");
             assert_eq!(engine.get(&key(3)).unwrap(), None, "{name:?}");
-            assert_eq!(engine.get(&key(4)).unwrap(), Some(Seen::of(b"fourth value")), "{name:?}");
+            assert_eq!(engine.get(&key(4)).unwrap(), Some(ValueFingerprint::of(b"fourth value")), "{name:?}");
             engine.close().unwrap();
             std::fs::remove_dir_all(folder).unwrap();
         }

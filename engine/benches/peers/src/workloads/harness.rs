@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use super::{Course, Row, Work, measure};
-use crate::data::{Data, Key, Seen};
+use crate::data::{Data, Key, ValueFingerprint};
 use crate::engines::{Engine, Failure, Visit};
 use crate::settings::Compression;
 
@@ -43,7 +43,7 @@ impl Engine for Nothing {
         Ok(())
     }
 
-    fn get(&self, _key: &Key) -> Result<Option<Seen>, Failure> {
+    fn get(&self, _key: &Key) -> Result<Option<ValueFingerprint>, Failure> {
         Ok(None)
     }
 

@@ -2,7 +2,7 @@
 //! fails its row.
 
 use super::drive::{Course, Done, Worker};
-use crate::data::{self, Data, Random, Seen};
+use crate::data::{self, Data, Random, ValueFingerprint};
 use crate::engines::{Engine, Failure};
 
 /// Reads random keys.
@@ -28,7 +28,7 @@ impl Worker for Read<'_> {
 /// Reads the key with this number, which must be there.
 pub(super) fn read(engine: &dyn Engine, data: &Data, number: u64) -> Result<(), Failure> {
     match engine.get(&data::key(number))? {
-        Some(seen) if data.belongs(number, seen) => Ok(()),
+        Some(fingerprint) if data.belongs(number, fingerprint) => Ok(()),
         other => Err(format!("key {number:016x} was read as {other:x?}").into()),
     }
 }
@@ -51,7 +51,9 @@ impl Worker for Missing<'_> {
         let number = data.missing(self.random.below(data.keys()));
         match self.course.engine.get(&data::key(number))? {
             None => Ok(Some(Done::READ)),
-            Some(seen) => Err(format!("key {number:016x} was never written and was read as {seen:x?}").into()),
+            Some(fingerprint) => {
+                Err(format!("key {number:016x} was never written and was read as {fingerprint:x?}").into())
+            }
         }
     }
 }
@@ -83,10 +85,10 @@ pub(super) fn scan(engine: &dyn Engine, data: &Data, index: u64, entries: usize)
     let mut first = None;
     let mut value_bytes = 0;
     let visited = engine.scan(&data::key(number), entries, &mut |key, value| {
-        first.get_or_insert_with(|| (data::number(key), Seen::of(value)));
+        first.get_or_insert_with(|| (data::number(key), ValueFingerprint::of(value)));
         value_bytes += value.len();
     })?;
-    let is_first = first.is_some_and(|(found, seen)| found == Some(number) && data.belongs(number, seen));
+    let is_first = first.is_some_and(|(found, fingerprint)| found == Some(number) && data.belongs(number, fingerprint));
     let entries_min = entries.min((data.keys() - index) as usize);
     if is_first && (entries_min..=entries).contains(&visited) && value_bytes == visited * data.value_bytes() {
         return Ok(());

@@ -65,7 +65,7 @@ impl<'a> Ycsb<'a> {
         }
         let number = data.inserted(position - data.keys());
         match self.course.engine.get(&data::key(number))? {
-            Some(seen) if data.belongs(number, seen) => Ok(()),
+            Some(fingerprint) if data.belongs(number, fingerprint) => Ok(()),
             // Another thread may have begun this insert and not ended it, while later ones were.
             None if !self.is_alone => Ok(()),
             other => Err(format!("inserted key {number:016x} was read as {other:x?}").into()),
