@@ -30,9 +30,8 @@ mutant. A change of timing or of the generator can make such a case pass; search
 - **shrunk to**: what `storm shrink` leaves in 20 seconds of the first failing generated scenario with twenty faults or more, or else of
   the scenario that the search found.
 
-Nine sets of ten mutants were held out, written without a look at the checks while those were frozen: 100 to 109, 110 to 119, 120 to 129,
-130 to 139, 188 to 197, 213 to 222, 240 to 249, 270 to 279, and 280 to 289. The first search found 6, 4, 5, 3, 2, 1, 4, 5 and 7 of them, the
-last five sets with a quarter of the time. The checks were improved afterwards, so these now count like all others.
+The checks have been adapted to many of these mutants, including those marked `blind`, so the score is a regression check. The benchmarks give
+its [time limits](../docs/benchmarks.md#mutation-score), and the results for [held-out mutants](../docs/benchmarks.md#held-out-mutants).
 
 ";
 
@@ -71,7 +70,7 @@ pub(super) fn page(mutants: &[Mutant], results: &Results) -> String {
         put(&mut page, &format!("- {earlier} were last searched for in an earlier source tree"));
     }
     if !blind.is_empty() {
-        let of = "the latest held-out mutants";
+        let of = "mutants marked `blind`";
         put(&mut page, &format!("- {}", score(of, &blind)));
     }
     let is_earlier = results.of(CONTROL).is_some_and(|record| results.is_earlier(record));
@@ -87,7 +86,8 @@ pub(super) fn page(mutants: &[Mutant], results: &Results) -> String {
         page.push_str("\n## Missed\n\n");
         for (bug, _) in missed {
             let Definition { title, mechanism, check, campaign, .. } = &bug.definition;
-            put(&mut page, &format!("- **{title}**: {mechanism} Expected check: {check}; in `{campaign}`."));
+            let campaign = if campaign.is_empty() { String::new() } else { format!("; in `{campaign}`") };
+            put(&mut page, &format!("- **{title}**: {mechanism} Expected check: {check}{campaign}."));
         }
     }
     page + TAIL
