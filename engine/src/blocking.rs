@@ -62,6 +62,21 @@ impl<W: World> BlockingDb<W> {
 
     /// See [`Db::open_read_only`].
     ///
+    /// ```
+    /// use engine::world::real::{self, RealWorld};
+    /// use engine::{Database, Error, Options};
+    ///
+    /// # let folder = tempfile::tempdir()?;
+    /// # let directory = folder.path().join("data");
+    /// let writer = engine::open(&directory)?;
+    /// writer.put("storm", "glass")?;
+    ///
+    /// let (reader, _) = Database::open_read_only(RealWorld::standalone(), real::wait, &directory, Options::default())?;
+    /// assert!(reader.get(b"storm")?.is_some());
+    /// assert!(matches!(reader.put("storm", "cloud"), Err(Error::ReadOnly)));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
     /// # Errors
     ///
     /// Those of [`Db::open_read_only`].
@@ -145,6 +160,22 @@ impl<W: World> BlockingDb<W> {
     }
 
     /// See [`Db::iterate`].
+    ///
+    /// ```
+    /// use engine::{Direction, prefix_range};
+    ///
+    /// # let folder = tempfile::tempdir()?;
+    /// # let db = engine::open(folder.path().join("data"))?;
+    /// db.write(db.batch().put("order/1", "tea").put("user/1", "Ada").put("user/2", "Grace"))?;
+    ///
+    /// let mut names = Vec::new();
+    /// for row in db.iterate(prefix_range(b"user/"), Direction::Backward, &db.snapshot())? {
+    ///     let (_key, entry) = row?;
+    ///     names.push(entry.value);
+    /// }
+    /// assert_eq!(names, ["Grace", "Ada"]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     ///
     /// # Errors
     ///
@@ -243,6 +274,19 @@ impl<W: World> BlockingDb<W> {
     }
 
     /// See [`Db::checkpoint`].
+    ///
+    /// ```
+    /// # let folder = tempfile::tempdir()?;
+    /// # let db = engine::open(folder.path().join("data"))?;
+    /// # let copy_directory = folder.path().join("copy");
+    /// db.put("storm", "glass")?;
+    /// db.checkpoint(&copy_directory)?;
+    /// db.delete("storm")?;
+    ///
+    /// let copy = engine::open(&copy_directory)?;
+    /// assert!(copy.get(b"storm")?.is_some());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     ///
     /// # Errors
     ///

@@ -2,6 +2,13 @@
 //! cluster, the network protocols or the simulator, and runs the same code in production and in simulation. It also works as an
 //! embedded library: [`open()`] with defaults, [`Db`] for async callers, [`blocking::BlockingDb`] for synchronous ones.
 //!
+//! | to | see the example of |
+//! |---|---|
+//! | open a database | [`open()`], [`Database`], [`Db`], [`Options`], [`blocking::BlockingDb::open_read_only`] |
+//! | write atomically | [`Batch`], [`Expected`], [`Transaction`], [`Keyspace`] |
+//! | read | [`Snapshot`], [`blocking::BlockingDb::iterate`], [`ScanPage`], [`Changes`] |
+//! | copy and check data | [`blocking::BlockingDb::checkpoint`], [`backup::backup`], [`verify::verify`] |
+//!
 //! ```text
 //!   world       I/O abstraction: clock, disk, tasks and randomness as traits; only `world::real` calls the operating system
 //!   format      on-disk encodings: records, batches, segments, blocks, filters, tables, the marker. Pure, no I/O

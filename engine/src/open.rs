@@ -16,6 +16,23 @@ use crate::error::Error;
 use crate::world::real::{self, RealWorld};
 
 /// A blocking database on the local disk.
+///
+/// Clones share the engine, and can be used from any thread. Data outlives the process:
+///
+/// ```
+/// # let folder = tempfile::tempdir()?;
+/// # let directory = folder.path().join("data");
+/// let db: engine::Database = engine::open(&directory)?;
+/// let writer = db.clone();
+/// std::thread::spawn(move || writer.put("storm", "glass")).join().expect("the thread does not panic")?;
+/// db.close()?;
+///
+/// let db = engine::open(&directory)?;
+/// assert!(db.get(b"storm")?.is_some());
+/// db.delete("storm")?;
+/// assert!(db.get(b"storm")?.is_none());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub type Database = BlockingDb<RealWorld>;
 
 /// Opens the database in `directory`, creating it if necessary.

@@ -94,6 +94,24 @@ pub struct Removed {
 /// Backs up everything committed before this call into the directory `backups`, creating it if needed (its parent must exist).
 /// The database stays online.
 ///
+/// ```
+/// use engine::backup;
+/// use engine::world::World;
+/// use engine::world::real::{RealWorld, block_on};
+///
+/// # let folder = tempfile::tempdir()?;
+/// # let db = engine::open(folder.path().join("data"))?;
+/// # let backups = folder.path().join("backups");
+/// # let restored = folder.path().join("restored");
+/// db.put("storm", "glass")?;
+/// let made = block_on(backup::backup(db.db(), &backups))?;
+///
+/// let world = RealWorld::standalone();
+/// block_on(backup::restore(world.disk(), &backups, Some(made.backup.number), &restored))?;
+/// assert!(engine::open(&restored)?.get(b"storm")?.is_some());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
 /// # Errors
 ///
 /// `NotOurs`, `InUse` for the directory; `Corrupt` when a table of the database is damaged; those of `Db::flush`.

@@ -21,6 +21,21 @@ use crate::limits::{MAX_BATCH_BYTES, MAX_BOUND_BYTES, MAX_KEY_BYTES, MAX_VALUE_B
 use crate::world::WallTime;
 
 /// What a precondition expects of a key.
+///
+/// A compare-and-set succeeds only on the version that was read:
+///
+/// ```
+/// use engine::{Error, Expected};
+///
+/// # let folder = tempfile::tempdir()?;
+/// # let db = engine::open(folder.path().join("data"))?;
+/// let version = db.put("balance", "100")?;
+/// let set = |value| db.write(db.batch().require("balance", Expected::At(version)).put("balance", value));
+///
+/// set("90")?;
+/// assert!(matches!(set("80"), Err(Error::PreconditionFailed { .. })));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Expected {
     /// It has no value.
@@ -53,6 +68,17 @@ pub(super) struct Looked {
 }
 
 /// A set of writes that is applied atomically.
+///
+/// ```
+/// # let folder = tempfile::tempdir()?;
+/// # let db = engine::open(folder.path().join("data"))?;
+/// db.put("inbox/7", "hello")?;
+/// db.write(db.batch().delete("inbox/7").put("archive/7", "hello"))?;
+///
+/// assert!(db.get(b"inbox/7")?.is_none());
+/// assert!(db.get(b"archive/7")?.is_some());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Default)]
 pub struct Batch {
     /// The operations in WAL format.

@@ -63,6 +63,23 @@ pub enum ChangeKind {
 type Reading<F> = (u32, Option<Reader<F>>, u64);
 
 /// A cursor over the changes in the WAL.
+///
+/// Read a snapshot, and then follow every later write:
+///
+/// ```
+/// use engine::{ChangeKind, Sequence};
+///
+/// # let folder = tempfile::tempdir()?;
+/// # let db = engine::open(folder.path().join("data"))?;
+/// db.put("storm", "glass")?;
+/// let snapshot = db.snapshot();
+/// let mut changes = db.changes(Sequence(snapshot.sequence().0 + 1));
+/// db.delete("storm")?;
+///
+/// assert_eq!(changes.next(100)?[0].what, ChangeKind::Delete { key: "storm".into() });
+/// assert!(changes.next(100)?.is_empty());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub struct Changes<W: World> {
     core: Arc<Core<W>>,
     next: Sequence,

@@ -359,6 +359,28 @@ impl Default for ScanLimits {
 }
 
 /// Keys in order, with their values.
+///
+/// Pages of one snapshot are consistent with each other:
+///
+/// ```
+/// use std::ops::Bound;
+///
+/// use engine::{ScanLimits, all_keys};
+///
+/// # let folder = tempfile::tempdir()?;
+/// # let db = engine::open(folder.path().join("data"))?;
+/// db.write(db.batch().put("a", "1").put("b", "2").put("c", "3"))?;
+/// let snapshot = db.snapshot();
+/// let limits = ScanLimits { entries: 2, ..ScanLimits::default() };
+///
+/// let first = db.scan(all_keys(), limits, &snapshot)?;
+/// assert_eq!(first.entries.len(), 2);
+/// let start = first.next.expect("one key remains");
+/// let second = db.scan((Bound::Included(start), Bound::Unbounded), limits, &snapshot)?;
+/// assert_eq!(second.entries[0].0, "c");
+/// assert_eq!(second.next, None);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ScanPage {
     /// The entries.

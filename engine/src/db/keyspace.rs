@@ -23,6 +23,22 @@ pub(super) const NUMBER_MAX: u16 = u16::MAX - 1;
 const NAME_BYTES_MAX: usize = 255;
 
 /// A keyspace of an engine: see `Db::keyspace`.
+///
+/// Keyspaces hold separate sets of keys, and one batch can write to several atomically:
+///
+/// ```
+/// # let folder = tempfile::tempdir()?;
+/// # let db = engine::open(folder.path().join("data"))?;
+/// let users = db.keyspace("users")?;
+/// let emails = db.keyspace("emails")?;
+/// let batch = users.batch().put("1", "Ada");
+/// db.write(batch.within(emails.db().own_keyspace()).put("ada@example.com", "1"))?;
+///
+/// assert!(users.get(b"1")?.is_some());
+/// assert!(emails.get(b"ada@example.com")?.is_some());
+/// assert!(db.get(b"1")?.is_none());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Keyspace(pub(super) u16);
 

@@ -110,6 +110,21 @@ pub struct Entry {
 
 /// A handle to one keyspace of an open engine. Clones share the engine. Dropping the last handle without [`Db::close`] is
 /// equivalent to a crash: no write that was acknowledged as durable is lost.
+///
+/// ```
+/// use engine::{Db, Options, world::real::RealWorld};
+///
+/// # #[tokio::main]
+/// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+/// # let folder = tempfile::tempdir()?;
+/// # let directory = folder.path().join("data");
+/// let (db, _recovery) = Db::open(RealWorld::new(), &directory, Options::default()).await?;
+/// db.put("storm", "glass").await?;
+/// assert_eq!(db.get(b"storm").await?.map(|entry| entry.value), Some("glass".into()));
+/// db.close().await?;
+/// # Ok(())
+/// # }
+/// ```
 pub struct Db<W: World> {
     core: Arc<Core<W>>,
     keyspace: Keyspace,

@@ -24,6 +24,27 @@ pub enum Durability {
 
 /// Engine options. They may differ between opens: the compaction strategy reshapes the existing tree, and the block size,
 /// compression and filter settings apply to new tables.
+///
+/// ```
+/// use std::time::Duration;
+///
+/// use engine::blocking::BlockingDb;
+/// use engine::world::real::{self, RealWorld};
+/// use engine::{Durability, Options};
+///
+/// # let folder = tempfile::tempdir()?;
+/// # let directory = folder.path().join("data");
+/// let options = Options {
+///     durability: Durability::Interval(Duration::from_millis(10)),
+///     memory_bytes: 32 << 20,
+///     memtable_bytes: 8 << 20,
+///     ..Options::default()
+/// };
+/// let (db, _recovery) = BlockingDb::open(RealWorld::standalone(), real::wait, &directory, options)?;
+/// db.put("storm", "glass")?; // a power failure in the next 10 ms can lose this write
+/// db.sync()?; // now it is durable
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq)]
 pub struct Options {
     /// When the WAL is synced.

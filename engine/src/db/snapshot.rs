@@ -19,6 +19,18 @@ use crate::format::Sequence;
 use crate::world::{Instant, WallTime};
 
 /// A point-in-time view of the engine. Dropping it allows old versions to be compacted away.
+///
+/// ```
+/// # let folder = tempfile::tempdir()?;
+/// # let db = engine::open(folder.path().join("data"))?;
+/// db.put("weather", "calm")?;
+/// let snapshot = db.snapshot();
+/// db.put("weather", "storm")?;
+///
+/// assert_eq!(db.get_at(b"weather", &snapshot)?.map(|entry| entry.value), Some("calm".into()));
+/// assert_eq!(db.get(b"weather")?.map(|entry| entry.value), Some("storm".into()));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug)]
 pub struct Snapshot {
     place: Place,

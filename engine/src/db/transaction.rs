@@ -34,6 +34,27 @@ pub enum Isolation {
 }
 
 /// An open transaction on one keyspace.
+///
+/// Transactions are optimistic: they take no locks, and the caller retries after a conflict.
+///
+/// ```
+/// use engine::{Error, Isolation};
+///
+/// # let folder = tempfile::tempdir()?;
+/// # let db = engine::open(folder.path().join("data"))?;
+/// loop {
+///     let mut transaction = db.transaction(Isolation::Serializable);
+///     let visits = transaction.get(b"visits")?.map_or(0, |value| value[0]);
+///     transaction.put("visits", [visits + 1]);
+///     match transaction.commit() {
+///         Ok(_) => break,
+///         Err(Error::Conflict { .. }) => continue,
+///         Err(error) => return Err(error.into()),
+///     }
+/// }
+/// assert_eq!(db.get(b"visits")?.map(|entry| entry.value[0]), Some(1));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub struct Transaction<W: World> {
     db: Db<W>,
     snapshot: Snapshot,
