@@ -220,6 +220,15 @@ pub enum Error {
 }
 
 impl Error {
+    /// The file that is corrupt, or on which a disk operation failed.
+    pub(crate) fn file(&self) -> Option<&std::path::Path> {
+        match self {
+            Self::Corrupt { file, .. } => Some(file),
+            Self::Disk(error) => Some(&error.path),
+            _ => None,
+        }
+    }
+
     /// Whether stored data failed a check, as opposed to an I/O error or a wrong argument.
     pub fn is_corruption(&self) -> bool {
         matches!(self, Self::Corrupt { .. } | Self::MarkerDamaged { .. })

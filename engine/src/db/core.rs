@@ -116,8 +116,8 @@ pub(super) struct Trouble {
     pub(super) out_of_space: Option<Arc<DiskError>>,
     /// There is no space for the WAL or the manifest either.
     pub(super) full_disk: Option<Arc<DiskError>>,
-    /// The error message of the last failed job.
-    pub(super) last_failure: Option<String>,
+    /// The error of the last failed job.
+    pub(super) last_failure: Option<Error>,
     /// The number of failed flushes.
     pub(super) flushes_failed: u64,
     pub(super) flush_failure: Option<Error>,
@@ -211,7 +211,7 @@ impl<W: World> Core<W> {
             Error::Disk(cause) if cause.kind == DiskErrorKind::NoSpace => self.set_out_of_space(Some(cause.clone())),
             _ => {}
         }
-        self.trouble().last_failure = Some(error.to_string());
+        self.trouble().last_failure = Some(error.clone());
     }
 
     /// Backs off after a failed job, until `until` or until `bell` is notified.

@@ -228,7 +228,9 @@ async fn replace_table<W: World>(
         return Err(error);
     }
     core.schedule().set_aside.forget_table(number);
-    core.trouble().last_failure.take_if(|failure| failure.contains(&table_name(number)));
+    core.trouble()
+        .last_failure
+        .take_if(|failure| failure.file().is_some_and(|file| file.ends_with(table_name(number))));
     remove_files(core, std::iter::once(open)).await;
     core.space_bell.notify_one();
     Ok(())

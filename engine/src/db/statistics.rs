@@ -191,7 +191,7 @@ pub(super) fn statistics<W: World>(core: &Core<W>) -> Statistics {
         tables_dropped: load(&counters.tables_dropped),
         recent_jobs,
         jobs_failed: load(&counters.jobs_failed),
-        last_failure: trouble.last_failure.clone(),
+        last_failure: trouble.last_failure.as_ref().map(ToString::to_string),
         tables_set_aside,
         levels: levels(&view.shape),
         gets,
