@@ -1,34 +1,79 @@
 //! The data models that this build supports, one folder each.
-//!
-//! [`Kind`] is a released, exhaustive type, so a further model is recorded in the metadata by name and listed in [`REGISTERED`].
+//! A model is found by the name that `stormglass keyspace create --kind NAME` takes.
 
 pub(crate) mod documents;
 pub(crate) mod wide;
 
 use std::sync::Arc;
 
-use crate::cells::{Former, Retention};
+use crate::cells::Former;
 use crate::data_model::{DataModel, KeyValue};
 use crate::metadata::Kind;
+use crate::metadata::command::Command;
+use crate::outcome::Error;
+use crate::ring::Placement;
 
-type Constructor = fn() -> Arc<dyn DataModel>;
+const REGISTERED: &[Registration] = &[KEY_VALUE, documents::REGISTRATION, wide::REGISTRATION];
 
-/// The models that `stormglass keyspace create --kind NAME` accepts in addition to those of [`Kind`].
-const REGISTERED: &[(&str, Constructor)] = &[];
+/// Creates the model of one keyspace, from its settings and the retention limits that it had before.
+type Constructor = fn(&Kind, &[Former]) -> Arc<dyn DataModel>;
+
+/// What the node knows of a data model before any keyspace has it.
+struct Registration {
+    name: &'static str,
+    new: Constructor,
+    /// Rejects a command with invalid settings for this model, before it reaches the metadata log.
+    check_command: fn(&Command, &Placement) -> Result<(), Error>,
+}
+
+impl Registration {
+    const fn new(name: &'static str, new: Constructor) -> Self {
+        Self { name, new, check_command: |_, _| Ok(()) }
+    }
+}
+
+const KEY_VALUE: Registration = Registration::new(Kind::KV, |_, _| Arc::new(KeyValue));
 
 /// The names of the data models that this build supports in addition to those of [`Kind`].
 pub fn registered_models() -> impl Iterator<Item = &'static str> {
-    REGISTERED.iter().map(|(name, _)| *name)
+    REGISTERED.iter().map(|model| model.name).filter(|name| !Kind::NAMES.contains(name))
 }
 
-/// The data model of a keyspace. `None` if `registered` names a model that this build lacks.
-pub(crate) fn model_of(kind: &Kind, registered: Option<&str>, history: &[Former]) -> Option<Arc<dyn DataModel>> {
-    if let Some(name) = registered {
-        return REGISTERED.iter().find(|(known, _)| *known == name).map(|(_, new)| new());
+/// The data model of a keyspace. `None` if `named` is a model that this build lacks.
+pub(crate) fn model_of(kind: &Kind, named: Option<&str>, history: &[Former]) -> Option<Arc<dyn DataModel>> {
+    let name = named.unwrap_or(kind.model_name());
+    REGISTERED.iter().find(|model| model.name == name).map(|model| (model.new)(kind, history))
+}
+
+/// Lets every model reject a command before it reaches the metadata log.
+pub(crate) fn check_command(command: &Command, placement: &Placement) -> Result<(), Error> {
+    if let Command::CreateKeyspaceOfModel { model, .. } = command
+        && !registered_models().any(|known| known == model)
+    {
+        return Err(Error::invalid_request(format!(
+            "unknown keyspace kind `{model}`; see `stormglass keyspace create --help`"
+        )));
     }
-    Some(match kind {
-        Kind::Kv => Arc::new(KeyValue),
-        Kind::Document => Arc::new(documents::Documents::default()),
-        Kind::Wide(layout) => Arc::new(Retention { layout: layout.clone(), history: history.to_vec() }),
-    })
+    REGISTERED.iter().try_for_each(|model| (model.check_command)(command, placement))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::metadata::Keyspace;
+    use crate::world::NodeId;
+
+    #[test]
+    fn models_are_found_by_name_and_those_with_settings_cannot_be_created_without_them() {
+        assert!(model_of(&Kind::Document, None, &[]).unwrap().has_indexes());
+        assert!(!model_of(&Kind::Kv, None, &[]).unwrap().has_indexes());
+        assert!(model_of(&Kind::Kv, Some("of a newer build"), &[]).is_none());
+        let placement = Placement::new(1, &[NodeId(1)], 1, 4).unwrap();
+        for model in Kind::NAMES {
+            assert!(REGISTERED.iter().any(|registered| registered.name == model));
+            let create =
+                Command::CreateKeyspaceOfModel { name: "k".into(), keyspace: Keyspace::default(), model: model.into() };
+            assert!(check_command(&create, &placement).is_err(), "{model}");
+        }
+    }
 }

@@ -43,6 +43,22 @@ pub enum Kind {
     Wide(Layout),
 }
 
+impl Kind {
+    pub(crate) const KV: &str = "kv";
+    pub(crate) const DOCUMENT: &str = "document";
+    pub(crate) const WIDE: &str = "wide";
+    pub(crate) const NAMES: [&str; 3] = [Self::KV, Self::DOCUMENT, Self::WIDE];
+
+    /// The name under which its data model is registered.
+    pub(crate) fn model_name(&self) -> &'static str {
+        match self {
+            Self::Kv => Self::KV,
+            Self::Document => Self::DOCUMENT,
+            Self::Wide(_) => Self::WIDE,
+        }
+    }
+}
+
 /// A secondary index.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Index {

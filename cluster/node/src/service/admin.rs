@@ -28,13 +28,8 @@ impl<W: ClusterWorld> Handler<Box<Request>, W> for Admin<W> {
             let reason = "a cluster with static membership has no metadata group";
             return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         };
-        kinds::documents::check_command(&request, group.placement().supports(Feature::SchemaVersions))?;
-        if let Request::Change(Command::CreateKeyspaceOfModel { model, .. }) = &request
-            && !kinds::registered_models().any(|known| known == model)
-        {
-            return Err(Error::invalid_request(format!(
-                "unknown keyspace kind `{model}`; see `stormglass keyspace create --help`"
-            )));
+        if let Request::Change(command) = &request {
+            kinds::check_command(command, &group.placement())?;
         }
         let coordinator = self.context.coordinator();
         if let Request::Change(Command::AlterFamilies { at_micros: at_micros @ None, .. }) = &mut request

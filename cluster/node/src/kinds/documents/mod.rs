@@ -18,17 +18,24 @@ use bytes::Bytes;
 pub(crate) use self::backfill::{Backfill, Migrations};
 pub(crate) use self::indexes::{IndexBuilder, IndexScan, index_status};
 pub(crate) use self::versions::SchemaVersions;
+use super::Registration;
+use crate::Feature;
 use crate::data_model::{DataModel, Definition, Stated};
 use crate::documents::{DocumentError, Modification, Reshape, Schema, check};
-use crate::metadata::command::{Command, Request};
-use crate::metadata::{KeyspaceSchema, MigrationStep};
+use crate::metadata::command::Command;
+use crate::metadata::{KeyspaceSchema, Kind, MigrationStep};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
 use crate::versioning::Tagged;
 
+pub(super) const REGISTRATION: Registration = Registration {
+    check_command: |command, placement| check_command(command, placement.supports(Feature::SchemaVersions)),
+    ..Registration::new(Kind::DOCUMENT, |_, _| Arc::new(Documents::default()))
+};
+
 /// The data model of one document keyspace.
 #[derive(Default)]
-pub(super) struct Documents {
+struct Documents {
     /// The compiled schema, with the Raft log index that set it. The inner `None` means that this build cannot compile it.
     schema: Mutex<Option<(u64, Option<Arc<Schema>>)>>,
 }
@@ -129,12 +136,12 @@ impl DataModel for Documents {
 }
 
 /// Rejects an invalid schema, index or migration step before it reaches the metadata log.
-pub(crate) fn check_command(request: &Request, stores_versions: bool) -> Result<(), Error> {
-    match request {
-        Request::Change(Command::SetSchema { schema: Some(schema), .. }) => {
+fn check_command(command: &Command, stores_versions: bool) -> Result<(), Error> {
+    match command {
+        Command::SetSchema { schema: Some(schema), .. } => {
             Schema::new(&schema.text).map(drop).map_err(Error::invalid_request)
         }
-        Request::Change(Command::Migrate { step: MigrationStep::Begin { changes }, .. }) => {
+        Command::Migrate { step: MigrationStep::Begin { changes }, .. } => {
             Reshape::check_new(changes).map_err(Error::invalid_request)?;
             Reshape::check_unversioned(changes).or_else(|error| {
                 let reason = format!("{error}, which needs cluster version 3; run `stormglass cluster upgrade`");
@@ -142,7 +149,7 @@ pub(crate) fn check_command(request: &Request, stores_versions: bool) -> Result<
                 if stores_versions { Ok(()) } else { Err(failure) }
             })
         }
-        Request::Change(Command::CreateIndex { on, .. }) => on.check_new().map_err(Error::invalid_request),
+        Command::CreateIndex { on, .. } => on.check_new().map_err(Error::invalid_request),
         _ => Ok(()),
     }
 }
@@ -156,7 +163,7 @@ mod tests {
         let begin = |paths: &[&str], stores_versions| {
             let changes = paths.iter().map(|at| Reshape::Wrap { at: at.to_string() }).collect();
             let step = MigrationStep::Begin { changes };
-            check_command(&Request::Change(Command::Migrate { keyspace: "users".to_string(), step }), stores_versions)
+            check_command(&Command::Migrate { keyspace: "users".to_string(), step }, stores_versions)
         };
         assert_eq!(begin(&["a", "b"], false), Ok(()));
         assert_eq!(begin(&["a", "a.b"], false).unwrap_err().code, ErrorCode::UpgradeRequired);

@@ -12,10 +12,17 @@ use bytes::Bytes;
 
 pub(crate) use self::read::{CellsFound, read_cells, read_local};
 pub(crate) use self::reclaim::CellReclaimer;
+use super::Registration;
 use crate::cells::{Deleted, Layout, NotACell, Retention, Scopes, row_of};
 use crate::data_model::DataModel;
+use crate::metadata::Kind;
 use crate::outcome::{Error, ErrorCode};
 use crate::ring::{PartitionId, Partitioner, Token};
+
+pub(super) const REGISTRATION: Registration = Registration::new(Kind::WIDE, |kind, history| {
+    let layout = if let Kind::Wide(layout) = kind { layout.clone() } else { Layout::default() };
+    Arc::new(Retention { layout, history: history.to_vec() })
+});
 
 impl Partitioner for Layout {
     fn partition_of(&self, key: &[u8], partitions: u32) -> PartitionId {
