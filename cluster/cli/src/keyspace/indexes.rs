@@ -13,7 +13,7 @@ use clap::{Args, Subcommand};
 use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
 use stormglass_node::Feature;
-use stormglass_node::documents::{DocumentError, IndexOn};
+use stormglass_node::documents::IndexDefinition;
 use stormglass_node::metadata::Command;
 use stormglass_node::wire::IndexState;
 use stormglass_node::world::NodeId;
@@ -86,18 +86,12 @@ pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, F
     match command {
         Indexes::Create(create) => {
             let Create { of, on, range, each, no_wait } = create;
-            let usage = |error: DocumentError| Failed::usage(error.to_string());
-            let path = match &on[..] {
-                [only] => only.clone(),
-                several => IndexOn::compound(several, *range).map_err(usage)?.path,
-            };
-            let (is_compound, on) = (on.len() > 1, IndexOn { path, range: *range, each: *each });
-            on.check().map_err(usage)?;
-            if is_compound {
+            let on = IndexDefinition::new(on, *range, *each).map_err(|error| Failed::usage(error.to_string()))?;
+            if on.is_compound() {
                 admin(&of.asked).await?.require(Feature::CompoundIndexes).await?;
             }
             let (keyspace, name) = (of.keyspace.clone(), of.name.clone());
-            let made = change(Command::CreateIndex { keyspace, name, on }, &of.asked, json).await?;
+            let made = change(Command::CreateIndex { keyspace, name, on: on.into() }, &of.asked, json).await?;
             if !no_wait {
                 built(of, json).await?;
             }

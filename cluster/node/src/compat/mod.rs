@@ -9,11 +9,13 @@
 //! | `wire.rs`, `frames.rs` | `Body`, `ReplicaReply` | `Message` |
 //! | `requests.rs`, `replies.rs` | several requests in one body, `ClientReply` | `api` |
 //! | `metadata/`, `group.rs` | `Command`, `Request`, `Reply`, commands as a `Set` of `/command` | `metadata::command` |
+//! | `index.rs` | `IndexOn`, paths joined by ` ~ ` | `IndexDefinition` |
 
 mod ending;
 pub(crate) mod failure;
 pub(crate) mod frames;
 mod group;
+pub(crate) mod index;
 pub(crate) mod metadata;
 pub(crate) mod replies;
 pub(crate) mod requests;

@@ -14,7 +14,7 @@ use super::records::{Answer, Balance, ExpectedSetting, Founding, Keyspace};
 use crate::Feature;
 use crate::access::Principal;
 use crate::cells::Family;
-use crate::documents::IndexOn;
+use crate::documents::IndexDefinition;
 use crate::outcome::{Error, ErrorCode};
 use crate::ring::PartitionId;
 use crate::world::NodeId;
@@ -76,7 +76,7 @@ pub enum Command {
     /// Adds column families to a wide keyspace, or changes their retention. The former limits apply until `at_micros`.
     AlterFamilies { keyspace: String, families: BTreeMap<String, Family>, at_micros: Option<u64> },
     /// Creates a secondary index on every replica, covering existing documents too.
-    CreateIndex { keyspace: String, name: String, on: IndexOn },
+    CreateIndex { keyspace: String, name: String, on: IndexDefinition },
     /// Sets or clears the schema that later writes are validated against.
     SetSchema { keyspace: String, schema: Option<KeyspaceSchema> },
     /// Starts or controls a document migration.

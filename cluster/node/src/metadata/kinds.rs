@@ -20,7 +20,7 @@ use super::records::{Conflict, Keyspace, Plan};
 use super::state::{Metadata, check_name};
 use crate::Feature;
 use crate::cells::{Family, Former, Layout};
-use crate::documents::{IndexOn, MAX_SCHEMA_BYTES, Reshape};
+use crate::documents::{IndexDefinition, IndexOn, MAX_SCHEMA_BYTES, Reshape};
 use crate::ring::{has_partitioner, with_partitioner};
 use crate::world::ClusterWorld;
 
@@ -200,30 +200,31 @@ impl Metadata {
         index: u64,
         keyspace: &str,
         name: &str,
-        on: &IndexOn,
+        definition: &IndexDefinition,
     ) -> Result<Done, Refused> {
         check_name(name)?;
         self.existing(keyspace)?;
         if self.keyspaces().kind(keyspace) != Kind::Document {
             return Err(Refused::NotDocuments(keyspace.to_string()));
         }
+        let on = IndexOn::from(definition.clone());
         // To an older build, the paths of a compound index are one invalid path.
-        if on.check().is_err() || (on.is_compound() && !self.supports(Feature::CompoundIndexes)) {
-            return Err(Refused::BadPath(on.path.clone()));
+        if definition.check().is_err() || (definition.is_compound() && !self.supports(Feature::CompoundIndexes)) {
+            return Err(Refused::BadPath(on.path));
         }
         let before = self.keyspaces().indexes(keyspace);
-        if let Some(same) = before.iter().find(|(known, index)| *known == name || index.on == *on) {
+        if let Some(same) = before.iter().find(|(known, index)| *known == name || index.on == on) {
             return Err(Refused::IndexExists(same.0.clone(), same.1.on.path.clone()));
         }
         if let Some(open) = self.keyspaces().migration(keyspace)
-            && open.changes.iter().flat_map(Reshape::paths).any(|path| on.depends_on(self.migrated_path(path)))
+            && open.changes.iter().flat_map(Reshape::paths).any(|path| definition.depends_on(self.migrated_path(path)))
         {
             return Err(Refused::MigrationUnderIndex(open.number));
         }
         if before.len() >= INDEXES_MAX {
             return Err(Refused::TooManyIndexes(before.len()));
         }
-        self.table.put(format!("index/{keyspace}/{name}"), &Index { id: index, on: on.clone() });
+        self.table.put(format!("index/{keyspace}/{name}"), &Index { id: index, on });
         Ok(Done::IndexMade(keyspace.to_string(), name.to_string()))
     }
 

@@ -113,7 +113,7 @@ impl Metadata {
                     let indexes = self.keyspaces().indexes(keyspace).iter();
                     indexes
                         .clone()
-                        .find(|(_, index)| index.on.depends_on(self.migrated_path(path)))
+                        .find(|(_, index)| index.on.definition().depends_on(self.migrated_path(path)))
                         .map(|(name, _)| name.clone())
                 };
                 if let Some(index) = changes.iter().flat_map(Reshape::paths).find_map(touched) {

@@ -326,7 +326,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
 async fn build_indexes<W: ClusterWorld>(context: Arc<NodeContext<W>>, group: Group<W>, keyspace: u32) {
     let (keyspaces, clock) = (group.keyspaces(), context.world.clock());
     let Some(name) = keyspaces.name_of(keyspace) else { return };
-    let wanted: Vec<_> = keyspaces.indexes(name).iter().map(|(_, index)| (index.id, index.on.clone())).collect();
+    let wanted: Vec<_> = keyspaces.indexes(name).iter().map(|(_, index)| (index.id, index.on.definition())).collect();
     while Arc::ptr_eq(&keyspaces, &group.keyspaces())
         && let Some(coordinator) = context.coordinator_for(keyspace)
     {

@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use stormglass_node::Feature;
 use stormglass_node::access::Need;
-use stormglass_node::documents::{IndexOn, Reshape};
+use stormglass_node::documents::{IndexDefinition, Reshape};
 use stormglass_node::metadata::{Command, KeyspaceSchema, MigrationStep};
 use stormglass_node::outcome::ErrorCode;
 use utoipa::ToSchema;
@@ -133,17 +133,15 @@ async fn get_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 async fn create_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let NewIndex { name, on, range, each } = input.json()?;
-    let path = match on {
-        IndexPaths::One(path) => path,
-        IndexPaths::Several(mut paths) if paths.len() < 2 => paths.pop().unwrap_or_default(),
-        IndexPaths::Several(paths) => {
-            input.admin(&served).require(Feature::CompoundIndexes).await?;
-            IndexOn::compound(&paths, range).map_err(Problem::bad_request)?.path
-        }
+    let paths = match on {
+        IndexPaths::One(path) => vec![path],
+        IndexPaths::Several(paths) => paths,
     };
-    let on = IndexOn { path, range, each };
-    on.check().map_err(Problem::bad_request)?;
-    let command = Command::CreateIndex { keyspace: input.keyspace.clone(), name: name.clone(), on };
+    let on = IndexDefinition::new(&paths, range, each).map_err(Problem::bad_request)?;
+    if on.is_compound() {
+        input.admin(&served).require(Feature::CompoundIndexes).await?;
+    }
+    let command = Command::CreateIndex { keyspace: input.keyspace.clone(), name: name.clone(), on: on.into() };
     Ok(created(commit(&served, &input, command).await?, &[&input.keyspace, "indexes", &name]))
 }
 

@@ -48,6 +48,7 @@ macro_rules! conversions {
         fn plain_command(command: Command) -> Working {
             match command {
                 $(Command::$variant { $($field),* } => Working::$variant { $($field),* },)*
+                Command::CreateIndex { keyspace, name, on } => Working::CreateIndex { keyspace, name, on: on.into() },
                 Command::Balance(balance) => Working::Balance(balance),
                 Command::DiskFilled { node, disk, epoch } => Working::DiskFilled { node, disk, epoch, unread: Vec::new() },
                 Command::PartitionsFilled { node, disk, epoch } => {
@@ -61,6 +62,7 @@ macro_rules! conversions {
         pub(super) fn released_command(command: Working) -> Option<Command> {
             Some(match command {
                 $(Working::$variant { $($field),* } => Command::$variant { $($field),* },)*
+                Working::CreateIndex { keyspace, name, on } => Command::CreateIndex { keyspace, name, on: on.into() },
                 Working::Balance(balance) => Command::Balance(balance),
                 Working::DiskFilled { node, disk, epoch, unread } if unread.is_empty() => {
                     Command::DiskFilled { node, disk, epoch }
@@ -97,7 +99,6 @@ conversions! {
     Place { after_epoch, nodes, replication }
     CreateKeyspace { name, keyspace }
     CreateKeyspaceOfKind { name, keyspace, kind }
-    CreateIndex { keyspace, name, on }
     SetSchema { keyspace, schema }
     Migrate { keyspace, step }
     DropIndex { keyspace, name }

@@ -53,7 +53,7 @@ impl IndexScan {
         let by_name = known.iter().find(|(name, _)| *name == query.on);
         let needs_range = query.equals.is_none();
         let by_path = || {
-            let on_path = known.iter().filter(|(_, index)| index.on.is_on(&query.on));
+            let on_path = known.iter().filter(|(_, index)| index.on.definition().is_on(&query.on));
             on_path.min_by_key(|(_, index)| (needs_range && !index.on.range, index.id))
         };
         let Some((name, index)) = by_name.or_else(by_path).cloned() else {
@@ -64,7 +64,7 @@ impl IndexScan {
             return Err(Error::invalid(ErrorCode::IndexNotFound, reason));
         };
         let [equals, from, until] = [&query.equals, &query.from, &query.until].map(Option::as_deref);
-        let query = Query::new(index.on.clone(), equals, from, until).map_err(Error::invalid_request)?;
+        let query = Query::new(index.on.definition(), equals, from, until).map_err(Error::invalid_request)?;
         let in_value_order = placement.supports(Feature::IndexValueOrder);
         Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order })
     }
@@ -139,7 +139,7 @@ impl<W: ClusterWorld> Worker for IndexBuilder<W> {
         for (name, keyspace) in keyspaces.names().filter_map(|name| Some((name, keyspaces.get(name)?))) {
             let Ok(coordinator) = self.context.coordinator_of(keyspace.id, keyspace.replication) else { continue };
             if keyspaces.kind(name) == Kind::Document {
-                let wanted = keyspaces.indexes(name).iter().map(|(_, index)| (index.id, index.on.clone()));
+                let wanted = keyspaces.indexes(name).iter().map(|(_, index)| (index.id, index.on.definition()));
                 let work = coordinator.replica().keep_indexes(&wanted.collect::<Vec<_>>()).await;
                 is_more |= work == Ok(IndexWork::More);
                 has_failed |= work.is_err();

@@ -1,19 +1,14 @@
 //! Compound indexes: the values at several paths form one indexed value, which sorts by the first, then by the second, and so on.
 //!
 //! ```text
-//!   on /city ~ /age      {"city": "Oslo", "age": 36}   ─▶   "Oslo" 00 01 │ 36 00 01        each part `ordered`, 00 escaped as 00 ff
+//!   on /city, /age       {"city": "Oslo", "age": 36}   ─▶   "Oslo" 00 01 │ 36 00 01        each part `ordered`, 00 escaped as 00 ff
 //!   equals ["Oslo"]      from ["Oslo", 18] until ["Oslo", 65]
 //! ```
-//!
-//! `IndexOn` is a released, exhaustive type, so its one path holds all pointers. The separator is invalid in a pointer, so older
-//! builds reject such an index.
 
 use serde_json::value::RawValue;
 
 use super::index::{escaped, query_value, scalar_bounds};
 use super::{DocumentError, check};
-
-pub(super) const SEPARATOR: &str = " ~ ";
 
 /// The most paths of one index.
 pub(super) const PATHS_MAX: usize = 8;

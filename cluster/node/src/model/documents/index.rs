@@ -20,12 +20,12 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::compound::{self, PATHS_MAX, SEPARATOR};
+use super::compound::{self, PATHS_MAX};
 use super::json::{self, Json, Work};
 use super::ordered::{kind, ordered};
 use super::pointer::{Pointer, place as place_in_array};
 use super::summary::{may_hold, may_reach, summarise};
-use super::{DocumentError, check, excerpt};
+use super::{DocumentError, IndexOn, check, excerpt};
 
 /// Size limit for all entries of one document, in bytes. With 64 indexes, a row still fits in one engine batch.
 const ENTRIES_BYTES_MAX: usize = 64 << 10;
@@ -40,44 +40,49 @@ const ANYWHERE: u8 = 0x01;
 const HASHED: u8 = 0x02;
 const END: [u8; 2] = [0, 0];
 
-/// The definition of an index.
+/// The definition of an index. It is stored as an [`IndexOn`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct IndexOn {
-    /// The indexed path: `address.city`, or `/address/city` if a name contains dots. For several, see [`IndexOn::compound`].
-    #[serde(rename = "on")]
-    pub path: String,
+#[serde(from = "IndexOn", into = "IndexOn")]
+#[non_exhaustive]
+pub struct IndexDefinition {
+    /// The indexed paths: `address.city`, or `/address/city` if a name contains dots. Several are in the latter notation.
+    pub paths: Vec<String>,
     /// Whether the index supports range queries and returns results in value order.
-    #[serde(default)]
     pub range: bool,
     /// Whether every element of arrays along the path is indexed.
-    #[serde(default)]
     pub each: bool,
 }
 
-impl IndexOn {
-    /// An index on several paths, ordered by the first, then by the second, and so on. Needs cluster version 3. The values of a query
-    /// are arrays; with `range`, they may be shorter than the list of paths.
-    pub fn compound(paths: &[impl AsRef<str>], range: bool) -> Result<Self, DocumentError> {
-        let pointers = paths.iter().map(|path| {
-            Pointer::check_has_no_arrays(path.as_ref()).and(Ok(Pointer::of_path(path.as_ref())?.to_string()))
-        });
-        let path = pointers.collect::<Result<Vec<_>, DocumentError>>()?.join(SEPARATOR);
-        let on = Self { path, range, each: false };
-        on.check().map(|()| on)
+impl IndexDefinition {
+    /// An index on one path, or on several: ordered by the first, then by the second, and so on. Several need cluster version 3. The
+    /// values of a query are then arrays; with `range`, they may be shorter than the list of paths.
+    pub fn new(paths: &[impl AsRef<str>], range: bool, each: bool) -> Result<Self, DocumentError> {
+        let definition = match paths {
+            [] => IndexOn { path: String::new(), range, each }.into(),
+            [only] => IndexOn { path: only.as_ref().to_string(), range, each }.into(),
+            several => Self { paths: Self::as_pointers(several)?, range, each },
+        };
+        definition.check().map(|()| definition)
     }
 
-    pub(crate) fn is_compound(&self) -> bool {
-        self.path.starts_with('/') && self.path.contains(SEPARATOR)
+    pub(crate) fn as_pointers(paths: &[impl AsRef<str>]) -> Result<Vec<String>, DocumentError> {
+        let pointer = |path: &str| Pointer::check_has_no_arrays(path).and(Ok(Pointer::of_path(path)?.to_string()));
+        paths.iter().map(|path| pointer(path.as_ref())).collect()
     }
 
-    /// Validates the path.
+    /// Whether the index has several paths.
+    pub fn is_compound(&self) -> bool {
+        self.paths.len() > 1
+    }
+
+    /// Validates the paths.
     pub fn check(&self) -> Result<(), DocumentError> {
         self.pointers().map(drop)
     }
 
-    /// Validates an index before it is proposed. Members apply only [`IndexOn::check`], which must never change.
+    /// Validates an index before it is proposed. Members apply only [`IndexDefinition::check`], which must never change.
     pub(crate) fn check_new(&self) -> Result<(), DocumentError> {
-        Pointer::check_has_no_arrays(&self.path)
+        self.paths.iter().try_for_each(|path| Pointer::check_has_no_arrays(path))
     }
 
     /// Whether changing the value at `path` can change this index's entries.
@@ -88,20 +93,17 @@ impl IndexOn {
 
     /// Whether this index is on `path`, in either notation.
     pub(crate) fn is_on(&self, path: &str) -> bool {
-        let other = Self { path: path.to_string(), ..self.clone() };
+        let other = Self::from(IndexOn { path: path.to_string(), range: self.range, each: self.each });
         self.pointers().ok().zip(other.pointers().ok()).is_some_and(|(own, other)| own == other)
     }
 
     fn pointers(&self) -> Result<Vec<Pointer>, DocumentError> {
-        if !self.is_compound() {
-            return Ok(vec![Pointer::of_path(&self.path)?]);
-        }
-        if self.each || self.path.split(SEPARATOR).count() > PATHS_MAX {
+        if self.is_compound() && (self.each || self.paths.len() > PATHS_MAX) {
             let why =
                 format!("a compound index has up to {PATHS_MAX} paths, and cannot index each element of an array");
             return Err(DocumentError::Malformed(why));
         }
-        self.path.split(SEPARATOR).map(Pointer::of_path).collect()
+        self.paths.iter().map(|path| Pointer::of_path(path)).collect()
     }
 
     /// The document's indexed values, in order-preserving encoding. Values that cannot be queried are omitted.
@@ -241,7 +243,7 @@ pub(super) fn scalar_bounds(
 /// An index query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Query {
-    on: IndexOn,
+    on: IndexDefinition,
     /// The half-open range of encoded values.
     from: Vec<u8>,
     until: Vec<u8>,
@@ -251,7 +253,7 @@ pub(crate) struct Query {
 
 impl Query {
     /// Rebuilds a query received from another node.
-    pub(crate) fn of(on: IndexOn, (from, until): (Vec<u8>, Vec<u8>)) -> Self {
+    pub(crate) fn of(on: IndexDefinition, (from, until): (Vec<u8>, Vec<u8>)) -> Self {
         Self { on, from, until, is_in_value_order: false }
     }
 
@@ -271,7 +273,7 @@ impl Query {
 
     /// An equality query, or a range query whose bounds have the same type. All values are JSON text.
     pub(crate) fn new(
-        on: IndexOn,
+        on: IndexDefinition,
         equals: Option<&str>,
         from: Option<&str>,
         until: Option<&str>,
@@ -346,8 +348,8 @@ mod tests {
 
     use super::*;
 
-    fn on(path: &str, range: bool, each: bool) -> IndexOn {
-        IndexOn { path: path.to_string(), range, each }
+    fn on(path: &str, range: bool, each: bool) -> IndexDefinition {
+        IndexDefinition { paths: vec![path.to_string()], range, each }
     }
 
     /// The keys that a query finds through the documents' index entries.
@@ -407,7 +409,7 @@ mod tests {
             ("g", r#"{"city": "Os", "age": "30"}"#),
         ];
         let query = |range, equals, from, until| {
-            let query = Query::new(IndexOn::compound(&["city", "/age"], range).unwrap(), equals, from, until);
+            let query = Query::new(IndexDefinition::new(&["city", "/age"], range, false).unwrap(), equals, from, until);
             query.map(|query| found(&query, &people).concat()).ok()
         };
         for range in [false, true] {
@@ -428,8 +430,8 @@ mod tests {
             assert_eq!(query(true, equals, from, until).as_deref(), wanted, "{equals:?} {from:?} {until:?}");
             assert_eq!(query(false, equals, from, until), None);
         }
-        let on = IndexOn::compound(&["a ~ b", "c.d/e"], true).unwrap();
-        assert_eq!(on.path, "/a ~0 b ~ /c/d~1e");
+        let on = IndexDefinition::new(&["a ~ b", "c.d/e"], true, false).unwrap();
+        assert_eq!(on.paths, ["/a ~0 b", "/c/d~1e"]);
         assert!(on.depends_on("c") && !on.depends_on("a") && !on.is_on("c.d/e"));
     }
 

@@ -34,7 +34,7 @@ use bytes::Bytes;
 
 pub use self::conversion::Conversion;
 pub(crate) use self::conversion::{Inferred, Side, are_same};
-pub use self::index::IndexOn;
+pub use self::index::IndexDefinition;
 pub(crate) use self::index::{Query, key_of};
 pub use self::json::check;
 use self::json::{Json, Work};
@@ -43,6 +43,7 @@ pub use self::refine::{Comparison, Refinement};
 pub use self::schema::{MAX_SCHEMA_BYTES, Schema};
 pub use self::shape::Reshape;
 pub(crate) use self::shape::{Syntax, outside_arrays};
+pub use crate::compat::index::IndexOn;
 
 /// A partial update of a document.
 #[derive(Debug, Clone, PartialEq, Eq)]

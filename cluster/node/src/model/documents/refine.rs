@@ -9,7 +9,7 @@
 
 use bytes::Bytes;
 
-use super::index::{IndexOn, query_value};
+use super::index::{IndexDefinition, query_value};
 use super::json::{self, DEPTH_MAX, Json, Work};
 use super::ordered::kind;
 use super::pointer::Pointer;
@@ -109,7 +109,7 @@ fn pointer(path: &str, earlier: usize) -> Result<Pointer, DocumentError> {
 impl Filter {
     fn matches(&self, document: &[u8]) -> bool {
         // Only without `each` can a step be a position in an array.
-        let values = |each| IndexOn { path: self.path.clone(), range: true, each }.values(document);
+        let values = |each| IndexDefinition { paths: vec![self.path.clone()], range: true, each }.values(document);
         let values = [false, true].into_iter().flat_map(values);
         let mut orders = values.filter(|value| kind(value) == kind(&self.value)).map(|value| value.cmp(&self.value));
         match self.comparison {

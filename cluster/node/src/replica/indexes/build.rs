@@ -18,7 +18,7 @@ use engine::world::{World, linger};
 use engine::{Batch, Expected, ScanLimits};
 
 use super::{Catalogue, KeptIndex, PROGRESS, Stage, prefix};
-use crate::documents::IndexOn;
+use crate::documents::IndexDefinition;
 use crate::replica::{PREFIX_BYTES, Refusal, Replica, keys_of, system_key};
 use crate::ring::PartitionId;
 
@@ -39,7 +39,7 @@ pub(crate) enum Work {
 
 impl<W: World> Replica<W> {
     /// Performs one step of reconciling the local indexes with `wanted`.
-    pub(crate) async fn keep_indexes(&self, wanted: &[(u64, IndexOn)]) -> Result<Work, Refusal> {
+    pub(crate) async fn keep_indexes(&self, wanted: &[(u64, IndexDefinition)]) -> Result<Work, Refusal> {
         let catalogue = self.catalogue().await?;
         let is_wanted = |index: &KeptIndex| wanted.iter().any(|(id, on)| *id == index.id && *on == index.on);
         // Drop first, one at a time, so that an index number never appears twice.

@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Refusal, Replica, engine_key, keys_of, system_key};
 use crate::Feature;
-use crate::documents::IndexOn;
+use crate::documents::IndexDefinition;
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
 
@@ -45,7 +45,7 @@ const PROGRESS: &[u8] = b"index-progress/";
 pub(crate) struct KeptIndex {
     pub(crate) id: u64,
     #[serde(flatten)]
-    pub(crate) on: IndexOn,
+    pub(crate) on: IndexDefinition,
     pub(crate) stage: Stage,
     /// Partitions that may hold entries of rows which were rebuilt (`recover.rs`). Older builds ignore it.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
