@@ -12,29 +12,29 @@ mod batch;
 mod cells;
 mod changes;
 mod documents;
-mod expiry;
 mod maintenance;
 mod queries;
+mod reads;
 mod session;
 mod system;
 mod topology;
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, WallTime};
+use engine::world::Clock;
 
 use crate::access::Credential;
-use crate::api::{self, Encoding, GetReply, NodeStatus, Put, Rpc, ScanReply, WriteOptions, WriteReply, malformed};
-use crate::coordinator::{Completed, Failure, Level, Page};
+use crate::api::{self, Encoding, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
+use crate::compat::client::LastExpiries;
+use crate::coordinator::{Completed, Failure, Level};
 use crate::limits;
 use crate::message::{Header, Message};
 use crate::metadata::{Answer, Request, command};
 use crate::node::Node;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::versioning::Stamp;
-use crate::wire::{self, BackupState, HotState, RepairState, SiblingValues};
+use crate::wire::{self, BackupState, HotState, RepairState};
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use session::Session;
 
@@ -46,6 +46,7 @@ pub use cells::{Cell, CellPage};
 pub use changes::{Changed, Condition};
 pub use documents::Patched;
 pub use queries::{Found, Wanted};
+pub use reads::{Entry, Row, Rows};
 
 /// A value with the version it was read at.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -86,28 +87,24 @@ pub struct Client<W: ClusterWorld> {
     revision: u64,
     /// What writes state.
     options: WriteOptions,
-    /// The expiry times of the values in the last reply.
-    expiries: BTreeMap<Bytes, WallTime>,
+    pub(crate) last_expiries: LastExpiries,
 }
 
 impl<W: ClusterWorld> Client<W> {
     /// A client that sends its requests to `node`.
     pub fn new(world: W, node: NodeId) -> Self {
-        let (keyspace, session) = (String::new(), Some(Session::default()));
-        let patience = Duration::from_millis(500);
-        let (within, warnings, options, expiries) = Default::default();
         Self {
             world,
             node,
-            within,
+            within: None,
             last_request: 0,
-            keyspace,
-            session,
-            patience,
-            warnings,
+            keyspace: String::new(),
+            session: Some(Session::default()),
+            patience: Duration::from_millis(500),
+            warnings: Vec::new(),
             revision: 0,
-            options,
-            expiries,
+            options: WriteOptions::default(),
+            last_expiries: LastExpiries::default(),
         }
     }
 
@@ -141,6 +138,12 @@ impl<W: ClusterWorld> Client<W> {
         self
     }
 
+    /// Sets the expiry of this client's later puts, patches and increments. With `None`, a put never expires, and a patch or an increment
+    /// keeps the key's expiry. Needs cluster version 3.
+    pub fn set_expiry(&mut self, expiry: Option<Expiry>) {
+        self.options.expiry = expiry;
+    }
+
     /// Sends the next requests to `node`.
     pub fn ask_node(&mut self, node: NodeId) {
         self.node = node;
@@ -156,30 +159,6 @@ impl<W: ClusterWorld> Client<W> {
         let read = self.get_all(key, level, timeout).await;
         let versioned = |read: Values| Versioned { value: read.values.into_iter().next(), version: read.version };
         Completed { result: read.result.map(versioned), report: read.report }
-    }
-
-    /// Reads all siblings (concurrent values) of a key, with their causal context.
-    pub async fn get_all(
-        &mut self,
-        key: Bytes,
-        level: impl Into<Option<Level>>,
-        timeout: Duration,
-    ) -> Completed<Values> {
-        if let Err(error) = limits::check_key(&key) {
-            return Completed { result: Err(error.into()), report: None };
-        }
-        let (level, timeout_micros, keyspace) = self.common(level, timeout);
-        let token = self.token(&key);
-        let get = wire::ClientGet { key: key.clone(), level, timeout_micros, keyspace, token };
-        let read = self.call(get, timeout).await.map(|GetReply { value, version, siblings, revision, expires }| {
-            self.note_expiry(&key, expires);
-            self.revision = revision;
-            let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
-            let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
-            Values { values, version, context }
-        });
-        self.note(&key, read.result.as_ref().ok().and_then(|read| read.version));
-        read
     }
 
     /// Writes a value and returns its version. In a keyspace that keeps siblings, it adds a sibling to the existing values.
@@ -231,21 +210,6 @@ impl<W: ClusterWorld> Client<W> {
         let (token, known) = (self.token(&key), key.clone());
         let delete = wire::ClientDelete { key, level, timeout_micros, token, keyspace, context };
         self.call(delete, timeout).await.map(|deleted| self.note_write(&known, deleted))
-    }
-
-    /// Reads a page of up to `limit` keys from `from` to `until` (exclusive; empty for no end).
-    pub async fn scan(
-        &mut self,
-        from: Bytes,
-        until: Bytes,
-        limit: usize,
-        level: impl Into<Option<Level>>,
-        timeout: Duration,
-    ) -> Completed<Page> {
-        let limit = u32::try_from(limit).unwrap_or(u32::MAX);
-        let (level, timeout_micros, keyspace) = self.common(level, timeout);
-        let scan = wire::ClientScan { from, until, limit, level, timeout_micros, keyspace, query: None };
-        self.call(scan, timeout).await.map(|ScanReply { rows, next, .. }| Page { rows: self.note_page(rows), next })
     }
 
     /// Returns the node's status as name-value pairs, in the order the node reports them.
@@ -330,7 +294,7 @@ impl<W: ClusterWorld> Client<W> {
     async fn exchange(&mut self, kind: api::Kind, request: api::Request, timeout: Duration) -> Reported<api::Reply> {
         self.last_request += 1;
         self.warnings.clear();
-        self.expiries.clear();
+        self.last_expiries.clear();
         let clock = self.world.clock();
         let deadline = clock.sleep_until(clock.now() + timeout + self.patience);
         tokio::pin!(deadline);

@@ -11,9 +11,10 @@ use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 use stormglass_node::cells::{Address, Resume};
 use stormglass_node::client::Written;
-use stormglass_node::client::{Cell, MigrationReport, Values};
+use stormglass_node::client::{Cell, Entry, MigrationReport, Values};
 use stormglass_node::coordinator::{ConsistencyReport, Said};
 use stormglass_node::documents::Patch;
+use stormglass_node::outcome::Error;
 use stormglass_node::outcome::Failure;
 use stormglass_node::wire::{CellsCost, IndexState, MigrationState, QueryCost};
 use stormglass_node::world::NodeId;
@@ -83,6 +84,13 @@ pub fn batch_read_json(key: &[u8], read: &Result<Values, Failure>, expires: Opti
     let mut fields = read.as_ref().map_or_else(|_| object_of_key(key), |read| read_fields(key, read, None));
     fields.remove("report");
     with_outcome(with_expiry(fields, expires), read.as_ref().err().map(|failure| ("not_read", failure)))
+}
+
+/// Like [`batch_read_json`], for an entry that has its expiry time.
+#[doc(hidden)]
+pub fn batch_entry_json(key: &[u8], read: &Result<Entry, Error>) -> Value {
+    let expires = read.as_ref().ok().and_then(|entry| entry.expires);
+    batch_read_json(key, &read.clone().map(Values::from).map_err(Failure::from), expires)
 }
 
 /// The outcome of one write of a batch, added to the fields that identify it.

@@ -15,7 +15,7 @@ use stormglass_node::cells::Address;
 use stormglass_node::client::BatchPut;
 use stormglass_node::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
 use stormglass_node::outcome::Failure;
-use stormglass_server::render::{add_bytes, batch_read_json, batch_write_json, object_of_key};
+use stormglass_server::render::{add_bytes, batch_entry_json, batch_write_json, object_of_key};
 
 use super::format::{InputArguments, Model, Reader, open_input};
 use super::keyspace::{KeyspaceArguments, WriteArguments};
@@ -84,16 +84,17 @@ async fn get_keys(get: &GetBatch, json: bool) -> Result<ExitCode, Failed> {
     let KeyspaceArguments { keyspace, consistency, asked } = &get.target;
     let keys = get.keys.iter().map(|key| typed_key(key, get.key_base64)).collect::<Result<Vec<Bytes>, _>>()?;
     let mut client = connect(&asked.address).await?.in_keyspace(keyspace);
-    let reads = client.get_batch(&keys, *consistency, asked.timeout).await?;
+    let reads = client.read_batch(&keys, *consistency, asked.timeout).await.map_err(Failure::from)?;
     for (key, read) in keys.iter().zip(&reads) {
         match read {
-            read if json => print(&batch_read_json(key, read, client.expiry_of(key)).to_string()),
+            read if json => print(&batch_entry_json(key, read).to_string()),
             Ok(read) if read.values.is_empty() => print_text(key, "no value", b""),
             Ok(read) => read.values.iter().for_each(|value| print_text(key, "ok", value)),
-            Err(failure) => print_text(key, "not read", failure_text(failure).as_bytes()),
+            Err(error) => print_text(key, "not read", failure_text(&error.clone().into()).as_bytes()),
         }
     }
     let has_all = reads.iter().flatten().all(|read| !read.values.is_empty());
+    let reads: Vec<_> = reads.into_iter().map(|read| read.map_err(Failure::from)).collect();
     Ok(exit_code(&reads).unwrap_or(if has_all { ExitCode::SUCCESS } else { ExitCode::from(1) }))
 }
 

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use stormglass_node::cells::{Resume, Rows, Selection};
-use stormglass_node::client::{BatchPut, Expiry};
+use stormglass_node::client::{BatchPut, Expiry, Row};
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::outcome::Failure;
 
@@ -46,11 +46,8 @@ impl Pages {
         let (level, timeout) = (nodes.target.consistency, nodes.target.asked.timeout);
         match self.model {
             Model::Values | Model::Documents => {
-                let page = client.scan(from, Bytes::new(), MAX_SCAN_ROWS, level, timeout).await.result?;
-                let row = |(key, value): (Bytes, Bytes)| {
-                    let expiry = client.expiry_of(&key).map(Expiry::At);
-                    BatchPut::new(key, value).with_expiry(expiry)
-                };
+                let page = client.read_range(from, Bytes::new(), MAX_SCAN_ROWS, level, timeout).await.result?;
+                let row = |row: Row| BatchPut::new(row.key, row.value).with_expiry(row.expires.map(Expiry::At));
                 Ok(Page { rows: page.rows.into_iter().map(row).collect(), next: page.next })
             }
             Model::Siblings => {

@@ -25,11 +25,11 @@ pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
     let target = &get.target;
     let key = typed_key(&get.key, target.key_base64)?;
     let mut client = connect_to(target).await?;
-    let completed = client.get_all(key.clone(), target.consistency, target.timeout).await;
+    let completed = Completed::from(client.read(key.clone(), target.consistency, target.timeout).await);
     show_report(&completed, target, json);
     let read = completed.result.map_err(not_read)?;
     if json {
-        let fields = with_expiry(read_fields(&key, &read, completed.report.as_ref()), client.expiry_of(&key));
+        let fields = with_expiry(read_fields(&key, &read.clone().into(), completed.report.as_ref()), read.expires);
         print(&Value::Object(fields).to_string());
         return Ok(if read.values.is_empty() { ExitCode::from(1) } else { ExitCode::SUCCESS });
     }

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use clap::Args;
 use indicatif::ProgressBar;
 use serde_json::json;
-use stormglass_node::client::{Found, Wanted};
+use stormglass_node::client::{Row, Rows, Wanted};
 use stormglass_node::documents::Comparison;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::wire::QueryCost;
@@ -89,10 +89,12 @@ pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCod
             next = Some(after);
             break;
         }
-        let page = client.query_refined((&sought, &refinement), after, limit, target.consistency, target.timeout).await;
-        let Found { documents, next: behind, cost: of_page } = page.result.map_err(not_read)?;
-        for (key, document) in documents.iter().filter(|_| !wanted.count) {
-            print(&if json { document_json(key, document, client.expiry_of(key)) } else { row_text(key, document) });
+        let page = client.read_index((&sought, &refinement), after, limit, target.consistency, target.timeout).await;
+        let Rows { rows: documents, next: behind, cost: of_page, .. } =
+            page.result.map_err(|error| not_read(error.into()))?;
+        let of_page = of_page.unwrap_or_default();
+        for Row { key, value: document, expires, .. } in documents.iter().filter(|_| !wanted.count) {
+            print(&if json { document_json(key, document, *expires) } else { row_text(key, document) });
         }
         (left, shown, pages, next) = (left.saturating_sub(documents.len()), shown + documents.len(), pages + 1, behind);
         let (sent, read_again) = (cost.sent + of_page.sent, cost.read_again + of_page.read_again);

@@ -15,7 +15,7 @@ use clap::Args;
 use engine::world::WallTime;
 use engine::world::real::RealWorld;
 use serde_json::{Map, Value};
-use stormglass_node::coordinator::Page;
+use stormglass_node::client::Rows;
 use stormglass_node::embedded::Embedded;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_server::parse::narrowed;
@@ -77,9 +77,9 @@ pub(crate) async fn on_node(scan: &Scan, json: bool) -> Result<ExitCode, Failed>
     }
     let mut client = connect_to(target).await?;
     let page = async |start, limit| {
-        let page = client.scan(start, until.clone(), limit, target.consistency, target.timeout).await;
-        let Page { rows, next } = page.result.map_err(not_read)?;
-        Ok((rows.into_iter().map(|(key, value)| (client.expiry_of(&key), key, value)).collect(), next))
+        let page = client.read_range(start, until.clone(), limit, target.consistency, target.timeout).await;
+        let Rows { rows, next, .. } = page.result.map_err(|error| not_read(error.into()))?;
+        Ok((rows.into_iter().map(|row| (row.expires, row.key, row.value)).collect(), next))
     };
     let cut = forwards(from, most(scan), page, json).await?;
     tell(cut, json);

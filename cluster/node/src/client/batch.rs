@@ -6,17 +6,17 @@
 //!
 //! A node that predates batches rejects the request as malformed. The client then sends the items one by one, within the same timeout.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
-use super::{Client, Values, malformed};
+use super::reads::wall_time;
+use super::{Client, Entry, malformed};
 use crate::api::{Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, WriteOptions, check_batch};
 use crate::cells::Address;
 use crate::limits::{check_key, check_value};
-use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
+use crate::outcome::{Error, ErrorCode, Failure, FailureKind, Level};
 use crate::versioning::{Expiry, Stamp};
 use crate::world::ClusterWorld;
 
@@ -114,7 +114,7 @@ impl<W: ClusterWorld> Client<W> {
             batch.items.push(PutItem { key, value, context, token, expiry });
         }
         let mut results = Vec::new();
-        match self.call(batch, timeout).await.result {
+        match self.execute(batch, timeout).await.result {
             Ok(replies) => {
                 for (item, reply) in items.iter().zip(replies) {
                     results.push(reply.map_err(Failure::from).map(|PutItemReply { version, warnings }| {
@@ -128,7 +128,7 @@ impl<W: ClusterWorld> Client<W> {
                     results.push(self.put_alone(item, level, (deadline, timeout)).await);
                 }
             }
-            Err(failure) => results.resize(items.len(), Err(failure)),
+            Err(failure) => results.resize(items.len(), Err(failure.into())),
         }
         results
     }
@@ -148,27 +148,25 @@ impl<W: ClusterWorld> Client<W> {
         Ok(Written { version, warnings: self.take_warnings() })
     }
 
-    /// Reads several keys as [`Client::get_all`] does, and returns an outcome for each, in order. The reads are not a snapshot.
+    /// Reads several keys as [`Client::read`] does, and returns an outcome for each, in order. The reads are not a snapshot.
     ///
     /// Values that do not fit in one reply are fetched with further requests. `timeout` covers them all.
     ///
     /// # Errors
     ///
     /// The batch exceeds a [limit](crate::limits::MAX_BATCH_ITEMS), and nothing was sent.
-    pub async fn get_batch(
+    pub async fn read_batch(
         &mut self,
         keys: &[Bytes],
         level: impl Into<Option<Level>>,
         timeout: Duration,
-    ) -> Result<Vec<Result<Values, Failure>>, Failure> {
+    ) -> Result<Vec<Result<Entry, Error>>, Error> {
         check_batch(keys.len(), keys.iter().filter(|key| check_key(key).is_ok()).map(Bytes::len).sum())?;
         let (level, time) = (level.into(), (self.deadline(timeout), timeout));
         let mut results: Vec<_> = keys.iter().map(|key| check_key(key).err().map(|error| Err(error.into()))).collect();
-        let mut expiries = BTreeMap::new();
         loop {
             let open: Vec<usize> = (0..keys.len()).filter(|position| results[*position].is_none()).collect();
             if open.is_empty() {
-                self.expiries = expiries;
                 return Ok(results.into_iter().flatten().collect());
             }
             let wanted: Vec<Bytes> = open.iter().map(|position| keys[*position].clone()).collect();
@@ -176,7 +174,6 @@ impl<W: ClusterWorld> Client<W> {
                 Ok(read) => open.into_iter().zip(read).for_each(|(position, read)| results[position] = read),
                 Err(failure) => open.into_iter().for_each(|position| results[position] = Some(Err(failure.clone()))),
             }
-            expiries.append(&mut self.expiries);
         }
     }
 
@@ -186,32 +183,31 @@ impl<W: ClusterWorld> Client<W> {
         keys: Vec<Bytes>,
         level: Option<Level>,
         time: (Instant, Duration),
-    ) -> Result<Vec<Option<Result<Values, Failure>>>, Failure> {
+    ) -> Result<Vec<Option<Result<Entry, Error>>>, Error> {
         let mut batch = GetBatch { items: Vec::new(), keyspace: self.keyspace.clone(), level: wire_level(level) };
         for key in &keys {
             let token = self.session.as_ref().and_then(|session| session.token(key)).map(Into::into);
             batch.items.push(GetItem { key: Base64(key.clone()), token });
         }
         let (left, mut results) = (self.time_left(time)?, Vec::new());
-        match self.call(batch, left).await.result {
+        match self.execute(batch, left).await.result {
             Ok(replies) if replies.len() != keys.len() || replies.iter().all(Option::is_none) => {
-                return Err(malformed().into());
+                return Err(malformed());
             }
             Ok(replies) => {
                 for (key, reply) in keys.iter().zip(replies) {
                     results.push(reply.map(|reply| {
                         let GetItemReply { values, version, context, expires } = reply?;
-                        self.note_expiry(key, expires);
                         let (values, version) = (values.into_iter().map(|value| value.0), version.map(Stamp::from));
                         self.note(key, version);
-                        Ok(Values { values: values.collect(), version, context: context.0 })
+                        Ok(Entry { values: values.collect(), version, context: context.0, expires: wall_time(expires) })
                     }));
                 }
             }
             Err(failure) if lacks_batches(&failure) => {
                 for key in keys {
                     results.push(Some(match self.time_left(time) {
-                        Ok(left) => self.get_all(key, level, left).await.result,
+                        Ok(left) => self.read(key, level, left).await.result,
                         Err(failure) => Err(failure),
                     }));
                 }
@@ -226,10 +222,10 @@ impl<W: ClusterWorld> Client<W> {
     }
 
     /// As on the node, no item starts in the last tenth of the timeout.
-    fn time_left(&self, (deadline, timeout): (Instant, Duration)) -> Result<Duration, Failure> {
+    fn time_left(&self, (deadline, timeout): (Instant, Duration)) -> Result<Duration, Error> {
         Some(deadline.saturating_since(self.world.clock().now()))
             .filter(|left| *left > timeout / 10)
-            .ok_or_else(|| Failure::not_applied(FailureKind::Timeout, "the batch timed out before this item started"))
+            .ok_or_else(|| Error::not_applied(ErrorCode::Timeout, "the batch timed out before this item started"))
     }
 }
 
@@ -238,6 +234,6 @@ fn wire_level(level: Option<Level>) -> u32 {
 }
 
 /// A node that knows batches gives this code only to a batch that fails `check_batch`, which the client never sends.
-fn lacks_batches(failure: &Failure) -> bool {
-    !failure.unknown && failure.code() == ErrorCode::InvalidRequest
+fn lacks_batches(error: &Error) -> bool {
+    !error.is_unknown() && error.code == ErrorCode::InvalidRequest
 }

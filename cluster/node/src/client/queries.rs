@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::Client;
-use crate::api::{IndexStatus, MigrationReport, MigrationReportRequest, ScanReply, malformed};
-use crate::coordinator::{Completed, Failure, Level};
+use super::{Client, Row, Rows};
+use crate::api::{IndexStatus, MigrationReport, MigrationReportRequest};
 use crate::documents::{DocumentError, Refinement};
 use crate::limits::MAX_SCAN_ROWS;
+use crate::outcome::{Error, Failure, Level, Reported};
 use crate::wire::{ClientScan, IndexQuery, IndexState, MigrationState, QueryCost};
 use crate::world::ClusterWorld;
 
@@ -41,52 +41,49 @@ pub struct Found {
 }
 
 impl<W: ClusterWorld> Client<W> {
-    /// Returns up to `limit` documents; `after` is empty for the first page. Each document is what a read of its key would return at this
-    /// level. Pages share no snapshot: a document whose indexed value changes between pages may appear twice or not at all.
-    pub async fn query(
+    async fn query_page(
         &mut self,
         wanted: &Wanted,
         after: Bytes,
         limit: usize,
-        level: impl Into<Option<Level>>,
+        level: Option<Level>,
         timeout: Duration,
-    ) -> Completed<Found> {
+    ) -> Reported<Rows> {
         let Wanted { on, equals, from, until } = wanted.clone();
         let query = Some(Box::new(IndexQuery { on, equals, from, until }));
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let limit = u32::try_from(limit).unwrap_or(u32::MAX);
         let scan = ClientScan { from: after, until: Bytes::new(), limit, level, timeout_micros, keyspace, query };
-        self.call(scan, timeout).await.and_then(|ScanReply { rows, next, cost }| {
-            Ok(Found { documents: self.note_page(rows), next, cost: cost.ok_or_else(malformed)? })
-        })
+        self.execute(scan, timeout).await.map(Rows::of)
     }
 
-    /// Like [`Client::query`], with filters on further fields and a projection. The client applies both to what the index finds. A page
-    /// may be empty although more follow.
-    pub async fn query_refined(
+    /// Returns up to `limit` documents; `after` is empty for the first page. Each document is what a read of its key would return at this
+    /// level. Pages share no snapshot: a document whose indexed value changes between pages may appear twice or not at all.
+    ///
+    /// The client applies the filters and the projection of the refinement to what the index finds.
+    pub async fn read_index(
         &mut self,
         (wanted, refinement): (&Wanted, &Refinement),
         after: Bytes,
         limit: usize,
         level: impl Into<Option<Level>>,
         timeout: Duration,
-    ) -> Completed<Found> {
+    ) -> Reported<Rows> {
         let level = level.into();
         let mut examined = if refinement.has_filters() && limit > 0 { limit.max(MAX_SCAN_ROWS) } else { limit };
         loop {
-            let page = self.query(wanted, after.clone(), examined, level, timeout).await;
-            let documents = page.result.as_ref().map_or(&[][..], |found| &found.documents);
-            let is_match = Vec::from_iter(documents.iter().map(|(_, document)| refinement.matches(document)));
+            let page = self.query_page(wanted, after.clone(), examined, level, timeout).await;
+            let documents = page.result.as_ref().map_or(&[][..], |found| &found.rows);
+            let is_match = Vec::from_iter(documents.iter().map(|row| refinement.matches(&row.value)));
             match (0..is_match.len()).filter(|place| is_match[*place]).nth(limit) {
                 // Only a node can make a cursor, so ask for a page that ends before the first surplus match.
                 Some(surplus) => examined = surplus,
                 None => {
                     return page.and_then(|found| {
-                        let kept = found.documents.into_iter().zip(is_match).filter(|(_, is_match)| *is_match);
-                        let projected = kept.map(|((key, document), _)| Ok((key, refinement.project(document)?)));
-                        let documents =
-                            projected.collect::<Result<_, DocumentError>>().map_err(Failure::bad_request)?;
-                        Ok(Found { documents, ..found })
+                        let kept = found.rows.into_iter().zip(is_match).filter(|(_, is_match)| *is_match);
+                        let projected = kept.map(|(row, _)| Ok(Row { value: refinement.project(row.value)?, ..row }));
+                        let rows = projected.collect::<Result<_, DocumentError>>().map_err(Error::invalid_request)?;
+                        Ok(Rows { rows, ..found })
                     });
                 }
             }
@@ -102,8 +99,8 @@ impl<W: ClusterWorld> Client<W> {
     ) -> Result<u64, Failure> {
         let (level, mut next, mut count) = (level.into(), Some(Bytes::new()), 0);
         while let Some(after) = next {
-            let page = self.query(wanted, after, MAX_SCAN_ROWS, level, timeout).await.result?;
-            count += page.documents.iter().filter(|(_, document)| refinement.matches(document)).count() as u64;
+            let page = self.query_page(wanted, after, MAX_SCAN_ROWS, level, timeout).await.result?;
+            count += page.rows.iter().filter(|row| refinement.matches(&row.value)).count() as u64;
             next = page.next;
         }
         Ok(count)

@@ -10,7 +10,9 @@
 //! | `requests.rs`, `replies.rs` | several requests in one body, `ClientReply` | `api` |
 //! | `metadata/`, `group.rs` | `Command`, `Request`, `Reply`, commands as a `Set` of `/command` | `metadata::command` |
 //! | `index.rs` | `IndexOn`, paths joined by ` ~ ` | `IndexDefinition` |
+//! | `client.rs` | `Client::expiry_of`, and the reads that need it | `Entry`, `Rows` |
 
+pub(crate) mod client;
 mod ending;
 pub(crate) mod failure;
 pub(crate) mod frames;

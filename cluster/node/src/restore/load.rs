@@ -15,7 +15,7 @@ use super::rows::LiveRow;
 use super::target::{Retry, first_cell};
 use super::{Existing, Progress, describe_keyspace};
 use crate::cells::{Address, Column, Rows, Selection};
-use crate::client::{Changed, Client, Condition, Values};
+use crate::client::{Changed, Client, Condition, Entry};
 use crate::metadata::{Conflict, Kind};
 use crate::outcome::{Failure, FailureKind, Level};
 use crate::rpc::together;
@@ -155,7 +155,7 @@ impl<'a, C: Clock> Loader<'a, C> {
         let current = self.read(client, key).await?;
         // An expired row replaces nothing, like a deleted one. Where the key is absent, the cluster's clock decides.
         let overwrites = self.overwrites && !has_expired(*expires, || self.retry.clock.wall());
-        let is_same_expiry = client.expiry_of(key).map(|time| time.micros) == expires.map(NonZeroU64::get);
+        let is_same_expiry = current.expires.map(|time| time.micros) == expires.map(NonZeroU64::get);
         let (values, mut context) = match decide(wanted, &current.values, overwrites) {
             Action::Keep => return Ok(Outcome::Kept),
             Action::Add(_) if overwrites && !is_same_expiry => (wanted.to_vec(), current.context),
@@ -177,8 +177,8 @@ impl<'a, C: Clock> Loader<'a, C> {
         Ok(Outcome::Written)
     }
 
-    async fn read<W: ClusterWorld>(&self, client: &mut Client<W>, key: &Bytes) -> Result<Values, Failure> {
-        let stored = client.get_all(key.clone(), self.level, self.retry.timeout).await.result?;
+    async fn read<W: ClusterWorld>(&self, client: &mut Client<W>, key: &Bytes) -> Result<Entry, Failure> {
+        let stored = client.read(key.clone(), self.level, self.retry.timeout).await.result?;
         if !self.is_wide || stored.values.is_empty() {
             return Ok(stored);
         }
@@ -187,7 +187,7 @@ impl<'a, C: Clock> Loader<'a, C> {
         let column = Selection::of(&Rows::One(row), &[Column { family, qualifier: Some(qualifier) }]);
         let cell = Selection { since: timestamp, before: timestamp.saturating_add(1), ..column };
         let value = first_cell(client, cell, self.level, self.retry.timeout).await?;
-        Ok(Values { values: Vec::from_iter(value), ..Values::default() })
+        Ok(Entry { values: Vec::from_iter(value), ..Entry::default() })
     }
 }
 

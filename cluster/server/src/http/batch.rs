@@ -18,7 +18,7 @@ use super::response::{Reply, json};
 use super::{Shared, schemas};
 use crate::members::Dial;
 use crate::parse;
-use crate::render::{batch_read_json, batch_write_json, object_of_key};
+use crate::render::{batch_entry_json, batch_write_json, object_of_key};
 
 /// Up to 1,000 keys.
 #[derive(Deserialize, ToSchema)]
@@ -77,8 +77,9 @@ async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let keys = each(input.json::<BatchGet>()?.items, |item| one_of("key", item.key, item.key_base64))?;
     served.checked_keyspace(&input, |_| Ok(())).await?;
     let mut client = input.client(&served);
-    let reads = client.get_batch(&keys, input.level, input.timeout).await.map_err(|it| Problem::of_read(it, None))?;
-    let items = keys.iter().zip(&reads).map(|(key, read)| batch_read_json(key, read, client.expiry_of(key)));
+    let reads =
+        client.read_batch(&keys, input.level, input.timeout).await.map_err(|it| Problem::of_read(it.into(), None))?;
+    let items = keys.iter().zip(&reads).map(|(key, read)| batch_entry_json(key, read));
     Ok(json(json!({ "items": items.collect::<Value>() })))
 }
 

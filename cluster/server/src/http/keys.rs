@@ -9,7 +9,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::IntoResponse;
 use bytes::Bytes;
 use serde_json::{Value, json};
-use stormglass_node::client::{Changed, Client, Condition, Versioned};
+use stormglass_node::client::{Changed, Client, Condition, Entry, Row, Values, Versioned};
 use stormglass_node::coordinator::{Completed, ConsistencyReport, Failure, FailureKind};
 use stormglass_node::documents::check;
 use stormglass_node::outcome::ErrorCode;
@@ -73,15 +73,16 @@ async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type: Option<&'static str>) -> Reply {
     let (key, preconditions) = (input.parameters.bytes("key"), Preconditions::of(&input.headers)?);
     let mut client = input.client(served);
-    let Completed { result, report } = client.get_all(key.clone(), input.level, input.timeout).await;
-    let read = result.map_err(|failure| Problem::of_read(failure, report.as_ref()))?;
+    let Completed { result, report } = client.read(key.clone(), input.level, input.timeout).await.into();
+    let entry: Entry = result.map_err(|failure| Problem::of_read(failure, report.as_ref()))?;
+    let expires = entry.expires;
+    let read = Values::from(entry);
     let report = report.filter(|_| input.wants_report);
     let mut headers = HeaderMap::from_iter([(ACCEPT_RANGES, HeaderValue::from_static("none"))]);
     headers.extend(read.version.map(|version| (ETAG, etag(version))));
     if !read.context.is_empty() {
         headers.insert(CONTEXT_HEADER, header(&context_text(&read.context)));
     }
-    let expires = client.expiry_of(&key);
     headers.extend(expires.map(|time| (EXPIRES_HEADER, header(&time_text(time.micros)))));
     let fields = || json(with_expiry(read_fields(&key, &read, report.as_ref()), expires));
     // Preconditions apply only to what would be a 200 (RFC 9110, section 13.2.1).
@@ -124,12 +125,12 @@ async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let ((from, until), limit) = (input.parameters.range(), input.parameters.page_size()?);
     let mut client = input.client(&served);
-    let page = client.scan(from, until, limit, input.level, input.timeout).await;
-    let page = page.result.map_err(|failure| Problem::of_read(failure, None))?;
-    let row = |(key, value): &(Bytes, Bytes)| {
+    let page = client.read_range(from, until, limit, input.level, input.timeout).await;
+    let page = page.result.map_err(|error| Problem::of_read(error.into(), None))?;
+    let row = |Row { key, value, expires, .. }: &Row| {
         let mut row = object_of_key(key);
         add_bytes(&mut row, "value", value);
-        Value::Object(with_expiry(row, client.expiry_of(key)))
+        Value::Object(with_expiry(row, *expires))
     };
     let next = page.next.map(|next| link(&input.uri, "from", &next));
     Ok(json(json!({ "rows": page.rows.iter().map(row).collect::<Value>(), "next": next })))

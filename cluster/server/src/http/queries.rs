@@ -6,7 +6,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use bytes::Bytes;
 use serde_json::{Value, json};
-use stormglass_node::client::{Client, Found, Wanted};
+use stormglass_node::client::{Client, Rows, Wanted};
 use stormglass_node::documents::Refinement;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use tokio::time::Instant;
@@ -59,9 +59,10 @@ async fn query<W: Dial>(served: Shared<W>, input: Input) -> Reply {
         return count(&mut client, (&wanted, &refinement), after, &input).await;
     }
     let limit = parameters.page_size()?;
-    let found = client.query_refined((&wanted, &refinement), after, limit, input.level, input.timeout).await;
-    let Found { documents, next, cost } = found.result.map_err(|failure| Problem::of_read(failure, None))?;
-    let documents = documents.iter().map(|(key, document)| document_json(key, document, client.expiry_of(key)));
+    let found = client.read_index((&wanted, &refinement), after, limit, input.level, input.timeout).await;
+    let Rows { rows, next, cost, .. } = found.result.map_err(|error| Problem::of_read(error.into(), None))?;
+    let cost = cost.unwrap_or_default();
+    let documents = rows.iter().map(|row| document_json(&row.key, &row.value, row.expires));
     let (documents, next) = (documents.collect::<Vec<_>>().join(","), next_link(next, &input));
     let cost = if input.wants_report { format!(",\"cost\":{}", query_cost_json(&cost, 1)) } else { String::new() };
     Ok(([(CONTENT_TYPE, JSON)], format!("{{\"documents\":[{documents}],\"next\":{next}{cost}}}\n")).into_response())

@@ -31,6 +31,10 @@ pub struct Reported<T> {
 }
 
 impl<T> Reported<T> {
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Reported<U> {
+        self.and_then(|value| Ok(convert(value)))
+    }
+
     pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Error>) -> Reported<U> {
         Reported { result: self.result.and_then(convert), report: self.report }
     }

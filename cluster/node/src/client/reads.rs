@@ -1,0 +1,106 @@
+//! Reads of one key and of a range of keys. Each value comes with the time at which it expires.
+//! Batches are in `batch.rs`, and index queries in `queries.rs`.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::WallTime;
+
+use super::Client;
+use crate::api::{GetReply, ScanReply};
+use crate::limits;
+use crate::outcome::{Level, Reported};
+use crate::versioning::{Expires, Stamp};
+use crate::wire::{ClientGet, ClientScan, QueryCost, SiblingValues};
+use crate::world::ClusterWorld;
+
+/// The state of one key.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Entry {
+    /// The values, newest first. At most one unless the keyspace keeps siblings.
+    pub values: Vec<Bytes>,
+    /// The version read. A tombstone has a version; a key that was never written has none.
+    pub version: Option<Stamp>,
+    /// The causal context to pass to [`Client::put_knowing`]. Empty unless the keyspace keeps siblings.
+    pub context: Bytes,
+    /// When the value expires; `None` if it does not.
+    pub expires: Option<WallTime>,
+}
+
+impl Entry {
+    /// The newest value; `None` if the key has none.
+    pub fn value(&self) -> Option<&Bytes> {
+        self.values.first()
+    }
+}
+
+/// One key of a scan, or one document of a query.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Row {
+    /// The key.
+    pub key: Bytes,
+    /// Its newest value.
+    pub value: Bytes,
+    /// When the value expires; `None` if it does not.
+    pub expires: Option<WallTime>,
+}
+
+/// A page of a scan or a query. It may be empty although more follow.
+#[derive(Debug, Clone, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Rows {
+    /// In the order of the keys, or of the index.
+    pub rows: Vec<Row>,
+    /// Where the next page begins; `None` after the last page.
+    pub next: Option<Bytes>,
+    /// What the page cost, for a query.
+    pub cost: Option<QueryCost>,
+}
+
+impl Rows {
+    pub(super) fn of(ScanReply { rows, next, cost }: ScanReply) -> Self {
+        let row = |(key, value, expires)| Row { key, value, expires: wall_time(expires) };
+        Self { rows: rows.into_iter().map(row).collect(), next, cost }
+    }
+}
+
+pub(super) fn wall_time(expires: Expires) -> Option<WallTime> {
+    expires.map(|micros| WallTime { micros: micros.get() })
+}
+
+impl<W: ClusterWorld> Client<W> {
+    /// Reads a key.
+    pub async fn read(&mut self, key: Bytes, level: impl Into<Option<Level>>, timeout: Duration) -> Reported<Entry> {
+        if let Err(error) = limits::check_key(&key) {
+            return Reported { result: Err(error.into()), report: None };
+        }
+        let (level, timeout_micros, keyspace) = self.common(level, timeout);
+        let token = self.token(&key);
+        let get = ClientGet { key: key.clone(), level, timeout_micros, keyspace, token };
+        let read = self.execute(get, timeout).await.map(|GetReply { value, version, siblings, revision, expires }| {
+            self.revision = revision;
+            let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
+            let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
+            Entry { values, version, context, expires: wall_time(expires) }
+        });
+        self.note(&key, read.result.as_ref().ok().and_then(|read| read.version));
+        read
+    }
+
+    /// Reads a page of up to `limit` keys from `from` to `until` (exclusive; empty for no end).
+    pub async fn read_range(
+        &mut self,
+        from: Bytes,
+        until: Bytes,
+        limit: usize,
+        level: impl Into<Option<Level>>,
+        timeout: Duration,
+    ) -> Reported<Rows> {
+        let limit = u32::try_from(limit).unwrap_or(u32::MAX);
+        let (level, timeout_micros, keyspace) = self.common(level, timeout);
+        let scan = ClientScan { from, until, limit, level, timeout_micros, keyspace, query: None };
+        self.execute(scan, timeout).await.map(Rows::of)
+    }
+}
