@@ -36,7 +36,7 @@ use crate::coordinator::Coordinator;
 use crate::kinds;
 use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
-use crate::metadata::{Founding, Group};
+use crate::metadata::{CLUSTER_VERSION, Founding, Group};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Epochs, Floors, LoadError, NodeTime, Replica};
@@ -119,6 +119,17 @@ impl<W: ClusterWorld> Node<W> {
         config: NodeConfig,
         zones: BTreeMap<NodeId, String>,
     ) -> Result<Self, StartError> {
+        Self::start_at_version(world, config, zones, CLUSTER_VERSION).await
+    }
+
+    /// Like `start_in_zones`, but a new cluster begins at an older cluster version, as if older builds had bootstrapped it.
+    #[doc(hidden)]
+    pub async fn start_at_version(
+        world: W,
+        config: NodeConfig,
+        zones: BTreeMap<NodeId, String>,
+        cluster_version: u32,
+    ) -> Result<Self, StartError> {
         let placement = config.placement()?;
         let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
         let before = ownership::claim_by_file(&opened.0, &config, &placement).await?;
@@ -129,7 +140,7 @@ impl<W: ClusterWorld> Node<W> {
             ownership::join_group(&node.context().db(), config.node).await?;
         }
         if group.view().status.cluster == 0 {
-            group.bootstrap_from(bootstrap::nodes_of(config, zones));
+            group.bootstrap_from(bootstrap::nodes_of(config, zones, cluster_version));
         }
         Ok(node)
     }

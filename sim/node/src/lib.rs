@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::pin::Pin;
 
 use stormglass_node::config::NodeConfig;
+use stormglass_node::metadata::CLUSTER_VERSION;
 use stormglass_node::node::{Node, StartError};
 use stormglass_node::world::NodeId;
 use stormglass_runtime::NodeWorld;
@@ -24,6 +25,9 @@ pub enum Membership {
     Fixed,
     /// The configured nodes bootstrap a cluster in these zones, and its metadata Raft group then manages placement.
     Bootstrap(BTreeMap<NodeId, String>),
+    /// Like `Bootstrap`, at cluster version 2, 3 or `metadata::CLUSTER_VERSION`. `Command::Rules` upgrades it, once every member has
+    /// started; until then it is rejected. It may go from 2 straight to 4.
+    BootstrapAt(BTreeMap<NodeId, String>, u32),
     /// The node is added to an existing cluster.
     Join,
 }
@@ -33,7 +37,8 @@ impl Membership {
     pub fn start(self, world: NodeWorld, config: NodeConfig) -> Starting {
         match self {
             Self::Fixed => Box::pin(Node::start(world, config)),
-            Self::Bootstrap(zones) => Box::pin(Node::start_in_zones(world, config, zones)),
+            Self::Bootstrap(zones) => Self::BootstrapAt(zones, CLUSTER_VERSION).start(world, config),
+            Self::BootstrapAt(zones, version) => Box::pin(Node::start_at_version(world, config, zones, version)),
             Self::Join => Box::pin(Node::start_in_group(world, config, None)),
         }
     }

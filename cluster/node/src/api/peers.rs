@@ -6,6 +6,7 @@ use std::time::Duration;
 use engine::world::Clock;
 
 use super::{Encoding, Request, Rpc};
+use crate::Feature;
 use crate::context::NodeContext;
 use crate::message::{Header, Message};
 use crate::outcome::Reported;
@@ -23,7 +24,9 @@ impl<W: ClusterWorld> NodeContext<W> {
         let deadline = clock.now() + timeout;
         let mut exchange = self.forwarded.open();
         let request: Request = request.into();
-        let encoded = request.encode(Encoding::Released, (timeout.as_micros() as u64).max(1));
+        let is_typed = self.coordinator().placement().supports(Feature::TypedRequests);
+        let encoding = if is_typed { Encoding::Typed } else { Encoding::Released };
+        let encoded = request.encode(encoding, (timeout.as_micros() as u64).max(1));
         let sent = encoded.encoding();
         let header = Header::new(exchange.number(), self.cluster_and_epoch());
         self.world.network().send(Peer::Node(node), Message::Request(encoded).encode(header));

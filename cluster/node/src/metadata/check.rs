@@ -13,6 +13,7 @@ use super::records::{Balance, Keyspace, Member, Plan, Setting};
 use super::replication::TARGETS;
 use super::state::{Cluster, Remembered, placement};
 use super::table::{Table, Unreadable};
+use super::version::FORMAT;
 use super::zones::ZONES;
 use crate::replica_set::NewDisk;
 use crate::ring::Handover;
@@ -25,7 +26,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
     for (name, document) in table.scan("", "") {
         let checked = match name.split('/').next().unwrap_or_default() {
             "cluster" => is::<Cluster>(document),
-            "rules" | "weight" => is::<u32>(document),
+            "rules" | "weight" | FORMAT => is::<u32>(document),
             "member" => is::<Member>(document),
             "placement" => is::<Plan>(document).and_then(|()| {
                 let plan: Plan = serde_json::from_slice(document).map_err(|error| error.to_string())?;

@@ -63,7 +63,7 @@ pub enum Command {
     GiveUpMoving,
     /// Lets a new disk serve without a complete rebuild. Data held only by the old disk is lost.
     AcceptLoss { node: NodeId },
-    /// Raises the cluster version by one for all later entries.
+    /// Raises the cluster version for all later entries.
     Rules { version: u32 },
     /// Replaces the placement plan.
     Place { after_epoch: u64, nodes: Vec<NodeId>, replication: usize },

@@ -2,9 +2,10 @@
 //! the version gate, pending sources, accepted losses, replication changes and truncation.
 
 use super::*;
+use crate::Feature;
 use crate::compat::metadata::{decode_entry, encode_entry};
 use crate::metadata::command::{Command, Proposal};
-use crate::metadata::{self as released, Founding, Keyspace, Member};
+use crate::metadata::{self as released, CLUSTER_VERSION, Founding, Keyspace, Member};
 use crate::wire::SPEAK_VERSION;
 
 struct Log {
@@ -73,6 +74,27 @@ impl Log {
 }
 
 #[test]
+fn version_4_waits_for_every_member_keeps_the_hand_over_and_then_refuses_older_builds() {
+    let started = |node, starts, speaks| Command::DiskStarted { node: NodeId(node), disk: 1, starts, by: 1, speaks };
+    for (speaks, version) in [(4, 2), (5, 3)] {
+        let mut log = Log::new(3, 3, speaks);
+        assert_eq!(log.metadata.version(), version);
+        log.accepts(set_replication("", 2));
+        log.settle(0);
+        for node in 1..=3 {
+            assert!(!log.accepts(Command::Rules { version: 4 }));
+            log.apply(started(node, 2, SPEAK_VERSION));
+        }
+        let before = log.metadata.handover().unwrap_or_default();
+        assert!(!log.accepts(Command::Rules { version: 5 }) && !log.placement().supports(Feature::NativeCommands));
+        log.apply(Command::Rules { version: 4 });
+        assert!(log.placement().supports(Feature::NativeCommands) && log.placement().supports(Feature::Handover));
+        assert_eq!(log.metadata.handover(), Some(before.at_version(4)));
+        assert!(!log.metadata.admits_build(5) && !log.accepts(Command::Rules { version: 3 }));
+    }
+}
+
+#[test]
 fn the_version_rises_only_when_every_member_supports_it() {
     let mut log = Log::new(2, 1, 4);
     for node in [1, 2].map(NodeId) {
@@ -129,7 +151,7 @@ fn removing_a_pending_source_gives_it_up() {
     assert_eq!(log.metadata.next_step(), None, "the factor cannot shrink yet");
     log.apply(Command::RemoveNode { node });
     assert!(log.metadata.next_step().is_some());
-    assert_eq!(log.metadata.handover(), Some(Handover::default()));
+    assert_eq!(log.metadata.handover(), Some(Handover::default().at_version(CLUSTER_VERSION)));
 }
 
 #[test]
@@ -139,7 +161,7 @@ fn an_accepted_loss_does_not_skip_the_rebuild_and_ends_with_it() {
     log.apply(Command::AcceptLoss { node });
     assert!(log.placement().is_filling(node, 2) && log.metadata.handover().unwrap().abandoned.contains(&node));
     log.apply(Command::DiskFilled { node, disk: 2, epoch: log.placement().epoch(), unread: Vec::new() });
-    assert_eq!(log.metadata.handover(), Some(Handover::default()));
+    assert_eq!(log.metadata.handover(), Some(Handover::default().at_version(CLUSTER_VERSION)));
 }
 
 #[test]
@@ -202,7 +224,7 @@ fn a_registered_model_stays_with_its_keyspace_until_the_drop_and_needs_version_3
     let create = || {
         released::Command::create_keyspace_of_model("k", Keyspace { replication: 1, ..Keyspace::default() }, "counter")
     };
-    assert!(!Log::new(1, 1, SPEAK_VERSION - 1).accepts(create()));
+    assert!(!Log::new(1, 1, 4).accepts(create()));
     let mut log = Log::new(1, 1, SPEAK_VERSION);
     for command in [create(), released::Command::truncate_keyspace("k")] {
         log.apply(command);

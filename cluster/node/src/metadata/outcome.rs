@@ -152,8 +152,8 @@ pub enum Refused {
     #[error("the metadata has reached its size limit; remove settings, or store them in a keyspace")]
     Full,
     #[error(
-        "cannot change the cluster version from {rules} to {asked}: it rises one version at a time, and every \
-         member must support the new one"
+        "cannot change the cluster version from {rules} to {asked}: it can only rise, and every member must \
+         support the new one"
     )]
     OtherRules { asked: u32, rules: u32 },
 }

@@ -3,8 +3,11 @@
 //! ```text
 //!   1   e59ae59
 //!   2   161a69c; the leader upgrades to it automatically
-//!   3   ec931bdf; set at bootstrap, or by an operator once every member supports it
+//!   3   ec931bdf
+//!   4   this build
 //! ```
+//!
+//! From 3 on, the version is set at bootstrap, or by an operator once every member supports it.
 
 use super::handover::HANDOVER;
 use super::outcome::{Done, Refused};
@@ -17,17 +20,25 @@ use crate::ring::Handover;
 use crate::world::NodeId;
 
 /// The newest cluster version of this build.
-pub const CLUSTER_VERSION: u32 = 3;
+pub const CLUSTER_VERSION: u32 = 4;
 
 /// The cluster version that every build supports.
 const BASE_VERSION: u32 = 2;
 
 /// Each later cluster version, with the lowest protocol version of a build that supports it.
-const PROTOCOL_VERSIONS: [(u32, u32); 1] = [(3, 5)];
+const PROTOCOL_VERSIONS: [(u32, u32); 2] = [(3, 5), (4, 6)];
+
+/// A document that builds before cluster version 4 do not know, so that they refuse to open the metadata. Their clients do not read it.
+pub(super) const FORMAT: &str = "format";
 
 /// The lowest protocol version of a build that supports a cluster version.
-pub(crate) fn protocol_version_for(cluster_version: u32) -> u32 {
+fn protocol_version_for(cluster_version: u32) -> u32 {
     PROTOCOL_VERSIONS.iter().rfind(|(version, _)| *version <= cluster_version).map_or(0, |(_, needs)| *needs)
+}
+
+/// The highest protocol version of a build that supports nothing beyond a cluster version.
+pub(super) fn newest_protocol_version_of(cluster_version: u32) -> u32 {
+    PROTOCOL_VERSIONS.iter().find(|(version, _)| *version > cluster_version).map_or(u32::MAX, |(_, needs)| needs - 1)
 }
 
 /// The newest cluster version that all these members support.
@@ -40,7 +51,11 @@ pub(super) fn newest_supported<'a>(members: impl Iterator<Item = &'a Member>) ->
 pub(super) fn record_version(table: &mut Table, version: u32) {
     table.put("rules".to_string(), &version);
     if Feature::Handover.is_in(version) {
-        table.put(HANDOVER.to_string(), &Handover::default());
+        let handover: Handover = table.get(HANDOVER).unwrap_or_default();
+        table.put(HANDOVER.to_string(), &handover.at_version(version));
+    }
+    if Feature::NativeCommands.is_in(version) {
+        table.put(FORMAT.to_string(), &version);
     }
 }
 
@@ -57,7 +72,9 @@ impl Metadata {
 
     pub(super) fn upgrade(&mut self, version: u32) -> Result<Done, Refused> {
         // While an older build is a member, this must return the same rejection as that build.
-        if version != self.version() + 1 || version > newest_supported(self.members().values()) {
+        let may_skip =
+            self.version() >= BASE_VERSION && version > self.version() && Feature::NativeCommands.is_in(version);
+        if !(may_skip || version == self.version() + 1) || version > newest_supported(self.members().values()) {
             return Err(Refused::OtherRules { asked: version, rules: self.version() });
         }
         record_version(&mut self.table, version);

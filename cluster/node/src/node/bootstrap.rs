@@ -41,9 +41,15 @@ pub(super) fn of_fixed_members(config: &NodeConfig) -> Founding {
     Founding { cluster, members, replication: config.replication, partitions: config.partitions }
 }
 
-pub(super) fn nodes_of(config: &NodeConfig, zones: BTreeMap<NodeId, String>) -> ConfiguredNodes {
+pub(super) fn nodes_of(config: &NodeConfig, zones: BTreeMap<NodeId, String>, cluster_version: u32) -> ConfiguredNodes {
     let NodeConfig { nodes, replication, partitions, .. } = config;
-    ConfiguredNodes { addresses: nodes.clone(), zones, replication: *replication, partitions: *partitions }
+    ConfiguredNodes {
+        addresses: nodes.clone(),
+        zones,
+        replication: *replication,
+        partitions: *partitions,
+        cluster_version,
+    }
 }
 
 /// Reports this node's configured addresses for members that have none in the metadata.

@@ -70,6 +70,10 @@ features! {
     SpreadVoters = 3, "spreading voters at bootstrap";
     /// Members can swap addresses, and a copy of a member is told from the original.
     AddressSwaps = 3, "swapping addresses";
+    /// The log holds commands in their own form, so it can hold those that no earlier release has.
+    NativeCommands = 4, "this metadata command";
+    /// Nodes send each other requests that name their type.
+    TypedRequests = 4, "this request between nodes";
 }
 
 impl Feature {

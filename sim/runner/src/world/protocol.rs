@@ -1,6 +1,6 @@
 //! Decodes the database's frames for the simulator: their kinds for faults and triggers, and their names for diagrams.
 //!
-//! A put of a repair or of a read is a `write_back`.
+//! A put of a repair or of a read is a `write_back`. A typed request is a `client_metadata`, and its reply a `client_reply`.
 
 use bytes::Bytes;
 use cluster::wire::{self, Body, Said};
@@ -15,13 +15,17 @@ const NEWER: [u8; 6] = [1 << 3, 2, 0xc2, 0x3e, 1, b'?'];
 pub(crate) fn protocol() -> Protocol {
     let mut protocol = Protocol::default();
     (protocol.kind, protocol.newer_suffix) = (kind_of, &NEWER);
-    protocol.name = |frame| wire::decode(frame.clone()).map_or("not a message", |message| name(&message.body));
+    protocol.name =
+        |frame| wire::decode(frame.clone()).map_or_else(|_| unreleased(frame), |message| name(&message.body));
     protocol
 }
 
 /// The kind of the message in a frame; `None` if it does not decode.
 fn kind_of(frame: &Bytes) -> Option<MessageKind> {
-    let message = wire::decode(frame.clone()).ok()?;
+    let message = match wire::decode(frame.clone()) {
+        Ok(message) => message,
+        Err(_) => return wire::is_typed_reply(frame).then_some(MessageKind::ClientReply),
+    };
     Some(match message.body {
         Body::ClientGet(_) => MessageKind::ClientGet,
         Body::ClientPut(_) | Body::ClientChange(_) => MessageKind::ClientPut,
@@ -55,6 +59,10 @@ fn kind_of(frame: &Bytes) -> Option<MessageKind> {
             _ => MessageKind::GroupOther,
         },
     })
+}
+
+fn unreleased(frame: &Bytes) -> &'static str {
+    if wire::is_typed_reply(frame) { "other message" } else { "not a message" }
 }
 
 fn name(body: &Body) -> &'static str {

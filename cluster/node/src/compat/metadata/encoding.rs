@@ -239,15 +239,40 @@ pub(super) fn working_proposal(proposal: Proposal, cluster_version: u32) -> comm
     command::Proposal { client, sequence, since, at_micros, command }
 }
 
-/// The payload of a log entry. `None` if a cluster at this version cannot log the command.
-pub(crate) fn encode_entry(proposal: command::Proposal, _cluster_version: u32) -> Option<Bytes> {
-    let command::Proposal { client, sequence, since, at_micros, command } = proposal;
-    Some(json(&Proposal { client, sequence, since, at_micros, command: released_command(command)? }))
+/// The payload of a log entry: `command` below cluster version 4, and `change` from then on.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Entry {
+    client: u64,
+    sequence: u64,
+    since: u64,
+    at_micros: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    command: Option<Command>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    change: Option<Working>,
 }
 
-/// Reads the payload of a log entry that is applied at this cluster version.
+/// `None` if a cluster at this version cannot log the command.
+pub(crate) fn encode_entry(proposal: command::Proposal, cluster_version: u32) -> Option<Bytes> {
+    let command::Proposal { client, sequence, since, at_micros, command } = proposal;
+    let (command, change) = match Feature::NativeCommands.is_in(cluster_version) {
+        true => (None, Some(command)),
+        false => (Some(released_command(command)?), None),
+    };
+    Some(json(&Entry { client, sequence, since, at_micros, command, change }))
+}
+
+/// Reads a log entry that is applied at this cluster version.
 pub(crate) fn decode_entry(json: &[u8], cluster_version: u32) -> serde_json::Result<command::Proposal> {
-    serde_json::from_slice(json).map(|proposal| working_proposal(proposal, cluster_version))
+    let Entry { client, sequence, since, at_micros, command, change } = serde_json::from_slice(json)?;
+    match (command, change) {
+        (Some(command), None) => {
+            Ok(working_proposal(Proposal { client, sequence, since, at_micros, command }, cluster_version))
+        }
+        (None, Some(command)) => Ok(command::Proposal { client, sequence, since, at_micros, command }),
+        _ => Err(serde::de::Error::custom("expected one command")),
+    }
 }
 
 #[cfg(test)]
@@ -300,6 +325,17 @@ mod tests {
         assert_eq!(decode_response(br#"{"refused":"why [not_found]"}"#).unwrap(), rejected);
         let older = Response::NotStarted(Error::not_applied(ErrorCode::Unavailable, "why"));
         assert_eq!(decode_response(br#"{"unable":"why"}"#).unwrap(), older);
+    }
+
+    #[test]
+    fn an_entry_has_its_released_form_below_cluster_version_4() {
+        let released = r#"{"client":1,"sequence":2,"since":3,"at_micros":4,"command":{"set":{"name":"/command","value":"{\"truncate\":{\"keyspace\":\"users\"}}","expected":null}}}"#;
+        let native = r#"{"client":1,"sequence":2,"since":3,"at_micros":4,"change":{"truncate":{"keyspace":"users"}}}"#;
+        for (version, golden) in [(3, released), (4, native)] {
+            assert_eq!(encode_entry(proposal(truncate()), version).unwrap(), golden);
+            assert_eq!(decode_entry(golden.as_bytes(), 4).unwrap(), proposal(truncate()));
+        }
+        assert!(serde_json::from_str::<Proposal>(native).is_err(), "an older build stops at it");
     }
 
     #[test]

@@ -18,6 +18,7 @@ use crate::message::Message;
 use crate::metadata::command::Response;
 use crate::metadata::records::{Answer, Founding, Member, PeerIdentity};
 use crate::metadata::store::Identity;
+use crate::metadata::version::newest_protocol_version_of;
 use crate::outcome::ErrorCode;
 use crate::wire::{IdentityReply, Responder, SPEAK_VERSION};
 use crate::world::{ClusterWorld, NodeId};
@@ -31,6 +32,8 @@ pub(crate) struct ConfiguredNodes {
     pub(crate) zones: BTreeMap<NodeId, String>,
     pub(crate) replication: usize,
     pub(crate) partitions: u32,
+    /// The highest cluster version to bootstrap at.
+    pub(crate) cluster_version: u32,
 }
 
 /// Bootstrap state of a node that has a configuration file but no cluster yet.
@@ -81,6 +84,8 @@ impl FileBootstrap {
         let member = |(node, address): (&NodeId, &String)| {
             let (disk, speaks) =
                 self.others.get(node).map_or((disk, SPEAK_VERSION), |other| (other.disk, other.speaks));
+            // Each node reports its real protocol version once it has started.
+            let speaks = speaks.min(newest_protocol_version_of(self.file.cluster_version));
             let zone = self.file.zones.get(node).cloned().unwrap_or_default();
             // Other machines cannot reach a wildcard. The peers report the address that their files have instead.
             let is_unknown = is_wildcard(address) && !self.file.addresses.values().all(|other| is_wildcard(other));
@@ -188,8 +193,13 @@ mod tests {
 
     fn from_file(others: &[(u16, u64)]) -> FileBootstrap {
         let addresses = (1..=3).map(|node| (NodeId(node), format!("h{node}:1"))).collect();
-        let mut from_file =
-            FileBootstrap::new(ConfiguredNodes { addresses, zones: BTreeMap::new(), replication: 3, partitions: 8 });
+        let mut from_file = FileBootstrap::new(ConfiguredNodes {
+            addresses,
+            zones: BTreeMap::new(),
+            replication: 3,
+            partitions: 8,
+            cluster_version: 4,
+        });
         for (node, cluster) in others {
             let peer = PeerIdentity { cluster: *cluster, disk: u64::from(*node) * 10, speaks: 1 };
             from_file.others.insert(NodeId(*node), peer);

@@ -1,4 +1,4 @@
-//! The part of a placement that cluster version 3 adds: pending sources, abandoned disks, and changed replication factors.
+//! The part of a placement from cluster version 3 on: pending sources, abandoned disks, changed replication factors, and the version.
 //!
 //! ```text
 //!   {"pending":[{"replication":3,"member":"n4","backlog":{"sources":["n1"],..},"partitions":[2,7]}],
@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::PartitionId;
+use crate::Feature;
 use crate::replica_set::Backlog;
 use crate::world::NodeId;
 
@@ -48,9 +49,20 @@ pub(crate) struct Handover {
     pub(crate) factors: BTreeMap<u32, Factor>,
     /// Nodes whose old disks an operator has declared lost.
     pub(crate) abandoned: BTreeSet<NodeId>,
+    /// Absent at cluster version 3. Older clients reject a placement with a further document, but ignore a further field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cluster_version: Option<u32>,
 }
 
 impl Handover {
+    pub(crate) fn at_version(self, version: u32) -> Self {
+        Self { cluster_version: (version > Feature::Handover.since()).then_some(version), ..self }
+    }
+
+    pub(crate) fn cluster_version(&self) -> u32 {
+        self.cluster_version.unwrap_or(Feature::Handover.since())
+    }
+
     pub(crate) fn is_resizing(&self) -> bool {
         self.factors.values().any(|factor| factor.now != factor.next)
     }

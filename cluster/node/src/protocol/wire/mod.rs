@@ -22,7 +22,7 @@ pub use crate::compat::wire::{
 };
 
 /// The protocol version of this build.
-pub const SPEAK_VERSION: u32 = 5;
+pub const SPEAK_VERSION: u32 = 6;
 
 /// Why a frame cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -36,4 +36,11 @@ pub enum MalformedMessage {
     /// A message kind that this build does not know.
     #[error("the message body is missing or of an unknown type")]
     UnknownBody,
+}
+
+/// Whether a frame is the reply to a typed request, which [`decode`] does not know.
+#[doc(hidden)]
+pub fn is_typed_reply(frame: &bytes::Bytes) -> bool {
+    use crate::message::{EncodedReply, Message};
+    matches!(Message::decode(frame.clone()), Ok((_, Message::Reply(EncodedReply::Typed(_)))))
 }

@@ -43,7 +43,7 @@ impl Placement {
 
     /// Whether the cluster had a feature in this placement's epoch. Static membership has none from cluster version 3 on.
     pub fn supports(&self, feature: Feature) -> bool {
-        feature.is_in(if self.handover.is_some() { Feature::Handover.since() } else { Feature::ResultCodes.since() })
+        feature.is_in(self.handover().map_or(Feature::ResultCodes.since(), Handover::cluster_version))
     }
 
     /// Nodes that may hold the only copy of a write, with the partitions that they must still hand over, in any keyspace.
