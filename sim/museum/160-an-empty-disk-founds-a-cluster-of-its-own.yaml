@@ -7,7 +7,7 @@ mechanism: >-
 check: comes to rest
 campaign: storm fuzz swarm
 edits:
-  - item: ByFile::decide
+  - item: FileBootstrap::decide
     replace: |-
       let in_cluster = others().find(|node| self.others.get(node).is_some_and(|other| other.cluster != 0));
     with: |-

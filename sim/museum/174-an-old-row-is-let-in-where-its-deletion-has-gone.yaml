@@ -8,11 +8,11 @@ campaign: storm fuzz scenarios/what-was-long-on-its-way-undoes-no-deletion.yaml
 edits:
   - item: Replica::take_distinct
     replace: |-
-      if !fills && self.floors.above(of, time).is_some_and(|floor| time < floor.closed) {
+      if !fills && self.watermarks.above(of, time).is_some_and(|floor| time < floor.closed) {
           continue;
       }
     with: |-
-      if !fills && self.floors.above(of, time).is_some_and(|floor| floor.closed == 1) {
+      if !fills && self.watermarks.above(of, time).is_some_and(|floor| floor.closed == 1) {
           continue;
       }
   - item: Replica::put

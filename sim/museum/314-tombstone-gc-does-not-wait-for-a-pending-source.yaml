@@ -8,7 +8,7 @@ check: durability
 campaign: ""
 blind: true
 edits:
-  - item: AntiEntropy::next_floor
+  - item: AntiEntropy::next_watermark
     replace: |-
       placement.has_backlog(partition)
     with: |-

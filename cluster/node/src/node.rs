@@ -39,7 +39,7 @@ pub use crate::kinds::registered_models;
 use crate::metadata::{CLUSTER_VERSION, Founding, Group};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::replica::{Epochs, Floors, LoadError, NodeTime, Replica};
+use crate::replica::{Epochs, GcWatermarks, LoadError, NodeTime, Replica};
 use crate::ring::Placement;
 pub use crate::service::usual_folder as usual_backups_folder;
 use crate::service::{Admission, Incoming, ReplicaService, ReplyTo, Service};
@@ -53,13 +53,17 @@ use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 const DRAIN_POLL: Duration = Duration::from_millis(2);
 
 /// Loads the tombstone GC watermarks and the guarded time.
-async fn times<W: ClusterWorld>(world: &W, db: &Db<W>, config: &NodeConfig) -> Result<(Floors, NodeTime), StartError> {
-    let floors = Floors::load(db, world.clock().now()).await;
-    let floors = floors.map_err(|error| match error {
+async fn times<W: ClusterWorld>(
+    world: &W,
+    db: &Db<W>,
+    config: &NodeConfig,
+) -> Result<(GcWatermarks, NodeTime), StartError> {
+    let watermarks = GcWatermarks::load(db, world.clock().now()).await;
+    let watermarks = watermarks.map_err(|error| match error {
         LoadError::Engine(error) => StartError::Engine(error),
         LoadError::Malformed(_) => StartError::PlacementRecord { reason: error.to_string() },
     })?;
-    Ok((floors, NodeTime::load(world, db, config.max_clock_offset).await))
+    Ok((watermarks, NodeTime::load(world, db, config.max_clock_offset).await))
 }
 
 /// A running node. Clones are the same node.
@@ -95,8 +99,8 @@ impl<W: ClusterWorld> Node<W> {
         let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
         claim(&opened.0, &config.data, &ownership::of_fixed_members(&config)).await?;
         let epochs = Epochs::new(placement.epoch(), placement.epoch());
-        let (floors, time) = times(&world, &opened.0, &config).await?;
-        Ok(Self::assemble(world, config, opened, placement, (epochs, floors, time), None))
+        let (watermarks, time) = times(&world, &opened.0, &config).await?;
+        Ok(Self::assemble(world, config, opened, placement, (epochs, watermarks, time), None))
     }
 
     /// Opens a node that gets its cluster state from the metadata group: from its disk, from `founding` if the disk has none, or from the
@@ -159,15 +163,15 @@ impl<W: ClusterWorld> Node<W> {
         let stored = placement_record::load(&db).await?;
         let stored = stored.filter(|stored| stored.cluster() == group.view().status.cluster);
         let stored_epoch = stored.as_ref().map_or(0, Placement::epoch);
-        stored.into_iter().for_each(|stored| group.hear_placement(stored));
+        stored.into_iter().for_each(|stored| group.adopt_placement(stored));
         let placement = group.placement();
         let epochs = Epochs::new(placement.epoch(), stored_epoch).of_lineage(group.lineage().clone());
         // A disk cannot be a stale copy on its first start.
         if group.starts() > 1 {
             epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);
         }
-        let (floors, time) = times(&world, &db, &config).await?;
-        Ok(Self::assemble(world, config, (db, recovery), placement, (epochs, floors, time), Some(group)))
+        let (watermarks, time) = times(&world, &db, &config).await?;
+        Ok(Self::assemble(world, config, (db, recovery), placement, (epochs, watermarks, time), Some(group)))
     }
 
     fn assemble(
@@ -175,7 +179,7 @@ impl<W: ClusterWorld> Node<W> {
         config: NodeConfig,
         (db, recovery): (Db<W>, Recovery),
         placement: Arc<Placement>,
-        (epochs, floors, time): (Epochs, Floors, NodeTime),
+        (epochs, watermarks, time): (Epochs, GcWatermarks, NodeTime),
         group: Option<Group<W>>,
     ) -> Self {
         let metrics = Arc::new(Metrics::default());
@@ -183,8 +187,15 @@ impl<W: ClusterWorld> Node<W> {
         let disk = group.as_ref().map_or(0, |group| group.view().status.disk);
         let own = (config.node, disk);
         let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);
-        let replica =
-            Replica::new(world.clone(), db, own, placement.clone(), (epochs, floors, time), offset, metrics.clone());
+        let replica = Replica::new(
+            world.clone(),
+            db,
+            own,
+            placement.clone(),
+            (epochs, watermarks, time),
+            offset,
+            metrics.clone(),
+        );
         let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
         let context = Arc::new(NodeContext::new(config, group, coordinator, kinds::model_of));
         let (workers, migrations) = (WorkerStatus::new(&context), Arc::<Migrations>::default());
@@ -219,7 +230,7 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Sets the tombstone GC grace period (default: one hour). Requests may take at most a quarter of it. It must be the same on all nodes.
     pub fn keep_deletions_for(&self, time: Duration) {
-        self.context().coordinator().replica().floors().keep_for(time);
+        self.context().coordinator().replica().watermarks().keep_for(time);
     }
 
     /// Sets the hint quota per target node (default: 128 MiB). Beyond it, only the affected partitions are recorded.

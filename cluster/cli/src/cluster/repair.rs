@@ -61,7 +61,7 @@ struct Status {
 }
 
 /// The combined repair results of all nodes.
-struct Seen {
+struct RepairResults {
     /// The latest pass and the node that ran it, by keyspace and partition.
     passes: BTreeMap<(String, u32), (NodeId, RepairPass)>,
     /// Total partitions, summed over all keyspaces.
@@ -101,7 +101,7 @@ pub(crate) async fn repair_now(asked: &Asked, json: bool) -> Result<Totals, Fail
     Ok(compare_now(asked, json).await?.totals())
 }
 
-async fn compare_now(asked: &Asked, json: bool) -> Result<Seen, Failed> {
+async fn compare_now(asked: &Asked, json: bool) -> Result<RepairResults, Failed> {
     let (mut nodes, away) = nodes(asked).await?;
     let mut awaited = BTreeMap::new();
     for (node, client) in &mut nodes {
@@ -130,7 +130,7 @@ async fn compare_now(asked: &Asked, json: bool) -> Result<Seen, Failed> {
     look(&mut nodes, away, asked).await
 }
 
-async fn look(nodes: &mut Clients, mut away: Vec<NodeId>, asked: &Asked) -> Result<Seen, Failed> {
+async fn look(nodes: &mut Clients, mut away: Vec<NodeId>, asked: &Asked) -> Result<RepairResults, Failed> {
     let mut passes: BTreeMap<(String, u32), (NodeId, RepairPass)> = BTreeMap::new();
     for (node, client) in nodes.iter_mut() {
         let Ok(state) = client.repair(false, asked.timeout).await else {
@@ -146,10 +146,10 @@ async fn look(nodes: &mut Clients, mut away: Vec<NodeId>, asked: &Asked) -> Resu
     }
     let metadata = connect(&asked.address).await?.topology(asked.timeout, true).await?;
     let partitions = metadata.placement().map_or(0, |placement| placement.partitions() as usize);
-    Ok(Seen { passes, partitions: partitions * (1 + metadata.keyspaces().names().count()), away })
+    Ok(RepairResults { passes, partitions: partitions * (1 + metadata.keyspaces().names().count()), away })
 }
 
-impl Seen {
+impl RepairResults {
     fn totals(&self) -> Totals {
         let sum = |part: fn(&RepairPass) -> u64| self.passes.values().map(|(_, pass)| part(pass)).sum::<u64>();
         Totals {
@@ -163,8 +163,8 @@ impl Seen {
     }
 }
 
-fn show(seen: &Seen, lists_all: bool, json: bool) -> ExitCode {
-    let Seen { passes, partitions, away } = seen;
+fn show(seen: &RepairResults, lists_all: bool, json: bool) -> ExitCode {
+    let RepairResults { passes, partitions, away } = seen;
     let Totals { equal, rows, healed_rows: healed, sent_bytes: sent, full_copy_bytes: naive, .. } = seen.totals();
     let unproven = passes.values().map(|(_, pass)| pass).filter(|pass| !pass.obstacle.is_empty());
     let oldest = passes.values().filter(|(_, pass)| pass.obstacle.is_empty()).map(|(_, pass)| pass.equal_micros).min();

@@ -52,7 +52,7 @@ pub(super) enum Condition {
 
 /// A node as the page shows it.
 #[derive(Debug, Clone, Serialize)]
-pub(super) struct Seen {
+pub(super) struct NodeView {
     pub(super) node: NodeId,
     pub(super) condition: Condition,
     /// Its client address, which link faults do not affect.
@@ -63,7 +63,7 @@ pub(super) struct Seen {
 
 /// Both directions of the link between two nodes.
 #[derive(Debug, Serialize)]
-pub(super) struct SeenLink {
+pub(super) struct LinkView {
     between: (NodeId, NodeId),
     is_cut: bool,
     delay_ms: u64,
@@ -196,7 +196,7 @@ impl Cluster {
     }
 
     /// The current state of all nodes. One that exited by itself counts as killed.
-    pub(super) fn nodes(&self) -> Vec<Seen> {
+    pub(super) fn nodes(&self) -> Vec<NodeView> {
         let mut ended = Vec::new();
         let see = |(node, process): (&NodeId, &mut Process)| {
             if process.child.as_mut().is_some_and(|child| matches!(child.try_wait(), Ok(Some(_)))) {
@@ -209,7 +209,7 @@ impl Cluster {
                 Some(_) => Condition::Up,
             };
             let (address, http) = (process.address.clone(), format!("http://{}/", process.http));
-            Seen { node: *node, condition, address, http }
+            NodeView { node: *node, condition, address, http }
         };
         let seen = self.processes().iter_mut().map(see).collect();
         for node in ended {
@@ -218,15 +218,15 @@ impl Cluster {
         seen
     }
 
-    pub(super) fn seen(&self, node: NodeId) -> Result<Seen, Failed> {
+    pub(super) fn seen(&self, node: NodeId) -> Result<NodeView, Failed> {
         self.nodes().into_iter().find(|seen| seen.node == node).ok_or_else(|| unknown(node))
     }
 
-    pub(super) fn links(&self) -> Vec<SeenLink> {
+    pub(super) fn links(&self) -> Vec<LinkView> {
         let pairs = pairs(&self.names());
         let see = |(a, b)| {
             let link = self.proxy.link(Peer::Node(a), Peer::Node(b));
-            SeenLink { between: (a, b), is_cut: link.is_cut, delay_ms: link.delay.as_millis() as u64 }
+            LinkView { between: (a, b), is_cut: link.is_cut, delay_ms: link.delay.as_millis() as u64 }
         };
         pairs.into_iter().map(see).collect()
     }
@@ -443,7 +443,7 @@ fn unknown(node: NodeId) -> Failed {
 }
 
 /// Fails unless the node is in the `needed` state.
-fn check(seen: &Seen, needed: Condition) -> Result<(), Failed> {
+fn check(seen: &NodeView, needed: Condition) -> Result<(), Failed> {
     let node = seen.node;
     match (seen.condition, needed) {
         (is, needed) if is == needed => Ok(()),

@@ -129,7 +129,7 @@ pub(crate) async fn run(arguments: &Arguments, json: bool) -> Result<ExitCode, F
     }
     if json {
         let node =
-            |seen: &cluster::Seen| (seen.node.to_string(), json!({ "address": seen.address, "http": seen.http }));
+            |seen: &cluster::NodeView| (seen.node.to_string(), json!({ "address": seen.address, "http": seen.http }));
         print(&json!({ "page": page, "nodes": nodes.iter().map(node).collect::<Map<_, _>>() }).to_string());
     } else {
         print(&page);

@@ -129,7 +129,7 @@ fn answer(status: StatusCode, body: &Value) -> Response {
 async fn state(State(demo): State<Arc<Demo>>) -> Response {
     let (now, nodes) = (demo.cluster.age(), demo.cluster.nodes());
     let mut strips = demo.strips.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-    let node = |seen: &super::cluster::Seen| {
+    let node = |seen: &super::cluster::NodeView| {
         let (reads, writes) = (strips.text(seen.node, false, now), strips.text(seen.node, true, now));
         json!({ "node": seen.node, "condition": seen.condition, "address": seen.address, "http": seen.http,
                 "reads": reads, "writes": writes })

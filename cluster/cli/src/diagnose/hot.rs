@@ -76,14 +76,14 @@ impl Rate {
 
 /// The combined counts of all nodes.
 #[derive(Default)]
-struct Seen {
+struct HotCounts {
     all: f64,
     counted: u64,
     keys: BTreeMap<(String, Bytes, u32), Rate>,
     partitions: BTreeMap<(String, u32), Rate>,
 }
 
-impl Seen {
+impl HotCounts {
     fn add(&mut self, state: HotState) {
         let HotState { period_micros, counted, counted_one_in, most } = state;
         let a_second = |count: u64| count as f64 * counted_one_in as f64 / (period_micros.max(1_000_000) as f64 / 1e6);
@@ -111,7 +111,7 @@ fn highest<K: Clone + Ord>(rates: &BTreeMap<K, Rate>) -> Vec<(K, Rate)> {
 pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
     let asked = &hot.asked;
     let mut client = connect_with(Grant::Monitor, asked).await?;
-    let (mut seen, mut away) = (Seen::default(), Vec::new());
+    let (mut seen, mut away) = (HotCounts::default(), Vec::new());
     for (node, member) in members(&mut client, asked.timeout).await? {
         let state = match connect(&member.address).await {
             Ok(mut client) => client.hot(asked.timeout).await.ok(),
@@ -229,7 +229,7 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
 }
 
 /// Requests per second of each partition, in partition order, by keyspace.
-fn strips(seen: &Seen, partitions: usize) -> BTreeMap<String, Vec<f64>> {
+fn strips(seen: &HotCounts, partitions: usize) -> BTreeMap<String, Vec<f64>> {
     let mut strips: BTreeMap<String, Vec<f64>> = BTreeMap::new();
     for ((keyspace, partition), rate) in &seen.partitions {
         let strip = strips.entry(keyspace.clone()).or_insert_with(|| vec![0.0; partitions]);

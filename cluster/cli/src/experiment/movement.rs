@@ -70,12 +70,12 @@ struct Shared {
     is_over: AtomicBool,
     /// The pause between one client's requests, in microseconds.
     pause_micros: AtomicU64,
-    seen: Mutex<Seen>,
+    seen: Mutex<ClientResults>,
 }
 
 /// Client results since the last report.
 #[derive(Default)]
-struct Seen {
+struct ClientResults {
     requests: u64,
     succeeded: u64,
     /// Latencies of successful requests, in microseconds.
@@ -90,7 +90,7 @@ impl Shared {
         self.addresses[&asked[turn % asked.len()]].clone()
     }
 
-    fn seen(&self) -> Seen {
+    fn seen(&self) -> ClientResults {
         std::mem::take(&mut *self.seen.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
@@ -198,7 +198,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
 }
 
 /// Prints a row; returns how many reads missed something.
-fn tell(table: &Table, phase: &str, seconds: f64, (copied, least): (u64, u64), mut seen: Seen) -> u64 {
+fn tell(table: &Table, phase: &str, seconds: f64, (copied, least): (u64, u64), mut seen: ClientResults) -> u64 {
     seen.took.sort_unstable();
     let at = |percent: usize| seen.took.get(seen.took.len().saturating_sub(1) * percent / 100).copied().unwrap_or(0);
     table.row(&[

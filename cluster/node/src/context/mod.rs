@@ -155,7 +155,7 @@ impl<W: ClusterWorld> NodeContext<W> {
             micros => Duration::from_micros(micros.min(MAX_TIMEOUT_MICROS)),
         };
         // A request must not outlive the tombstones that it could have missed.
-        asked.min(self.coordinator.load().replica().floors().kept() / 4)
+        asked.min(self.coordinator.load().replica().watermarks().kept() / 4)
     }
 
     pub(crate) async fn sleep(&self, time: Duration) {

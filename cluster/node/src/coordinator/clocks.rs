@@ -112,7 +112,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     pub(super) fn ballot_above(&self, ahead: Option<Stamp>) -> Stamp {
         let wall = self.with_watch(|watch, now, guarded| watch.as_most_say(now, guarded));
         // Acceptors refuse ballots below their GC watermark.
-        let above = ahead.map_or(0, |ahead| ahead.time.saturating_add(1)).max(self.replica.floors().highest());
+        let above = ahead.map_or(0, |ahead| ahead.time.saturating_add(1)).max(self.replica.watermarks().highest());
         Stamp { time: Stamp::time_of_wall(wall.micros).max(above), node: self.node }
     }
 
@@ -128,7 +128,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Whether a value has expired. That always holds below the key's GC watermark, where other replicas may have purged it.
     pub(crate) fn has_expired(&self, key: &[u8], expires: Expires) -> bool {
         has_expired(expires, || {
-            let floor = self.replica.floors().of((self.placement.keyspace(), self.placement.partition_of(key)));
+            let floor = self.replica.watermarks().of((self.placement.keyspace(), self.placement.partition_of(key)));
             let watermark = Stamp { time: floor.closed, node: self.node };
             self.time_of_most().max(WallTime { micros: watermark.wall_micros() })
         })

@@ -3,7 +3,7 @@
 //! Real nodes are tested in `tests/corruption.rs`.
 
 use super::*;
-use crate::versioning::{Actor, Seen};
+use crate::versioning::{Actor, VersionVector};
 
 #[test]
 fn a_range_is_split_at_partitions_and_skips_unused_prefixes() {
@@ -35,7 +35,7 @@ fn a_salvaged_value_returns_only_above_the_watermark() {
         let mut siblings = Siblings::default();
         for time in times {
             let actor = Actor { node: NodeId(u16::from(*time)), disk: 0, life: 0 };
-            siblings.update(&Seen::default(), Some(vec![*time].into()), (actor, u64::from(*time))).unwrap();
+            siblings.update(&VersionVector::default(), Some(vec![*time].into()), (actor, u64::from(*time))).unwrap();
         }
         ReadRow::of_siblings(siblings)
     };

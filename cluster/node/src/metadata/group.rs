@@ -255,7 +255,7 @@ impl<W: ClusterWorld> Group<W> {
             let kind = self.document(&format!("kind/{name}"), number, timeout).await?;
             // Its replication factor is valid only with a placement that is at least as new.
             let read = Request::Read { prefix: PLACEMENT_PREFIX.to_string(), after: String::new(), stale: false };
-            self.hear_placement_documents(self.execute(read, number, timeout).await?);
+            self.adopt_placement_documents(self.execute(read, number, timeout).await?);
             return Ok((keyspace, kind.unwrap_or_default()));
         }
         let reason = if known.was_removed(name) {
@@ -297,28 +297,28 @@ impl<W: ClusterWorld> Group<W> {
             {
                 Response::Done(answer)
             } else {
-                group.ask_other(from, &read(true), ((0, 0), 0), PATIENCE).await
+                group.forward(from, &read(true), ((0, 0), 0), PATIENCE).await
             };
             group.shared.is_learning.store(false, Ordering::Relaxed);
             if let Response::Done(answer) = reply {
-                group.hear_placement_documents(answer);
+                group.adopt_placement_documents(answer);
             }
         })
     }
 
-    fn hear_placement_documents(&self, answer: Answer) {
+    fn adopt_placement_documents(&self, answer: Answer) {
         if let Answer::Documents { mut documents, .. } = answer
             && let Some(plan) = documents.remove("placement")
             && let Ok(plan) = serde_json::from_value(plan)
-            && let Some(arrangement) = super::rebalance::told(documents)
+            && let Some(arrangement) = super::rebalance::arrangement_of(documents)
             && let Ok(placement) = super::state::placement(&plan, arrangement)
         {
-            self.hear_placement(placement.of_cluster(self.placement().cluster()));
+            self.adopt_placement(placement.of_cluster(self.placement().cluster()));
         }
     }
 
     /// Adopts a placement of this node's cluster if it is newer than the current one.
-    pub(crate) fn hear_placement(&self, placement: Placement) {
+    pub(crate) fn adopt_placement(&self, placement: Placement) {
         self.shared.advance(placement);
     }
 
@@ -352,19 +352,19 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Delivers a message from another member. Drops it if the inbox is full, which Raft tolerates.
     pub fn hear(&self, from: NodeId, message: Box<GroupMessage>) {
-        self.hear_acknowledged(from, message, wire::Acknowledgements::default());
+        self.deliver_raft(from, message, wire::Acknowledgements::default());
     }
 
-    pub(crate) fn hear_acknowledged(&self, from: NodeId, message: Box<GroupMessage>, disks: wire::Acknowledgements) {
+    pub(crate) fn deliver_raft(&self, from: NodeId, message: Box<GroupMessage>, disks: wire::Acknowledgements) {
         let _ = self.shared.inbox.try_send(Event::Message(from, message, disks));
     }
 
     /// Delivers the identity that a node returned for a probe or a misaddressed message.
     pub fn meet(&self, from: NodeId, identity: wire::IdentityReply) {
-        self.meet_responder(from, identity, wire::Responder::default());
+        self.deliver_identity(from, identity, wire::Responder::default());
     }
 
-    pub(crate) fn meet_responder(&self, from: NodeId, identity: wire::IdentityReply, responder: wire::Responder) {
+    pub(crate) fn deliver_identity(&self, from: NodeId, identity: wire::IdentityReply, responder: wire::Responder) {
         let _ = self.shared.inbox.try_send(Event::Identity(from, identity, responder));
     }
 
@@ -423,7 +423,7 @@ impl<W: ClusterWorld> Group<W> {
     /// Handles a request forwarded by another node.
     pub async fn answer(&self, ask: MetadataAsk) -> MetadataReply {
         let reply = match decode_request(&ask.request) {
-            Ok(request) => self.ask_here(request, (ask.client, ask.sequence), ask.since).await,
+            Ok(request) => self.request_here(request, (ask.client, ask.sequence), ask.since).await,
             Err(error) => Response::rejected(
                 ErrorCode::UpgradeRequired,
                 format!("the metadata leader cannot parse the request and may need an upgrade: {error}"),
@@ -448,11 +448,11 @@ impl<W: ClusterWorld> Group<W> {
         loop {
             let reply = match leader {
                 Some(leader) if leader != self.shared.node && !is_local => {
-                    self.ask_other(leader, &request, (number, since), timeout / 3).await
+                    self.forward(leader, &request, (number, since), timeout / 3).await
                 }
                 _ => tokio::select! {
                     biased;
-                    reply = self.ask_here(request.clone(), number, since) => reply,
+                    reply = self.request_here(request.clone(), number, since) => reply,
                     () = clock.sleep_until(deadline) => {
                         Response::Unknown("this node is the metadata leader but cannot reach a quorum".to_string())
                     }
@@ -482,7 +482,7 @@ impl<W: ClusterWorld> Group<W> {
         }
     }
 
-    async fn ask_here(&self, request: Request, (client, sequence): (u64, u64), since: u64) -> Response {
+    async fn request_here(&self, request: Request, (client, sequence): (u64, u64), since: u64) -> Response {
         if request == Request::Status {
             // Works even if the member has stopped or is blocked on its disk.
             return Response::Done(Answer::Status(Box::new(self.view().status.clone())));
@@ -498,7 +498,7 @@ impl<W: ClusterWorld> Group<W> {
         answer.await.unwrap_or_else(|_| Response::Unknown("the metadata service on this node has stopped".to_string()))
     }
 
-    async fn ask_other(
+    async fn forward(
         &self,
         leader: NodeId,
         request: &Request,

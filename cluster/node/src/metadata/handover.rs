@@ -56,7 +56,7 @@ impl Metadata {
         if let Some(plan) = self.table.get::<Plan>("placement") {
             self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
         }
-        self.look_again();
+        self.refresh_caches();
     }
 
     pub(super) fn check_epoch(&self, epoch: u64) -> Result<(), Refused> {
@@ -162,7 +162,7 @@ impl Metadata {
 
     /// Removes the hand-over state that only a dropped keyspace needed.
     pub(super) fn forget_handover_of(&mut self, keyspace: u32) {
-        self.look_again();
+        self.refresh_caches();
         self.set_target(keyspace, None);
         let in_use: BTreeSet<usize> = self.replications();
         let has_changed = self.update_handover(|handover| {

@@ -283,7 +283,7 @@ pub(super) struct StoredChange {
 }
 
 /// Prepares a document for a reply. History entries gain the `what` text that clients expect.
-pub(super) fn told(name: &str, mut document: serde_json::Value) -> serde_json::Value {
+pub(super) fn for_clients(name: &str, mut document: serde_json::Value) -> serde_json::Value {
     if name.starts_with("change/")
         && let Some(fields) = document.as_object_mut()
         && let Some(done) = fields.get("done").cloned()

@@ -69,7 +69,7 @@ pub(super) fn arrangement(table: &Table) -> Arrangement {
 }
 
 /// Builds the arrangement from another node's placement documents, excluding the plan.
-pub(super) fn told(documents: BTreeMap<String, serde_json::Value>) -> Option<Arrangement> {
+pub(super) fn arrangement_of(documents: BTreeMap<String, serde_json::Value>) -> Option<Arrangement> {
     let mut arrangement = Arrangement::default();
     for (name, document) in documents {
         match name.as_str() {
@@ -287,7 +287,7 @@ impl Metadata {
         self.table.put(OWNERS.to_string(), &owners);
         self.put_step(to.clone(), awaited);
         self.put_plan(&plan);
-        self.look_again();
+        self.refresh_caches();
         // The step ends at once if no node needs data.
         self.end_step_when_filled(plan);
         Ok(Done::Moving(to.len()))
@@ -343,7 +343,7 @@ impl Metadata {
         self.table.remove(STEP);
         self.table.put(OWNERS.to_string(), &owners);
         self.put_plan(&Plan { epoch: plan.epoch + 1, nodes: nodes(&owners), ..plan });
-        self.look_again();
+        self.refresh_caches();
     }
 }
 

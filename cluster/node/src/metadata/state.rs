@@ -154,7 +154,7 @@ impl Metadata {
     }
 
     /// Rebuilds the cached fields. Call after the placement or a keyspace changes.
-    pub(super) fn look_again(&mut self) {
+    pub(super) fn refresh_caches(&mut self) {
         *self = Self::of(std::mem::take(&mut self.table));
     }
 
@@ -177,7 +177,7 @@ impl Metadata {
         if let Some(plan) = self.plan.clone() {
             self.put_plan(&Plan { epoch: plan.epoch + EPOCHS_UNHEARD_OF, ..plan });
         }
-        self.look_again();
+        self.refresh_caches();
     }
 
     /// Every node of the cluster.
@@ -240,7 +240,7 @@ impl Metadata {
         let gone: Vec<String> = self.table.scan("", "").map(|(name, _)| name.to_string()).collect();
         gone.iter().for_each(|name| self.table.remove(name));
         next.table.scan("", "").for_each(|(name, document)| self.table.put_bytes(name.to_string(), document.clone()));
-        self.look_again();
+        self.refresh_caches();
         assert_eq!(self.hash(), next.hash());
         Ok(())
     }
@@ -285,7 +285,7 @@ impl Metadata {
         let version = self.version();
         if let Ok(done) = &applied {
             if affects_requests(&proposal.command) {
-                self.look_again();
+                self.refresh_caches();
             }
             self.expire_abandoned();
             let (at_micros, epoch) = (proposal.at_micros, self.plan().map_or(0, |plan| plan.epoch));

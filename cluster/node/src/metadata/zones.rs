@@ -84,7 +84,7 @@ impl Metadata {
 mod tests {
     use super::*;
     use crate::metadata::command::{Command, Proposal};
-    use crate::metadata::rebalance::{arrangement, told};
+    use crate::metadata::rebalance::{arrangement, arrangement_of};
     use crate::metadata::{Balance, Founding};
 
     struct Tried(Metadata, u64);
@@ -155,7 +155,7 @@ mod tests {
             let documents: BTreeMap<String, serde_json::Value> =
                 read.map(|(name, document)| (name.to_string(), serde_json::from_slice(document).unwrap())).collect();
             assert_eq!(documents.len(), usize::from(!zones[0].is_empty()), "nothing is stored without zones");
-            assert_eq!(told(documents), Some(arrangement(&tried.0.table)));
+            assert_eq!(arrangement_of(documents), Some(arrangement(&tried.0.table)));
         }
     }
 

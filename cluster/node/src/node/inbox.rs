@@ -112,10 +112,8 @@ impl<W: ClusterWorld> Inbox<W> {
                 context.coordinator().note_reply(node);
                 self.count_if_late(context.forwarded.deliver(header.request, node, reply));
             }
-            (Message::Raft(raft, acknowledgements), Some(group)) => {
-                group.hear_acknowledged(node, raft, acknowledgements)
-            }
-            (Message::Identity(identity, responder), Some(group)) => group.meet_responder(node, identity, responder),
+            (Message::Raft(raft, acknowledgements), Some(group)) => group.deliver_raft(node, raft, acknowledgements),
+            (Message::Identity(identity, responder), Some(group)) => group.deliver_identity(node, identity, responder),
             (Message::MetadataRequest(request), Some(group)) => self.answer_for_node(group, node, header, request),
             (Message::MetadataResponse(response), Some(group)) => {
                 self.count_if_late(group.hear_reply(header.request, node, response))

@@ -111,7 +111,7 @@ impl<W: World> Replica<W> {
     /// Rejects a proposal below the GC watermark: the key's tombstone may have been purged.
     fn judge_proposal(&self, key: &[u8], stamp: Stamp) -> Result<(), Refusal> {
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
-        match self.floors.above(of, stamp.time) {
+        match self.watermarks.above(of, stamp.time) {
             Some(floor) if stamp.time < floor.promised => Err(Refusal::definite(format!(
                 "the proposal's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",
                 stamp.node

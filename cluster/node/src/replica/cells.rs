@@ -264,14 +264,14 @@ impl<W: World> Replica<W> {
     /// Creates the state for reclaiming a partition's permanently hidden cells; `None` if the keyspace is not wide.
     pub(crate) fn reclaimer(&self, partition: PartitionId) -> Option<Reclaimer<Sequence>> {
         let layout = self.layout()?;
-        let floor = self.floors.of((self.placement.keyspace(), partition));
+        let floor = self.watermarks.of((self.placement.keyspace(), partition));
         let is_alone = self.placement.concerned(partition).len() == 1 && !self.placement.has_backlog(partition);
         // With a single replica, any write that it lacks was never acknowledged.
         let now_micros = self.gc_micros();
         let known = if is_alone { now_micros.saturating_sub(ON_ITS_WAY_MICROS) } else { 0 };
         let closed = floor.closed.max(Stamp::time_of_wall(known));
-        let floors = (closed, self.floors.purged(floor, self.world.clock().now()));
-        Some(Reclaimer::new(layout, now_micros, floors))
+        let watermarks = (closed, self.watermarks.purged(floor, self.world.clock().now()));
+        Some(Reclaimer::new(layout, now_micros, watermarks))
     }
 
     /// Reclaims one page of cells. Returns the start of the next page.

@@ -45,7 +45,7 @@ impl<W: World> Replica<W> {
     /// Builds the leader's page, and sets the end, leaf count and watermark of `range` for the other replicas.
     pub(crate) async fn own_page(&self, range: &mut RepairRange) -> Result<Compared, Refusal> {
         let partition = PartitionId(range.partition as u16);
-        range.closed = self.floors.of((self.placement.keyspace(), partition)).closed;
+        range.closed = self.watermarks.of((self.placement.keyspace(), partition)).closed;
         let Rows { rows, next, old_deletions } = self.rows_of(range, PAGE_BYTES).await?;
         range.leaves = leaves_for(rows.len());
         if let Some(next) = &next {
@@ -59,24 +59,24 @@ impl<W: World> Replica<W> {
         let partition = self.partition(step.partition)?;
         self.admit(partition, Request::Fill)?;
         let of = (self.placement.keyspace(), partition);
-        let kept_micros = self.floors.kept().as_micros() as u64;
+        let kept_micros = self.watermarks.kept().as_micros() as u64;
         if step.promised > Stamp::time_of_wall(self.guarded_time().micros.saturating_sub(kept_micros / 4)) {
             return Err(Refusal::definite(
                 "the requested GC watermark is too recent: clients may still write below it; synchronize the clocks",
             ));
         }
-        if step.closed > self.floors.of(of).promised {
+        if step.closed > self.watermarks.of(of).promised {
             return Err(Refusal::definite("the requested GC watermark exceeds the one that this replica has promised"));
         }
         // Repaired rows must be durable before the watermark that covers them.
         self.db.sync().await.map_err(|error| Refusal::of_write(&error))?;
-        self.floors.raise(&self.db, of, (step.promised, step.closed), self.world.clock().now()).await
+        self.watermarks.raise(&self.db, of, (step.promised, step.closed), self.world.clock().now()).await
     }
 
     /// Whether a row is older than the promised GC watermark. Only repair may deliver such a row: a hint that arrived after the
     /// comparison would stay on this replica alone, because the others keep it out once the watermark is closed.
     pub(super) fn is_below_promise(&self, key: &[u8], row: &Bytes) -> bool {
-        let promised = self.floors.of((self.placement.keyspace(), self.placement.partition_of(key))).promised;
+        let promised = self.watermarks.of((self.placement.keyspace(), self.placement.partition_of(key))).promised;
         promised > 0 && ReadRow::decode(row.clone()).is_ok_and(|read| read.row.stamp.time < promised)
     }
 
@@ -130,10 +130,11 @@ impl<W: World> Replica<W> {
         let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
         let has_cells = self.model.has_covering_tombstones();
         let now_micros = Stamp { time: range.before, node: self.node }.wall_micros();
-        let floor = self.floors.of((self.placement.keyspace(), partition));
-        let purged = self.floors.purged(floor, self.world.clock().now());
-        let old =
-            Stamp::time_of_wall(self.guarded_time().micros.saturating_sub(self.floors.kept().as_micros() as u64 / 2));
+        let floor = self.watermarks.of((self.placement.keyspace(), partition));
+        let purged = self.watermarks.purged(floor, self.world.clock().now());
+        let old = Stamp::time_of_wall(
+            self.guarded_time().micros.saturating_sub(self.watermarks.kept().as_micros() as u64 / 2),
+        );
         // Cells dropped by retention are treated like deleted rows.
         let (page, mut old_deletions) = self.leave_out_dropped(partition, &range.from, (now_micros, old), page).await?;
         let (mut rows, mut gone) = (Vec::with_capacity(page.entries.len()), Vec::new());

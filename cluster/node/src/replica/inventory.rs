@@ -40,7 +40,7 @@ impl<W: World> Replica<W> {
             let first = first.map_err(|error| Refusal::of_read(&error))?;
             let with_rows =
                 first.entries.first().map(|(key, _)| key).or(first.next.as_ref()).and_then(|key| range_of(key));
-            let with_floor = range_of(&from).and_then(|from| self.floors.first_from(from));
+            let with_floor = range_of(&from).and_then(|from| self.watermarks.first_from(from));
             let Some((keyspace, partition)) = with_rows.into_iter().chain(with_floor).min() else { return Ok(page) };
             let (Bound::Included(prefix), Bound::Excluded(next)) = keys_of(keyspace, partition, &[], &[]) else {
                 unreachable!("a partition is a half-open range")

@@ -62,7 +62,7 @@ pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
 pub(crate) use serve::{is_point_read, outdated, serve_replica};
 pub(crate) use time::NodeTime;
-pub(crate) use watermarks::{Floors, LoadError};
+pub(crate) use watermarks::{GcWatermarks, LoadError};
 
 /// A clock that stepped back across a restart can give two rows the same stamp. The row with the greater bytes wins everywhere.
 const TWICE: &str = "another write has the same timestamp because a clock was set back; write again";
@@ -163,7 +163,7 @@ pub(crate) struct Parts<W: World> {
     max_clock_offset: Duration,
     failures: Arc<Failures>,
     load: Load,
-    floors: Arc<Floors>,
+    watermarks: Arc<GcWatermarks>,
     time: Arc<NodeTime>,
     /// The newest hybrid time that a client has written here in a keyspace with covering tombstones.
     newest_write: Arc<AtomicU64>,
@@ -178,7 +178,7 @@ impl<W: World> Replica<W> {
         db: Db<W>,
         (node, disk): (NodeId, u64),
         placement: Arc<Placement>,
-        (epochs, floors, time): (Epochs, Floors, NodeTime),
+        (epochs, watermarks, time): (Epochs, GcWatermarks, NodeTime),
         (max_clock_offset, is_durable): (Duration, bool),
         metrics: Arc<Metrics>,
     ) -> Self {
@@ -196,7 +196,7 @@ impl<W: World> Replica<W> {
             max_clock_offset,
             failures: Arc::default(),
             load: Load::new(metrics.clone()),
-            floors: Arc::new(floors),
+            watermarks: Arc::new(watermarks),
             time: Arc::new(time),
             newest_write: Arc::default(),
             model: Arc::new(KeyValue),
@@ -234,8 +234,8 @@ impl<W: World> Replica<W> {
     }
 
     /// The tombstone GC watermarks.
-    pub(crate) fn floors(&self) -> &Floors {
-        &self.floors
+    pub(crate) fn watermarks(&self) -> &GcWatermarks {
+        &self.watermarks
     }
 
     pub(crate) fn db(&self) -> &Db<W> {
@@ -310,7 +310,7 @@ impl<W: World> Replica<W> {
     /// The GC clock (`gc_clock.rs`), in microseconds since 1970.
     pub(crate) fn gc_micros(&self) -> u64 {
         let Readings { wall, guarded } = self.time.read(self.world.clock());
-        self.floors.gc_micros(self.world.clock().now(), wall.min(guarded))
+        self.watermarks.gc_micros(self.world.clock().now(), wall.min(guarded))
     }
 
     /// Reads a key of which this node is a current or next replica. During a rebuild, the coordinator decides whether the response counts.
@@ -339,7 +339,7 @@ impl<W: World> Replica<W> {
             let entry = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
             let merged = match &held {
-                Some(held) if held.siblings.is_some() => merge(Some(held), &incoming, self.floors.of(of).closed),
+                Some(held) if held.siblings.is_some() => merge(Some(held), &incoming, self.watermarks.of(of).closed),
                 held => merge(held.as_ref(), &incoming, 0),
             };
             let expected = match (entry, &held) {
@@ -352,7 +352,7 @@ impl<W: World> Replica<W> {
             };
             let new = if let Merged::Both(both) = &merged { both } else { &incoming };
             // Check the stamp only if the row would change: a duplicate of a stored row is not rejected.
-            if let Some(floor) = self.floors.above(of, stamp.time) {
+            if let Some(floor) = self.watermarks.above(of, stamp.time) {
                 if origin == Origin::New && stamp.time < floor.promised {
                     return Err(Refusal::definite(format!(
                         "the write's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",

@@ -36,7 +36,7 @@ impl<W: World> Replica<W> {
     /// Like `page_of`, without the admission check, so it also reads a partition that has moved away.
     pub(crate) async fn stored_page(&self, partition: PartitionId, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
         // Read the watermark first: a later one could cover rows that this page lacks.
-        let closed = self.floors.of((self.placement.keyspace(), partition)).closed;
+        let closed = self.watermarks.of((self.placement.keyspace(), partition)).closed;
         let is_small = self.world.buggify().fires_one_in(2, "a disk is filled with a few rows at a time");
         let limits = ScanLimits { entries: usize::MAX, bytes: if is_small { 1 } else { PAGE_BYTES } };
         let keys = keys_of(self.placement.keyspace(), partition, from, &[]);
@@ -153,7 +153,7 @@ impl<W: World> Replica<W> {
                 let (mut before, mut new) = (None, incoming.clone());
                 let expected = match &held {
                     Some(held) => {
-                        let closed = if fills { 0 } else { self.floors.of(of).closed };
+                        let closed = if fills { 0 } else { self.watermarks.of(of).closed };
                         let read = before.insert(self.decode(held.value.clone())?);
                         match merge(Some(read), &incoming, closed) {
                             Merged::Held => continue,
@@ -165,10 +165,10 @@ impl<W: World> Replica<W> {
                     None => {
                         let time = incoming.row.stamp.time;
                         // The row was deleted, and its tombstone has been purged.
-                        if !fills && self.floors.above(of, time).is_some_and(|floor| time < floor.closed) {
+                        if !fills && self.watermarks.above(of, time).is_some_and(|floor| time < floor.closed) {
                             continue;
                         }
-                        if !fills && let Some(kept) = without_purged(&incoming, None, self.floors.of(of).closed) {
+                        if !fills && let Some(kept) = without_purged(&incoming, None, self.watermarks.of(of).closed) {
                             new = kept;
                         }
                         Expected::Absent

@@ -11,7 +11,7 @@ use engine::{Batch, Expected};
 use super::{Refusal, Replica, generation};
 use crate::outcome::ErrorCode;
 use crate::replica_set::Request;
-use crate::versioning::{Actor, ReadRow, SIBLING_BYTES_MAX, Seen, Stamp};
+use crate::versioning::{Actor, ReadRow, SIBLING_BYTES_MAX, Stamp, VersionVector};
 
 impl<W: World> Replica<W> {
     /// Replaces the siblings covered by the client's causal context, and returns the stored row. `time` is the coordinator's hybrid time.
@@ -22,7 +22,7 @@ impl<W: World> Replica<W> {
         value: Option<Bytes>,
         time: u64,
     ) -> Result<Bytes, Refusal> {
-        let knowing = Seen::decode(knowing)
+        let knowing = VersionVector::decode(knowing)
             .map_err(|error| Refusal::invalid(ErrorCode::InvalidRequest, format!("invalid causal context: {error}")))?;
         if value.as_ref().is_some_and(|value| value.len() > SIBLING_BYTES_MAX) {
             let reason = format!(
@@ -43,7 +43,7 @@ impl<W: World> Replica<W> {
             let actor = Actor { node: self.node, disk: self.disk.load(std::sync::atomic::Ordering::Acquire), life };
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
             let mut siblings = held.and_then(|held| held.siblings).map(|held| *held).unwrap_or_default();
-            let promised = self.floors.of((self.placement.keyspace(), partition)).promised;
+            let promised = self.watermarks.of((self.placement.keyspace(), partition)).promised;
             siblings
                 .apply(&knowing, value.clone(), (actor, time), promised)
                 .map_err(|too_many| Refusal::invalid(ErrorCode::InvalidState, too_many.to_string()))?;

@@ -1,4 +1,4 @@
-//! Tombstone GC watermarks (floors): purging tombstones without resurrecting deleted data.
+//! Tombstone GC watermarks (watermarks): purging tombstones without resurrecting deleted data.
 //!
 //! ```text
 //!   promised   client writes with older stamps are rejected                  their deadlines have long passed
@@ -39,7 +39,7 @@ const KEPT: Duration = Duration::from_secs(3_600);
 
 /// The GC watermarks of one partition, in hybrid time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Floor {
+pub(crate) struct Watermark {
     pub(crate) promised: u64,
     pub(crate) closed: u64,
     /// Tombstones below this may be purged.
@@ -55,10 +55,10 @@ pub(crate) struct Floor {
 struct Waits {
     clock: Option<GcClock>,
     /// For each keyspace and partition: the next purge watermark, and how long it has waited.
-    floors: Vec<((u32, PartitionId), u64, Duration)>,
+    watermarks: Vec<((u32, PartitionId), u64, Duration)>,
 }
 
-impl Floor {
+impl Watermark {
     /// A loaded floor, treated as if it had just been closed.
     fn stored(promised: u64, closed: u64, now: Instant) -> Self {
         Self { promised, closed, due: 0, next: (closed, now), waited: Duration::ZERO }
@@ -83,8 +83,8 @@ impl Floor {
 
 /// The GC watermarks of all partitions on a node.
 #[derive(Debug)]
-pub(crate) struct Floors {
-    of: Mutex<BTreeMap<(u32, PartitionId), Floor>>,
+pub(crate) struct GcWatermarks {
+    of: Mutex<BTreeMap<(u32, PartitionId), Watermark>>,
     /// An upper bound of all watermarks.
     highest: AtomicU64,
     kept_micros: AtomicU64,
@@ -92,7 +92,7 @@ pub(crate) struct Floors {
     clock: Mutex<Option<(GcClock, Instant)>>,
 }
 
-impl Default for Floors {
+impl Default for GcWatermarks {
     fn default() -> Self {
         let kept_micros = AtomicU64::new(KEPT.as_micros() as u64);
         Self { of: Mutex::default(), highest: AtomicU64::default(), kept_micros, clock: Mutex::default() }
@@ -108,29 +108,29 @@ pub(crate) enum LoadError {
     Malformed(String),
 }
 
-impl Floors {
+impl GcWatermarks {
     /// Loads the persisted watermarks.
     pub(crate) async fn load<W: World>(db: &Db<W>, now: Instant) -> Result<Self, LoadError> {
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
-        let floors = Self::default();
+        let watermarks = Self::default();
         let stored = db.scan(records, limits, &db.snapshot()).await?;
         for (key, record) in stored.entries {
             let unreadable = || LoadError::Malformed(super::readable_key(&key));
             let (of, floor) = read(&key, &record.value, now).ok_or_else(unreadable)?;
-            floors.put(of, floor);
+            watermarks.put(of, floor);
         }
         let waits = db.get(&system_key(WAITS)).await.ok().flatten();
-        floors.resume(waits.and_then(|waits| serde_json::from_slice(&waits.value).ok()).unwrap_or_default(), now);
-        Ok(floors)
+        watermarks.resume(waits.and_then(|waits| serde_json::from_slice(&waits.value).ok()).unwrap_or_default(), now);
+        Ok(watermarks)
     }
 
     fn resume(&self, waits: Waits, now: Instant) {
         *self.clock.lock().unwrap_or_else(PoisonError::into_inner) = waits.clock.map(|clock| (clock, now));
-        for (of, next, waited) in waits.floors {
+        for (of, next, waited) in waits.watermarks {
             let floor = self.of(of);
             if next <= floor.closed {
-                self.put(of, Floor { next: (next, now), waited, ..floor });
+                self.put(of, Watermark { next: (next, now), waited, ..floor });
             }
         }
     }
@@ -138,9 +138,9 @@ impl Floors {
     /// The waits to persist. A floor is included until its tombstones have had time to be purged.
     fn waits(&self, now: Instant) -> Waits {
         let all = self.of.lock().unwrap_or_else(PoisonError::into_inner);
-        let floors = all.iter().map(|(of, floor)| (*of, floor.next.0, floor.waited(now)));
-        let floors = floors.filter(|(_, next, waited)| *next > 0 && *waited < self.kept()).collect();
-        Waits { clock: self.clock.lock().unwrap_or_else(PoisonError::into_inner).map(|(clock, _)| clock), floors }
+        let watermarks = all.iter().map(|(of, floor)| (*of, floor.next.0, floor.waited(now)));
+        let watermarks = watermarks.filter(|(_, next, waited)| *next > 0 && *waited < self.kept()).collect();
+        Waits { clock: self.clock.lock().unwrap_or_else(PoisonError::into_inner).map(|(clock, _)| clock), watermarks }
     }
 
     /// Stores how long this node has waited. Without tombstones that wait or cells that expire, an idle node writes nothing.
@@ -151,7 +151,7 @@ impl Floors {
         has_cells: bool,
     ) -> Result<(), engine::Error> {
         let waits = self.waits(now);
-        if has_cells || !waits.floors.is_empty() {
+        if has_cells || !waits.watermarks.is_empty() {
             db.put(system_key(WAITS), serde_json::to_vec(&waits).expect("wait times serialize to JSON")).await?;
         }
         Ok(())
@@ -169,19 +169,19 @@ impl Floors {
         self.highest.load(Ordering::Acquire)
     }
 
-    fn put(&self, of: (u32, PartitionId), floor: Floor) {
+    fn put(&self, of: (u32, PartitionId), floor: Watermark) {
         self.of.lock().unwrap_or_else(PoisonError::into_inner).insert(of, floor);
         self.highest.fetch_max(floor.promised.max(floor.closed), Ordering::AcqRel);
     }
 
     /// The floor of a partition; `None` if `time` is above all watermarks.
-    pub(crate) fn above(&self, of: (u32, PartitionId), time: u64) -> Option<Floor> {
+    pub(crate) fn above(&self, of: (u32, PartitionId), time: u64) -> Option<Watermark> {
         // New writes are above all watermarks, so they skip the lock.
         (time < self.highest.load(Ordering::Acquire)).then(|| self.of(of))
     }
 
     /// The floor of a partition.
-    pub(crate) fn of(&self, of: (u32, PartitionId)) -> Floor {
+    pub(crate) fn of(&self, of: (u32, PartitionId)) -> Watermark {
         self.of.lock().unwrap_or_else(PoisonError::into_inner).get(&of).copied().unwrap_or_default()
     }
 
@@ -200,7 +200,7 @@ impl Floors {
     }
 
     /// The hybrid time below which a partition's tombstones may be purged now.
-    pub(crate) fn purged(&self, floor: Floor, now: Instant) -> u64 {
+    pub(crate) fn purged(&self, floor: Watermark, now: Instant) -> u64 {
         floor.due(self.kept(), now)
     }
 
@@ -248,13 +248,13 @@ fn name((keyspace, partition): (u32, PartitionId)) -> Bytes {
     system_key(&[NAME, &keyspace.to_be_bytes(), &partition.0.to_be_bytes()].concat())
 }
 
-fn read(key: &[u8], record: &[u8], now: Instant) -> Option<((u32, PartitionId), Floor)> {
+fn read(key: &[u8], record: &[u8], now: Instant) -> Option<((u32, PartitionId), Watermark)> {
     let name = key.get(super::PREFIX_BYTES + NAME.len()..)?;
     let (keyspace, partition) = name.split_first_chunk::<4>()?;
     let (promised, closed) = record.split_first_chunk::<8>()?;
     let of = (u32::from_be_bytes(*keyspace), PartitionId(u16::from_be_bytes(partition.try_into().ok()?)));
     let closed = u64::from_be_bytes(closed.try_into().ok()?);
-    Some((of, Floor::stored(u64::from_be_bytes(*promised), closed, now)))
+    Some((of, Watermark::stored(u64::from_be_bytes(*promised), closed, now)))
 }
 
 #[cfg(test)]
@@ -263,22 +263,22 @@ mod tests {
 
     #[test]
     fn tombstones_are_purged_half_a_grace_period_after_the_watermark_closes() {
-        let (floors, at) = (Floors::default(), Instant::from_micros);
-        let floor = Floor::stored(70, 70, at(1_000_000));
-        floors.keep_for(Duration::from_secs(8));
-        assert_eq!(floors.purged(floor, at(4_999_999)), 0);
-        assert_eq!(floors.purged(floor, at(5_000_000)), 70);
-        assert_eq!(floors.above((1, PartitionId(3)), 7), None);
-        floors.put((1, PartitionId(3)), floor);
-        assert_eq!(floors.above((1, PartitionId(3)), 69), Some(floor));
-        assert_eq!(floors.above((1, PartitionId(4)), 69), Some(Floor::default()));
-        assert_eq!(floors.above((1, PartitionId(3)), 70), None);
+        let (watermarks, at) = (GcWatermarks::default(), Instant::from_micros);
+        let floor = Watermark::stored(70, 70, at(1_000_000));
+        watermarks.keep_for(Duration::from_secs(8));
+        assert_eq!(watermarks.purged(floor, at(4_999_999)), 0);
+        assert_eq!(watermarks.purged(floor, at(5_000_000)), 70);
+        assert_eq!(watermarks.above((1, PartitionId(3)), 7), None);
+        watermarks.put((1, PartitionId(3)), floor);
+        assert_eq!(watermarks.above((1, PartitionId(3)), 69), Some(floor));
+        assert_eq!(watermarks.above((1, PartitionId(4)), 69), Some(Watermark::default()));
+        assert_eq!(watermarks.above((1, PartitionId(3)), 70), None);
     }
 
     #[test]
     fn tombstones_are_purged_under_continuous_deletes() {
         let (kept, second) = (Duration::from_secs(8), |seconds: u64| Instant::from_micros(seconds * 1_000_000));
-        let mut floor = Floor::default();
+        let mut floor = Watermark::default();
         for now in 1..=20 {
             floor = floor.raised(0, now * 10, kept, second(now));
             let due = floor.due(kept, second(now));
@@ -293,12 +293,12 @@ mod tests {
         let mut waits = Waits::default();
         // Each process runs for 3 s, and the wait is 8 s.
         for purged in [0, 0, 70] {
-            let floors = Floors::default();
-            floors.keep_for(Duration::from_secs(16));
-            floors.put(of, Floor::stored(70, 70, second(1)));
-            floors.resume(waits, second(1));
-            assert_eq!(floors.purged(floors.of(of), second(4)), purged);
-            waits = serde_json::from_slice(&serde_json::to_vec(&floors.waits(second(4))).unwrap()).unwrap();
+            let watermarks = GcWatermarks::default();
+            watermarks.keep_for(Duration::from_secs(16));
+            watermarks.put(of, Watermark::stored(70, 70, second(1)));
+            watermarks.resume(waits, second(1));
+            assert_eq!(watermarks.purged(watermarks.of(of), second(4)), purged);
+            waits = serde_json::from_slice(&serde_json::to_vec(&watermarks.waits(second(4))).unwrap()).unwrap();
         }
     }
 
@@ -306,7 +306,7 @@ mod tests {
     fn a_watermark_record_names_its_partition() {
         let of = (7, PartitionId(300));
         let record = [9_u64.to_be_bytes(), 5_u64.to_be_bytes()].concat();
-        let floor = Floor::stored(9, 5, Instant::from_micros(4));
+        let floor = Watermark::stored(9, 5, Instant::from_micros(4));
         assert_eq!(read(&name(of), &record, Instant::from_micros(4)), Some((of, floor)));
         assert_eq!(read(&name(of), b"short", Instant::from_micros(4)), None);
     }

@@ -17,7 +17,7 @@ use super::plan::Definition;
 use crate::cells::{Picked, Picker, Rows, Selection};
 use crate::documents::Side;
 use crate::kinds::documents::SchemaVersions;
-use crate::replica::{Floors, PREFIX_BYTES, keys_of, readable_key};
+use crate::replica::{GcWatermarks, PREFIX_BYTES, keys_of, readable_key};
 use crate::ring::PartitionId;
 use crate::versioning::{Expires, Merged, ReadRow, merge};
 
@@ -28,12 +28,12 @@ const BATCH_BYTES: usize = 4 << 20;
 /// The rows of one node of the backup.
 pub(super) struct Replica<W: World> {
     db: Db<W>,
-    watermarks: Floors,
+    watermarks: GcWatermarks,
 }
 
 impl<W: World> Replica<W> {
     pub(super) async fn new(world: &W, db: Db<W>) -> Result<Self, RestoreError> {
-        let watermarks = Floors::load(&db, world.clock().now()).await;
+        let watermarks = GcWatermarks::load(&db, world.clock().now()).await;
         Ok(Self { watermarks: watermarks.map_err(|error| RestoreError::Unusable(error.to_string()))?, db })
     }
 }
@@ -169,7 +169,7 @@ fn resolve(mut copies: Vec<(u64, ReadRow)>, watermark: u64) -> Option<ReadRow> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::versioning::{Actor, Agreed, Row, Seen, Stamp};
+    use crate::versioning::{Actor, Agreed, Row, Stamp, VersionVector};
     use crate::world::NodeId;
 
     fn row(time: u64, value: Option<&'static str>) -> ReadRow {
@@ -180,7 +180,7 @@ mod tests {
         let mut all = ReadRow::of_siblings(Default::default()).siblings.unwrap();
         for (node, time, value) in dots {
             let actor = Actor { node: NodeId(*node), disk: 1, life: 0 };
-            all.update(&Seen::default(), Some(Bytes::from(*value)), (actor, *time)).unwrap();
+            all.update(&VersionVector::default(), Some(Bytes::from(*value)), (actor, *time)).unwrap();
         }
         ReadRow::of_siblings(*all)
     }

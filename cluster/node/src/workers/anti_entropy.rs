@@ -79,7 +79,7 @@ impl<W: ClusterWorld> Worker for AntiEntropy<W> {
         self.repairs.keep(&context.world, &context.db()).await;
         let is_restless = context.world.buggify().fires_one_in(2, "replicas are compared again at once");
         // Tombstones are purged in the second pass after their grace period.
-        let rest = INTERVAL.min(context.coordinator().replica().floors().kept() / 2);
+        let rest = INTERVAL.min(context.coordinator().replica().watermarks().kept() / 2);
         self.rest(if is_restless { PAUSE } else { rest }, begun).await;
         Next::Continue
     }
@@ -185,7 +185,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         }
         let before_time = Stamp::time_of_wall(before);
         let mut comparison = Comparison { partition, before: before_time, others, silent, pass };
-        let floor = if leads { self.next_floor(coordinator, partition) } else { 0 };
+        let floor = if leads { self.next_watermark(coordinator, partition) } else { 0 };
         // With a fast clock this node would promise a watermark from the future, and then reject every write below it.
         let is_promised =
             floor > 0 && coordinator.knows_time().await && coordinator.settle(&mut comparison, floor, 0).await;
@@ -228,7 +228,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
     }
 
     /// The next tombstone GC watermark of a partition; 0 if there are no old tombstones or its replicas are changing.
-    fn next_floor(&self, coordinator: &Coordinator<W>, partition: PartitionId) -> u64 {
+    fn next_watermark(&self, coordinator: &Coordinator<W>, partition: PartitionId) -> u64 {
         let placement = coordinator.placement();
         let changes = |node: &NodeId| placement.is_filling(*node, placement.disk(*node).number);
         let old_deletions = self.repairs.old_deletions((placement.keyspace(), partition));
@@ -239,12 +239,12 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         if placement.has_backlog(partition) {
             return 0;
         }
-        let floors = coordinator.replica().floors();
-        let kept_micros = floors.kept().as_micros() as u64;
+        let watermarks = coordinator.replica().watermarks();
+        let kept_micros = watermarks.kept().as_micros() as u64;
         let floor_micros = coordinator.replica().gc_micros().saturating_sub(kept_micros / 2);
         // Advance in large steps under continuous deletes, because each step syncs on all replicas.
         let is_soon = Stamp::time_of_wall(floor_micros.saturating_sub(kept_micros / 8))
-            < floors.of((placement.keyspace(), partition)).closed;
+            < watermarks.of((placement.keyspace(), partition)).closed;
         if is_soon { 0 } else { Stamp::time_of_wall(floor_micros) }
     }
 

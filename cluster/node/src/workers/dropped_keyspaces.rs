@@ -10,7 +10,9 @@ use engine::{Batch, Db, ScanLimits};
 
 use super::{Next, Worker};
 use crate::metadata::Group;
-use crate::replica::{Floors, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace};
+use crate::replica::{
+    GcWatermarks, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace,
+};
 use crate::ring::PartitionId;
 use crate::world::ClusterWorld;
 
@@ -54,7 +56,7 @@ async fn forget<W: World>(db: &Db<W>, keyspace: u32) -> Result<(), engine::Error
     if !page.entries.is_empty() || db.get(&catalogue_key(keyspace)).await?.is_some() {
         let batch = forget_promises_of_keyspace(keyspace, Batch::new().delete_range(from, Some(&until)));
         let batch = forget_entries_of_keyspace(keyspace, batch);
-        db.write(Floors::forget_keyspace(keyspace, batch)).await?;
+        db.write(GcWatermarks::forget_keyspace(keyspace, batch)).await?;
     }
     Ok(())
 }

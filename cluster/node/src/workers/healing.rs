@@ -252,7 +252,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
                 range.end = range.end.min(engine_key(keyspace, partition, &page.complete_until));
             }
             watermark = watermark.max(page.compared.map_or(0, |compared| compared.closed));
-            watermark = watermark.max(coordinator.replica().floors().of((keyspace, partition)).closed);
+            watermark = watermark.max(coordinator.replica().watermarks().of((keyspace, partition)).closed);
             for row in page.rows {
                 candidates.entry(engine_key(keyspace, partition, &row.key)).or_default().push(row.row);
             }
@@ -299,7 +299,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
         let (replica, placement) = (coordinator.replica(), coordinator.placement());
         // Greater than any count from before the fence.
         let generation = Bytes::copy_from_slice(&(placement.epoch() << 32).to_be_bytes());
-        let mut records = replica.floors().records();
+        let mut records = replica.watermarks().records();
         records.extend(placement.all().map(|partition| (generation::key(partition), generation.clone())));
         records.push((system_key(b"owner"), ownership::of_group(self.context.config.node).into()));
         let mut candidates: Candidates = records.into_iter().map(|(key, value)| (key, vec![value])).collect();

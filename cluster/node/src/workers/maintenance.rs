@@ -257,7 +257,7 @@ impl<W: ClusterWorld> Worker for GcClockWriter<W> {
         // Reading the GC clock advances it.
         replica.gc_micros();
         // Without the record, the next process waits longer.
-        let _ = replica.floors().store_waits(replica.db(), context.world.clock().now(), has_cells).await;
-        Next::Sleep(GC_CLOCK_INTERVAL.min(replica.floors().kept() / 4))
+        let _ = replica.watermarks().store_waits(replica.db(), context.world.clock().now(), has_cells).await;
+        Next::Sleep(GC_CLOCK_INTERVAL.min(replica.watermarks().kept() / 4))
     }
 }

@@ -140,16 +140,16 @@ async fn offer<W: ClusterWorld>(
 }
 
 async fn delete<W: World>(replica: &Replica<W>, range @ (keyspace, partition): Range) -> Result<(), engine::Error> {
-    let (db, floors, keys) = (replica.db(), replica.floors(), keys_of(keyspace, partition, &[], &[]));
+    let (db, watermarks, keys) = (replica.db(), replica.watermarks(), keys_of(keyspace, partition, &[], &[]));
     let (Bound::Included(from), Bound::Excluded(until)) = keys.clone() else {
         unreachable!("a partition is a half-open range")
     };
     // Unreadable rows are deleted too.
     let first = db.scan(keys, ScanLimits { entries: 1, bytes: 1 }, &db.snapshot()).await;
-    if first.is_ok_and(|first| first.entries.is_empty()) && floors.of(range).promised == 0 {
+    if first.is_ok_and(|first| first.entries.is_empty()) && watermarks.of(range).promised == 0 {
         return Ok(());
     }
     let batch = generation::advance(db, partition, Batch::new().delete_range(from, Some(&until))).await?;
     let batch = forget_entries(keyspace, partition, forget_promises(keyspace, partition, batch));
-    db.write(floors.forget(range, batch)).await.map(drop)
+    db.write(watermarks.forget(range, batch)).await.map(drop)
 }

@@ -15,7 +15,7 @@ use stormglass_node::coordinator::Demand;
 use stormglass_node::world::NodeId;
 use tokio::task::JoinSet;
 
-use super::health::{Seen, overview};
+use super::health::{NodeSummary, overview};
 use crate::Error;
 use crate::members::Dial;
 use crate::members::Roster;
@@ -112,12 +112,12 @@ pub async fn look<W: Dial>(
 }
 
 /// Every member's summary, or the reason why it gave none.
-pub(super) async fn summaries<W: Dial>(roster: &Roster, connections: &Connections<W>) -> Vec<Seen> {
+pub(super) async fn summaries<W: Dial>(roster: &Roster, connections: &Connections<W>) -> Vec<NodeSummary> {
     let summaries = connections.rows_of_all(roster, &Ask::table("summary")).await;
     let seen = summaries.into_iter().map(|(node, rows)| {
         let rows = rows.map_err(|error| error.to_string());
         let summary = rows.and_then(|rows| rows.into_iter().next().ok_or_else(|| "the summary is empty".to_string()));
-        Seen { node, address: roster.addresses.get(&node).cloned().unwrap_or_default(), summary }
+        NodeSummary { node, address: roster.addresses.get(&node).cloned().unwrap_or_default(), summary }
     });
     seen.collect()
 }

@@ -24,13 +24,13 @@ const FAILURES_A_SECOND: f64 = 1.0;
 
 /// A node with its summary, or the reason that it gave none.
 #[derive(Debug)]
-pub(crate) struct Seen {
+pub(crate) struct NodeSummary {
     pub(crate) node: NodeId,
     pub(crate) address: String,
     pub(crate) summary: Result<Value, String>,
 }
 
-impl Seen {
+impl NodeSummary {
     /// The node's summary if it counts in quorums, or else a predicate that says why not. One that is cut off from the others may
     /// respond here but receives no writes.
     pub(super) fn ready(&self) -> Result<&Value, String> {
@@ -73,7 +73,7 @@ struct Trouble {
 }
 
 /// The health verdict, together with the summaries.
-pub(crate) fn overview(nodes: &[Seen], partitions: &[Value], demands: &[Demand]) -> Value {
+pub(crate) fn overview(nodes: &[NodeSummary], partitions: &[Value], demands: &[Demand]) -> Value {
     let summaries = || nodes.iter().filter_map(|seen| seen.summary.as_ref().ok());
     let newest = summaries().max_by_key(|summary| summary["epoch"].as_u64());
     let mut troubles: Vec<Trouble> = nodes.iter().flat_map(troubles_of).collect();
@@ -84,7 +84,7 @@ pub(crate) fn overview(nodes: &[Seen], partitions: &[Value], demands: &[Demand])
         (of_default_keyspace, _) => of_default_keyspace,
     };
     let field = |name: &str| newest.map_or(Value::Null, |summary| summary[name].clone());
-    let node = |seen: &Seen| {
+    let node = |seen: &NodeSummary| {
         let (summary, error) = match &seen.summary {
             Ok(summary) => (summary.clone(), Value::Null),
             Err(error) => (Value::Null, error.as_str().into()),
@@ -161,7 +161,7 @@ fn writes(up: &BTreeSet<NodeId>, partitions: &[Value]) -> (Level, String) {
     }
 }
 
-fn troubles_of(seen: &Seen) -> Vec<Trouble> {
+fn troubles_of(seen: &NodeSummary) -> Vec<Trouble> {
     let node = seen.node;
     let trouble = |level, what: String, remedy: &str| Trouble { node, level, what, remedy: remedy.to_string() };
     let summary = match &seen.summary {
@@ -263,9 +263,9 @@ mod tests {
     use super::*;
 
     fn cluster(up: &[bool]) -> Value {
-        let nodes: Vec<Seen> = (1..)
+        let nodes: Vec<NodeSummary> = (1..)
             .zip(up)
-            .map(|(number, up)| Seen {
+            .map(|(number, up)| NodeSummary {
                 node: NodeId(number),
                 address: String::new(),
                 summary: if *up {
@@ -298,7 +298,7 @@ mod tests {
 
     #[test]
     fn pressure_is_named_before_writers_wait() {
-        let summary = |percent: u64| Seen {
+        let summary = |percent: u64| NodeSummary {
             node: NodeId(2),
             address: String::new(),
             summary: Ok(json!({ "pressure": [{ "cause": "sorted runs in level 0", "percent": percent }] })),

@@ -21,7 +21,7 @@ use stormglass_node::ring::Placement;
 use stormglass_node::world::NodeId;
 
 use super::gather::{Connections, summaries};
-use super::health::Seen;
+use super::health::NodeSummary;
 use crate::Error;
 use crate::members::{Dial, Roster, status_of};
 
@@ -44,7 +44,7 @@ struct Cluster<'a> {
     voters: &'a [NodeId],
     /// Why a read through the metadata leader failed, if it did.
     metadata_failure: Option<String>,
-    nodes: &'a [Seen],
+    nodes: &'a [NodeSummary],
 }
 
 /// Asks all members whether the cluster can do without `node`. Keyspaces in `ignored` may become unavailable.
@@ -111,7 +111,7 @@ impl Cluster<'_> {
     }
 
     /// Why a node cannot be relied on while `stopped` is away.
-    fn unfitness(&self, seen: &Seen, stopped: NodeId) -> Option<String> {
+    fn unfitness(&self, seen: &NodeSummary, stopped: NodeId) -> Option<String> {
         let summary = match seen.ready() {
             Ok(summary) => summary,
             Err(why) => return Some(why),
@@ -145,10 +145,10 @@ mod tests {
         let seen = |node: &NodeId| {
             let summary = summaries.iter().find(|(of, _)| *of == node.0);
             let summary = summary.map_or(json!({ "ready": true }), |(_, summary)| summary.clone());
-            Seen { node: *node, address: String::new(), summary: Ok(summary) }
+            NodeSummary { node: *node, address: String::new(), summary: Ok(summary) }
         };
         let (placement, keyspaces) = (&Placement::new(1, &members, 5, 8).unwrap(), &Keyspaces::default());
-        let nodes: &Vec<Seen> = &members.iter().map(seen).collect();
+        let nodes: &Vec<NodeSummary> = &members.iter().map(seen).collect();
         let voters: &Vec<NodeId> = &voters.iter().copied().map(NodeId).collect();
         Cluster { placement, keyspaces, voters, metadata_failure: None, nodes }.reasons_against(NodeId(1), &[])
     }

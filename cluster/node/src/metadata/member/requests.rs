@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use super::local::Local;
 use crate::compat::metadata::encode_entry;
 use crate::metadata::command::{Command, Proposal, Response};
-use crate::metadata::outcome::told;
+use crate::metadata::outcome::for_clients;
 use crate::metadata::records::Answer;
 use crate::metadata::state::Rejection;
 use crate::outcome::ErrorCode;
@@ -175,7 +175,7 @@ pub(super) fn read_page<W: ClusterWorld>(local: &Local<W>, prefix: &str, after: 
     });
     let documents = page.map(|(name, document)| {
         let document = serde_json::from_slice(document).expect("documents were written as JSON");
-        (name.to_string(), told(name, document))
+        (name.to_string(), for_clients(name, document))
     });
     Response::Done(Answer::Documents { applied: local.applied, documents: documents.collect() })
 }

@@ -164,9 +164,10 @@ mod tests {
     const SECOND: u64 = 1_000_000;
 
     /// The reclaimed cells. Each input has a timestamp in seconds, a write time and a tombstone flag.
-    fn gone(family: Family, floors: (u64, u64), mark: Option<u64>, cells: &[(u64, u64, bool)]) -> Vec<usize> {
+    fn gone(family: Family, watermarks: (u64, u64), mark: Option<u64>, cells: &[(u64, u64, bool)]) -> Vec<usize> {
         let layout = Layout { families: [("f".to_string(), family)].into(), splits: Vec::new() };
-        let mut reclaimer = Reclaimer::new(Arc::new(Retention { layout, history: Vec::new() }), 100 * SECOND, floors);
+        let mut reclaimer =
+            Reclaimer::new(Arc::new(Retention { layout, history: Vec::new() }), 100 * SECOND, watermarks);
         let stamp = |time| Stamp { time, node: NodeId(1) };
         if let Some(time) = mark {
             reclaimer.see(&Deleted::Row("r".into()).key(), 0, stamp(time), true);

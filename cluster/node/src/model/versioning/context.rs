@@ -10,7 +10,7 @@ use bytes::Bytes;
 use prost::Message;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use super::Seen;
+use super::VersionVector;
 
 #[derive(Clone, PartialEq, Message)]
 struct Binding {
@@ -19,7 +19,7 @@ struct Binding {
 }
 
 /// The causal context that a reader of this key gets.
-pub(crate) fn context_of_key(seen: &Seen, keyspace: &str, key: &[u8]) -> Bytes {
+pub(crate) fn context_of_key(seen: &VersionVector, keyspace: &str, key: &[u8]) -> Bytes {
     let binding = Binding { fingerprint: Some(fingerprint(keyspace, key)) };
     [&binding.encode_to_vec()[..], &seen.encode()].concat().into()
 }
@@ -43,12 +43,13 @@ mod tests {
     #[test]
     fn a_context_fits_only_its_key_and_stays_readable_by_earlier_releases() {
         let mut row = Siblings::default();
-        row.update(&Seen::default(), Some(Bytes::new()), (Actor { node: NodeId(1), disk: 1, life: 0 }, 5)).unwrap();
+        row.update(&VersionVector::default(), Some(Bytes::new()), (Actor { node: NodeId(1), disk: 1, life: 0 }, 5))
+            .unwrap();
         let context = context_of_key(row.seen(), "carts", b"ann");
         assert!(!is_context_of_other_key(&context, "carts", b"ann"));
         assert!(is_context_of_other_key(&context, "carts", b"bob"));
         assert!(is_context_of_other_key(&context, "lists", b"ann"));
-        assert_eq!(&Seen::decode(context).unwrap(), row.seen());
+        assert_eq!(&VersionVector::decode(context).unwrap(), row.seen());
         assert!(!is_context_of_other_key(&row.seen().encode(), "carts", b"bob"), "issued by an earlier release");
     }
 }

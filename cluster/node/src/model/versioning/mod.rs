@@ -36,5 +36,5 @@ pub(crate) use merge::{Merged, covers, merge, without_purged};
 pub(crate) use register::{Agreed, Tagged};
 pub(crate) use row::ReadRow;
 pub use row::{MalformedRow, Row};
-pub(crate) use siblings::{Actor, Seen, Siblings, VALUE_BYTES_MAX as SIBLING_BYTES_MAX};
+pub(crate) use siblings::{Actor, Siblings, VALUE_BYTES_MAX as SIBLING_BYTES_MAX, VersionVector};
 pub use stamp::{NotAStamp, Stamp};

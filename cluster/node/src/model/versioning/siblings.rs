@@ -39,12 +39,12 @@ pub(crate) struct Actor {
 
 /// A version vector: the latest time observed from each actor.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Seen(BTreeMap<Actor, u64>);
+pub(crate) struct VersionVector(BTreeMap<Actor, u64>);
 
 /// All values of a key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Siblings {
-    seen: Seen,
+    seen: VersionVector,
     values: BTreeMap<(Actor, u64), Bytes>,
 }
 
@@ -86,7 +86,7 @@ impl StoredDot {
     }
 }
 
-impl Seen {
+impl VersionVector {
     fn covers(&self, (actor, time): (Actor, u64)) -> bool {
         self.0.get(&actor).is_some_and(|seen| *seen >= time)
     }
@@ -114,7 +114,7 @@ impl Siblings {
     /// Applies a client's write, unless it is a retry. `time` is the coordinator's hybrid time, and `promised` the GC watermark.
     pub(crate) fn apply(
         &mut self,
-        knowing: &Seen,
+        knowing: &VersionVector,
         value: Option<Bytes>,
         (actor, time): (Actor, u64),
         promised: u64,
@@ -129,7 +129,7 @@ impl Siblings {
     }
 
     /// Whether this very update has been applied: its value has this dot, and its context has nothing left to replace.
-    fn has_applied(&self, knowing: &Seen, value: &Bytes, dot: (Actor, u64)) -> bool {
+    fn has_applied(&self, knowing: &VersionVector, value: &Bytes, dot: (Actor, u64)) -> bool {
         self.values.get(&dot) == Some(value)
             && knowing.0.iter().all(|(actor, time)| self.seen.covers((*actor, *time)))
             && !self.values.keys().any(|dot| knowing.covers(*dot))
@@ -138,7 +138,7 @@ impl Siblings {
     /// Replaces the siblings covered by `knowing` with `value`, or deletes them if it is `None`.
     pub(crate) fn update(
         &mut self,
-        knowing: &Seen,
+        knowing: &VersionVector,
         value: Option<Bytes>,
         (actor, time): (Actor, u64),
     ) -> Result<(), TooMany> {
@@ -178,7 +178,7 @@ impl Siblings {
         self.values.keys().any(|(_, time)| times.contains(time))
     }
 
-    pub(crate) fn seen(&self) -> &Seen {
+    pub(crate) fn seen(&self) -> &VersionVector {
         &self.seen
     }
 
@@ -204,7 +204,7 @@ impl Siblings {
     pub(super) fn read(stored: StoredSiblings) -> Result<Self, MalformedRow> {
         let seen = stored.seen.iter().map(StoredDot::dot).collect::<Result<_, _>>()?;
         let values = stored.values.into_iter().map(|value| Ok((value.dot()?, value.value)));
-        Ok(Self { seen: Seen(seen), values: values.collect::<Result<_, MalformedRow>>()? })
+        Ok(Self { seen: VersionVector(seen), values: values.collect::<Result<_, MalformedRow>>()? })
     }
 }
 
@@ -224,14 +224,14 @@ mod tests {
         siblings.values().iter().map(|value| String::from_utf8_lossy(value).into_owned()).collect()
     }
 
-    fn put(siblings: &mut Siblings, knowing: &Seen, value: &str, node: u16, time: u64) {
+    fn put(siblings: &mut Siblings, knowing: &VersionVector, value: &str, node: u16, time: u64) {
         siblings.apply(knowing, Some(Bytes::from(value.to_string())), (actor(node), time), 0).unwrap();
     }
 
     #[test]
     fn concurrent_writes_stay_siblings_until_a_context_covers_both() {
         let mut first = Siblings::default();
-        put(&mut first, &Seen::default(), "milk", 1, 5);
+        put(&mut first, &VersionVector::default(), "milk", 1, 5);
         let (mut one, mut other, knowing) = (first.clone(), first.clone(), first.seen().clone());
         put(&mut one, &knowing, "milk tea", 1, 7);
         put(&mut other, &knowing, "milk rum", 2, 6);
@@ -245,10 +245,10 @@ mod tests {
     #[test]
     fn a_retried_write_adds_no_sibling() {
         let mut row = Siblings::default();
-        put(&mut row, &Seen::default(), "milk", 1, 5);
-        put(&mut row, &Seen::default(), "milk", 1, 5);
+        put(&mut row, &VersionVector::default(), "milk", 1, 5);
+        put(&mut row, &VersionVector::default(), "milk", 1, 5);
         assert_eq!(texts(&row), ["milk"]);
-        put(&mut row, &Seen::default(), "milk", 1, 6);
+        put(&mut row, &VersionVector::default(), "milk", 1, 6);
         assert_eq!(texts(&row), ["milk", "milk"]);
     }
 
@@ -256,7 +256,7 @@ mod tests {
     fn equal_writes_that_are_raised_to_the_watermark_are_no_retries() {
         let mut row = Siblings::default();
         for time in [5, 6] {
-            row.apply(&Seen::default(), Some("milk".into()), (actor(1), time), 50).unwrap();
+            row.apply(&VersionVector::default(), Some("milk".into()), (actor(1), time), 50).unwrap();
         }
         assert_eq!(texts(&row), ["milk", "milk"]);
         assert!(!row.has_value_within(0..50));
@@ -264,13 +264,13 @@ mod tests {
 
     #[test]
     fn a_retry_has_the_same_value_dot_and_context() {
-        let (mut row, milk, nothing) = (Siblings::default(), Bytes::from("milk"), Seen::default());
+        let (mut row, milk, nothing) = (Siblings::default(), Bytes::from("milk"), VersionVector::default());
         put(&mut row, &nothing, "milk", 1, 5);
         put(&mut row, &nothing, "tea", 2, 9);
         assert!(row.has_applied(&nothing, &milk, (actor(1), 5)));
         assert!(!row.has_applied(&nothing, &milk, (actor(1), 6)));
         for other in [actor(2), actor(3)] {
-            assert!(!row.has_applied(&Seen([(other, 9)].into()), &milk, (actor(1), 5)));
+            assert!(!row.has_applied(&VersionVector([(other, 9)].into()), &milk, (actor(1), 5)));
         }
         let knowing = row.seen().clone();
         put(&mut row, &knowing, "milk", 1, 5);
@@ -280,9 +280,9 @@ mod tests {
     #[test]
     fn a_deletion_takes_only_what_its_client_knew() {
         let mut row = Siblings::default();
-        put(&mut row, &Seen::default(), "a", 1, 5);
+        put(&mut row, &VersionVector::default(), "a", 1, 5);
         let knowing = row.seen().clone();
-        put(&mut row, &Seen::default(), "b", 1, 6);
+        put(&mut row, &VersionVector::default(), "b", 1, 6);
         row.update(&knowing, None, (actor(1), 7)).unwrap();
         assert_eq!(texts(&row), ["b"]);
     }
@@ -290,8 +290,8 @@ mod tests {
     #[test]
     fn a_value_whose_deletion_has_left_the_disk_does_not_come_back() {
         let (mut old, mut new) = (Siblings::default(), Siblings::default());
-        put(&mut old, &Seen::default(), "old", 1, 5);
-        put(&mut new, &Seen::default(), "new", 2, 100);
+        put(&mut old, &VersionVector::default(), "old", 1, 5);
+        put(&mut new, &VersionVector::default(), "new", 2, 100);
         assert_eq!(texts(&new.merge(&old, 50)), ["new"]);
         assert_eq!(texts(&new.merge(&old, 0)), ["new", "old"]);
     }
@@ -300,9 +300,9 @@ mod tests {
     fn a_write_is_rejected_at_the_sibling_limit() {
         let mut row = Siblings::default();
         for time in 0..100 {
-            put(&mut row, &Seen::default(), "x", 1, time + 1);
+            put(&mut row, &VersionVector::default(), "x", 1, time + 1);
         }
-        let more = row.clone().update(&Seen::default(), Some(Bytes::new()), (actor(1), 500));
+        let more = row.clone().update(&VersionVector::default(), Some(Bytes::new()), (actor(1), 500));
         assert_eq!(more, Err(TooMany(100)));
         let knowing = row.seen().clone();
         put(&mut row, &knowing, "all", 1, 501);
@@ -330,7 +330,7 @@ mod tests {
         /// The model tracks the transitive causal history of each value.
         #[test]
         fn exactly_those_values_are_left_that_no_other_writer_knew(steps in proptest::collection::vec(step(), 0..40)) {
-            let mut replicas = [const { Siblings { seen: Seen(BTreeMap::new()), values: BTreeMap::new() } }; 3];
+            let mut replicas = [const { Siblings { seen: VersionVector(BTreeMap::new()), values: BTreeMap::new() } }; 3];
             let mut known: [BTreeSet<u64>; 3] = Default::default();
             let (mut replaced, mut written) = (BTreeSet::new(), BTreeSet::new());
             for (number, step) in (1_u64..).zip(steps) {

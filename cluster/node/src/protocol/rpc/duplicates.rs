@@ -12,7 +12,7 @@ const WINDOW: u64 = 128;
 const CLIENTS_MAX: usize = 100_000;
 
 #[derive(Debug, Clone, Copy)]
-struct Seen {
+struct RequestWindow {
     highest: u64,
     /// Bit i: `highest - i` was seen.
     window: u128,
@@ -23,7 +23,7 @@ struct Seen {
 /// The deduplication window of each client.
 #[derive(Debug, Default)]
 pub(crate) struct Duplicates {
-    clients: BTreeMap<ClientId, Seen>,
+    clients: BTreeMap<ClientId, RequestWindow>,
     heard: u64,
 }
 
@@ -34,7 +34,7 @@ impl Duplicates {
         if self.clients.len() >= CLIENTS_MAX && !self.clients.contains_key(&client) {
             self.forget_silent();
         }
-        let unseen = Seen { highest: 0, window: 0, heard: 0 };
+        let unseen = RequestWindow { highest: 0, window: 0, heard: 0 };
         let seen = self.clients.entry(client).or_insert(unseen);
         seen.heard = self.heard;
         if request > seen.highest {

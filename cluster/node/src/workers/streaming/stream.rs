@@ -183,7 +183,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
         if complete_until.is_empty() && !serves {
             // From now on this disk must keep purged rows out, as its source does.
             replica
-                .floors()
+                .watermarks()
                 .raise(replica.db(), (keyspace, partition), (0, closed), clock.now())
                 .await
                 .map_err(local)?;
