@@ -3,9 +3,11 @@
 //! This crate re-exports the library under its released paths. The code is in nested packages, each depending only on those below it:
 //!
 //! ```text
-//!   cli      stormglass-cli      the commands of `stormglass`
-//!   server   stormglass-server   the HTTP API, the dashboard and Prometheus metrics
-//!   node     stormglass-node     the node and its client; the simulator runs this package
+//!   cli        stormglass-cli        the entry point of `stormglass`
+//!   bench      stormglass-bench      its commands that generate load
+//!   commands   stormglass-commands   its other commands
+//!   server     stormglass-server     the HTTP API, the dashboard and Prometheus metrics
+//!   node       stormglass-node       the node and its client; the simulator runs this package
 //! ```
 //!
 //! Start with [`client::Client`] and [`node::Node`]. The documentation of [`stormglass_node`] follows the path of one write.

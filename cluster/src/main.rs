@@ -1,5 +1,5 @@
 //! The `stormglass` program: the production node and the operator's command line.
-//! The commands are in the package `stormglass-cli`.
+//! The commands are in the packages `stormglass-commands` and `stormglass-bench`.
 
 use std::process::ExitCode;
 

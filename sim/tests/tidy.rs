@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use crate::tidy_rules::source::Source;
 use crate::tidy_rules::{Violation, api, files, layers, words};
 
-const CRATES: [&str; 19] = [
+const CRATES: &[&str] = &[
     "engine",
     "engine/features",
     "engine/world",
@@ -18,6 +18,8 @@ const CRATES: [&str; 19] = [
     "cluster/real-node",
     "cluster/schema",
     "cluster/server",
+    "cluster/commands",
+    "cluster/bench",
     "cluster/cli",
     "cluster/text",
     "sim",

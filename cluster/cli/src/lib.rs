@@ -1,149 +1,37 @@
-//! `stormglass`: the production node and the operator's command line. This is one of the two places that choose a concrete `World`
-//! implementation; the other is the simulator.
-//!
-//! The modules, each depending only on those below it:
-//!
-//! ```text
-//!   command_line                                           the top-level commands and their help
-//!   bench, demo, experiment                                load generation, the local demo, measurements
-//!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
-//!   security, manuals                                      certificates and principals; generated files
-//!   bulk                                                   batches, import and export
-//!   connection, arguments, values, processes, error, output      shared by the groups
-//! ```
-//!
-//! Exit codes: 0 success; 1 a check failed or the key has no value; 2 invalid input or usage; 3 environment failure; 4 outcome unknown.
-
-#![allow(
-    clippy::disallowed_methods,
-    clippy::disallowed_types,
-    reason = "the production program: the real world is wired here"
-)]
-
-mod arguments;
-mod bench;
-mod bulk;
-mod cluster;
-mod command_line;
-mod connection;
-mod data;
-mod demo;
-mod diagnose;
-mod error;
-mod experiment;
-mod keyspace;
-mod manuals;
-mod output;
-mod processes;
-mod security;
-mod serve;
-mod storage;
-mod values;
+//! `stormglass`: the production node and the operator's command line.
+//! It has no modules: it joins the commands of the packages `stormglass-commands` and `stormglass-bench`.
 
 use std::process::ExitCode;
 
-use stormglass_node::outcome::{ErrorCode, LevelError};
-
-use crate::cluster::{metadata, repair};
-use crate::command_line::{Arguments, Command};
-use crate::data::{cells, conditions, documents, embedded, keys, scan};
-use crate::diagnose::ring::{self, Ring};
-use crate::diagnose::{health, hot};
-use crate::error::Failed;
-use crate::storage::inspect::inspect;
-use crate::storage::{backup, maintenance, statistics};
-
 /// Runs the command given on the command line, and returns its exit code.
 pub fn main() -> ExitCode {
-    let arguments = match command_line::parse() {
-        Ok(arguments) => arguments,
-        Err(error) => return usage_error(&error),
-    };
-    let json = arguments.json;
-    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => return Failed::environment(format!("cannot start the async runtime: {error}")).report(json),
-    };
-    let done = runtime.block_on(run(arguments));
-    // A blocked I/O thread must not keep a finished program alive.
-    runtime.shutdown_background();
-    match done.and_then(error::conclude) {
-        Ok(code) => code,
-        Err(failed) => failed.report(json),
-    }
+    stormglass_commands::main(&stormglass_bench::COMMANDS)
 }
 
-/// Prints help, the version or a usage error. With `--json`, a usage error is also printed as an error object.
-fn usage_error(error: &clap::Error) -> ExitCode {
-    let wants_json = std::env::args_os().take_while(|word| word != "--").any(|word| word == "--json");
-    if !(wants_json && error.use_stderr()) {
-        error.exit();
-    }
-    let _ = error.print();
-    let text = error.to_string();
-    let is_level = std::error::Error::source(error).is_some_and(|source| source.is::<LevelError>());
-    let code = if is_level { ErrorCode::InvalidConsistencyLevel } else { ErrorCode::InvalidRequest };
-    Failed::new(code, text.trim_start_matches("error: ").trim_end()).report(true)
-}
+#[cfg(test)]
+mod tests {
+    use stormglass_bench::COMMANDS;
+    use stormglass_commands::command_line::{GROUPS, declaration, with_groups};
 
-async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {
-    let json = arguments.json;
-    if arguments.command.uses_credentials() { arguments.credentials.apply() } else { arguments.credentials.refuse() }?;
-    match arguments.command {
-        Command::Cert(command) => security::cert::cert(&command, json),
-        Command::Access(command) => security::access::access(&command, json).await,
-        Command::Completions { shell } => Ok(manuals::completions(shell, json)),
-        Command::Manuals { directory } => manuals::manuals(&directory, json),
-        Command::Serve(serve) => serve::serve(&serve, json).await,
-        Command::Get(get) => match get.target.data.clone() {
-            Some(data) => embedded::get(&data, &get, json).await,
-            None => keys::get(&get, json).await,
-        },
-        Command::Put(put) => match put.target.data.clone() {
-            Some(data) => embedded::put(&data, &put, json).await,
-            None if put.condition.condition().is_some() => conditions::put(&put, json).await,
-            None => keys::put(&put, json).await,
-        },
-        Command::Delete(delete) => match delete.target.data.clone() {
-            Some(data) => embedded::delete(&data, &delete, json).await,
-            None if delete.condition.condition().is_some() => conditions::delete(&delete, json).await,
-            None => keys::delete(&delete, json).await,
-        },
-        Command::Cell(command) => cells::cell(command, json).await,
-        Command::Increment(arguments) => data::increment::increment(&arguments, json).await,
-        Command::Document(command) => documents::document(command, json).await,
-        Command::Scan(scan) => match scan.target.data.clone() {
-            Some(data) => scan::on_directory(&data, &scan, json).await,
-            None => scan::on_node(&scan, json).await,
-        },
-        Command::Batch(command) => bulk::batch::batch(&command, json).await,
-        Command::Import(import) => bulk::import::import(&import, json).await,
-        Command::Export(export) => bulk::export::export(&export, json).await,
-        Command::Status(status) => health::status(&status, json).await,
-        Command::Health(health) => health::health(&health, json).await,
-        Command::Cluster(command) => cluster::cluster(&command, json).await,
-        Command::Metadata(command) => metadata::metadata(&command, json).await,
-        Command::Keyspace(command) => keyspace::keyspace(&command, json).await,
-        Command::Repair(wanted) => repair::repair(&wanted, json).await,
-        Command::System(wanted) => crate::diagnose::system::system(&wanted, json).await,
-        Command::Top(wanted) => crate::diagnose::top::top(&wanted, json).await,
-        Command::Why(wanted) => crate::diagnose::why::why(&wanted, json).await,
-        Command::Hot(wanted) => hot::hot(&wanted, json).await,
-        Command::Ring(Ring::Explain(explain)) => ring::explain(&explain, json).await,
-        Command::Inspect(what) => inspect(&what, json).await,
-        Command::Verify(verify) => backup::verify(&verify, json).await,
-        Command::Explain(explain) => statistics::explain(&explain, json).await,
-        Command::Statistics(statistics) => statistics::statistics(&statistics, json).await,
-        Command::Flush(flush) => maintenance::flush(&flush, json).await,
-        Command::Compact(compact) => maintenance::compact(compact, json).await,
-        Command::Scrub(scrub) => maintenance::scrub(scrub, json).await,
-        Command::Relink(relink) => storage::relink::relink(&relink, json).await,
-        Command::Checkpoint(checkpoint) => backup::checkpoint(&checkpoint, json).await,
-        Command::Backup(backup) => backup::backup(&backup, json).await,
-        Command::Backups(backups) => backup::backups(&backups, json).await,
-        Command::Restore(restore) => backup::restore(&restore, json).await,
-        Command::Demo(demo) => demo::run(&demo, json).await,
-        Command::Bench(bench) => bench::bench(&bench, json).await,
-        Command::Experiment(experiment) => experiment::run(experiment, json).await,
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let command = declaration(&COMMANDS);
+        let mut declared: Vec<&str> = command.get_subcommands().map(|command| command.get_name()).collect();
+        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect();
+        declared.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, declared, "update GROUPS");
+    }
+
+    #[test]
+    fn the_help_fits_80_columns_and_only_the_top_level_has_groups() {
+        let mut command = with_groups(declaration(&COMMANDS));
+        let help = command.render_help().to_string();
+        assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
+        assert!(
+            help.contains("Read and write data:\n  get         Read a key's value\n") && help.contains("--json"),
+            "{help}"
+        );
+        assert!(!command.find_subcommand_mut("cluster").unwrap().render_help().to_string().contains("Run a node:"));
     }
 }

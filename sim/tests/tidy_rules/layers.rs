@@ -1,4 +1,4 @@
-//! Dependencies point one way: `engine <- cluster <- sim -> reports`, and within `cluster`, `node <- server <- cli`.
+//! Dependencies point one way: `engine <- cluster <- sim -> reports`, and within `cluster`, `node <- server <- commands <- bench <- cli`.
 //!
 //! ```text
 //!   engine    uses no cluster, sim, reports, madsim       cluster   uses no sim, reports, madsim
@@ -21,10 +21,11 @@ fn forbidden(package: &str) -> &'static [&'static str] {
     match package {
         "engine" => &["cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "reports", "madsim"],
         "cluster/node" | "cluster/real-node" => {
-            &["stormglass_server", "stormglass_cli", "clap", "sim", "reports", "madsim"]
+            &["stormglass_server", "stormglass_commands", "stormglass_cli", "clap", "sim", "reports", "madsim"]
         }
-        "cluster/server" => &["stormglass_cli", "clap", "sim", "reports", "madsim"],
-        "cluster" | "cluster/cli" => &["sim", "reports", "madsim"],
+        "cluster/server" => &["stormglass_commands", "stormglass_cli", "clap", "sim", "reports", "madsim"],
+        "cluster/commands" => &["stormglass_bench", "stormglass_cli", "sim", "reports", "madsim"],
+        "cluster" | "cluster/bench" | "cluster/cli" => &["sim", "reports", "madsim"],
         "reports" => &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "madsim"],
         "engine/world" | "engine/features" | "cluster/schema" | "cluster/text" | "sim/runtime" | "sim/check"
         | "sim/harness" | "sim/syscalls" => {
@@ -86,6 +87,8 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
         "cluster/node/src/world/",
         "cluster/real-node/",
         "cluster/server/",
+        "cluster/commands/",
+        "cluster/bench/",
         "cluster/cli/",
         "sim/src/bin/storm/syscalls.rs",
         "sim/src/bin/storm/amplify.rs",

@@ -54,6 +54,8 @@ pub(crate) fn package_of(path: &str) -> &str {
         "cluster/real-node",
         "cluster/schema",
         "cluster/server",
+        "cluster/commands",
+        "cluster/bench",
         "cluster/cli",
         "cluster/text",
         "sim/node",

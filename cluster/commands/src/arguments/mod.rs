@@ -1,0 +1,89 @@
+//! Arguments that several command groups share.
+//! Values are parsed without I/O where possible; clap rejects invalid ones with exit code 2.
+
+pub mod engine;
+pub(crate) mod unused;
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::Args;
+use stormglass_node::config::{NodeConfig, ServeConfig, VARIABLE_PREFIX};
+use stormglass_node::coordinator::Level;
+use stormglass_server::parse::timeout;
+
+use self::engine::EngineArguments;
+use crate::error::Failed;
+
+/// The default for `--node`.
+pub(crate) const USUAL_NODE: &str = "127.0.0.1:7101";
+
+/// The environment variable that overrides the default node. A flag takes precedence.
+pub(crate) const NODE_VARIABLE: &str = "STORMGLASS_NODE";
+
+/// The default node, for commands that must know whether `--node` was given as a flag.
+pub fn usual_node() -> String {
+    std::env::var(NODE_VARIABLE).unwrap_or_else(|_| USUAL_NODE.to_string())
+}
+
+/// The node, or the directory, that a command works on.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct Target {
+    /// The node to connect to; any node can serve any key.
+    #[arg(long, value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
+    pub(crate) node: String,
+    /// KEY is base64, as in the key_base64 field of --json output. Use this for binary keys.
+    #[arg(long)]
+    pub(crate) key_base64: bool,
+    /// Use this data directory without a server (put creates it if it is missing).
+    #[arg(long, value_name = "DIR")]
+    pub(crate) data: Option<PathBuf>,
+    /// A keyspace created with `stormglass keyspace create` [default: the default keyspace].
+    #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true, conflicts_with = "data")]
+    pub(crate) keyspace: String,
+    /// Consistency level: one, quorum, local_quorum (in the coordinator's data centre), all, or a number [default: the keyspace's level, or
+    /// quorum].
+    #[arg(long, value_name = "LEVEL", conflicts_with = "data")]
+    pub(crate) consistency: Option<Level>,
+    /// Request timeout at the coordinator.
+    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = timeout)]
+    pub(crate) timeout: Duration,
+    /// Show each replica's response: latency, version, and whether it was read-repaired.
+    #[arg(long, conflicts_with = "data")]
+    pub(crate) report: bool,
+    #[command(flatten)]
+    pub(crate) engine: EngineArguments,
+}
+
+/// The node that a command is sent to.
+#[derive(Debug, Clone, Args)]
+pub struct Asked {
+    /// Any node of the cluster, as HOST:PORT.
+    #[arg(long = "node", value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
+    pub address: String,
+    /// How long to wait for the cluster to respond.
+    #[arg(long, value_name = "TIME", default_value = "5s", value_parser = timeout)]
+    pub timeout: Duration,
+}
+
+/// Reads and validates a node.yaml. The environment overrides it as it does for `serve`.
+pub(crate) fn load_config(file: &Path) -> Result<NodeConfig, Failed> {
+    load_serve_config(file).map(|config| config.node)
+}
+
+pub(crate) fn load_serve_config(file: &Path) -> Result<ServeConfig, Failed> {
+    let wrong = |why: String| Failed::usage(format!("{}: {why}", file.display()));
+    let bytes = std::fs::read(file).map_err(|error| wrong(error.to_string()))?;
+    let text = stormglass_node::text::decode(bytes).map_err(wrong)?;
+    parse_serve_config(file, &text)
+}
+
+pub(crate) fn parse_serve_config(file: &Path, text: &str) -> Result<ServeConfig, Failed> {
+    let mut environment = Vec::new();
+    for (name, value) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with(VARIABLE_PREFIX)) {
+        let name = name.to_string_lossy().into_owned();
+        let value = value.into_string().map_err(|_| Failed::usage(format!("{name}: the value is not valid UTF-8")))?;
+        environment.push((name, value));
+    }
+    ServeConfig::parse_with(file, text, &environment).map_err(|error| Failed::usage(error.to_string()))
+}

@@ -1,0 +1,300 @@
+//! `stormglass cluster`: initialization and membership. The submodules have the other commands that administer a cluster.
+//! Slow steps report progress on standard error; results go to standard output.
+
+pub mod arguments;
+mod backup;
+pub(crate) mod durability;
+pub(crate) mod metadata;
+mod ok_to_stop;
+mod rebalance;
+mod rejoin;
+pub mod repair;
+mod restore;
+mod status;
+
+use std::collections::BTreeMap;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use engine::world::World;
+use engine::world::real::RealWorld;
+use serde_json::{Value, json};
+use stormglass_node::Feature;
+use stormglass_node::client::Client;
+use stormglass_node::metadata::{Command, Founding, Member, Request};
+use stormglass_node::outcome::ErrorCode;
+use stormglass_node::world::NodeId;
+use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::members::Dial;
+use stormglass_server::members::{members, status_of};
+
+use self::arguments::{Add, Cluster, Drain, Init, Move, OfNode, Replication, Weigh, Zone};
+use self::status::status;
+use crate::arguments::Asked;
+use crate::connection::{admin, change, connect, document, print_entry, wait_for};
+use crate::error::Failed;
+use crate::output::{print, say};
+
+/// Timeout of one status request, when it is one of several.
+pub(crate) const STATUS: Duration = Duration::from_secs(1);
+
+pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, Failed> {
+    match command {
+        Cluster::Init(init) => found(init, json).await,
+        Cluster::Status(asked) => status(asked, json).await,
+        Cluster::OkToStop(wanted) => ok_to_stop::ok_to_stop(wanted, json).await,
+        Cluster::Add(add) => self::add(add, json).await,
+        Cluster::Rebalance(rebalance) => rebalance::rebalance(rebalance, json).await,
+        Cluster::Replace(replace) => rebalance::replace(replace, json).await,
+        Cluster::Readmit(OfNode { member, asked }) => readmit(*member, asked, json).await,
+        Cluster::AcceptLoss(OfNode { member, asked }) => Ok(print_entry(
+            &format!("accepted the loss of the disk of {member}"),
+            durability::accept_loss(*member, asked).await?,
+            json,
+        )),
+        Cluster::Replication(Replication { replication, asked }) => {
+            admin(asked).await?.require(Feature::ReplicationChanges).await?;
+            Ok(print_entry(
+                &format!("set the replication factor to {replication}"),
+                durability::set_replication("", *replication, asked).await?,
+                json,
+            ))
+        }
+        Cluster::Upgrade(asked) => durability::upgrade(asked, json).await,
+        Cluster::Recover(asked) => {
+            let mut client = connect(&asked.address).await?;
+            client.metadata(&Request::Recover, asked.timeout).await?;
+            let own = status_of(&mut client, asked.timeout).await?;
+            let (cluster, node) = (format!("{:016x}", own.cluster), own.node);
+            let text =
+                format!("recovered the metadata on {node} as cluster {cluster}; see `stormglass cluster status`");
+            print(&if json { json!({ "cluster": cluster, "node": node }).to_string() } else { text });
+            if !json {
+                say(&format!(
+                    "unless this is a restore drill: on each other node that kept its disk, run `stormglass cluster rejoin {cluster}`"
+                ));
+            }
+            Ok(ExitCode::SUCCESS)
+        }
+        Cluster::Rejoin(rejoin) => rejoin::rejoin(rejoin, json).await,
+        Cluster::Move(Move { member, to, asked }) => {
+            let known: Option<Member> = document(&format!("member/{member}"), asked).await?;
+            let instead_of = known.map_or_else(String::new, |known| known.address);
+            change(Command::MoveNode { node: *member, address: to.clone(), instead_of }, asked, json).await
+        }
+        Cluster::Zone(Zone { member, zone, asked }) => {
+            match change(Command::SetZone { node: *member, zone: zone.clone() }, asked, json).await {
+                Err(failed) => Err(durability::unless_draining(failed, *member, asked).await),
+                done => done,
+            }
+        }
+        Cluster::Drain(Drain { member, abort, asked }) => {
+            let node = *member;
+            let done =
+                change(if *abort { Command::ResumeNode { node } } else { Command::DrainNode { node } }, asked, json)
+                    .await;
+            if done.is_ok() && !abort {
+                rebalance::warn_if_paused(asked).await;
+            }
+            done
+        }
+        Cluster::Weigh(Weigh { member, percent, asked }) => {
+            change(Command::Weigh { node: *member, percent: *percent }, asked, json).await
+        }
+        Cluster::Remove(OfNode { member, asked }) => {
+            let done = print_entry(&format!("removed {member}"), durability::remove(*member, asked).await?, json);
+            if !json {
+                print(&format!("stop {member} now: it no longer learns of changes, such as revoked tokens"));
+            }
+            Ok(done)
+        }
+        Cluster::TransferLeader(OfNode { member, asked }) => transfer(*member, asked, json).await,
+        Cluster::Backup(backup) => backup::backup(backup, json).await,
+        Cluster::Restore(restore) => crate::cluster::restore::restore(restore, json).await,
+    }
+}
+
+async fn found(init: &Init, json: bool) -> Result<ExitCode, Failed> {
+    say("initializing the cluster; waiting for a leader election");
+    let (cluster, leader) = found_cluster(init).await?;
+    let members: Vec<String> = init.members.iter().map(|(node, _)| node.to_string()).collect();
+    print(&if json {
+        json!({ "cluster": format!("{cluster:016x}"), "leader": leader, "members": members }).to_string()
+    } else {
+        format!("cluster {cluster:016x}: {}; {leader} leads", members.join(" "))
+    });
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Initializes a cluster and waits for a leader. Returns the cluster id and the leader.
+pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
+    let mut members = BTreeMap::new();
+    for (node, address) in &init.members {
+        let mut client = connect(address).await?;
+        let status = status_of(&mut client, init.timeout).await?;
+        if status.node != *node {
+            return Err(Failed::usage(format!("{address} is {}, not {node}", status.node)));
+        }
+        if status.cluster != 0 {
+            let reason =
+                format!("{node} belongs to cluster {:016x} already; no cluster was initialized", status.cluster);
+            return Err(Failed::new(ErrorCode::InvalidState, reason));
+        }
+        let member = Member { address: address.clone(), disk: status.disk, speaks: status.speaks, ..Member::default() };
+        if members.insert(*node, member).is_some() {
+            return Err(Failed::usage(format!("{node} is listed twice")));
+        }
+    }
+    for (node, zone) in &init.zones {
+        let member = members
+            .get_mut(node)
+            .ok_or_else(|| Failed::usage(format!("--zone names {node}, which is not among the members")))?;
+        member.zone.clone_from(zone);
+    }
+    let founding = Founding {
+        cluster: RealWorld::new().rng("cluster").next_u64().max(1),
+        replication: init.replication.unwrap_or(members.len().min(3)),
+        partitions: init.partitions,
+        members,
+    };
+    stormglass_node::metadata::Metadata::found(&founding).map_err(|error| Failed::usage(error.to_string()))?;
+    let mut accepted = Vec::new();
+    for (node, member) in &founding.members {
+        let asked = async {
+            Ok::<_, Failed>(
+                connect(&member.address).await?.metadata(&Request::Found(founding.clone()), init.timeout).await?,
+            )
+        };
+        match asked.await {
+            Ok(_) => accepted.push(node.to_string()),
+            Err(failed) => {
+                let so_far = if accepted.is_empty() { "none".to_string() } else { accepted.join(" ") };
+                return Err(Failed::new(
+                    failed.code(),
+                    format!(
+                        "cannot initialize {node}: {}; initialized so far: {so_far}. If those are not a majority, stop them, \
+                         remove their data and start over; otherwise start {node} and see `stormglass cluster status`",
+                        failed.message()
+                    ),
+                ));
+            }
+        }
+    }
+    let address = founding.members.values().next().map(|member| member.address.clone()).expect("an init names members");
+    let mut client = connect(&address).await?;
+    let leader = wait_for(init.timeout, async || status_of(&mut client, STATUS).await.ok()?.leader).await;
+    let leader =
+        leader.ok_or_else(|| Failed::environment("no leader was elected yet; see `stormglass cluster status`"))?;
+    Ok((founding.cluster, leader))
+}
+
+async fn add(add: &Add, json: bool) -> Result<ExitCode, Failed> {
+    let Add { member, listens, zone, unchecked, asked } = add;
+    let mut client = connect(&asked.address).await?;
+    // For an existing member, the cluster reports the error.
+    if !members(&mut client, asked.timeout).await?.contains_key(member) {
+        check_newcomer(&mut client, *member, listens, *unchecked, asked).await?;
+    }
+    change(added(*member, listens, zone), asked, json).await
+}
+
+/// The metadata command that adds a node.
+pub fn added(node: NodeId, address: &str, zone: &str) -> Command {
+    let (address, zone) = (address.to_string(), zone.to_string());
+    if zone.is_empty() { Command::AddNode { node, address } } else { Command::AddNodeInZone { node, address, zone } }
+}
+
+/// Fails unless the node to be added answers at `address`, runs a compatible build and belongs to no other cluster.
+pub(crate) async fn check_newcomer(
+    client: &mut Client<RealClusterWorld>,
+    node: NodeId,
+    address: &str,
+    is_unchecked: bool,
+    Asked { timeout, .. }: &Asked,
+) -> Result<(), Failed> {
+    if is_unchecked {
+        return Ok(());
+    }
+    let own_cluster = status_of(client, *timeout).await?.cluster;
+    let (world, found) = RealClusterWorld::dial(address).await.map_err(|error| {
+        if matches!(error, stormglass_server::Error::Refused(ErrorCode::Unavailable, _)) {
+            return Failed::usage(format!(
+                "{node} knows no principals until it is a member: use an administrator certificate, or --unchecked"
+            ));
+        }
+        Failed::new(error.code(), format!(
+            "{error}; nothing was changed. Start {node} there first, or use --unchecked if the cluster can reach it but this machine cannot"
+        ))
+    })?;
+    if found != node {
+        return Err(Failed::usage(format!("{found} answers at {address}, not {node}: nothing was changed")));
+    }
+    let elsewhere = |cluster: String| {
+        Failed::new(
+            ErrorCode::InvalidState,
+            format!(
+                "{node} at {address} belongs to {cluster}: nothing was changed. Start it with an empty data directory and `listen:` \
+             in its node.yaml, then add it"
+            ),
+        )
+    };
+    match status_of(&mut Client::new(world, found), *timeout).await {
+        Ok(status) if !client.topology(*timeout, true).await?.admits_build(status.speaks) => {
+            Err(Failed::usage(format!("{node} runs a build that is too old for this cluster: nothing was changed")))
+        }
+        Ok(status) if status.cluster == 0 || status.cluster == own_cluster => Ok(()),
+        Ok(status) => Err(elsewhere(format!("cluster {:016x}", status.cluster))),
+        Err(failed) => Err(Failed::new(failed.code(), format!("{node} at {address}: {}: nothing was changed", failed))),
+    }
+}
+
+/// Waits until the cluster has readmitted a node with its new disk.
+async fn readmit(node: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
+    let mut client = connect(&asked.address).await?;
+    let members = members(&mut client, asked.timeout).await?;
+    let member =
+        members.get(&node).ok_or_else(|| Failed::new(ErrorCode::NotFound, format!("{node} is not a member")))?;
+    let new = status_of(&mut connect(&member.address).await?, asked.timeout).await?;
+    let name = format!("placement-disk/{node}");
+    let has_new_disk = document::<Value>(&name, asked).await?.is_some();
+    if new.node != node || (new.disk == member.disk && !has_new_disk) || (new.disk != member.disk && new.cluster != 0) {
+        return Err(Failed::new(
+            ErrorCode::InvalidState,
+            format!("{node} has not lost its disk: there is nothing to readmit"),
+        ));
+    }
+    say("waiting for a majority to commit without the old disk");
+    let is_back = wait_for(asked.timeout, async || {
+        let found = self::members(&mut client, asked.timeout).await.ok()?;
+        found.get(&node).filter(|found| found.disk == new.disk).map(|_| ())
+    });
+    is_back.await.ok_or_else(|| {
+        Failed::environment(format!(
+            "{node} has not been readmitted yet; see `stormglass cluster status` for which nodes are up"
+        ))
+    })?;
+    let text = format!("readmitted {node}; it serves reads after its rebuild: see `stormglass cluster status`");
+    print(&if json { json!({ "node": node, "disk": new.disk }).to_string() } else { text });
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn transfer(to: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
+    let mut client = connect(&asked.address).await?;
+    // Repeating the command succeeds.
+    if status_of(&mut client, asked.timeout).await?.leader != Some(to) {
+        client.metadata(&Request::Transfer { to }, asked.timeout).await?;
+    }
+    let led = wait_for(asked.timeout, async || {
+        status_of(&mut client, STATUS).await.ok().filter(|status| status.leader == Some(to))
+    });
+    let status = led
+        .await
+        .ok_or_else(|| Failed::environment(format!("{to} has not become the leader yet; retry the command")))?;
+    let term = status.term;
+    print(&if json {
+        json!({ "leader": to, "term": term }).to_string()
+    } else {
+        format!("{to} is the leader in term {term}")
+    });
+    Ok(ExitCode::SUCCESS)
+}

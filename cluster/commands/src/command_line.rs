@@ -1,0 +1,266 @@
+//! The top-level commands and their help.
+//! Each command declares its own arguments next to its code.
+
+use std::pin::Pin;
+use std::process::ExitCode;
+
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
+
+use crate::arguments::unused;
+use crate::cluster::arguments::Cluster;
+use crate::cluster::metadata::Metadata;
+use crate::data::arguments::{Delete, Get, Put};
+use crate::data::keys::warn;
+use crate::data::scan::Scan;
+use crate::diagnose::health::Health;
+use crate::diagnose::ring::Ring;
+use crate::error::Failed;
+use crate::keyspace::arguments::Keyspace;
+use crate::output::wrapped_at;
+use crate::serve::arguments::Serve;
+use crate::storage::arguments::{
+    Backup, Backups, Checkpoint, ExplainKey, Inspect, Maintain, Restore, Statistics, Verify,
+};
+
+/// The headings of `stormglass --help`. clap cannot group subcommands, so `with_groups` lists them.
+pub const GROUPS: [(&str, &[&str]); 9] = [
+    ("Run a node", &["serve", "demo"]),
+    (
+        "Read and write data",
+        &["get", "put", "delete", "increment", "scan", "document", "cell", "batch", "import", "export"],
+    ),
+    ("Administer a cluster", &["cluster", "keyspace", "metadata", "repair"]),
+    ("Secure a cluster", &["cert", "access"]),
+    ("Monitor and diagnose", &["status", "health", "top", "hot", "why", "system", "ring"]),
+    (
+        "Inspect and maintain storage",
+        &["inspect", "verify", "explain", "statistics", "flush", "compact", "scrub", "relink"],
+    ),
+    ("Back up and restore", &["checkpoint", "backup", "backups", "restore"]),
+    ("Measure performance", &["bench", "experiment"]),
+    ("Install", &["completions", "manuals"]),
+];
+
+/// The column at which a command's description starts.
+const INDENT: usize = 14;
+
+/// A command that has begun.
+pub type Running = Pin<Box<dyn Future<Output = Result<ExitCode, Failed>>>>;
+
+/// The commands of a package that depends on this one.
+pub struct Extension {
+    /// Adds them to the program.
+    pub declare: fn(clap::Command) -> clap::Command,
+    /// Reads the program's arguments. Returns whether the command may use credentials, and the command. `json` is the global option.
+    pub parse: fn(matches: &ArgMatches, json: bool) -> Result<(bool, Running), clap::Error>,
+}
+
+/// The whole command line.
+pub fn declaration(extension: &Extension) -> clap::Command {
+    (extension.declare)(Command::augment_subcommands(Arguments::command()))
+}
+
+/// The command that was asked for.
+pub(crate) enum Chosen {
+    Own(Box<Command>),
+    Extension { uses_credentials: bool, running: Running },
+}
+
+/// Parses the arguments of this process, and warns of those that have no effect.
+pub(crate) fn parse(extension: &Extension) -> Result<(Arguments, Chosen), clap::Error> {
+    let mut declared = with_groups(declaration(extension));
+    let matches = declared.try_get_matches_from_mut(std::env::args_os())?;
+    let arguments = Arguments::from_arg_matches(&matches)?;
+    let command = if matches.subcommand_name().is_some_and(Command::has_subcommand) {
+        Chosen::Own(Box::new(Command::from_arg_matches(&matches)?))
+    } else {
+        let (uses_credentials, running) = (extension.parse)(&matches, arguments.json)?;
+        Chosen::Extension { uses_credentials, running }
+    };
+    unused::warnings(&declared, &matches).iter().for_each(|warning| warn(warning, arguments.json));
+    Ok((arguments, command))
+}
+
+/// Lists the commands under their headings.
+pub fn with_groups(command: clap::Command) -> clap::Command {
+    let (header, literal) = (command.get_styles().get_header(), command.get_styles().get_literal());
+    let mut list = String::new();
+    for (heading, names) in GROUPS {
+        list += &format!("{header}{heading}:{header:#}\n");
+        for subcommand in names.iter().filter_map(|name| command.find_subcommand(name)) {
+            let mut about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
+            about.extend(subcommand.get_visible_aliases().map(|alias| format!(" [alias: {alias}]")));
+            let about = wrapped_at(&about, 80 - INDENT).join(&format!("\n{:INDENT$}", ""));
+            list += &format!("  {literal}{:width$}{literal:#}{about}\n", subcommand.get_name(), width = INDENT - 2);
+        }
+        list.push('\n');
+    }
+    let template = format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{list}{header}Options:{header:#}\n{{options}}{{after-help}}"
+    );
+    command.help_template(template)
+}
+
+/// A Dynamo-style database node and its administration tools.
+#[derive(Debug, Parser)]
+#[command(
+    name = "stormglass",
+    version = concat!(env!("CARGO_PKG_VERSION"), " (", env!("STORMGLASS_BUILD"), ")"),
+    max_term_width = 100,
+    subcommand_required = true,
+    arg_required_else_help = true,
+    after_help = "Run `stormglass help COMMAND` for a command's options and examples.\n\n\
+                  Exit codes:\n  \
+                  0  success\n  \
+                  1  a check failed, the key has no value, or the node cannot write\n  \
+                  2  invalid input or usage, such as an unknown keyspace\n  \
+                  3  environment failure: disk full, port in use, node unreachable\n  \
+                  4  outcome unknown: read to find out\n\n\
+    STORMGLASS_NODE=HOST:PORT sets the default for --node in every command.\n\
+    STORMGLASS_CERTS=DIR and STORMGLASS_TOKEN=TOKEN set the credentials.\n\n\
+    Examples:\n  \
+    stormglass serve --config n1.yaml\n  \
+    stormglass put user1 Ada\n  \
+    stormglass get user1"
+)]
+pub(crate) struct Arguments {
+    /// Print JSON, one value per line.
+    #[arg(long, global = true)]
+    pub(crate) json: bool,
+    #[command(flatten)]
+    pub(crate) credentials: crate::security::credentials::Credentials,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Run a node until it is interrupted.
+    Serve(Serve),
+    /// Read a key's value.
+    Get(Get),
+    /// Store a value under a key.
+    Put(Put),
+    /// Delete a key.
+    Delete(Delete),
+    /// Atomically add to an integer.
+    Increment(crate::data::increment::Increment),
+    /// List keys in order.
+    Scan(Scan),
+    /// Read, write, patch and query JSON documents.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace create users --kind document\n  \
+        stormglass document put ada '{\"name\": \"Ada\"}' --keyspace users")]
+    Document(crate::data::documents::Document),
+    /// Read and write timestamped cells in wide-column keyspaces.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace create metrics --kind wide --family readings\n  \
+        stormglass cell put station-7 readings:temperature 21.4 --keyspace metrics")]
+    Cell(crate::data::cells::CellCommand),
+    /// Read or write many keys in one request.
+    #[command(subcommand)]
+    #[command(
+        after_help = "Examples:\n  stormglass batch put user1 Ada user2 Grace\n  stormglass batch get user1 user2"
+    )]
+    Batch(crate::bulk::batch::Batch),
+    /// Load JSON Lines, a JSON array or CSV into a keyspace.
+    Import(crate::bulk::import::Import),
+    /// Save a keyspace as JSON Lines, a JSON array or CSV.
+    Export(crate::bulk::export::Export),
+    /// Show a node's state and counters; the exit code says whether it can write.
+    #[command(
+        after_help = "Exit codes: 0 the node can write to every keyspace at its default consistency level; 1 it cannot; 3 it does not respond.\n\n\
+        Example:\n  \
+        stormglass status --node 10.0.0.7:7101"
+    )]
+    Status(Health),
+    /// Check whether a node can write; the exit code is the answer.
+    Health(Health),
+    /// Initialize a cluster, show its status and change its membership.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass cluster init n1=127.0.0.1:7101 n2=127.0.0.1:7102 n3=127.0.0.1:7103\n  \
+        stormglass cluster status")]
+    Cluster(Cluster),
+    /// Read and change the cluster metadata.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass metadata get member/")]
+    Metadata(Metadata),
+    /// Create, alter, drop and list keyspaces.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  stormglass keyspace create users --kind document\n  stormglass keyspace list")]
+    Keyspace(Keyspace),
+    /// Run anti-entropy repair now, or show the results of the last repair.
+    Repair(crate::cluster::repair::Repair),
+    /// Show the most requested keys and partitions, with advice.
+    Hot(crate::diagnose::hot::Hot),
+    /// Show cluster health: whether writes are safe, which nodes are unhealthy and why.
+    Top(crate::diagnose::top::Top),
+    /// Diagnose a slow read across the coordinator, the replicas and their storage engines.
+    Why(crate::diagnose::why::Why),
+    /// Show a node's system tables: levels, compactions, slow requests, metrics for the last hour.
+    System(crate::diagnose::system::System),
+    /// Show how keys are placed on the ring.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass ring explain user1")]
+    Ring(Ring),
+    /// Dump on-disk files and locate corruption. Read-only; safe while the node is running.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass inspect tree ./data")]
+    Inspect(Inspect),
+    /// Check a whole data directory for corruption.
+    Verify(Verify),
+    /// Break down the cost of reading a key by memtable and table.
+    Explain(ExplainKey),
+    /// Show statistics for a data directory: levels, memory, amplification, cache, filters.
+    #[command(visible_alias = "stats")]
+    Statistics(Statistics),
+    /// Flush all data that is only in the write-ahead log to a table.
+    #[command(after_help = "Example:\n  stormglass flush --data ./data")]
+    Flush(Maintain),
+    /// Compact everything into the last level, dropping old versions and tombstones.
+    Compact(crate::storage::maintenance::Compact),
+    /// Check a running node's tables, and rebuild corrupt blocks from the other replicas.
+    Scrub(crate::storage::maintenance::Scrub),
+    /// Rewrite a data directory's lost or corrupt manifest pointer.
+    Relink(crate::storage::relink::Relink),
+    /// Copy a data directory using hard links.
+    Checkpoint(Checkpoint),
+    /// Back up a data directory incrementally.
+    Backup(Backup),
+    /// List, verify or remove the backups in a folder.
+    Backups(Backups),
+    /// Restore a backup into a new data directory, verifying all checksums.
+    Restore(Restore),
+    /// Create a CA, and certificates for nodes and clients.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass cert init n1=db1.example n2=db2.example n3=db3.example")]
+    Cert(crate::security::cert::Cert),
+    /// Manage principals, their grants and their tokens.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass access create shop --read orders --write orders --token")]
+    Access(crate::security::access::Access),
+    /// Print a shell's completion script.
+    #[command(after_help = "Example:\n  source <(stormglass completions bash)")]
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
+    /// Write the manual pages to a directory.
+    #[command(after_help = "Example:\n  stormglass manuals ~/.local/share/man/man1")]
+    Manuals {
+        /// The directory; it is created if missing.
+        directory: std::path::PathBuf,
+    },
+}
+
+impl Command {
+    /// Whether it may connect to a cluster that it did not start itself.
+    pub(crate) fn uses_credentials(&self) -> bool {
+        use Command::{Backup, Backups, Cert, Checkpoint, Completions, Explain, Flush, Inspect};
+        use Command::{Manuals, Relink, Restore, Serve, Statistics, Verify};
+        let is_offline = matches!(self, Inspect(_) | Verify(_) | Explain(_) | Statistics(_) | Flush(_) | Relink(_))
+            || matches!(self, Checkpoint(_) | Backup(_) | Backups(_) | Restore(_));
+        !(is_offline || matches!(self, Serve(_) | Cert(_) | Completions { .. } | Manuals { .. }))
+    }
+}

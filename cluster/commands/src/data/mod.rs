@@ -1,0 +1,12 @@
+//! Commands that read and write data: keys, documents and cells.
+//! Keys are served by a node or, with `--data`, by a directory.
+
+pub(crate) mod arguments;
+pub(crate) mod cells;
+pub(crate) mod conditions;
+pub(crate) mod documents;
+pub(crate) mod embedded;
+pub(crate) mod increment;
+pub mod keys;
+mod queries;
+pub(crate) mod scan;

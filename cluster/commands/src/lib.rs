@@ -1,0 +1,152 @@
+//! The commands of `stormglass` that run and operate a node. This is one of the two places that choose a concrete `World`
+//! implementation; the other is the simulator.
+//!
+//! The modules, each depending only on those below it:
+//!
+//! ```text
+//!   command_line                                           the top-level commands and their help
+//!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
+//!   security, manuals                                      certificates and principals; generated files
+//!   bulk                                                   batches, import and export
+//!   connection, arguments, values, error, output           shared by the groups
+//! ```
+//!
+//! Exit codes: 0 success; 1 a check failed or the key has no value; 2 invalid input or usage; 3 environment failure; 4 outcome unknown.
+
+#![doc(hidden)]
+#![allow(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "the production program: the real world is wired here"
+)]
+
+pub mod arguments;
+mod bulk;
+pub mod cluster;
+pub mod command_line;
+pub mod connection;
+pub mod data;
+mod diagnose;
+pub mod error;
+mod keyspace;
+mod manuals;
+pub mod output;
+mod security;
+mod serve;
+mod storage;
+mod values;
+
+use std::process::ExitCode;
+
+use stormglass_node::outcome::{ErrorCode, LevelError};
+
+use crate::cluster::{metadata, repair};
+use crate::command_line::{Arguments, Chosen, Command, Extension, declaration};
+use crate::data::{cells, conditions, documents, embedded, keys, scan};
+use crate::diagnose::ring::{self, Ring};
+use crate::diagnose::{health, hot};
+use crate::error::Failed;
+use crate::storage::inspect::inspect;
+use crate::storage::{backup, maintenance, statistics};
+
+/// Runs the command given on the command line, and returns its exit code.
+pub fn main(extension: &Extension) -> ExitCode {
+    let (arguments, chosen) = match command_line::parse(extension) {
+        Ok(parsed) => parsed,
+        Err(error) => return usage_error(&error),
+    };
+    let json = arguments.json;
+    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
+        Ok(runtime) => runtime,
+        Err(error) => return Failed::environment(format!("cannot start the async runtime: {error}")).report(json),
+    };
+    let done = runtime.block_on(run(arguments, chosen, extension));
+    // A blocked I/O thread must not keep a finished program alive.
+    runtime.shutdown_background();
+    match done.and_then(error::conclude) {
+        Ok(code) => code,
+        Err(failed) => failed.report(json),
+    }
+}
+
+/// Prints help, the version or a usage error. With `--json`, a usage error is also printed as an error object.
+fn usage_error(error: &clap::Error) -> ExitCode {
+    let wants_json = std::env::args_os().take_while(|word| word != "--").any(|word| word == "--json");
+    if !(wants_json && error.use_stderr()) {
+        error.exit();
+    }
+    let _ = error.print();
+    let text = error.to_string();
+    let is_level = std::error::Error::source(error).is_some_and(|source| source.is::<LevelError>());
+    let code = if is_level { ErrorCode::InvalidConsistencyLevel } else { ErrorCode::InvalidRequest };
+    Failed::new(code, text.trim_start_matches("error: ").trim_end()).report(true)
+}
+
+async fn run(arguments: Arguments, chosen: Chosen, extension: &Extension) -> Result<ExitCode, Failed> {
+    let uses_credentials = match &chosen {
+        Chosen::Own(command) => command.uses_credentials(),
+        Chosen::Extension { uses_credentials, .. } => *uses_credentials,
+    };
+    if uses_credentials { arguments.credentials.apply() } else { arguments.credentials.refuse() }?;
+    match chosen {
+        Chosen::Own(command) => dispatch(*command, extension, arguments.json).await,
+        Chosen::Extension { running, .. } => running.await,
+    }
+}
+
+async fn dispatch(command: Command, extension: &Extension, json: bool) -> Result<ExitCode, Failed> {
+    match command {
+        Command::Cert(command) => security::cert::cert(&command, json),
+        Command::Access(command) => security::access::access(&command, json).await,
+        Command::Completions { shell } => Ok(manuals::completions(declaration(extension), shell, json)),
+        Command::Manuals { directory } => manuals::manuals(declaration(extension), &directory, json),
+        Command::Serve(serve) => serve::serve(&serve, json).await,
+        Command::Get(get) => match get.target.data.clone() {
+            Some(data) => embedded::get(&data, &get, json).await,
+            None => keys::get(&get, json).await,
+        },
+        Command::Put(put) => match put.target.data.clone() {
+            Some(data) => embedded::put(&data, &put, json).await,
+            None if put.condition.condition().is_some() => conditions::put(&put, json).await,
+            None => keys::put(&put, json).await,
+        },
+        Command::Delete(delete) => match delete.target.data.clone() {
+            Some(data) => embedded::delete(&data, &delete, json).await,
+            None if delete.condition.condition().is_some() => conditions::delete(&delete, json).await,
+            None => keys::delete(&delete, json).await,
+        },
+        Command::Cell(command) => cells::cell(command, json).await,
+        Command::Increment(arguments) => data::increment::increment(&arguments, json).await,
+        Command::Document(command) => documents::document(command, json).await,
+        Command::Scan(scan) => match scan.target.data.clone() {
+            Some(data) => scan::on_directory(&data, &scan, json).await,
+            None => scan::on_node(&scan, json).await,
+        },
+        Command::Batch(command) => bulk::batch::batch(&command, json).await,
+        Command::Import(import) => bulk::import::import(&import, json).await,
+        Command::Export(export) => bulk::export::export(&export, json).await,
+        Command::Status(status) => health::status(&status, json).await,
+        Command::Health(health) => health::health(&health, json).await,
+        Command::Cluster(command) => cluster::cluster(&command, json).await,
+        Command::Metadata(command) => metadata::metadata(&command, json).await,
+        Command::Keyspace(command) => keyspace::keyspace(&command, json).await,
+        Command::Repair(wanted) => repair::repair(&wanted, json).await,
+        Command::System(wanted) => crate::diagnose::system::system(&wanted, json).await,
+        Command::Top(wanted) => crate::diagnose::top::top(&wanted, json).await,
+        Command::Why(wanted) => crate::diagnose::why::why(&wanted, json).await,
+        Command::Hot(wanted) => hot::hot(&wanted, json).await,
+        Command::Ring(Ring::Explain(explain)) => ring::explain(&explain, json).await,
+        Command::Inspect(what) => inspect(&what, json).await,
+        Command::Verify(verify) => backup::verify(&verify, json).await,
+        Command::Explain(explain) => statistics::explain(&explain, json).await,
+        Command::Statistics(statistics) => statistics::statistics(&statistics, json).await,
+        Command::Flush(flush) => maintenance::flush(&flush, json).await,
+        Command::Compact(compact) => maintenance::compact(compact, json).await,
+        Command::Scrub(scrub) => maintenance::scrub(scrub, json).await,
+        Command::Relink(relink) => storage::relink::relink(&relink, json).await,
+        Command::Checkpoint(checkpoint) => backup::checkpoint(&checkpoint, json).await,
+        Command::Backup(backup) => backup::backup(&backup, json).await,
+        Command::Backups(backups) => backup::backups(&backups, json).await,
+        Command::Restore(restore) => backup::restore(&restore, json).await,
+    }
+}
