@@ -83,7 +83,8 @@ pub(crate) fn parse(extension: &Extension) -> Result<(Arguments, Chosen), clap::
 
 /// Lists the commands under their headings.
 pub fn with_groups(command: clap::Command) -> clap::Command {
-    let (header, literal) = (command.get_styles().get_header(), command.get_styles().get_literal());
+    let header = command.get_styles().get_header();
+    let literal = command.get_styles().get_literal();
     let mut list = String::new();
     for (heading, names) in GROUPS {
         list += &format!("{header}{heading}:{header:#}\n");

@@ -44,7 +44,8 @@ pub(crate) enum Grant {
 
 /// Like [`connect`], but fails if the caller lacks a grant. A command that asks all nodes would take their denials for an outage.
 pub(crate) async fn connect_with(grant: Grant, asked: &Asked) -> Result<NodeClient, Failed> {
-    let (mut client, timeout) = (connect(&asked.address).await?, asked.timeout.min(Duration::from_secs(1)));
+    let mut client = connect(&asked.address).await?;
+    let timeout = asked.timeout.min(Duration::from_secs(1));
     let no_principal = Request::Read { prefix: "principal//".to_string(), after: String::new(), stale: true };
     let failure = match grant {
         Grant::Monitor => client.status(timeout).await.err(),

@@ -119,7 +119,8 @@ pub(crate) fn query_failed(error: stormglass_server::Error) -> Failed {
 
 impl From<Failure> for Failed {
     fn from(failure: Failure) -> Self {
-        let (code, message) = (failure.code(), failure.message());
+        let code = failure.code();
+        let message = failure.message();
         match failure.unknown {
             true => Self { exit_code: UNKNOWN, ..Self::new(code, format!("unknown whether applied: {message}")) },
             false => Self::new(code, format!("not applied: {message}")),

@@ -139,7 +139,8 @@ impl<W: ClusterWorld> Node<W> {
         let before = ownership::claim_by_file(&opened.0, &config, &placement).await?;
         let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
         let node = Self::join(world, config, opened, founding.as_ref()).await?;
-        let (config, group) = (&node.context().config, node.group().expect("`join` starts the metadata group"));
+        let config = &node.context().config;
+        let group = node.group().expect("`join` starts the metadata group");
         if founding.is_some() {
             ownership::join_group(&node.context().db(), config.node).await?;
         }
@@ -198,7 +199,8 @@ impl<W: ClusterWorld> Node<W> {
         );
         let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
         let context = Arc::new(NodeContext::new(config, group, coordinator, kinds::model_of));
-        let (workers, migrations) = (WorkerStatus::new(&context), Arc::<Migrations>::default());
+        let workers = WorkerStatus::new(&context);
+        let migrations = Arc::<Migrations>::default();
         let service = Arc::new(Service::new(context.clone(), admission.clone(), &workers, migrations.clone()));
         let inbox = Inbox {
             context: context.clone(),
@@ -253,7 +255,8 @@ impl<W: ClusterWorld> Node<W> {
     /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.
     /// [`Node::serve`] must keep running meanwhile, because it receives the other replicas' replies.
     pub async fn finish_requests(&self) -> usize {
-        let (context, admission) = (self.context(), &self.parts.admission);
+        let context = self.context();
+        let admission = &self.parts.admission;
         admission.stop();
         let deadline = context.world.clock().now() + context.config.request_timeout;
         loop {

@@ -284,7 +284,8 @@ mod tests {
 
     #[test]
     fn text_that_looks_like_an_escape_is_distinguished_from_bytes() {
-        let (mut text, mut bytes) = (Map::new(), Map::new());
+        let mut text = Map::new();
+        let mut bytes = Map::new();
         add_bytes(&mut text, "value", b"\\xff");
         add_bytes(&mut bytes, "value", b"\xff");
         assert_eq!(text["value"], bytes["value"], "programs that read only `value` keep working");

@@ -116,7 +116,8 @@ pub(crate) async fn bench(data: &Path, bench: &Bench, json: bool) -> Result<Exit
         notes,
         progress: super::progress(if operations == u64::MAX { 0 } else { operations }, json),
     };
-    let (before, said_before) = (ProcessBytes::now(), database.db().statistics().bytes_written());
+    let before = ProcessBytes::now();
+    let said_before = database.db().statistics().bytes_written();
     let (tally, took) = run(database.db(), Arc::new(load), asked.threads, &random).await?;
     let flushing = Instant::now();
     // Closing would cancel a running compaction, whose output the statistics never count.
@@ -147,7 +148,9 @@ async fn run(db: &Db<RealWorld>, load: Arc<Load>, threads: u64, random: &Rng) ->
     let started = Instant::now();
     let tasks: Vec<_> = (0..threads)
         .map(|thread| {
-            let (db, load, random) = (db.clone(), Arc::clone(&load), random.fork(&format!("task {thread}")));
+            let db = db.clone();
+            let load = Arc::clone(&load);
+            let random = random.fork(&format!("task {thread}"));
             tokio::spawn(async move { work(&db, &load, random).await })
         })
         .collect();
@@ -259,7 +262,8 @@ async fn load(
     values: &Values,
     notes: Option<&Notes>,
 ) -> Result<(u64, Duration), engine::Error> {
-    let (started, mut random) = (Instant::now(), Rng::from_seed(0));
+    let started = Instant::now();
+    let mut random = Rng::from_seed(0);
     let mut next = 0;
     while next < keys {
         let end = (next + LOADED_TOGETHER).min(keys);

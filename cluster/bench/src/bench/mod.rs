@@ -96,7 +96,8 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
     if bench.acked.is_some() && bench.acked == bench.history {
         return Err(Failed::usage("--acked and --history need different files"));
     }
-    let (mut clients, nodes) = (Vec::new(), nodes(bench));
+    let mut clients = Vec::new();
+    let nodes = nodes(bench);
     for number in 0..bench.clients {
         clients.push(stormglass_commands::connection::dial(&nodes[number as usize % nodes.len()]).await?);
     }

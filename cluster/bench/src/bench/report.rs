@@ -114,7 +114,8 @@ impl Measured {
     }
 
     fn show_reads(&self) {
-        let (cost, statistics) = (&self.statistics.reads, &self.statistics);
+        let cost = &self.statistics.reads;
+        let statistics = &self.statistics;
         let reads = statistics.gets + statistics.scans;
         let each = |total| ratio(total, reads).unwrap_or_default();
         print(&format!(
@@ -125,7 +126,9 @@ impl Measured {
             each(cost.disk_reads),
             cost.bytes_read / reads.max(1)
         ));
-        let (asked, no, wrong) = (cost.filters_asked, cost.filters_negative, cost.filters_false_positive);
+        let asked = cost.filters_asked;
+        let no = cost.filters_negative;
+        let wrong = cost.filters_false_positive;
         print(&format!("filters: {asked} lookups, {no} negative, {wrong} false positives"));
     }
 
@@ -141,14 +144,16 @@ impl Measured {
             format_bytes(statistics.reserve_bytes_written)
         ));
         if let Some(amplification) = self.write_amplification() {
-            let (syncs, waited) = (statistics.wal_syncs, statistics.delayed_writes);
+            let syncs = statistics.wal_syncs;
+            let waited = statistics.delayed_writes;
             print(&format!(
                 "write amplification {amplification:.2}; {syncs} WAL syncs; {waited} writes stalled, {:.1} ms in total",
                 statistics.delayed_micros as f64 / 1_000.0
             ));
         }
         if let Some(process) = &self.process {
-            let (said, wrote) = (self.bytes_written, process.write_calls);
+            let said = self.bytes_written;
+            let wrote = process.write_calls;
             let difference = match self.difference_percent() {
                 Some(percent) => format!("difference {percent:+.2}%"),
                 None => "too little to compare".to_string(),
@@ -207,7 +212,8 @@ impl Measured {
     /// How much more the process wrote than the engine counted, in percent of the engine's count. `None` if that count is so small that the
     /// eight-byte writes which wake tasks would dominate.
     fn difference_percent(&self) -> Option<f64> {
-        let (said, wrote) = (self.bytes_written, self.process?.write_calls);
+        let said = self.bytes_written;
+        let wrote = self.process?.write_calls;
         (said >= COMPARED_BYTES_MIN).then(|| (wrote as f64 - said as f64) / said as f64 * 100.0)
     }
 }

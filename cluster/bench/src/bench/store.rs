@@ -51,7 +51,9 @@ pub(super) struct Store {
 impl Store {
     /// Asks the node at `address` for the kind of the keyspace.
     pub(super) async fn look_up(bench: &Bench, address: &str) -> Result<Self, Failed> {
-        let (keyspace, level, timeout) = (bench.keyspace.clone().unwrap_or_default(), bench.consistency, bench.timeout);
+        let keyspace = bench.keyspace.clone().unwrap_or_default();
+        let level = bench.consistency;
+        let timeout = bench.timeout;
         if keyspace.is_empty() {
             return Ok(Self { keyspace, model: Model::Values, level, timeout });
         }
@@ -74,7 +76,8 @@ impl Store {
     }
 
     pub(super) async fn put(&self, client: &mut Connection, key: &str, text: &str) -> Result<(), Failure> {
-        let (row, text_bytes) = (Bytes::from(key.to_string()), || Bytes::from(text.to_string()));
+        let row = Bytes::from(key.to_string());
+        let text_bytes = || Bytes::from(text.to_string());
         let (key, value) = match &self.model {
             Model::Values => (row, text_bytes()),
             Model::Documents => (row, json!({ "value": text }).to_string().into()),

@@ -119,7 +119,8 @@ impl Chooser {
 /// Element `index` of a pseudo-random permutation of `0..count`.
 fn scattered(index: u64, count: u64) -> u64 {
     let bits = u64::BITS - (count - 1).max(1).leading_zeros();
-    let (mask, shift) = (u64::MAX >> (u64::BITS - bits), bits.div_ceil(2));
+    let mask = u64::MAX >> (u64::BITS - bits);
+    let shift = bits.div_ceil(2);
     let mut number = index;
     // Cycle walking: apply a bijection on `bits`-bit numbers until the result is below `count`.
     loop {
@@ -149,7 +150,8 @@ impl Zipf {
         let exact: f64 = (1..=count.min(EXACT)).map(|rank| (rank as f64).powf(-SKEW)).sum();
         let integral = |rank: f64| rank.powf(1.0 - SKEW) / (1.0 - SKEW);
         let rest = if count > EXACT { integral(count as f64 + 0.5) - integral(EXACT as f64 + 0.5) } else { 0.0 };
-        let (zeta, count) = (exact + rest, count as f64);
+        let zeta = exact + rest;
+        let count = count as f64;
         let eta = (1.0 - (2.0 / count).powf(1.0 - SKEW)) / (1.0 - (1.0 + 0.5_f64.powf(SKEW)) / zeta);
         Self { count, zeta, alpha: 1.0 / (1.0 - SKEW), eta }
     }
@@ -184,20 +186,23 @@ mod tests {
 
     #[test]
     fn popular_ranks_are_drawn_as_often_as_the_law_says() {
-        let (zipf, mut random) = (Zipf::new(100_000), Rng::from_seed(1));
+        let zipf = Zipf::new(100_000);
+        let mut random = Rng::from_seed(1);
         let drawn: Vec<u64> = (0..100_000).map(|_| zipf.rank(&mut random)).collect();
         let share = |below: u64| drawn.iter().filter(|rank| **rank < below).count() as f64 / drawn.len() as f64;
         // The sum of 1 / r^0.99 up to 1, and up to 1000, over that up to 100,000.
         assert!((share(1) - 0.078).abs() < 0.01, "{}", share(1));
         assert!((share(1_000) - 0.60).abs() < 0.03, "{}", share(1_000));
         assert!(drawn.iter().all(|rank| *rank < 100_000));
-        let (one, mut random) = (Zipf::new(1), Rng::from_seed(1));
+        let one = Zipf::new(1);
+        let mut random = Rng::from_seed(1);
         assert!((0..100).all(|_| one.rank(&mut random) == 0));
     }
 
     #[test]
     fn what_is_inserted_is_read_and_no_key_is_inserted_twice() {
-        let (chooser, mut random) = (Chooser::new(Workload::D, 1_000), Rng::from_seed(1));
+        let chooser = Chooser::new(Workload::D, 1_000);
+        let mut random = Rng::from_seed(1);
         let mut inserted = Vec::new();
         for number in 0..10_000 {
             match chooser.next(number, &mut random) {

@@ -135,7 +135,8 @@ impl Cluster {
     async fn create(&self, node: NodeId) -> Result<String, Failed> {
         let failed = |error: std::io::Error| Failed::environment(format!("cannot create {node}: {error}"));
         let free = processes::free_addresses(2).map_err(failed)?;
-        let (address, http) = (free[0].to_string(), free[1].to_string());
+        let address = free[0].to_string();
+        let http = free[1].to_string();
         let text = format!("node: {node}\ndata: data-{node}\nlisten: {address}\n");
         std::fs::write(self.folder.join(format!("{node}.yaml")), text).map_err(failed)?;
         let door = self.proxy.open(node, address.clone()).await.map_err(failed)?;

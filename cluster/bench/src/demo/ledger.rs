@@ -85,7 +85,8 @@ mod tests {
 
     #[test]
     fn acknowledgements_that_arrive_late_replace_nothing_newer() {
-        let (mut ledger, key) = (Ledger::default(), Bytes::from("a"));
+        let mut ledger = Ledger::default();
+        let key = Bytes::from("a");
         ledger.note(&key, written(2));
         ledger.note(&key, written(1));
         assert_eq!(ledger.latest(&key), Some(written(2)));

@@ -88,7 +88,8 @@ pub(super) fn start(demo: &Arc<Demo>, node: NodeId) {
 }
 
 async fn run(demo: Arc<Demo>, node: NodeId, is_write: bool) {
-    let (mut client, mut turn) = (None, u64::from(node.0));
+    let mut client = None;
+    let mut turn = u64::from(node.0);
     let mut ticks = interval(PERIOD);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {

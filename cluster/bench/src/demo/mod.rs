@@ -154,7 +154,8 @@ pub(crate) async fn run(arguments: &Arguments, json: bool) -> Result<ExitCode, F
 fn interrupted() -> Result<impl Future<Output = ()>, Failed> {
     let listen =
         |kind| signal(kind).map_err(|error| Failed::environment(format!("cannot install signal handlers: {error}")));
-    let (mut interrupt, mut terminate) = (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
+    let mut interrupt = listen(SignalKind::interrupt())?;
+    let mut terminate = listen(SignalKind::terminate())?;
     let mut hangup = listen(SignalKind::hangup())?;
     Ok(async move {
         tokio::select! {

@@ -127,10 +127,12 @@ fn answer(status: StatusCode, body: &Value) -> Response {
 }
 
 async fn state(State(demo): State<Arc<Demo>>) -> Response {
-    let (now, nodes) = (demo.cluster.age(), demo.cluster.nodes());
+    let now = demo.cluster.age();
+    let nodes = demo.cluster.nodes();
     let mut strips = demo.strips.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     let node = |seen: &super::cluster::NodeView| {
-        let (reads, writes) = (strips.text(seen.node, false, now), strips.text(seen.node, true, now));
+        let reads = strips.text(seen.node, false, now);
+        let writes = strips.text(seen.node, true, now);
         json!({ "node": seen.node, "condition": seen.condition, "address": seen.address, "http": seen.http,
                 "reads": reads, "writes": writes })
     };
@@ -253,7 +255,8 @@ mod tests {
 
     #[test]
     fn pages_of_other_sites_can_link_here_and_do_nothing() {
-        let (host, json) = (("host", "127.0.0.1:8400"), ("content-type", "application/json"));
+        let host = ("host", "127.0.0.1:8400");
+        let json = ("content-type", "application/json");
         for site in ["cross-site", "same-site"] {
             assert_eq!(status(Method::GET, "/", &[host, ("sec-fetch-site", site)]), None);
             assert_eq!(status(Method::GET, "/api/state", &[host, ("sec-fetch-site", site)]), Some(403));

@@ -106,7 +106,8 @@ pub(super) async fn ask_once(address: &str, ledger: &Mutex<Ledger>, asked: &Aske
 /// Sends a request, and compares the result with the writes acknowledged earlier.
 pub(super) async fn ask(client: &mut Client<RealClusterWorld>, ledger: &Mutex<Ledger>, asked: &Asked) -> Answer {
     let ledger = || ledger.lock().unwrap_or_else(PoisonError::into_inner);
-    let (began, key) = (Instant::now(), asked.key.clone());
+    let began = Instant::now();
+    let key = asked.key.clone();
     if let Some(value) = asked.value.clone() {
         let Completed { result, report } = client.put(key, value.clone(), asked.level, TIMEOUT).await;
         let answer = Answer::new(asked, report.as_ref(), began);

@@ -108,7 +108,8 @@ impl Record {
 
 /// Shortens fault-free periods and returns the total duration. `spans` must be sorted by start time.
 fn shorten(spans: &mut [Span]) -> Duration {
-    let (mut wrong_until, mut taken_out) = (Duration::ZERO, Duration::ZERO);
+    let mut wrong_until = Duration::ZERO;
+    let mut taken_out = Duration::ZERO;
     for span in spans {
         span.until = span.until.max(span.from + FAULT_LEAST);
         taken_out += span.from.saturating_sub(wrong_until).saturating_sub(CALM_MOST);

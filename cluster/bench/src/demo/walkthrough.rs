@@ -75,7 +75,8 @@ async fn steps(demo: &Demo) -> Result<(), Failed> {
         value: value.map(|value| Bytes::from_static(value.as_bytes())),
         level,
     };
-    let (n1, n2) = (NodeId(1), NodeId(2));
+    let n1 = NodeId(1);
+    let n2 = NodeId(2);
     let first = request(n1, Some("v1"), Level::All);
     settle(demo, &first).await?;
     let why = "ALL waits for every replica, so each of them has v1 now.";

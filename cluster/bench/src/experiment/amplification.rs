@@ -96,7 +96,8 @@ pub(super) fn run(arguments: &Amplification, json: bool) -> Result<ExitCode, Fai
     let table = Table::new(about, COLUMNS, json);
     let mut sizes = arguments.sizes.clone();
     sizes.extend(arguments.large.then_some(1_000));
-    let (mut worst_handed, mut worst_dirtied) = (0.0_f64, None::<f64>);
+    let mut worst_handed = 0.0_f64;
+    let mut worst_dirtied = None::<f64>;
     for strategy in ["leveled", "tiered", "lazy-leveled"] {
         for &size in &sizes {
             for is_uneven in [false, true] {
@@ -162,7 +163,8 @@ fn measure(arguments: &Amplification, trial: &Trial, directory: &Path, json: boo
     database.settle()?;
     database.sync()?;
     bar.finish_and_clear();
-    let (kernel, statistics) = (Written::now()?.since(kernel), database.statistics());
+    let kernel = Written::now()?.since(kernel);
+    let statistics = database.statistics();
     let (tables_a_read, blocks_a_read) = read(arguments, &database, || draw(&mut keys))?;
     database.close()?;
     Ok(Measured { statistics, kernel, tables_a_read, blocks_a_read })

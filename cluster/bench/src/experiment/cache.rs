@@ -104,7 +104,9 @@ pub(super) fn run(arguments: &Cache, json: bool) -> Result<ExitCode, Failed> {
         let [before, during, after] = phases.map(|phase| phase.hit_rate);
         falls.push((before - after).max(before - during) * 100.0);
     }
-    let (lru, s3fifo, no_fill) = (falls[0], falls[1], falls[2]);
+    let lru = falls[0];
+    let s3fifo = falls[1];
+    let no_fill = falls[2];
     let text = format!(
         "The scan cost readers up to {lru:.1} points of hit rate under LRU, {s3fifo:.1} under S3-FIFO, {no_fill:.1} when \
          it did not fill the cache."
@@ -210,7 +212,9 @@ struct Reader<'a> {
 impl Reader<'_> {
     fn phase(&mut self, name: &'static str, goes_on: impl Fn(u64) -> bool) -> Result<Phase, Failed> {
         let before = self.database.statistics().reads;
-        let (mut latencies, mut reads, begun) = (Latencies::new(), 0, Instant::now());
+        let mut latencies = Latencies::new();
+        let mut reads = 0;
+        let begun = Instant::now();
         while goes_on(reads) {
             let key = data::ordered_key(self.random.below(self.hot));
             let found = latencies.time(|| self.database.get(&key))?;

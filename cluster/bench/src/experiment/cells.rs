@@ -81,8 +81,10 @@ fn note(number: u64) -> Bytes {
 
 /// The cell with this number.
 fn cell(number: u64) -> (Address, Bytes) {
-    let (row, within) = (row(number / IN_ROW), number % IN_ROW);
-    let (column, version) = (within / VERSIONS, within % VERSIONS);
+    let row = row(number / IN_ROW);
+    let within = number % IN_ROW;
+    let column = within / VERSIONS;
+    let version = within % VERSIONS;
     let timestamp = 1_797_944_600_000_000 + version * 60_000_000;
     let (family, qualifier, value) = if column < COLUMNS {
         ("readings", format!("sensor-{column}"), Bytes::from_static(READING))
@@ -153,7 +155,8 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
         costs.push(sum.tell(&table, name, READS));
     }
     for (name, columns) in [("all readings of 100 rows", vec![readings(None)]), ("all of 100 rows", vec![])] {
-        let (from, mut sum) = (rows / 3, Sum::default());
+        let from = rows / 3;
+        let mut sum = Sum::default();
         sum.read(&mut client, Selection::of(&Rows::Between(row(from), row(from + SCANNED)), &columns)).await?;
         costs.push(sum.tell(&table, name, 1));
     }
@@ -236,7 +239,8 @@ async fn change(address: &str, command: Command) -> Result<(), Failed> {
 
 async fn make(address: &str, name: &str, layout: Layout) -> Result<(), Failed> {
     let keyspace = Keyspace { replication: 1, ..Keyspace::default() };
-    let (name, kind) = (name.to_string(), Kind::Wide(layout));
+    let name = name.to_string();
+    let kind = Kind::Wide(layout);
     change(address, Command::CreateKeyspaceOfKind { name, keyspace, kind }).await
 }
 
@@ -250,7 +254,9 @@ async fn write(
 ) -> Result<(), Failed> {
     let bar = progress("write", cells, json);
     let writers = (0..CLIENTS).map(|writer| {
-        let (bar, address, keyspace) = (bar.clone(), address.to_string(), keyspace.to_string());
+        let bar = bar.clone();
+        let address = address.to_string();
+        let keyspace = keyspace.to_string();
         tokio::spawn(async move {
             let mut client = connect(&address).await?.in_keyspace(keyspace).without_session();
             // Each row has one writer, which writes the older cells first.
@@ -273,7 +279,8 @@ async fn write(
 
 /// Stops the node, compacts it into one level and restarts it. Returns a client and the size of the tables.
 async fn begin_again(nodes: &mut Nodes, workplace: &Workplace) -> Result<(Client<RealClusterWorld>, u64), Failed> {
-    let (node, data) = (NodeId(1), workplace.path.join("data-n1"));
+    let node = NodeId(1);
+    let data = workplace.path.join("data-n1");
     nodes.stop(node)?;
     let merged = tokio::task::spawn_blocking(move || {
         let engine = super::open(&data, Options::default())?;

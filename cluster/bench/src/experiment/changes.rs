@@ -64,15 +64,20 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
     let workplace = Workplace::new(&arguments.common)?;
     let mut nodes = Nodes::start(3, &workplace.path)?;
     nodes.found(3, None, 64).await?;
-    let (first, away) = (NodeId(1), NodeId(3));
+    let first = NodeId(1);
+    let away = NodeId(3);
     nodes.kill(away);
     let bar = progress("changes", arguments.changes, json);
     let table = Table::new("Settings are changed, each time by a new client.", COLUMNS, json);
-    let (made, mut rows) = (Arc::new(AtomicU64::new(0)), Vec::new());
+    let made = Arc::new(AtomicU64::new(0));
+    let mut rows = Vec::new();
     for tenth in 1..=10 {
-        let (begun, before, until) = (Instant::now(), made.load(Ordering::Acquire), arguments.changes * tenth / 10);
+        let begun = Instant::now();
+        let before = made.load(Ordering::Acquire);
+        let until = arguments.changes * tenth / 10;
         let clients = (0..arguments.at_once).map(|_| {
-            let (made, address) = (made.clone(), nodes.addresses[&first].clone());
+            let made = made.clone();
+            let address = nodes.addresses[&first].clone();
             tokio::spawn(async move {
                 loop {
                     let number = made.fetch_add(1, Ordering::AcqRel);
@@ -114,7 +119,8 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
     nodes.begin(away, &workplace.path)?;
     wait_for("the restarted node", async || self::applied(&nodes, away).await.filter(|found| *found >= applied))
         .await?;
-    let (one, last) = (rows[0], rows[rows.len() - 1]);
+    let one = rows[0];
+    let last = rows[rows.len() - 1];
     let is_flat = |before: u64, after: u64| after <= before + before / 2 + SLACK_BYTES;
     let mib = |bytes: u64| bytes as f64 / (1 << 20) as f64;
     let text = format!(
@@ -132,7 +138,8 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
 
 /// Makes one change from a new client, retrying until it succeeds.
 async fn change(address: &str, number: u64) {
-    let (name, value) = (format!("s{}", number % NAMES), Some(number.to_string()));
+    let name = format!("s{}", number % NAMES);
+    let value = Some(number.to_string());
     let set = Request::Change(Command::Set { name, value, expected: None });
     while let Err(_) | Ok(Err(_)) = async {
         let mut client = connect(address).await?;

@@ -82,11 +82,13 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
         (0..arguments.writers).map(|writer| tokio::spawn(write(writer, addresses.clone(), shared.clone()))).collect();
     let bar = progress("kill", arguments.kills, json);
     let table = Table::new("Leaders are killed while clients change settings.", COLUMNS, json);
-    let (mut gaps, mut plans) = (Vec::new(), BTreeMap::new());
+    let mut gaps = Vec::new();
+    let mut plans = BTreeMap::new();
     for kill in 1..=arguments.kills {
         let (leader, _) = wait_for("a leader", async || leader(&addresses).await).await?;
         nodes.kill(leader);
-        let (killed_at, before) = (Instant::now(), shared.changes.load(Ordering::Acquire));
+        let killed_at = Instant::now();
+        let before = shared.changes.load(Ordering::Acquire);
         // Changes in flight at the kill may still complete. With two more per writer, at least one started after it.
         let enough = before + 2 * arguments.writers;
         wait_for("the next change", async || (shared.changes.load(Ordering::Acquire) >= enough).then_some(())).await?;
@@ -145,7 +147,9 @@ async fn new_epoch(addresses: &BTreeMap<NodeId, String>, but: NodeId) -> Option<
     let (_, address) = addresses.iter().find(|(node, _)| **node != but)?;
     let mut client = connect(address).await.ok()?;
     let plan = plan(&mut client, false).await?;
-    let (after_epoch, nodes, replication) = (plan.epoch, plan.nodes, plan.replication);
+    let after_epoch = plan.epoch;
+    let nodes = plan.nodes;
+    let replication = plan.replication;
     let place = Request::Change(Command::Place { after_epoch, nodes, replication });
     client.metadata(&place, ANSWER).await.ok().map(|_| after_epoch + 1)
 }
@@ -187,7 +191,8 @@ async fn write(writer: u64, addresses: BTreeMap<NodeId, String>, shared: Arc<Sha
         let Ok(mut client) = connect(address).await else { continue };
         while !shared.is_over.load(Ordering::Acquire) {
             written.sent += 1;
-            let (name, value) = (format!("w{writer}"), Some(written.sent.to_string()));
+            let name = format!("w{writer}");
+            let value = Some(written.sent.to_string());
             let set = Request::Change(Command::Set { name, value, expected: None });
             if client.metadata(&set, ANSWER).await.is_err() {
                 break;

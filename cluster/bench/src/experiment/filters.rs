@@ -100,7 +100,8 @@ pub(super) fn run(arguments: &Filters, json: bool) -> Result<ExitCode, Failed> {
     let cut = 1.0 - ratio(even.cost.disk_reads, none.cost.disk_reads);
     let expected = arguments.queries.div_ceil(2);
     let is_right = measured.iter().all(|one| one.found == expected);
-    let (wasted_even, wasted_monkey) = (even.cost.filters_false_positive, monkey.cost.filters_false_positive);
+    let wasted_even = even.cost.filters_false_positive;
+    let wasted_monkey = monkey.cost.filters_false_positive;
     // False positives are random, so allow three standard deviations.
     let is_no_worse = wasted_monkey as f64 <= wasted_even as f64 + 3.0 * (wasted_even as f64).sqrt();
     let text = format!(

@@ -120,7 +120,8 @@ pub(super) fn run(arguments: &Growth, json: bool) -> Result<ExitCode, Failed> {
         let count = (kind.usual_count() as f64 * arguments.scale) as u64;
         let rows = [count / 10, count].map(|count| in_a_process(arguments, kind, count));
         let [one, ten] = rows;
-        let (one, ten) = (one?, ten?);
+        let one = one?;
+        let ten = ten?;
         [&one, &ten].into_iter().for_each(|row| table.row(&cells(row)));
         for (name, floor, most) in FLOORS {
             let value = |row: &Value| row[name].as_f64().unwrap_or(f64::MAX).max(floor);
@@ -184,7 +185,8 @@ fn options(kind: Kind) -> Options {
 
 fn measure(arguments: &Growth, kind: Kind, count: u64) -> Result<Vec<Cell>, Failed> {
     let workplace = Workplace::new(&arguments.common)?;
-    let (directory, mut random) = (workplace.data("data"), Rng::from_seed(arguments.common.seed).fork(kind.name()));
+    let directory = workplace.data("data");
+    let mut random = Rng::from_seed(arguments.common.seed).fork(kind.name());
     let database = open(&directory, options(kind))?;
     let begun = Instant::now();
     let written = write(&database, kind, count, &mut random)?;

@@ -70,7 +70,8 @@ pub(super) async fn run(arguments: &Hints, json: bool) -> Result<ExitCode, Faile
     let asked = Asked { address: all[0].clone(), timeout: ANSWER };
 
     let table = Table::new("Hinted handoff brings a node up to date after an outage.", COLUMNS, json);
-    let (mut holds, mut told) = (true, Vec::new());
+    let mut holds = true;
+    let mut told = Vec::new();
     for (phase, count) in [("hints have room", arguments.missed), ("they have not", 6 * arguments.missed)] {
         nodes.kill(NodeId(3));
         let before = counted(&all[..2]).await?;
@@ -81,7 +82,8 @@ pub(super) async fn run(arguments: &Hints, json: bool) -> Result<ExitCode, Faile
         let after = after.await.ok_or_else(|| Failed::check(format!("n3 has not caught up after {LONG:?}")))?;
         let took = started.elapsed();
         let left = repair_now(&asked, true).await?;
-        let (given, healed) = (after.given - before.given, after.healed - before.healed);
+        let given = after.given - before.given;
+        let healed = after.healed - before.healed;
         let fits = phase == "hints have room";
         holds &= left.healed_rows == 0 && left.is_equal() && (100 * healed < count) == fits;
         table.row(&[

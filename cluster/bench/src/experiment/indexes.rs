@@ -104,7 +104,8 @@ impl Shared {
 }
 
 fn document(number: u64, documents: u64, group: u64) -> Bytes {
-    let (owner, text) = (number % (documents / OF_OWNER).max(1), "some text that nobody asks for; ".repeat(5));
+    let owner = number % (documents / OF_OWNER).max(1);
+    let text = "some text that nobody asks for; ".repeat(5);
     format!("{{\"owner\": {owner}, \"group\": {group}, \"text\": \"{text}\"}}").into()
 }
 
@@ -161,7 +162,8 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
     for writer in writers {
         writer.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
     }
-    let (mut row_bytes, mut entry_bytes) = (0, 0);
+    let mut row_bytes = 0;
+    let mut entry_bytes = 0;
     for node in &all {
         for state in connect(node).await?.indexes(KEYSPACE, ANSWER).await? {
             if state.name == "by-group" {
@@ -195,7 +197,8 @@ async fn write(writer: u64, writers: u64, seed: u64, shared: Arc<Shared>) -> Res
         if number % writers != writer {
             continue;
         }
-        let (group, started) = (rng.below(groups), Instant::now());
+        let group = rng.below(groups);
+        let started = Instant::now();
         lock(&shared.documents)[number as usize].sent += 1;
         client.put(key(number), document(number, count, group), None, PATIENCE).await.result?;
         {
@@ -236,7 +239,10 @@ async fn ask(
         .await?;
     }
     lock(&shared.took).clear();
-    let (started, mut queries, mut found, mut wrong) = (Instant::now(), Vec::new(), 0, 0);
+    let started = Instant::now();
+    let mut queries = Vec::new();
+    let mut found = 0;
+    let mut wrong = 0;
     loop {
         let is_over = match until {
             Until::Seconds(seconds) => started.elapsed() >= Duration::from_secs(seconds),
@@ -296,7 +302,8 @@ async fn query(
         |number: u64, known: &Known| if path == "owner" { number % values == value } else { known.group == value };
     let before = lock(&shared.documents).clone();
     let wanted = Wanted { on: path.to_string(), equals: Some(value.to_string()), ..Wanted::default() };
-    let (mut next, mut found) = (Some(Bytes::new()), vec![false; count as usize]);
+    let mut next = Some(Bytes::new());
+    let mut found = vec![false; count as usize];
     while let Some(after) = next {
         let page = client.query(&wanted, after, 1_000, None, PATIENCE).await.result?;
         for (key, _) in page.documents {

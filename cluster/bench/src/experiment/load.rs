@@ -43,7 +43,9 @@ pub(super) async fn put_each(
     let bar = progress("fill", keys.len() as u64, json);
     let keys = Arc::new(keys);
     let fillers = (0..CLIENTS as usize).map(|filler| {
-        let (bar, value_of, keys) = (bar.clone(), value_of.clone(), keys.clone());
+        let bar = bar.clone();
+        let value_of = value_of.clone();
+        let keys = keys.clone();
         let node = nodes[filler % nodes.len()].clone();
         tokio::spawn(async move {
             let mut client = connect(&node).await?.in_keyspace(keyspace);

@@ -155,10 +155,14 @@ fn load(arguments: &Memory, database: &Database, keys: u64, table: &Table<'_>) -
 /// Runs the read phase. Returns reads per second and the cost of the sampled reads.
 fn read(arguments: &Memory, database: &Database, keys: u64, table: &Table<'_>) -> Result<(f64, Touched), Failed> {
     let mut random = Rng::from_seed(arguments.common.seed).fork("reads");
-    let (begun, interval) = (Instant::now(), Duration::from_secs(arguments.seconds) / LOOKS as u32);
-    let (mut all, mut reads) = (Touched::default(), 0);
+    let begun = Instant::now();
+    let interval = Duration::from_secs(arguments.seconds) / LOOKS as u32;
+    let mut all = Touched::default();
+    let mut reads = 0;
     for look in 1..=LOOKS as u32 {
-        let (mut touched, mut count, from) = (Touched::default(), 0, Instant::now());
+        let mut touched = Touched::default();
+        let mut count = 0;
+        let from = Instant::now();
         while count == 0 || begun.elapsed() < interval * look {
             let key = data::scattered_key(random.below(keys));
             let before = (count % SAMPLE == 0).then(|| database.statistics().reads);

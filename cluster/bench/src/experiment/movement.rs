@@ -237,7 +237,8 @@ async fn count_missing(arguments: &Movement, shared: &Arc<Shared>, json: bool) -
     let bar = progress("read", arguments.keys, json);
     let keys = arguments.keys;
     let readers = (0..CLIENTS).map(|reader| {
-        let (shared, bar) = (shared.clone(), bar.clone());
+        let shared = shared.clone();
+        let bar = bar.clone();
         tokio::spawn(async move {
             let mut client = connect(&shared.address(reader as usize)).await?;
             let mut missing = 0;
@@ -260,7 +261,9 @@ async fn count_missing(arguments: &Movement, shared: &Arc<Shared>, json: bool) -
 /// Writes and reads back this client's keys through any node that responds. Returns how many are missing at the end.
 async fn write(client: u64, value_bytes: u64, seed: u64, shared: Arc<Shared>) -> u64 {
     let mut rng = Rng::from_seed(seed).fork(&format!("client {client}"));
-    let (mut acknowledged, mut sent, mut turn) = (BTreeMap::new(), 0_u64, client as usize);
+    let mut acknowledged = BTreeMap::new();
+    let mut sent = 0_u64;
+    let mut turn = client as usize;
     let padding = "v".repeat(value_bytes as usize);
     let own = |number: u64| Bytes::from(format!("own{client:04}/{number:03}"));
     while !shared.is_over.load(Ordering::Acquire) {
@@ -269,7 +272,8 @@ async fn write(client: u64, value_bytes: u64, seed: u64, shared: Arc<Shared>) ->
         while !shared.is_over.load(Ordering::Acquire) {
             let started = Instant::now();
             let number = rng.below(100);
-            let (is_read, mut missing) = (rng.chance(1, 2), 0);
+            let is_read = rng.chance(1, 2);
+            let mut missing = 0;
             let succeeded = if is_read {
                 let read = connection.get(own(number), Level::Quorum, ANSWER).await.result;
                 let found = read.as_ref().ok().and_then(|read| read.value.as_deref()).and_then(counter);

@@ -51,7 +51,8 @@ impl Nodes {
         let failed = |error: std::io::Error| Failed::environment(format!("{}: {error}", folder.display()));
         let mut nodes = Self { addresses: BTreeMap::new(), processes: BTreeMap::new(), options };
         for (number, address) in (1..).zip(processes::free_addresses(count.into()).map_err(failed)?) {
-            let (node, address) = (NodeId(number), address.to_string());
+            let node = NodeId(number);
+            let address = address.to_string();
             let text = format!("node: {node}\ndata: data-{node}\nlisten: {address}\n");
             std::fs::write(folder.join(format!("{node}.yaml")), text).map_err(failed)?;
             nodes.addresses.insert(node, address);

@@ -71,7 +71,8 @@ struct Measured {
 }
 
 pub(super) async fn run(arguments: &Rebuild, json: bool) -> Result<ExitCode, Failed> {
-    let (workplace, few) = (Workplace::new(&arguments.common)?, arguments.keyspaces * KEYS_PER_KEYSPACE);
+    let workplace = Workplace::new(&arguments.common)?;
+    let few = arguments.keyspaces * KEYS_PER_KEYSPACE;
     let table = Table::new("A node that has lost its disk is rebuilt from two others.", COLUMNS, json);
     let mut rows = Vec::new();
     for (keyspaces, keys) in [(1, few), (arguments.keyspaces, few), (1, arguments.keys), (1, 10 * arguments.keys)] {
@@ -86,7 +87,8 @@ pub(super) async fn run(arguments: &Rebuild, json: bool) -> Result<ExitCode, Fai
         ]);
         rows.push(row);
     }
-    let (spread, larger) = (rows[1].seconds / rows[0].seconds, rows[3].seconds / rows[2].seconds);
+    let spread = rows[1].seconds / rows[0].seconds;
+    let larger = rows[3].seconds / rows[2].seconds;
     let memory = rows[3].resident as f64 / rows[2].resident as f64;
     let holds = spread <= 2.0 && larger <= 12.0 && memory <= 1.5 && rows.iter().all(|row| row.missing == 0);
     let text = format!(
@@ -116,7 +118,8 @@ async fn measure(folder: &Path, keyspaces: u64, keys: u64, json: bool) -> Result
     nodes.configure(REBUILT, folder, "memory_bytes: 4MiB\nmemtable_bytes: 1MiB\n")?;
     nodes.begin(REBUILT, folder)?;
 
-    let (started, mut client) = (Instant::now(), connect(&asked.address).await?);
+    let started = Instant::now();
+    let mut client = connect(&asked.address).await?;
     let mut until_disk_is = async |is_wanted: fn(u64, bool) -> bool| {
         let reached = wait_for(LONG, async || {
             let placement = client.topology(ANSWER, true).await.ok()?.placement()?;
@@ -136,7 +139,8 @@ async fn measure(folder: &Path, keyspaces: u64, keys: u64, json: bool) -> Result
 /// The rows in the directory of a stopped node, without its own records.
 async fn count_rows(data: &Path) -> Result<u64, Failed> {
     let (db, _) = Db::open_read_only(RealWorld::new(), data, Options::default()).await?;
-    let (snapshot, mut count) = (db.snapshot(), 0);
+    let snapshot = db.snapshot();
+    let mut count = 0;
     let mut rows = db.iterate(
         (Bound::Included(Bytes::from_static(&[0, 0, 0, 1])), Bound::Unbounded),
         Direction::Forward,
@@ -149,9 +153,11 @@ async fn count_rows(data: &Path) -> Result<u64, Failed> {
 }
 
 async fn fill_keyspaces(count: u64, asked: &Asked) -> Result<(), Failed> {
-    let (mut client, value) = (connect(&asked.address).await?, Bytes::from(vec![b'v'; VALUE_BYTES as usize]));
+    let mut client = connect(&asked.address).await?;
+    let value = Bytes::from(vec![b'v'; VALUE_BYTES as usize]);
     for number in 0..count {
-        let (name, keyspace) = (format!("keyspace-{number}"), Keyspace { replication: 3, ..Keyspace::default() });
+        let name = format!("keyspace-{number}");
+        let keyspace = Keyspace { replication: 3, ..Keyspace::default() };
         commit(Command::CreateKeyspace { name: name.clone(), keyspace }, asked).await?;
         client = client.in_keyspace(&name);
         for key in (number * KEYS_PER_KEYSPACE..).take(KEYS_PER_KEYSPACE as usize).map(key) {

@@ -89,7 +89,8 @@ pub(super) fn run(arguments: &Snapshots, json: bool) -> Result<ExitCode, Failed>
     bar.finish_and_clear();
     let about = "Writers overwrite every key; a reader hashes what its snapshot shows.";
     let table = Table::new(about, COLUMNS, json);
-    let (shared, began_at) = (Shared::default(), Instant::now());
+    let shared = Shared::default();
+    let began_at = Instant::now();
     let snapshot = database.snapshot();
     let first = hash(&database, &snapshot)?;
     shared.hashes.store(1, Ordering::Relaxed);
@@ -109,7 +110,8 @@ pub(super) fn run(arguments: &Snapshots, json: bool) -> Result<ExitCode, Failed>
     let is_kept = hash(&database, &database.snapshot())? == newest;
     database.close()?;
     let changed = shared.changed.load(Ordering::Relaxed);
-    let (held, ended) = (versions(&held), versions(&released));
+    let held = versions(&held);
+    let ended = versions(&released);
     let has_grown = began < held && held <= 2 * arguments.keys;
     let holds = changed == 0 && has_grown && ended == arguments.keys && is_kept && newest != first;
     let text = format!(
@@ -159,7 +161,8 @@ fn watch(
             }
             Ok(())
         });
-        let (begun, mut most) = (Instant::now(), 0);
+        let begun = Instant::now();
+        let mut most = 0;
         let interval = Duration::from_secs(arguments.seconds) / 12;
         for look in 1..=12 {
             thread::sleep((interval * look).saturating_sub(begun.elapsed()));

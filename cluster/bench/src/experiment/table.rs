@@ -47,7 +47,8 @@ impl Cell {
     /// Minimum, mean and maximum; empty without samples.
     pub(super) fn spread(spread: &Spread) -> Self {
         let Some(least) = spread.least else { return Self { text: "-".to_string(), value: Value::Null } };
-        let (mean, most) = (spread.mean(), spread.most);
+        let mean = spread.mean();
+        let most = spread.most;
         Self { text: format!("{least} {mean:.2} {most:3}"), value: json!({ "min": least, "mean": mean, "max": most }) }
     }
 

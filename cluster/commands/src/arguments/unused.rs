@@ -21,7 +21,8 @@ pub(crate) fn warnings(command: &Command, matches: &ArgMatches) -> Vec<String> {
     let given: Vec<&Arg> = command.get_arguments().filter(is_given).collect();
     let has = |id: &str| given.iter().any(|option| option.get_id() == id);
     let warning = |option: &&Arg| {
-        let (id, name) = (option.get_id().as_str(), option.get_long()?);
+        let id = option.get_id().as_str();
+        let name = option.get_long()?;
         if !has("data") && option.get_help_heading().is_some_and(|it| it.ends_with("with --data")) {
             return Some(format!("--{name} has no effect without --data"));
         }

@@ -101,7 +101,8 @@ async fn get_keys(get: &GetBatch, json: bool) -> Result<ExitCode, Failed> {
 async fn put_items(put: &PutBatch, json: bool) -> Result<ExitCode, Failed> {
     let KeyspaceArguments { keyspace, consistency, asked } = &put.target;
     let mut items = pairs(&put.pairs, put.key_base64)?;
-    let (mut client, mut model) = (connect(&asked.address).await?.in_keyspace(keyspace), Model::Values);
+    let mut client = connect(&asked.address).await?.in_keyspace(keyspace);
+    let mut model = Model::Values;
     if let Some(file) = &put.file {
         model = put.target.look_up().await?.model;
         items = read_items(file, &put.input, model, client.timestamp())?;
@@ -136,7 +137,8 @@ fn pairs(words: &[String], is_key_base64: bool) -> Result<Vec<BatchPut>, Failed>
 /// Nothing is sent if a row cannot be read.
 fn read_items(file: &Path, input: &InputArguments, model: Model, now_micros: u64) -> Result<Vec<BatchPut>, Failed> {
     let mut reader = Reader::new((open_input(file)?.0, file), input, model, now_micros)?;
-    let (mut items, mut bytes) = (Vec::new(), 0);
+    let mut items = Vec::new();
+    let mut bytes = 0;
     while let Some(row) = reader.next_row()? {
         let puts = row.puts.map_err(|bad| Failed::new(bad.code, format!("line {}: {}", row.line, bad.message)))?;
         bytes += puts.iter().map(BatchPut::bytes).sum::<usize>();

@@ -101,7 +101,8 @@ pub(crate) async fn export(export: &Export, json: bool) -> Result<ExitCode, Fail
         }
         file.complete(&export.file)?;
     }
-    let (State { rows, bytes, .. }, seconds) = (state, progress.seconds());
+    let State { rows, bytes, .. } = state;
+    let seconds = progress.seconds();
     drop(progress);
     let summary = match json {
         true => json!({ "exported": rows, "bytes": bytes, "seconds": seconds }).to_string(),
@@ -144,7 +145,8 @@ async fn copy(
     mut write: impl FnMut(&[u8], Option<&State>) -> Result<bool, Failed>,
 ) -> Result<bool, Failed> {
     loop {
-        let (page, mut bytes) = (pages.read(&state.next).await?, Vec::new());
+        let page = pages.read(&state.next).await?;
+        let mut bytes = Vec::new();
         if state.next.is_empty() {
             bytes.extend(if state.format.1 { "\u{feff}" } else { "" }.bytes().chain(encoder.start().bytes()));
         }

@@ -43,7 +43,8 @@ impl Pages {
 
     async fn attempt(&mut self, from: Bytes) -> Result<Page, Failure> {
         let Connection { client, nodes, .. } = &mut self.connection;
-        let (level, timeout) = (nodes.target.consistency, nodes.target.asked.timeout);
+        let level = nodes.target.consistency;
+        let timeout = nodes.target.asked.timeout;
         match self.model {
             Model::Values | Model::Documents => {
                 let page = client.read_range(from, Bytes::new(), MAX_SCAN_ROWS, level, timeout).await.result?;

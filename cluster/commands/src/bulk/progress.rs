@@ -69,7 +69,8 @@ pub(super) fn notice(text: &str, json: bool) {
 /// Runs `work` until it ends, or until SIGINT or SIGTERM arrives.
 pub(super) async fn interruptible<T>(work: impl Future<Output = Result<T, Failed>>) -> Result<T, Failed> {
     let listen = |kind| signal(kind).map_err(|error| Failed::environment(format!("cannot handle signals: {error}")));
-    let (mut interrupt, mut terminate) = (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
+    let mut interrupt = listen(SignalKind::interrupt())?;
+    let mut terminate = listen(SignalKind::terminate())?;
     tokio::select! {
         biased;
         _ = interrupt.recv() => Err(Failed::environment("interrupted by SIGINT")),

@@ -109,7 +109,9 @@ fn show_json(ClusterBackup { manifest, nodes, .. }: &ClusterBackup) {
 fn show(ClusterBackup { manifest, nodes, .. }: &ClusterBackup) {
     for (node, BackupState { folder, bytes_total, bytes_copied, failure, .. }) in nodes {
         if manifest.is_committed {
-            let (number, all, new) = (manifest.number, format_bytes(*bytes_total), format_bytes(*bytes_copied));
+            let number = manifest.number;
+            let all = format_bytes(*bytes_total);
+            let new = format_bytes(*bytes_copied);
             print(&format!("{node}: backup {number}, {all} ({new} new), in {folder}"));
         } else if !failure.is_empty() {
             print(&format!("{node}: NO BACKUP: {failure}"));
@@ -138,7 +140,8 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
     }
     require_one_backup(&nodes, number).await?;
     for Restored { config, backups, .. } in &nodes {
-        let (node, data) = (config.node, &config.data);
+        let node = config.node;
+        let data = &config.data;
         let backup = restore_directory(backups, Some(number), data, restore.allow_incomplete).await?.backup;
         print(&if json {
             json!({ "node": node, "directory": data, "backup": backup }).to_string()
@@ -158,7 +161,8 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
 async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed> {
     let ServeConfig { node: config, backups: configured, .. } = load_serve_config(file)?;
     if std::fs::read_dir(&config.data).is_ok_and(|mut entries| entries.next().is_some()) {
-        let (node, data) = (config.node, config.data.display());
+        let node = config.node;
+        let data = config.data.display();
         return Err(Failed::new(
             ErrorCode::InvalidState,
             format!("{data} is not empty: stop {node} and move the directory away; nothing was restored"),
@@ -169,7 +173,8 @@ async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed
     let listed = stormglass_node::backup::list(&RealWorld::new(), &backups, false).await.map_err(checked)?;
     let mut numbers = BTreeSet::new();
     for listed in listed.iter().rev() {
-        let (node, number) = (config.node, listed.number);
+        let node = config.node;
+        let number = listed.number;
         let is_wanted = restore.backup.map_or(numbers.is_empty(), |wanted| wanted == number);
         match (&listed.backup, defect_of(&backups, listed).await) {
             (Ok(_), _) => _ = numbers.insert(number),

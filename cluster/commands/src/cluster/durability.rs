@@ -113,7 +113,8 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
     }
     let mut admin = admin(asked).await?;
     let entry = admin.commit(command::Command::SetReplication { keyspace: name.to_string(), replication }).await?;
-    let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
+    let mut client = connect(&asked.address).await?;
+    let mut ticker = Ticker::new();
     loop {
         match admin.has_replication(name, replication, entry).await {
             Ok(true) => return Ok(entry),
@@ -135,7 +136,8 @@ pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Fail
             Feature::Handover.since()
         ));
     }
-    let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
+    let mut client = connect(&asked.address).await?;
+    let mut ticker = Ticker::new();
     while let Some(placement) = client.topology(asked.timeout, false).await?.placement()
         && placement.is_filling(node, placement.disk(node).number)
     {
@@ -150,7 +152,8 @@ pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Fail
 
 /// Removes a drained node: after its hand-over if it is running, at once if it is down. Returns the Raft log index.
 pub(crate) async fn remove(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
-    let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
+    let mut client = connect(&asked.address).await?;
+    let mut ticker = Ticker::new();
     loop {
         let placement = client.topology(asked.timeout, false).await?.placement();
         let drained = placement.filter(|placement| !placement.members().contains(&node));

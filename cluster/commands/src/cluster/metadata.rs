@@ -94,7 +94,8 @@ pub(crate) async fn metadata(command: &Metadata, json: bool) -> Result<ExitCode,
             history(&mut client, *after, false, asked, json).await.map(|_| ExitCode::SUCCESS)
         }
         Metadata::Watch(History { after, asked }) => {
-            let (mut client, mut after) = (connect(&asked.address).await?, *after);
+            let mut client = connect(&asked.address).await?;
+            let mut after = *after;
             while !is_unread() {
                 after = history(&mut client, after, true, asked, json).await?;
                 tokio::time::sleep(LOOK).await;
@@ -107,7 +108,8 @@ pub(crate) async fn metadata(command: &Metadata, json: bool) -> Result<ExitCode,
 /// Prints metadata documents page by page and returns their count.
 pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Failed> {
     let mut client = connect(&get.asked.address).await?;
-    let (mut after, mut printed) = (String::new(), 0);
+    let mut after = String::new();
+    let mut printed = 0;
     loop {
         let read = Request::Read { prefix: get.prefix.clone(), after, stale: get.stale };
         let Answer::Documents { applied, documents } =

@@ -65,7 +65,8 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             let mut client = connect(&asked.address).await?;
             client.metadata(&Request::Recover, asked.timeout).await?;
             let own = status_of(&mut client, asked.timeout).await?;
-            let (cluster, node) = (format!("{:016x}", own.cluster), own.node);
+            let cluster = format!("{:016x}", own.cluster);
+            let node = own.node;
             let text =
                 format!("recovered the metadata on {node} as cluster {cluster}; see `stormglass cluster status`");
             print(&if json { json!({ "cluster": cluster, "node": node }).to_string() } else { text });
@@ -200,7 +201,8 @@ async fn add(add: &Add, json: bool) -> Result<ExitCode, Failed> {
 
 /// The metadata command that adds a node.
 pub fn added(node: NodeId, address: &str, zone: &str) -> Command {
-    let (address, zone) = (address.to_string(), zone.to_string());
+    let address = address.to_string();
+    let zone = zone.to_string();
     if zone.is_empty() { Command::AddNode { node, address } } else { Command::AddNodeInZone { node, address, zone } }
 }
 

@@ -130,7 +130,10 @@ struct Holdings {
 }
 
 async fn holdings(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Result<Holdings, Failed> {
-    let (mut bytes, mut rows, mut held, mut slowest) = (0.0, 0.0, 0.0, 0.0);
+    let mut bytes = 0.0;
+    let mut rows = 0.0;
+    let mut held = 0.0;
+    let mut slowest = 0.0;
     for member in members(client, asked.timeout).await?.values() {
         let Ok(mut client) = connect(&member.address).await else { continue };
         let facts: BTreeMap<String, String> =
@@ -158,7 +161,8 @@ async fn show(
     // Nodes stream in parallel, so the one that receives the most determines the duration.
     let most = planned.nodes.values().map(|node| node.arrive).max().unwrap_or(0) as f64 * bytes;
     let seconds = (bytes_per_second > 0.0).then(|| (most / bytes_per_second).ceil() as u64);
-    let (bytes, rows) = ((bytes * copied as f64) as u64, (rows * copied as f64) as u64);
+    let bytes = (bytes * copied as f64) as u64;
+    let rows = (rows * copied as f64) as u64;
     if json {
         let node = |(node, planned): (&NodeId, &stormglass_node::metadata::PlannedNode)| {
             let facts = json!({ "held": planned.held, "arrive": planned.arrive, "leave": planned.leave });
@@ -204,10 +208,12 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
         ProgressStyle::with_template("{bar:24} {pos}/{len} replicas, {eta} left  {wide_msg}")
             .expect("the template is valid"),
     );
-    let (mut most, mut told) = (0, usize::MAX);
+    let mut most = 0;
+    let mut told = usize::MAX;
     loop {
         let metadata = client.topology(asked.timeout, false).await?;
-        let (balance, planned) = (metadata.balance(), metadata.planned(Balance { evenly: true, is_paused: false }));
+        let balance = metadata.balance();
+        let planned = metadata.planned(Balance { evenly: true, is_paused: false });
         let left: usize = planned.nodes.values().map(|node| node.arrive).sum();
         most = most.max(left);
         if balance.is_paused || !balance.evenly {

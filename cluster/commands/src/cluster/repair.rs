@@ -205,7 +205,8 @@ fn show(seen: &RepairResults, lists_all: bool, json: bool) -> ExitCode {
         for ((keyspace, partition), (node, pass)) in passes {
             let equal =
                 if pass.equal_micros == 0 { "never".to_string() } else { format!("{} ago", ago(pass.equal_micros)) };
-            let (name, by) = (named(keyspace, *partition), node.to_string());
+            let name = named(keyspace, *partition);
+            let by = node.to_string();
             let RepairPass { rows, healed_rows, sent_bytes, obstacle, .. } = pass;
             print(&format!(
                 "{name:<20}{by:<7}{equal:>12}{rows:>10}{healed_rows:>9}{:>11}  {obstacle}",

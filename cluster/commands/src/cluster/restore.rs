@@ -109,12 +109,14 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
         clients.push(connect(address).await?);
     }
     let listen = |kind| signal(kind).map_err(|error| Failed::environment(format!("cannot handle signals: {error}")));
-    let (mut interrupt, mut terminate) = (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
+    let mut interrupt = listen(SignalKind::interrupt())?;
+    let mut terminate = listen(SignalKind::terminate())?;
     let parent = online.scratch.clone().unwrap_or_else(std::env::temp_dir);
     let scratch = Scratch::claim(&parent, source.id()).map_err(|error| {
         Failed::environment(format!("cannot use {}: {error}; choose another `--scratch`", parent.display()))
     })?;
-    let (options, report) = (online.options(), reporter(source.number(), json));
+    let options = online.options();
+    let report = reporter(source.number(), json);
     let asked = Asked { address: address.clone(), timeout: options.timeout };
     let release = async |name: &str| {
         let released = async { Ok::<_, Failed>(admin(&asked).await?.release_name(name).await?) }.await;

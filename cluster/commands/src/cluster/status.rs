@@ -99,7 +99,9 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
             None if corruption.contains_key(node) => format!("has {}", corruption[node]),
             None => state((*node, seen.cluster), member, own, seen.strangers.get(node)),
         };
-        let (log, applied, behind) = (text(held), text(own.map(|own| own.applied)), text(behind));
+        let log = text(held);
+        let applied = text(own.map(|own| own.applied));
+        let behind = text(behind);
         print(&format!(
             "{:<6}{:<22}{}{part:<9}{log:>9}{applied:>9}{behind:>8}  {state}",
             node.to_string(),

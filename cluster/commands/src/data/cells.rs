@@ -192,8 +192,10 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
             let row = typed_key(&put.row, put.target.key_base64)?;
             let (mut client, keyspace) =
                 connect_checked(&put.target, |keyspace| keyspace.check_columns([&put.column]).map(drop)).await?;
-            let (Column { family, qualifier }, now) = (put.column, client.timestamp());
-            let (qualifier, timestamp) = (qualifier.unwrap_or_default(), put.at.unwrap_or(now));
+            let Column { family, qualifier } = put.column;
+            let now = client.timestamp();
+            let qualifier = qualifier.unwrap_or_default();
+            let timestamp = put.at.unwrap_or(now);
             let address = Address { row, family, qualifier, timestamp };
             let level = put.target.consistency;
             let completed = client.put_cell(&address, Bytes::from(put.value), level, put.target.timeout).await;
@@ -231,10 +233,13 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
 
 /// Prints the selected cells and returns their count.
 async fn read(rows: &Rows, filter: CellFilter, wanted: &Wanted, target: &Target, json: bool) -> Result<u64, Failed> {
-    let (selection, is_scan) = (filter.selection(rows).map_err(Failed::usage)?, matches!(rows, Rows::Between(..)));
+    let selection = filter.selection(rows).map_err(Failed::usage)?;
+    let is_scan = matches!(rows, Rows::Between(..));
     let (mut client, _) = connect_checked(target, |keyspace| keyspace.check_columns(&filter.columns).map(drop)).await?;
-    let (mut left, mut count) = (if wanted.all { usize::MAX } else { wanted.limit }, 0);
-    let (mut next, mut costs) = (filter.after, BTreeMap::new());
+    let mut left = if wanted.all { usize::MAX } else { wanted.limit };
+    let mut count = 0;
+    let mut next = filter.after;
+    let mut costs = BTreeMap::new();
     loop {
         let limit = left.clamp(1, MAX_SCAN_ROWS) as u32;
         let page = Selection { limit, ..selection.clone() };

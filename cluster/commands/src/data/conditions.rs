@@ -59,10 +59,12 @@ impl OfPut {
 }
 
 pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
-    let (key, value) = (typed_key(&put.key, put.target.key_base64)?, value_to_put(put)?);
+    let key = typed_key(&put.key, put.target.key_base64)?;
+    let value = value_to_put(put)?;
     // Checked before connecting, so that the error needs no running node.
     stormglass_node::limits::check_value(&value)?;
-    let (mut client, target) = (connect_to(&put.target).await?, &put.target);
+    let mut client = connect_to(&put.target).await?;
+    let target = &put.target;
     client.set_schema_version(put.schema_version);
     client.set_expiry(put.ttl);
     let condition = put.condition.condition();

@@ -52,7 +52,8 @@ pub(crate) async fn increment(arguments: &Increment, json: bool) -> Result<ExitC
     if target.data.is_some() {
         return Err(Failed::new(ErrorCode::UnsupportedOperation, "increment needs a running node, not --data"));
     }
-    let (key, path) = (typed_key(key, target.key_base64)?, path.as_deref().unwrap_or_default());
+    let key = typed_key(key, target.key_base64)?;
+    let path = path.as_deref().unwrap_or_default();
     let mut client = connect_to(target).await?;
     client.set_schema_version(*schema_version);
     client.set_expiry(*ttl);

@@ -61,7 +61,8 @@ pub(crate) fn print_read(mut fields: Map<String, Value>, value: Option<&[u8]>) -
 }
 
 pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
-    let (key, value) = (typed_key(&put.key, put.target.key_base64)?, value_to_put(put)?);
+    let key = typed_key(&put.key, put.target.key_base64)?;
+    let value = value_to_put(put)?;
     // Checked before connecting, so that the error needs no running node.
     stormglass_node::limits::check_value(&value)?;
     let mut client = connect_to(&put.target).await?;

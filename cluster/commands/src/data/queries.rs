@@ -81,8 +81,11 @@ pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCod
     let is_watched = wanted.count && !json && std::io::stderr().is_terminal();
     let progress = if is_watched { ProgressBar::new_spinner() } else { ProgressBar::hidden() };
     let mut client = connect_to(target).await?;
-    let (mut next, mut left) = (Some(wanted.after.clone().unwrap_or_default()), wanted.limit);
-    let (mut cost, mut pages, mut shown) = (QueryCost::default(), 0, 0);
+    let mut next = Some(wanted.after.clone().unwrap_or_default());
+    let mut left = wanted.limit;
+    let mut cost = QueryCost::default();
+    let mut pages = 0;
+    let mut shown = 0;
     while let Some(after) = next.take().filter(|_| !is_unread()) {
         let limit = if wanted.all || wanted.count { MAX_SCAN_ROWS } else { left.min(MAX_SCAN_ROWS) };
         if limit == 0 {
@@ -97,7 +100,8 @@ pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCod
             print(&if json { document_json(key, document, *expires) } else { row_text(key, document) });
         }
         (left, shown, pages, next) = (left.saturating_sub(documents.len()), shown + documents.len(), pages + 1, behind);
-        let (sent, read_again) = (cost.sent + of_page.sent, cost.read_again + of_page.read_again);
+        let sent = cost.sent + of_page.sent;
+        let read_again = cost.read_again + of_page.read_again;
         cost = QueryCost { sent, read_again, ..of_page };
         progress.set_message(format!("{shown} so far"));
     }

@@ -111,7 +111,9 @@ fn most(scan: &Scan) -> usize {
 /// The scan's inclusive start and exclusive end. An empty end is unbounded.
 fn range_of(scan: &Scan) -> Result<(Bytes, Bytes), Failed> {
     let typed = |text: &str| typed_key(text, scan.target.key_base64);
-    let (from, until, prefix) = (typed(&scan.from)?, typed(&scan.until)?, typed(&scan.prefix)?);
+    let from = typed(&scan.from)?;
+    let until = typed(&scan.until)?;
+    let prefix = typed(&scan.prefix)?;
     Ok(narrowed(from, until, &prefix))
 }
 

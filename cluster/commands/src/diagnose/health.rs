@@ -48,7 +48,8 @@ pub(crate) async fn status(asked: &Health, json: bool) -> Result<ExitCode, Faile
 
 pub(crate) async fn health(asked: &Health, json: bool) -> Result<ExitCode, Failed> {
     let answer = ask(asked).await?;
-    let (node, obstacle) = (answer.fact("node").unwrap_or("the node"), answer.obstacle());
+    let node = answer.fact("node").unwrap_or("the node");
+    let obstacle = answer.obstacle();
     if json {
         print(&json!({ "node": node, "can_write": obstacle.is_none(), "reason": obstacle }).to_string());
     } else if obstacle.is_none() {

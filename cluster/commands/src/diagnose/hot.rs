@@ -111,7 +111,8 @@ fn highest<K: Clone + Ord>(rates: &BTreeMap<K, Rate>) -> Vec<(K, Rate)> {
 pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
     let asked = &hot.asked;
     let mut client = connect_with(Grant::Monitor, asked).await?;
-    let (mut seen, mut away) = (HotCounts::default(), Vec::new());
+    let mut seen = HotCounts::default();
+    let mut away = Vec::new();
     for (node, member) in members(&mut client, asked.timeout).await? {
         let state = match connect(&member.address).await {
             Ok(mut client) => client.hot(asked.timeout).await.ok(),
@@ -133,7 +134,8 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
     let share = |rate: Rate| rate.all() / seen.all.max(f64::MIN_POSITIVE);
     let mut keys = highest(&seen.keys);
     keys.retain(|(_, rate)| share(*rate) >= SHARE_LEAST);
-    let (partitions, even) = (highest(&seen.partitions), 1.0 / f64::from(placement.partitions()));
+    let partitions = highest(&seen.partitions);
+    let even = 1.0 / f64::from(placement.partitions());
     let mut strips = strips(&seen, placement.partitions() as usize);
     strips.retain(|_, rates| rates.iter().sum::<f64>() / seen.all >= SHARE_HOT);
     if let Some(file) = &hot.svg {
@@ -203,8 +205,10 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
     print(&format!("{:.0} requests per second\n", seen.all));
     print(&format!("{:<32}{:>12}{:>8}{:>8}  {:<11}replicas", "key", "requests/s", "share", "reads", "partition"));
     let line = |name: &str, partition: u32, rate: Rate| {
-        let (reads, nodes) = (rate.reads / rate.all().max(f64::MIN_POSITIVE) * 100.0, replicas(partition).join(" "));
-        let (all, share) = (rate.all(), share(rate) * 100.0);
+        let reads = rate.reads / rate.all().max(f64::MIN_POSITIVE) * 100.0;
+        let nodes = replicas(partition).join(" ");
+        let all = rate.all();
+        let share = share(rate) * 100.0;
         print(&format!("{name:<32}{all:>12.0}{share:>7.1}%{reads:>7.0}%  {partition:<11}{nodes}"));
     };
     for ((keyspace, key, partition), rate) in &keys {
@@ -256,8 +260,10 @@ fn picture(strips: &BTreeMap<String, Vec<f64>>) -> String {
     const TEXT: f64 = 24.0;
     let mut bars = String::new();
     for (place, (keyspace, rates)) in strips.iter().enumerate() {
-        let (top, width) = (place as f64 * (HEIGHT + 2.0 * TEXT) + TEXT, WIDTH / rates.len() as f64);
-        let (all, most) = (rates.iter().sum::<f64>(), rates.iter().copied().fold(f64::MIN_POSITIVE, f64::max));
+        let top = place as f64 * (HEIGHT + 2.0 * TEXT) + TEXT;
+        let width = WIDTH / rates.len() as f64;
+        let all = rates.iter().sum::<f64>();
+        let most = rates.iter().copied().fold(f64::MIN_POSITIVE, f64::max);
         let name = if keyspace.is_empty() { "default keyspace" } else { keyspace };
         let name = name.replace('&', "&amp;").replace('<', "&lt;");
         let share = most / all.max(f64::MIN_POSITIVE) * 100.0;

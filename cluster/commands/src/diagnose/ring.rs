@@ -105,7 +105,8 @@ pub(crate) async fn explain(explain: &Explain, json: bool) -> Result<ExitCode, F
         print(&Value::Object(facts).to_string());
         return Ok(ExitCode::SUCCESS);
     }
-    let (partition, partitions) = (place.partition, placement.partitions());
+    let partition = place.partition;
+    let partitions = placement.partitions();
     print(&format!("key        {}", readable(&key)));
     print(&format!("token      {}  (XXH3 of the key)", place.token));
     print(&format!("partition  {partition} of {partitions}  ({} to {})", place.bounds.0, place.bounds.1));

@@ -42,7 +42,8 @@ pub(crate) struct Top {
 
 pub(crate) async fn top(wanted: &Top, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect_with(Grant::Monitor, &wanted.asked).await?;
-    let (connections, once) = (Connections::default(), wanted.once || json || !std::io::stdout().is_terminal());
+    let connections = Connections::default();
+    let once = wanted.once || json || !std::io::stdout().is_terminal();
     loop {
         let seen = look(&mut client, &Default::default(), &connections).await;
         if json {

@@ -100,7 +100,8 @@ fn text(answer: &Value) -> Vec<String> {
         };
         let engine = match replica["blocks"].as_u64() {
             Some(blocks) => {
-                let (time, cached) = (time(&replica["engine_micros"]), &replica["blocks_cached"]);
+                let time = time(&replica["engine_micros"]);
+                let cached = &replica["blocks_cached"];
                 format!("engine {time}, {blocks} blocks, {cached} of them cached")
             }
             None => "no engine statistics".to_string(),

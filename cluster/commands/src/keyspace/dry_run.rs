@@ -31,12 +31,16 @@ pub(super) async fn dry_run(
     json: bool,
 ) -> Result<ExitCode, Failed> {
     require_migratable(keyspace, asked).await?;
-    let (mut client, conversion) = (connect(&asked.address).await?.in_keyspace(keyspace), Conversion::new(changes));
+    let mut client = connect(&asked.address).await?.in_keyspace(keyspace);
+    let conversion = Conversion::new(changes);
     if let Some(open) = client.migration(keyspace, asked.timeout).await.map_err(not_read)? {
         return Err(Failed::new(ErrorCode::InvalidState, format!("migration {} is open; close it first", open.number)));
     }
-    let (mut seen, mut changed, mut unconverted) = (0, 0, 0);
-    let (mut next, mut shown) = (Some(Bytes::new()), Instant::now());
+    let mut seen = 0;
+    let mut changed = 0;
+    let mut unconverted = 0;
+    let mut next = Some(Bytes::new());
+    let mut shown = Instant::now();
     while let Some(from) = next {
         let page = client.scan(from, Bytes::new(), PAGE, None, asked.timeout).await.result.map_err(not_read)?;
         for (key, before) in &page.rows {

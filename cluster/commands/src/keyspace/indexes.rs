@@ -90,7 +90,8 @@ pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, F
             if on.is_compound() {
                 admin(&of.asked).await?.require(Feature::CompoundIndexes).await?;
             }
-            let (keyspace, name) = (of.keyspace.clone(), of.name.clone());
+            let keyspace = of.keyspace.clone();
+            let name = of.name.clone();
             let made = change(Command::CreateIndex { keyspace, name, on: on.into() }, &of.asked, json).await?;
             if !no_wait {
                 built(of, json).await?;
@@ -112,7 +113,8 @@ async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     let mut left: Vec<NodeId> = nodes.keys().copied().collect();
     while !left.is_empty() {
-        let (mut done, mut all) = (0, 0);
+        let mut done = 0;
+        let mut all = 0;
         for (node, client) in &mut nodes {
             let states = indexes_of(client, of).await.map_err(|failed| {
                 Failed::new(

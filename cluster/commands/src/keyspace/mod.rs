@@ -58,7 +58,8 @@ fn options(of: &OfKeyspace) -> KeyspaceOptions {
 
 /// Returns the Raft log index of the last change.
 async fn alter(of: &OfKeyspace) -> Result<u64, Failed> {
-    let (mut admin, mut entry) = (admin(&of.asked).await?, 0);
+    let mut admin = admin(&of.asked).await?;
+    let mut entry = 0;
     for step in admin.plan_alter(&of.name, &options(of)).await? {
         entry = match step {
             AlterStep::Commit(command) => admin.commit(*command).await?,

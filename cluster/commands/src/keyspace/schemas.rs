@@ -75,7 +75,8 @@ pub(crate) async fn schemas(command: &Schemas, json: bool) -> Result<ExitCode, F
 
 /// Reads a schema file, but not far beyond the size limit.
 fn read(file: &Path) -> Result<Vec<u8>, String> {
-    let (mut bytes, most) = (Vec::new(), 2 * MAX_SCHEMA_BYTES as u64);
+    let mut bytes = Vec::new();
+    let most = 2 * MAX_SCHEMA_BYTES as u64;
     let read = File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes));
     match read.map_err(|error| error.to_string())? as u64 {
         length if length < most => Ok(bytes),

@@ -179,13 +179,15 @@ pub(crate) async fn access(command: &Access, json: bool) -> Result<ExitCode, Fai
         Access::Grant { of, .. } | Access::Revoke { of, .. } => (of, "changed", None),
         Access::Drop(of) => (of, "dropped", None),
     };
-    let (now, secret) = (SystemTime::now(), new_token.map(|_| BearerToken::generate()));
+    let now = SystemTime::now();
+    let secret = new_token.map(|_| BearerToken::generate());
     let record = Token::new(micros(now), new_token.flatten().map(|ttl| micros(now + ttl)));
     let digest = secret.as_ref().map(BearerToken::digest);
     let change = |before| command.apply(name, before, digest.clone().map(|digest| (digest, record)));
     let mut admin = admin(asked).await?;
     let (entry, lagging) = admin.change_principal(name, change).await?;
-    let (id, lagging) = (digest.as_deref().map(Token::id), Vec::from_iter(lagging.iter().map(ToString::to_string)));
+    let id = digest.as_deref().map(Token::id);
+    let lagging = Vec::from_iter(lagging.iter().map(ToString::to_string));
     if json {
         let token = secret.as_ref().map(BearerToken::reveal);
         print(&json!({ "entry": entry, "token": token, "token_id": id, "unconfirmed": lagging }).to_string());

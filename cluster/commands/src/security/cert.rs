@@ -88,7 +88,8 @@ pub(crate) fn cert(command: &Cert, json: bool) -> Result<ExitCode, Failed> {
         Cert::Node { nodes, place } => (place, &nodes[..], None),
         Cert::Client { name, place } => (place, &[][..], Some(name.as_str())),
     };
-    let (ca_file, key_file) = (place.dir.join("ca.crt"), place.dir.join("ca.key"));
+    let ca_file = place.dir.join("ca.crt");
+    let key_file = place.dir.join("ca.key");
     let is_new = matches!(command, Cert::Init { .. });
     if is_new && (ca_file.exists() || key_file.exists()) {
         let reason =

@@ -61,7 +61,8 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
 
 fn check(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
     let warnings: Vec<String> = [settings.warning(), settings.missing_directory()].into_iter().flatten().collect();
-    let (node, warning) = (settings.config.node.node.to_string(), (!warnings.is_empty()).then(|| warnings.join("; ")));
+    let node = settings.config.node.node.to_string();
+    let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
     if json {
         print(&serde_json::json!({ "valid": true, "node": node, "warning": warning }).to_string());
     } else {
@@ -93,9 +94,12 @@ async fn open(
     opening: Opening,
 ) -> Result<Ended, Failed> {
     let file = &settings.config;
-    let (config, listen) = (file.node.clone(), &file.listen);
+    let config = file.node.clone();
+    let listen = &file.listen;
     has_a_place(&config.data)?;
-    let (name, address, data) = (config.node, config.nodes[&config.node].clone(), config.data.clone());
+    let name = config.node;
+    let address = config.nodes[&config.node].clone();
+    let data = config.data.clone();
     let fixed = config.nodes.clone();
     // Bind the port first: a node that cannot listen should not touch its data.
     let world = crate::serve::network::listen(&config, listen, security.clone()).await?;
@@ -125,7 +129,8 @@ async fn open(
     tokio::pin!(serving);
     let (stop, stopped) = oneshot::channel::<()>();
     let http_server = http_server.map(|listener| {
-        let (node, world) = (node.clone(), world.clone());
+        let node = node.clone();
+        let world = world.clone();
         tracing::info!(
             "{name} serves {} on {}",
             if security.is_some() { "HTTPS" } else { "HTTP" },

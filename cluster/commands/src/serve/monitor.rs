@@ -82,7 +82,8 @@ impl Watch {
         if let Some(failure) = self.new_job_failure(engine.jobs_failed, engine.last_failure) {
             tracing::warn!("a flush or compaction failed and will be retried: {failure}");
         }
-        let (before, told) = (std::mem::replace(&mut self.waits_for.0, node.waits_for()), &mut self.waits_for.1);
+        let before = std::mem::replace(&mut self.waits_for.0, node.waits_for());
+        let told = &mut self.waits_for.1;
         if let Some(reason) =
             self.waits_for.0.as_ref().filter(|now| Some(*now) == before.as_ref() && Some(*now) != told.as_ref())
         {

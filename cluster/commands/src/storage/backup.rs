@@ -191,7 +191,9 @@ fn show_backup(listed: &Listed, json: bool) {
             let made = SystemTime::UNIX_EPOCH.checked_add(Duration::from_micros(rows.created_micros));
             let made = made.map(|made| humantime::format_rfc3339_seconds(made).to_string()).unwrap_or_default();
             let metadata = metadata.as_ref().map_or("none".to_string(), |metadata| format_bytes(metadata.bytes));
-            let (sequence, tables, bytes) = (rows.sequence.0, rows.tables, format_bytes(rows.bytes));
+            let sequence = rows.sequence.0;
+            let tables = rows.tables;
+            let bytes = format_bytes(rows.bytes);
             format!("{number:>6}  {made:<20}{sequence:>14}{tables:>8}{bytes:>12}  {metadata}")
         }
     });

@@ -37,7 +37,8 @@ pub(crate) async fn compact_directory(compact: &Maintain, json: bool) -> Result<
 async fn tidied(db: &Db<RealWorld>, json: bool) -> Result<ExitCode, Failed> {
     db.close().await?;
     let statistics = db.statistics();
-    let (flushed, merged) = (statistics.flushes, statistics.compactions);
+    let flushed = statistics.flushes;
+    let merged = statistics.compactions;
     let tables: u64 = statistics.levels.iter().map(|level| level.tables).sum();
     print(&if json {
         json!({ "flushes": flushed, "compactions": merged, "tables": tables, "table_bytes": statistics.table_bytes() })
@@ -96,7 +97,8 @@ pub(crate) async fn compact(Compact { node, data, engine }: Compact, json: bool)
         return compact_directory(&Maintain { data, engine }, json).await;
     }
     let report = connect(&node).await?.maintain(MaintenanceTask::Compact, TIMEOUT).await?;
-    let (before, after) = (format_bytes(report.bytes_before), format_bytes(report.bytes_after));
+    let before = format_bytes(report.bytes_before);
+    let after = format_bytes(report.bytes_after);
     print(&if json { json!(report).to_string() } else { format!("compacted {node}: {before} before, {after} after") });
     Ok(ExitCode::SUCCESS)
 }
@@ -104,7 +106,8 @@ pub(crate) async fn compact(Compact { node, data, engine }: Compact, json: bool)
 pub(crate) async fn scrub(Scrub { node, accept_loss }: Scrub, json: bool) -> Result<ExitCode, Failed> {
     let task = if accept_loss { MaintenanceTask::ScrubAcceptingLoss } else { MaintenanceTask::Scrub };
     let report = connect(&node).await?.maintain(task, TIMEOUT).await?;
-    let (healed, left) = (report.blocks_healed, report.corruption.as_deref().unwrap_or("no corrupt blocks"));
+    let healed = report.blocks_healed;
+    let left = report.corruption.as_deref().unwrap_or("no corrupt blocks");
     print(&if json { json!(report).to_string() } else { format!("scrubbed {node}: {healed} healed, {left}") });
     Ok(ExitCode::from(u8::from(report.corruption.is_some())))
 }

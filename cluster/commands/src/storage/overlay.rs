@@ -37,7 +37,8 @@ impl Overlay {
             return Ok(None);
         }
         let failed = |error| {
-            let (directory, temporary) = (directory.display(), std::env::temp_dir());
+            let directory = directory.display();
+            let temporary = std::env::temp_dir();
             Failed::environment(format!("cannot stage the read-only {directory} in {}: {error}", temporary.display()))
         };
         let lock = match File::open(directory.join("LOCK")) {

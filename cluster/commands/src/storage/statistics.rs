@@ -84,7 +84,8 @@ pub(crate) async fn statistics(wanted: &Statistics, json: bool) -> Result<ExitCo
         show_reading(&statistics, rows);
     }
     if let (Some(living), Some(space)) = (living, space) {
-        let (keys, bytes) = (living.keys, format_bytes(living.bytes));
+        let keys = living.keys;
+        let bytes = format_bytes(living.bytes);
         print(&format!("live data in tables: {keys} keys, {bytes}; space amplification {space}"));
     }
     Ok(ExitCode::SUCCESS)
@@ -93,7 +94,8 @@ pub(crate) async fn statistics(wanted: &Statistics, json: bool) -> Result<ExitCo
 /// Scans all keys, then reads an evenly spaced sample of fewer than 20,000 with point reads. Returns the key count.
 async fn read_everything(db: &Db<RealWorld>) -> Result<u64, Failed> {
     const SAMPLED: u64 = 10_000;
-    let (mut rows, mut sample) = (0, Vec::new());
+    let mut rows = 0;
+    let mut sample = Vec::new();
     let mut every = 1;
     let mut iteration = db.iterate(engine::all_keys(), engine::Direction::Forward, &db.snapshot())?;
     while let Some((key, _)) = iteration.next().await? {
@@ -118,7 +120,8 @@ async fn read_everything(db: &Db<RealWorld>) -> Result<u64, Failed> {
 }
 
 fn show_reading(statistics: &engine::Statistics, rows: u64) {
-    let (reads, cache) = (&statistics.reads, &statistics.cache);
+    let reads = &statistics.reads;
+    let cache = &statistics.cache;
     print(&format!("scanned {rows} keys, then read {} of them with point reads", statistics.gets));
     print(&format!(
         "blocks: {} accessed, {} from the cache; {} read in {} calls",
@@ -127,7 +130,9 @@ fn show_reading(statistics: &engine::Statistics, rows: u64) {
         format_bytes(reads.bytes_read),
         reads.disk_reads
     ));
-    let (asked, no, wrong) = (reads.filters_asked, reads.filters_negative, reads.filters_false_positive);
+    let asked = reads.filters_asked;
+    let no = reads.filters_negative;
+    let wrong = reads.filters_false_positive;
     print(&format!("filters: {asked} lookups, {no} negative, {wrong} false positives"));
     print(&format!("cache: {} of {}", format_bytes(cache.resident_bytes), format_bytes(cache.capacity_bytes)));
 }

@@ -115,7 +115,9 @@ impl<W: ClusterWorld> Driver<'_, W> {
         }
         let excluded = members.into_keys().filter(|node| !nodes.contains_key(node)).collect();
         let coverage = Coverage::of_cluster(&placement, metadata.keyspaces(), &excluded).map_err(refused)?;
-        let (cluster, epoch, owners) = (placement.cluster(), placement.epoch(), placement.owners().to_vec());
+        let cluster = placement.cluster();
+        let epoch = placement.epoch();
+        let owners = placement.owners().to_vec();
         Ok(Manifest { id, number, cluster, epoch, owners, nodes, excluded, coverage, is_committed: false })
     }
 

@@ -104,12 +104,17 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Vec<Result<Written, Failure>> {
         let deadline = self.deadline(timeout);
-        let (keyspace, schema_version) = (self.keyspace.clone(), self.options.schema_version);
+        let keyspace = self.keyspace.clone();
+        let schema_version = self.options.schema_version;
         let mut batch = PutBatch { items: Vec::new(), schema_version, keyspace, level: wire_level(level) };
         for item in items {
-            let (key, value, context) = (item.key.clone(), item.value.clone(), item.context.clone());
+            let key = item.key.clone();
+            let value = item.value.clone();
+            let context = item.context.clone();
             let token = self.session.as_ref().and_then(|session| session.token(&key)).map(Into::into);
-            let (key, value, context) = (Base64(key), Base64(value), Base64(context));
+            let key = Base64(key);
+            let value = Base64(value);
+            let context = Base64(context);
             let expiry = item.expiry.or(self.options.expiry).map(Into::into);
             batch.items.push(PutItem { key, value, context, token, expiry });
         }
@@ -139,7 +144,8 @@ impl<W: ClusterWorld> Client<W> {
         level: Option<Level>,
         time: (Instant, Duration),
     ) -> Result<Written, Failure> {
-        let (BatchPut { key, value, context, expiry }, left) = (item.clone(), self.time_left(time)?);
+        let BatchPut { key, value, context, expiry } = item.clone();
+        let left = self.time_left(time)?;
         if expiry.is_some() || self.options != WriteOptions::default() {
             let reason = format!("{} runs an older build, which has no TTLs or schema versions; upgrade it", self.node);
             return Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired));
@@ -162,7 +168,8 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Result<Vec<Result<Entry, Error>>, Error> {
         check_batch(keys.len(), keys.iter().filter(|key| check_key(key).is_ok()).map(Bytes::len).sum())?;
-        let (level, time) = (level.into(), (self.deadline(timeout), timeout));
+        let level = level.into();
+        let time = (self.deadline(timeout), timeout);
         let mut results: Vec<_> = keys.iter().map(|key| check_key(key).err().map(|error| Err(error.into()))).collect();
         loop {
             let open: Vec<usize> = (0..keys.len()).filter(|position| results[*position].is_none()).collect();
@@ -189,7 +196,8 @@ impl<W: ClusterWorld> Client<W> {
             let token = self.session.as_ref().and_then(|session| session.token(key)).map(Into::into);
             batch.items.push(GetItem { key: Base64(key.clone()), token });
         }
-        let (left, mut results) = (self.time_left(time)?, Vec::new());
+        let left = self.time_left(time)?;
+        let mut results = Vec::new();
         match self.execute(batch, left).await.result {
             Ok(replies) if replies.len() != keys.len() || replies.iter().all(Option::is_none) => {
                 return Err(malformed());
@@ -198,7 +206,8 @@ impl<W: ClusterWorld> Client<W> {
                 for (key, reply) in keys.iter().zip(replies) {
                     results.push(reply.map(|reply| {
                         let GetItemReply { values, version, context, expires } = reply?;
-                        let (values, version) = (values.into_iter().map(|value| value.0), version.map(Stamp::from));
+                        let values = values.into_iter().map(|value| value.0);
+                        let version = version.map(Stamp::from);
                         self.note(key, version);
                         Ok(Entry { values: values.collect(), version, context: context.0, expires: wall_time(expires) })
                     }));

@@ -85,7 +85,8 @@ impl<W: ClusterWorld> Client<W> {
             self.register(command, level, timeout).await.and_then(|reply| Ok(ChangeReply::of(reply)?))
         } else {
             let (level, timeout_micros, keyspace) = self.common(level, timeout);
-            let (condition, shape) = (condition.map(|condition| condition.to_wire()), revision);
+            let condition = condition.map(|condition| condition.to_wire());
+            let shape = revision;
             let change = ClientChange { key: key.clone(), value, level, timeout_micros, keyspace, condition, shape };
             self.call(Box::new(change), timeout).await
         };

@@ -97,7 +97,9 @@ impl<W: ClusterWorld> Client<W> {
         level: impl Into<Option<Level>>,
         timeout: Duration,
     ) -> Result<u64, Failure> {
-        let (level, mut next, mut count) = (level.into(), Some(Bytes::new()), 0);
+        let level = level.into();
+        let mut next = Some(Bytes::new());
+        let mut count = 0;
         while let Some(after) = next {
             let page = self.query_page(wanted, after, MAX_SCAN_ROWS, level, timeout).await.result?;
             count += page.rows.iter().filter(|row| refinement.matches(&row.value)).count() as u64;

@@ -42,7 +42,9 @@ impl Access {
 
     fn deny(&self, principal: String, (action, target): (&str, &str), failure: &Error) {
         self.denials.fetch_add(1, Ordering::Relaxed);
-        let (action, target, outcome) = (action.to_string(), format!("{target:.255}"), failure.code.as_str());
+        let action = action.to_string();
+        let target = format!("{target:.255}");
+        let outcome = failure.code.as_str();
         self.audit(|| AuditEvent { principal, action, target, outcome, is_denied: true });
     }
 

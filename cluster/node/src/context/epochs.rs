@@ -66,9 +66,11 @@ impl<W: ClusterWorld> NodeContext<W> {
         target: &Target<W>,
         mut operation: O,
     ) -> Outcome<O::Output, W> {
-        let (clock, mut coordinator) = (self.world.clock(), target.coordinator.clone());
+        let clock = self.world.clock();
+        let mut coordinator = target.coordinator.clone();
         let started = clock.now();
-        let (deadline, mut left) = (started + target.timeout, target.timeout);
+        let deadline = started + target.timeout;
+        let mut left = target.timeout;
         loop {
             let (Tried { mut completed, newer_epoch }, late) =
                 operation.attempt(&coordinator, target.level, left).await;

@@ -112,8 +112,8 @@ impl<W: ClusterWorld> Coordinators<W> {
         catalog: Arc<Keyspaces>,
         (keyspace, replication): (u32, usize),
     ) -> Result<Arc<Coordinator<W>>, Error> {
-        let (epoch, mut cached) =
-            (base.placement().epoch(), self.cached.lock().unwrap_or_else(PoisonError::into_inner));
+        let epoch = base.placement().epoch();
+        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(found) = cached.get_mut(&keyspace).filter(|found| found.coordinator.placement().epoch() == epoch)
             && (Arc::ptr_eq(&found.catalog, &catalog)
                 || definition(&found.catalog, keyspace) == definition(&catalog, keyspace))
@@ -165,7 +165,9 @@ impl<W: ClusterWorld> NodeContext<W> {
         };
         let route = Route { timeout: route.timeout.saturating_sub(waited), ..route };
         if route.keyspace.is_empty() {
-            let (coordinator, level, conflict) = (self.coordinator(), level.unwrap_or_default(), Conflict::Lww);
+            let coordinator = self.coordinator();
+            let level = level.unwrap_or_default();
+            let conflict = Conflict::Lww;
             let Route { keyspace, timeout, .. } = route;
             return Ok(Target { coordinator, level, conflict, keyspace, timeout, waited, model: None });
         }
@@ -193,7 +195,8 @@ impl<W: ClusterWorld> NodeContext<W> {
         let level = level.map_or_else(|| default.parse().map_err(invalid_level), Ok)?;
         let coordinator = self.coordinator_of(keyspace.id, keyspace.replication)?;
         let waited = self.world.clock().now().saturating_since(started);
-        let (conflict, timeout) = (keyspace.conflict, route.timeout.saturating_sub(waited));
+        let conflict = keyspace.conflict;
+        let timeout = route.timeout.saturating_sub(waited);
         Ok(Target { coordinator, level, conflict, keyspace: route.keyspace, timeout, waited, model: Some(model) })
     }
 

@@ -196,7 +196,8 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Waits until another request's ballot has settled this one, or until it may run ballots itself.
     async fn queue_up(&self, agreement: &mut Agreement, asking: &Asking, report: &mut ConsistencyReport) -> Round {
-        let (clock, pending) = (self.world.clock(), agreement.pending.clone());
+        let clock = self.world.clock();
+        let pending = agreement.pending.clone();
         let terms = (self.placement.epoch(), agreement.level);
         let Some(place) = self.queues.join(self.placement.keyspace(), &agreement.key, &pending, terms) else {
             let reason = format!("{WAITING_MAX} requests are waiting for this key; try again later");
@@ -255,11 +256,13 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Reads without proposing anything; `None` when the replicas do not agree.
     async fn look(&self, agreement: &mut Agreement, asking: &Asking, report: &mut ConsistencyReport) -> Option<Round> {
-        let (epoch, clock) = (self.placement.epoch(), self.world.clock());
+        let epoch = self.placement.epoch();
+        let clock = self.world.clock();
         let counted = (asking.configuration(), asking.required);
         let look = ReplicaVote { key: agreement.key.clone(), ..Default::default() };
         let mut votes = Votes::ask(self, asking, look.clone());
-        let (mut patience, mut silence) = (None, clock.now() + agreement.silence);
+        let mut patience = None;
+        let mut silence = clock.now() + agreement.silence;
         loop {
             let until = patience.unwrap_or(silence).min(agreement.deadline);
             match self.next_vote(&mut votes, agreement, report, until).await {
@@ -339,7 +342,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         // Leave space for the versions of the next batch.
         let above_versions = Stamp { time: ballot.stamp.time.saturating_add(BATCH_MAX as u64), ..ballot.stamp };
         let next = turn.expects_another(&row, at).then(|| self.ballot_above(Some(above_versions)));
-        let (key, new) = (agreement.key.clone(), Some(row.stored.clone()));
+        let key = agreement.key.clone();
+        let new = Some(row.stored.clone());
         let accept = ReplicaVote { key: key.clone(), ballot: next.map(Into::into), row: new };
         match self.gather_votes(accept, agreement, (asking, asking.required), report).await {
             Ok(Votes { exchange, held, .. }) => {
@@ -362,7 +366,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         report: &mut ConsistencyReport,
     ) -> Result<(Ballot, Option<ReadRow>, bool), Round> {
         let stamp = self.ballot(agreement.ahead, agreement.deadline).await;
-        let (key, ballot) = (agreement.key.clone(), Ballot { epoch: self.placement.epoch(), stamp });
+        let key = agreement.key.clone();
+        let ballot = Ballot { epoch: self.placement.epoch(), stamp };
         // A majority is enough to learn the current value at any level.
         let majority = majority(asking.configuration().size());
         let prepare = ReplicaVote { key, ballot: Some(stamp.into()), row: None };
@@ -384,8 +389,10 @@ impl<W: ClusterWorld> Coordinator<W> {
     ) -> Result<Votes, Round> {
         *report = self.report_of(agreement, asking);
         let clock = self.world.clock();
-        let (mut votes, asked) = (Votes::ask(self, asking, ask.clone()), clock.now());
-        let (mut sent, mut silence) = (asked, asked + agreement.silence);
+        let mut votes = Votes::ask(self, asking, ask.clone());
+        let asked = clock.now();
+        let mut sent = asked;
+        let mut silence = asked + agreement.silence;
         loop {
             if !self.next_vote(&mut votes, agreement, report, silence.min(agreement.deadline)).await? {
                 match &ask.row {

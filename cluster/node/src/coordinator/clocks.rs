@@ -100,7 +100,8 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Probes all other nodes once, unless recent samples confirm this node's time and it follows the wall clock.
     pub(crate) async fn compare_clocks_if_needed(&self) {
-        let (clock, time) = (self.world.clock(), self.replica.time());
+        let clock = self.world.clock();
+        let time = self.replica.time();
         if time.with(clock, |guard, _, _| guard.lead().is_some()) || self.standing() != Standing::InStep {
             self.probe_round(clock.now() + CHECK_TIMEOUT, |have_all| have_all).await;
             // A node without peers gets no sample.
@@ -153,9 +154,11 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Probes all other nodes, and records their replies until `until` or `is_enough`, which is told whether all have replied.
     async fn probe_round(&self, until: Instant, is_enough: impl Fn(bool) -> bool) {
-        let (clock, members) = (self.world.clock(), self.placement.members());
+        let clock = self.world.clock();
+        let members = self.placement.members();
         let mut silent: Vec<NodeId> = members.iter().copied().filter(|member| *member != self.node).collect();
-        let (mut exchange, asked) = (self.exchanges.open(), clock.now());
+        let mut exchange = self.exchanges.open();
+        let asked = clock.now();
         self.ask(&exchange, &silent, &ReplicaRequest::Probe(1));
         while !is_enough(silent.is_empty()) {
             let (from, reply) = tokio::select! {

@@ -75,7 +75,9 @@ impl LateWrite {
         }
         let awaited = missed.iter().copied().filter(|node| operation.awaits(*node)).collect();
         let NewWrite { key, row, stamp, started, timeout, .. } = write;
-        let (key, row, deadline) = (key.clone(), row.clone(), *started + *timeout);
+        let key = key.clone();
+        let row = row.clone();
+        let deadline = *started + *timeout;
         Some(Self { exchange, missed, awaited, key, row, is_acknowledged, stamp: *stamp, deadline })
     }
 
@@ -86,7 +88,8 @@ impl LateWrite {
         (key, row): (Bytes, &ReadRow),
         deadline: Instant,
     ) -> Option<Self> {
-        let (stamp, row) = (row.row.stamp, row.stored.clone());
+        let stamp = row.row.stamp;
+        let row = row.stored.clone();
         let is_acknowledged = true;
         (!missed.is_empty()).then_some(Self { exchange, missed, awaited, key, row, is_acknowledged, stamp, deadline })
     }

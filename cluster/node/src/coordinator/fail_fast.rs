@@ -29,7 +29,8 @@ pub(super) fn in_vain(
         return None;
     }
     let quorum = counted.quorum();
-    let (is_there, required) = (|node| !gone.contains(&node), report.required);
+    let is_there = |node| !gone.contains(&node);
+    let required = report.required;
     let there = quorum.by_nodes(is_there);
     if quorum.is_read(&there, required) {
         // Enough serving replicas are up, but a transfer may need more nodes.

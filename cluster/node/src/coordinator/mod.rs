@@ -360,8 +360,12 @@ impl<W: ClusterWorld> Coordinator<W> {
         let first = if buggify.fires("replicas are asked in another order") { to.len() / 2 } else { 0 };
         for node in to[first..].iter().chain(&to[..first]) {
             if *node == self.node {
-                let (replica, exchanges, node) = (self.replica.clone(), self.exchanges.clone(), self.node);
-                let (number, is_brief, request) = (exchange.number(), is_point_read(request), request.clone());
+                let replica = self.replica.clone();
+                let exchanges = self.exchanges.clone();
+                let node = self.node;
+                let number = exchange.number();
+                let is_brief = is_point_read(request);
+                let request = request.clone();
                 let own_part = async move {
                     let world = replica.world();
                     linger(world, "a node does its own part late").await;

@@ -122,7 +122,8 @@ impl ReadOperation {
 
     /// Whether the chosen version may be returned if these nodes hold it. Below a majority level, one holder is enough.
     fn is_held_by(&self, holds: impl Fn(NodeId) -> bool) -> bool {
-        let (required, quorum) = (self.report.required, self.counted.quorum());
+        let required = self.report.required;
+        let quorum = self.counted.quorum();
         let by_disks = quorum.by_nodes(holds);
         if required >= majority(quorum.size()) {
             quorum.is_held(by_disks, required)
@@ -228,7 +229,8 @@ impl ReadOperation {
             return None;
         }
         self.phase = Phase::Decided;
-        let (required, refused) = (self.must_hold(), join(&self.not_stored.iter().copied().collect::<Vec<_>>()));
+        let required = self.must_hold();
+        let refused = join(&self.not_stored.iter().copied().collect::<Vec<_>>());
         let reason = format!("the newest version must be on {required} replicas, but {refused} cannot store it");
         Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason)))
     }
@@ -496,7 +498,8 @@ mod tests {
         let nodes = [1, 2, 3, 4].map(NodeId);
         let moving = |required| {
             let placement = Placement::new(1, &nodes[..3], 3, 4).unwrap();
-            let (owners, moving) = (placement.owners().to_vec(), BTreeMap::from([(PartitionId(0), NodeId(4))]));
+            let owners = placement.owners().to_vec();
+            let moving = BTreeMap::from([(PartitionId(0), NodeId(4))]);
             let arrangement = crate::ring::Arrangement { owners, moving, ..Default::default() };
             let placement = Placement::new(1, &nodes, 3, 4).unwrap().arranged(arrangement).unwrap();
             let concerned = placement.concerned(PartitionId(0)).into_owned();

@@ -76,7 +76,8 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Stopped::Own(refusal.reason)
             };
             let Compared { mut tree, old_deletions, .. } = self.replica.own_page(&mut range).await.map_err(own)?;
-            let (mut stored, mut equal) = (0, Vec::new());
+            let mut stored = 0;
+            let mut equal = Vec::new();
             for other in comparison.others.clone() {
                 match self.make_equal(other, &equal, &mut range, &mut tree, &mut comparison.pass).await {
                     Ok(healed) => {

@@ -147,7 +147,9 @@ impl<W: ClusterWorld> Coordinator<W> {
         let pages = self.gather(listing, through, timeout, newer_epoch).await?;
         let (merged, mut next) = merge(through, &pages, listing);
         let sent = pages.values().map(|page| page.rows.len()).sum();
-        let (mut rows, mut differing, mut read_again) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
+        let mut rows = BTreeMap::new();
+        let mut differing = BTreeSet::new();
+        let mut read_again = BTreeMap::new();
         for row in merged {
             match row {
                 // In a linearizable keyspace, only a proposal can decide that a value has expired.

@@ -12,7 +12,8 @@ pub(super) fn not_its_turn() -> Error {
 }
 
 pub(super) fn timed_out(report: &ConsistencyReport) -> Error {
-    let (required, silent) = (report.required, report.silent());
+    let required = report.required;
+    let silent = report.silent();
     let answered = report.answers.values().filter(|answer| answer.has_answered()).count();
     let mut reason = match answered < required {
         true => format!("timed out: {answered} of {required} replicas responded"),

@@ -86,7 +86,8 @@ impl WriteOperation {
 
     /// The failure to report on timeout.
     pub(super) fn on_deadline(&self) -> Error {
-        let (stored, required) = (self.stored(), self.report.required);
+        let stored = self.stored();
+        let required = self.report.required;
         let mut others = self.refusals();
         others.push(format!("no response from {}", join(&self.report.silent())));
         let others = others.join("; ");
@@ -102,7 +103,8 @@ impl WriteOperation {
     /// Aborts the attempt because a replica is in a newer epoch. The failure is reported only if this node does not learn that epoch.
     pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Error {
         self.newer_epoch = Some(epoch);
-        let (stored, required) = (self.stored(), self.report.required);
+        let stored = self.stored();
+        let required = self.report.required;
         let reason = format!(
             "{stored} of {required} replicas stored the write before epoch {epoch} began; read the key to find out \
              whether it was applied"

@@ -145,8 +145,10 @@ impl<W: ClusterWorld> Group<W> {
         let (inbox, events) = mpsc::channel(INBOX_EVENTS_MAX);
         let view = ArcSwap::from_pointee(view(&participant));
         let placement = participant.placement().unwrap_or_else(Placement::nowhere);
-        let (placement, is_learning) = (ArcSwap::from_pointee(placement), AtomicBool::new(false));
-        let (keyspaces, keyspaces_bell) = (ArcSwap::new(participant.metadata().keyspaces().clone()), Notify::new());
+        let placement = ArcSwap::from_pointee(placement);
+        let is_learning = AtomicBool::new(false);
+        let keyspaces = ArcSwap::new(participant.metadata().keyspaces().clone());
+        let keyspaces_bell = Notify::new();
         let exchanges = Exchanges::new(world.rng("metadata exchanges").next_u64());
         let shared = Arc::new(Shared {
             world: world.clone(),

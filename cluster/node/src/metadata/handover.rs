@@ -87,7 +87,8 @@ impl Metadata {
         of_next: bool,
         report_of: impl Fn(&Placement, PartitionId, NodeId) -> Option<&'r [SetSources]>,
     ) {
-        let (mut backlogs, known) = (Backlogs::new(), self.members());
+        let mut backlogs = Backlogs::new();
+        let known = self.members();
         for (factor, KeyspaceGroup { placement, .. }) in self.groups() {
             for partition in placement.all() {
                 let set = placement.configuration(partition);

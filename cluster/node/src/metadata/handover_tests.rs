@@ -46,7 +46,9 @@ impl Log {
     fn settle(&mut self, down: u16) {
         while let Some(step) = self.metadata.next_step() {
             self.apply(step);
-            let (groups, source, epoch) = (self.metadata.groups(), NodeId(down), self.placement().epoch());
+            let groups = self.metadata.groups();
+            let source = NodeId(down);
+            let epoch = self.placement().epoch();
             let held = |(factor, group): (&Factor, &KeyspaceGroup)| SetSources {
                 factor: *factor,
                 source,
@@ -109,7 +111,8 @@ fn the_version_rises_only_when_every_member_supports_it() {
 
 #[test]
 fn a_node_drained_while_down_stays_pending_across_moves_until_it_is_read() {
-    let (mut log, source) = (Log::new(5, 3, SPEAK_VERSION), NodeId(1));
+    let mut log = Log::new(5, 3, SPEAK_VERSION);
+    let source = NodeId(1);
     let held: BTreeSet<PartitionId> = log.placement().held_by(source).collect();
     for node in [1, 2].map(NodeId) {
         log.apply(Command::DrainNode { node });
@@ -143,7 +146,8 @@ fn the_replicas_that_stay_in_a_data_centre_read_the_set_when_it_loses_one_of_thr
 
 #[test]
 fn removing_a_pending_source_gives_it_up() {
-    let (mut log, node) = (Log::new(4, 3, SPEAK_VERSION), NodeId(1));
+    let mut log = Log::new(4, 3, SPEAK_VERSION);
+    let node = NodeId(1);
     log.apply(Command::DrainNode { node });
     log.settle(1);
     assert!(log.placement().pending_sources().contains_key(&node));
@@ -156,7 +160,8 @@ fn removing_a_pending_source_gives_it_up() {
 
 #[test]
 fn an_accepted_loss_does_not_skip_the_rebuild_and_ends_with_it() {
-    let (mut log, node) = (Log::new(3, 3, SPEAK_VERSION), NodeId(1));
+    let mut log = Log::new(3, 3, SPEAK_VERSION);
+    let node = NodeId(1);
     log.apply(Command::ReplaceDisk { node, disk: 2, instead_of: 1, speaks: SPEAK_VERSION });
     log.apply(Command::AcceptLoss { node });
     assert!(log.placement().is_filling(node, 2) && log.metadata.handover().unwrap().abandoned.contains(&node));
@@ -238,7 +243,8 @@ fn a_registered_model_stays_with_its_keyspace_until_the_drop_and_needs_version_3
 
 #[test]
 fn a_stale_copy_of_a_disk_is_rejected_while_its_replacement_is_rebuilt() {
-    let (node, speaks) = (NodeId(2), SPEAK_VERSION);
+    let node = NodeId(2);
+    let speaks = SPEAK_VERSION;
     let start = |disk, starts, by| Command::DiskStarted { node, disk, starts, by, speaks };
     for last in [2, 3] {
         let mut log = Log::new(3, 3, speaks);
@@ -256,7 +262,9 @@ fn a_stale_copy_of_a_disk_is_rejected_while_its_replacement_is_rebuilt() {
 
 #[test]
 fn below_version_3_an_incarnation_is_recorded_as_older_builds_do() {
-    let (mut log, node, speaks) = (Log::new(3, 3, 4), NodeId(2), 4);
+    let mut log = Log::new(3, 3, 4);
+    let node = NodeId(2);
+    let speaks = 4;
     log.apply(Command::DiskStarted { node, disk: 1, starts: 5, by: 10, speaks });
     log.apply(Command::ReplaceDisk { node, disk: 2, instead_of: 1, speaks });
     log.apply(Command::DiskStarted { node, disk: 2, starts: 1, by: 11, speaks });

@@ -51,7 +51,8 @@ impl Keyspaces {
         }
         let schemas = table.scan("schema/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?)));
         let migrations = table.scan("migration/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?)));
-        let (schemas, migrations) = (schemas.collect(), migrations.collect());
+        let schemas = schemas.collect();
+        let migrations = migrations.collect();
         let (named, kinds): (BTreeMap<String, Keyspace>, BTreeMap<String, Kind>) = (named.collect(), kinds.collect());
         let models = table.scan("model/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?))).collect();
         let former = table.scan("retention/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?)));
@@ -179,7 +180,8 @@ impl Metadata {
             return Err(Refused::ConflictIsFixed(name.to_string()));
         }
         if keyspace.replication != before.replication {
-            let (asked, replication) = (keyspace.replication, before.replication);
+            let asked = keyspace.replication;
+            let replication = before.replication;
             return Err(Refused::ReplicationIsFixed { name: name.to_string(), replication, asked });
         }
         self.targets().get(&before.id).map_or(Ok(()), |target| check_levels(keyspace, *target))?;
@@ -201,11 +203,13 @@ impl Metadata {
     /// Assigns the keyspace a new id. Rows under the old id are deleted like those of a dropped keyspace.
     pub(super) fn truncate_keyspace(&mut self, name: &str) -> Result<Done, Refused> {
         let before = self.existing(name)?;
-        let (old, id) = (before.id, self.new_keyspace_id()?);
+        let old = before.id;
+        let id = self.new_keyspace_id()?;
         let id = if has_partitioner(old) { with_partitioner(id) } else { id };
         self.stop_resizing(old)?;
         // An empty keyspace has nothing to copy. If it joined the next resize, each truncation would cancel that resize for the others.
-        let (target, owners) = (self.targets().get(&old).copied(), self.plan().map_or(0, |plan| plan.nodes.len()));
+        let target = self.targets().get(&old).copied();
+        let owners = self.plan().map_or(0, |plan| plan.nodes.len());
         let at_once = target.filter(|target| *target <= owners && !self.has_step());
         let replication = at_once.unwrap_or(before.replication);
         self.table.put(format!("keyspace/{name}"), &Keyspace { id, replication, ..before });

@@ -93,7 +93,8 @@ impl Metadata {
         if self.keyspaces().kind(keyspace) != Kind::Document {
             return Err(Refused::NotDocuments(keyspace.to_string()));
         }
-        let (name, document) = (keyspace.to_string(), format!("schema/{keyspace}"));
+        let name = keyspace.to_string();
+        let document = format!("schema/{keyspace}");
         match schema {
             None => self.table.remove(&document),
             Some(schema) if schema.text.len() > MAX_SCHEMA_BYTES => return Err(Refused::TooLong),
@@ -183,7 +184,8 @@ impl Metadata {
         families: &BTreeMap<String, Family>,
         at_micros: u64,
     ) -> Result<Done, Refused> {
-        let (kind, mut history) = (self.keyspaces().kind(keyspace), self.keyspaces().former_limits(keyspace).to_vec());
+        let kind = self.keyspaces().kind(keyspace);
+        let mut history = self.keyspaces().former_limits(keyspace).to_vec();
         let done = self.alter_families(keyspace, families)?;
         let Kind::Wide(before) = kind else { return Ok(done) };
         let raised =

@@ -117,7 +117,8 @@ impl Metadata {
     /// Projects the moves that `balance` would cause.
     pub fn planned(&self, balance: Balance) -> Planned {
         let Some(placement) = self.placement() else { return Planned::default() };
-        let (moves, mut owners) = (self.next_moves(balance, true), placement.owners().to_vec());
+        let moves = self.next_moves(balance, true);
+        let mut owners = placement.owners().to_vec();
         moves.iter().for_each(|(partition, to)| owners[usize::from(partition.0)] = *to);
         let mut nodes: BTreeMap<NodeId, PlannedNode> =
             self.members().into_keys().map(|node| (node, PlannedNode::default())).collect();
@@ -199,7 +200,8 @@ impl Metadata {
 
     /// The next rebalance command for the leader to propose, if any.
     pub(super) fn next_step(&self) -> Option<Command> {
-        let (balance, members) = (self.balance(), self.members());
+        let balance = self.balance();
+        let members = self.members();
         if let Some(Step { moving, awaited, .. }) = self.table.get(STEP) {
             // Never move partitions to a draining node.
             let is_vain = moving.values().any(|to| members.get(to).is_none_or(|member| member.is_draining));
@@ -394,7 +396,8 @@ mod tests {
             while let Some(command) = self.0.next_step() {
                 self.apply(command).unwrap();
                 steps += 1;
-                let (placement, epoch) = (self.0.placement().unwrap(), self.0.plan().unwrap().epoch);
+                let placement = self.0.placement().unwrap();
+                let epoch = self.0.plan().unwrap().epoch;
                 for node in placement.arriving() {
                     assert!(self.0.next_step().is_none(), "a step must end before the next begins");
                     self.apply(Command::PartitionsFilled { node, disk: u64::from(node.0), epoch, unread: Vec::new() })
@@ -460,7 +463,8 @@ mod tests {
         tried.apply(tried.0.next_step().unwrap()).unwrap();
         let placement = tried.0.placement().unwrap();
         let awaited = placement.arriving().into_iter().find(|node| *node != NodeId(5)).unwrap_or(NodeId(5));
-        let (old, new) = (u64::from(awaited.0), 11);
+        let old = u64::from(awaited.0);
+        let new = 11;
         tried.apply(Command::ReplaceDisk { node: awaited, disk: new, instead_of: old, speaks: 1 }).unwrap();
         assert_eq!(tried.0.next_step(), Some(Command::GiveUpMoving));
         tried.apply(Command::GiveUpMoving).unwrap();
@@ -481,7 +485,8 @@ mod tests {
         let step = tried.0.next_step().unwrap();
         tried.apply(step.clone()).unwrap();
         assert!(tried.apply(step).is_err(), "the step was planned for an earlier epoch");
-        let (moving, epoch) = (tried.0.placement().unwrap(), tried.0.plan().unwrap().epoch);
+        let moving = tried.0.placement().unwrap();
+        let epoch = tried.0.plan().unwrap().epoch;
         assert!(moving.is_moving() && moving.arriving().contains(&NodeId(4)));
         // Another disk was replaced since, and the receivers have not read it.
         tried.apply(Command::ReplaceDisk { node: NodeId(1), disk: 11, instead_of: 1, speaks: 1 }).unwrap();

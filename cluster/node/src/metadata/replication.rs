@@ -119,7 +119,8 @@ impl Metadata {
 
     /// Ends the resizing of a step, with the new factors or with the old ones; returns the plan with the default factor.
     pub(super) fn end_resize(&mut self, mut plan: Plan, is_complete: bool) -> Plan {
-        let (keyspaces, mut factors) = (self.keyspaces().clone(), BTreeMap::new());
+        let keyspaces = self.keyspaces().clone();
+        let mut factors = BTreeMap::new();
         for (id, factor) in self.handover().unwrap_or_default().factors {
             let replication = if is_complete { factor.next } else { factor.now };
             if replication != factor.now {

@@ -147,7 +147,8 @@ impl Metadata {
     }
 
     fn of(table: Table) -> Self {
-        let (plan, keyspaces) = (table.get("placement"), Arc::new(Keyspaces::of(&table)));
+        let plan = table.get("placement");
+        let keyspaces = Arc::new(Keyspaces::of(&table));
         let follows = table.get("cluster").map_or(0, |cluster: Cluster| cluster.follows);
         let principals = Arc::new(super::principals::of(&table));
         Self { plan, arrangement: arrangement(&table), keyspaces, principals, follows, table }
@@ -288,7 +289,8 @@ impl Metadata {
                 self.refresh_caches();
             }
             self.expire_abandoned();
-            let (at_micros, epoch) = (proposal.at_micros, self.plan().map_or(0, |plan| plan.epoch));
+            let at_micros = proposal.at_micros;
+            let epoch = self.plan().map_or(0, |plan| plan.epoch);
             let (what, done) = if self.supports(Feature::ResultCodes) {
                 (None, Some(done.clone()))
             } else {
@@ -493,7 +495,8 @@ impl Metadata {
             return Err(Refused::OtherReplication { replication: before.replication, asked: replication });
         }
         for replication in self.replications() {
-            let (old, new) = (old.of_keyspace(0, replication)?, new.of_keyspace(0, replication)?);
+            let old = old.of_keyspace(0, replication)?;
+            let new = new.of_keyspace(0, replication)?;
             for partition in new.all() {
                 let arrives = new.replicas(partition).iter().find(|node| !old.replicas(partition).contains(node));
                 if let Some(to) = arrives {

@@ -344,7 +344,8 @@ fn restored_disks_serve_unless_they_were_being_filled_when_they_were_backed_up()
     let disk = |disk, is_filled| RestoredDisk { disk, speaks: 1, is_filled };
     metadata.know_restored(&[(NodeId(1), disk(11, true)), (NodeId(2), disk(12, false))].into());
     metadata.follow(8);
-    let (placement, members) = (metadata.placement().unwrap(), metadata.members());
+    let placement = metadata.placement().unwrap();
+    let members = metadata.members();
     assert!(!placement.is_filling(NodeId(1), 11) && placement.is_filling(NodeId(2), 12));
     assert_eq!([1, 2, 3].map(|node| members[&NodeId(node)].disk), [11, 12, 3]);
     assert!(placement.epoch() > 1);

@@ -420,7 +420,9 @@ fn encode_snapshot(snapshot: &Snapshot) -> Vec<u8> {
 }
 
 fn decode_snapshot(mut bytes: Bytes) -> Option<Snapshot> {
-    let (index, term, length) = (bytes.try_get_u64().ok()?, bytes.try_get_u64().ok()?, bytes.try_get_u64().ok()?);
+    let index = bytes.try_get_u64().ok()?;
+    let term = bytes.try_get_u64().ok()?;
+    let length = bytes.try_get_u64().ok()?;
     let length = usize::try_from(length).ok().filter(|length| *length <= bytes.len())?;
     let membership = Members::decode(bytes.split_to(length)).ok()?.into_membership()?;
     Some(Snapshot { index, term, membership, data: bytes })

@@ -13,7 +13,8 @@ fn metadata(settings: u64) -> Metadata {
     let members = [(NodeId(1), member)].into();
     let mut metadata = Metadata::found(&Founding { cluster: 7, members, replication: 1, partitions: 1 }).unwrap();
     for index in 0..settings {
-        let (name, value) = (format!("s{index}"), Some("v".repeat(60_000)));
+        let name = format!("s{index}");
+        let value = Some("v".repeat(60_000));
         let command = Command::Set { name, value, expected: None };
         metadata
             .apply(index + 2, &Proposal { client: 1, sequence: index + 1, since: 1, at_micros: 0, command })
@@ -79,7 +80,8 @@ async fn metadata_longer_than_any_value_of_the_engine_comes_back() {
 #[tokio::test]
 async fn a_write_that_was_interrupted_leaves_what_was_before_or_what_comes() {
     let (count, _) = interrupted(usize::MAX).await;
-    let (before, after) = (metadata(1).hash(), metadata(200).hash());
+    let before = metadata(1).hash();
+    let after = metadata(200).hash();
     for most in 0..count {
         let (_, found) = interrupted(most).await;
         let is_new = found.stored.snapshot.index == 201;

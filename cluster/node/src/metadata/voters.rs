@@ -93,10 +93,12 @@ fn spread(members: &BTreeMap<NodeId, Member>, mut voters: Vec<NodeId>, mut spare
 
 /// How many pairs of voters share a data centre, and how many share a zone. Nodes without a zone share only a data centre.
 fn crowding(members: &BTreeMap<NodeId, Member>, voters: &[NodeId]) -> (usize, usize) {
-    let (mut centres, mut zones) = (0, 0);
+    let mut centres = 0;
+    let mut zones = 0;
     for (place, one) in voters.iter().enumerate() {
         for other in &voters[..place] {
-            let (one, other) = (&members[one].zone, &members[other].zone);
+            let one = &members[one].zone;
+            let other = &members[other].zone;
             centres += usize::from(data_centre(one) == data_centre(other));
             zones += usize::from(one == other && !one.is_empty());
         }
@@ -183,7 +185,8 @@ mod tests {
 
     #[test]
     fn a_learner_that_is_down_is_not_promoted() {
-        let (mut all, held) = (members(&[1, 2, 3, 4]), [(2, 1_000), (3, 1_000), (4, 1_000)]);
+        let mut all = members(&[1, 2, 3, 4]);
+        let held = [(2, 1_000), (3, 1_000), (4, 1_000)];
         let voters = |all: &BTreeMap<NodeId, Member>, strangers: &[u16], status: Status| {
             next_membership(all, &set(strangers), |node| node.0 == 3, &status).unwrap_or(status.membership).voters
         };
@@ -221,7 +224,8 @@ mod tests {
         for _ in 0..200 {
             let names = ["", "eu/a", "eu/b", "eu/c", "us/a", "us/b", "asia"];
             let zones: Vec<&str> = (0..rng.within(3..9)).map(|_| *rng.pick(&names).unwrap()).collect();
-            let (all, count) = (in_zones(&zones), odd(zones.len().min(VOTERS_MAX)));
+            let all = in_zones(&zones);
+            let count = odd(zones.len().min(VOTERS_MAX));
             let mut nodes: Vec<u16> = all.keys().map(|node| node.0).collect();
             rng.shuffle(&mut nodes);
             let held: Vec<(u16, u64)> = nodes.iter().map(|node| (*node, 1_000)).collect();

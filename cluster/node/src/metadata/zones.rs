@@ -132,7 +132,9 @@ mod tests {
         assert!(tried.set(3, "eu").unwrap_err().contains("n3 holds 32 partitions"));
         assert!(tried.set(1, "a/b/c").unwrap_err().contains("invalid zone"));
         assert!(tried.set(3, "us").is_ok(), "the zone is unchanged");
-        let (node, address, zone) = (NodeId(4), "h:4".to_string(), "us".to_string());
+        let node = NodeId(4);
+        let address = "h:4".to_string();
+        let zone = "us".to_string();
         tried.apply(Command::AddNodeInZone { node, address, zone }).unwrap();
         tried.apply(Command::KnowDisk { node, disk: 1, instead_of: 0, speaks: 2 }).unwrap();
         let epoch = tried.0.plan().unwrap().epoch;

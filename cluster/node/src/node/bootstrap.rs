@@ -71,7 +71,8 @@ impl<W: ClusterWorld> Worker for AddressReporter<W> {
     const NAME: &str = "addresses";
 
     async fn step(&mut self) -> Next {
-        let (config, group) = (&self.context.config, &self.group);
+        let config = &self.context.config;
+        let group = &self.group;
         group.knows_epoch(1).await;
         let read = Request::Read { prefix: MEMBER.to_string(), after: String::new(), stale: true };
         let documents = match group.execute(read, (self.client, 0), RETRY).await {

@@ -104,7 +104,8 @@ impl<W: World> Replica<W> {
     }
 
     fn keys_of_vote(&self, key: &[u8], request: Request) -> Result<(Bytes, Bytes), Refusal> {
-        let (row, partition) = (self.own_key(key, request)?, self.placement.partition_of(key));
+        let row = self.own_key(key, request)?;
+        let partition = self.placement.partition_of(key);
         Ok((row, promise_key(self.placement.keyspace(), partition, key)))
     }
 
@@ -126,7 +127,8 @@ impl<W: World> Replica<W> {
         let promise = self.db.get_at(promise_key, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
         let row = self.db.get_at(row_key, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
         let at = |entry: &Option<Entry>| entry.as_ref().map_or(Expected::Absent, |entry| Expected::At(entry.sequence));
-        let (row_at, promise_at) = (at(&row), at(&promise));
+        let row_at = at(&row);
+        let promise_at = at(&promise);
         let row = row.map(|entry| self.decode(entry.value)).transpose()?;
         let promised = promise.as_ref().map(read).transpose()?;
         let acceptor = Acceptor { promised, held: row.as_ref().map(Ballot::of) };

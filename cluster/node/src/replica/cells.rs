@@ -114,7 +114,8 @@ impl<W: World> Replica<W> {
         }
         let layout = self.layout().ok_or_else(|| Refusal::definite("not a wide-column keyspace"))?;
         let cost = CellsCost { node: u32::from(self.node.0), ..CellsCost::default() };
-        let (from, limit) = (selection.from.clone(), selection.limit as usize);
+        let from = selection.from.clone();
+        let limit = selection.limit as usize;
         let mut page = Page { from, rows: BTreeMap::new(), limit, taken: 0, bytes: 0, complete_until: None, cost };
         for partition in partitions {
             let mut picker = Picker::new(&selection, &layout, ask.now_micros, ask.whole);
@@ -138,14 +139,17 @@ impl<W: World> Replica<W> {
             picker.pick(&key, stamp, true);
             page.add(key, row, false);
         }
-        let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
+        let keyspace = self.placement.keyspace();
+        let snapshot = self.db.snapshot();
         let until = page.complete_until.clone().unwrap_or_else(|| selection.until.clone());
         let range = keys_of(keyspace, partition, &selection.from, &until);
         let read_error = |error: engine::Error| Refusal::of_read(&error);
         let mut cells = self.db.iterate(range, Direction::Forward, &snapshot).map_err(read_error)?;
         let is_short = self.world.buggify().fires_one_in(4, "a page of cells ends when little was found");
         let in_vain_most = if is_short { 2 } else { IN_VAIN_MOST };
-        let (mut target, mut passed, mut in_vain) = (Vec::new(), 0, 0);
+        let mut target = Vec::new();
+        let mut passed = 0;
+        let mut in_vain = 0;
         while let Some((key, entry)) = cells.next().await.map_err(read_error)? {
             let key = key.slice(PREFIX_BYTES..);
             page.cost.looked_at += 1;
@@ -164,7 +168,8 @@ impl<W: World> Replica<W> {
                 continue;
             }
             passed = 0;
-            let (read, behind) = (self.decode(entry.value)?, [&key[..], &[0]].concat());
+            let read = self.decode(entry.value)?;
+            let behind = [&key[..], &[0]].concat();
             let picked = picker.pick(&key, read.row.stamp, read.row.value.is_none());
             if picked != Picked::Passed {
                 page.add(key, read.stored, picked == Picked::Taken);
@@ -191,7 +196,8 @@ impl<W: World> Replica<W> {
 
     /// The start keys of the last rows in the selection, up to its limit, in reverse order.
     async fn rows_before(&self, selection: &Selection, partitions: &[PartitionId]) -> Result<ReplicaReply, Refusal> {
-        let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
+        let keyspace = self.placement.keyspace();
+        let snapshot = self.db.snapshot();
         let mut rows: Vec<Bytes> = Vec::new();
         let mut cost = CellsCost { node: u32::from(self.node.0), ..CellsCost::default() };
         for partition in partitions {
@@ -248,7 +254,8 @@ impl<W: World> Replica<W> {
                 }
             }
         }
-        let (mut kept, mut dropped) = (Vec::with_capacity(page.entries.len()), 0);
+        let mut kept = Vec::with_capacity(page.entries.len());
+        let mut dropped = 0;
         for (key, entry) in page.entries {
             let row = self.decode(entry.value.clone())?.row;
             if picker.pick(&key[PREFIX_BYTES..], row.stamp, row.value.is_none()) != Picked::Passed {
@@ -281,7 +288,9 @@ impl<W: World> Replica<W> {
         reclaimer: &mut Reclaimer<Sequence>,
         from: &Bytes,
     ) -> Result<Option<Bytes>, Refusal> {
-        let (keyspace, mut next, mut bytes) = (self.placement.keyspace(), None, 0);
+        let keyspace = self.placement.keyspace();
+        let mut next = None;
+        let mut bytes = 0;
         let is_small = self.world.buggify().fires_one_in(2, "retention looks at a few cells at a time");
         let bytes_most = if is_small { 1 << 8 } else { PAGE_BYTES };
         {
@@ -322,7 +331,8 @@ mod tests {
     #[test]
     fn a_full_page_ends_right_behind_its_last_cell() {
         let cost = CellsCost::default();
-        let (from, rows) = (Bytes::new(), BTreeMap::new());
+        let from = Bytes::new();
+        let rows = BTreeMap::new();
         let mut page = Page { from, rows, limit: 2, taken: 0, bytes: 0, complete_until: None, cost };
         for key in ["c", "f", "b", "a"] {
             page.add(Bytes::from(key), Bytes::from_static(b"row"), true);

@@ -137,7 +137,8 @@ impl<W: World> Replica<W> {
         );
         // Cells dropped by retention are treated like deleted rows.
         let (page, mut old_deletions) = self.leave_out_dropped(partition, &range.from, (now_micros, old), page).await?;
-        let (mut rows, mut gone) = (Vec::with_capacity(page.entries.len()), Vec::new());
+        let mut rows = Vec::with_capacity(page.entries.len());
+        let mut gone = Vec::new();
         let mut ballots = BTreeMap::new();
         for (key, entry) in page.entries {
             let read = self.decode(entry.value)?;

@@ -30,7 +30,8 @@ impl<W: World> Replica<W> {
     /// A page of the list from the engine key `from` on. Its keys are the ranges' prefixes.
     pub(crate) async fn inventory(&self, from: Bytes) -> Result<ReplicaPage, Refusal> {
         self.check_source()?;
-        let (deadline, snapshot) = (self.world.clock().now() + PAGE_TIME, self.db.snapshot());
+        let deadline = self.world.clock().now() + PAGE_TIME;
+        let snapshot = self.db.snapshot();
         let end = engine_key(KEYSPACES_END, PartitionId(0), &[]);
         let mut from = from.clamp(engine_key(DATA_KEYSPACE, PartitionId(0), &[]), end.clone());
         let mut page = ReplicaPage { rows: Vec::new(), complete_until: None, undecided: Vec::new() };

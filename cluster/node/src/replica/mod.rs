@@ -183,7 +183,9 @@ impl<W: World> Replica<W> {
         metrics: Arc<Metrics>,
     ) -> Self {
         let life = if is_durable { 0 } else { world.clock().wall().micros };
-        let (epochs, disk, is_another) = (Arc::new(epochs), Arc::new(AtomicU64::new(disk)), Arc::default());
+        let epochs = Arc::new(epochs);
+        let disk = Arc::new(AtomicU64::new(disk));
+        let is_another = Arc::default();
         Self(Arc::new(Parts {
             world,
             db,

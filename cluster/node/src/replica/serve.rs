@@ -33,7 +33,8 @@ pub(crate) fn is_point_read(request: &ReplicaRequest) -> bool {
 ///
 /// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
 pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> ReplicaReply {
-    let (own, mut answer) = (replica.placement().epoch(), Ok(ReplicaReply::default()));
+    let own = replica.placement().epoch();
+    let mut answer = Ok(ReplicaReply::default());
     let mut has_made_dot = false;
     let is_probe = matches!(request, ReplicaRequest::Probe(_));
     if replica.newer_epoch().is_none() {
@@ -116,7 +117,8 @@ async fn answer_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest)
 
 fn page_reply(page: ReplicaPage) -> ReplicaReply {
     let rows = page.rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
-    let (complete_until, undecided) = (page.complete_until.unwrap_or_default(), page.undecided);
+    let complete_until = page.complete_until.unwrap_or_default();
+    let undecided = page.undecided;
     ReplicaReply { rows, complete_until, undecided, ..Default::default() }
 }
 

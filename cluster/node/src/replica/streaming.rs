@@ -143,14 +143,16 @@ impl<W: World> Replica<W> {
 
     async fn take_distinct(&self, rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Refusal> {
         loop {
-            let (mut batch, mut count) = (Batch::new(), 0);
+            let mut batch = Batch::new();
+            let mut count = 0;
             for (key, row) in rows {
                 let incoming = ReadRow::decode(row.clone()).map_err(|error| Refusal::definite(error.to_string()))?;
                 let of = (self.placement.keyspace(), self.placement.partition_of(key));
                 // Only a serving replica has the watermark that keeps purged rows out, so hints wait until then.
                 let engine_key = if fills { engine_key(of.0, of.1, key) } else { self.own_key(key, Request::Read)? };
                 let held = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
-                let (mut before, mut new) = (None, incoming.clone());
+                let mut before = None;
+                let mut new = incoming.clone();
                 let expected = match &held {
                     Some(held) => {
                         let closed = if fills { 0 } else { self.watermarks.of(of).closed };

@@ -263,7 +263,8 @@ mod tests {
 
     #[test]
     fn tombstones_are_purged_half_a_grace_period_after_the_watermark_closes() {
-        let (watermarks, at) = (GcWatermarks::default(), Instant::from_micros);
+        let watermarks = GcWatermarks::default();
+        let at = Instant::from_micros;
         let floor = Watermark::stored(70, 70, at(1_000_000));
         watermarks.keep_for(Duration::from_secs(8));
         assert_eq!(watermarks.purged(floor, at(4_999_999)), 0);
@@ -277,7 +278,8 @@ mod tests {
 
     #[test]
     fn tombstones_are_purged_under_continuous_deletes() {
-        let (kept, second) = (Duration::from_secs(8), |seconds: u64| Instant::from_micros(seconds * 1_000_000));
+        let kept = Duration::from_secs(8);
+        let second = |seconds: u64| Instant::from_micros(seconds * 1_000_000);
         let mut floor = Watermark::default();
         for now in 1..=20 {
             floor = floor.raised(0, now * 10, kept, second(now));
@@ -289,7 +291,8 @@ mod tests {
 
     #[test]
     fn the_wait_adds_up_across_restarts() {
-        let (of, second) = ((1, PartitionId(3)), |seconds: u64| Instant::from_micros(seconds * 1_000_000));
+        let of = (1, PartitionId(3));
+        let second = |seconds: u64| Instant::from_micros(seconds * 1_000_000);
         let mut waits = Waits::default();
         // Each process runs for 3 s, and the wait is 8 s.
         for purged in [0, 0, 70] {

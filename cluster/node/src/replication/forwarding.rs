@@ -33,7 +33,8 @@ pub(super) async fn forward<W: ClusterWorld>(
     proposer: NodeId,
     command: &RegisterCommand,
 ) -> Option<Reported<RegisterReply>> {
-    let (clock, is_read) = (context.world.clock(), matches!(command.operation, RegisterOperation::Read));
+    let clock = context.world.clock();
+    let is_read = matches!(command.operation, RegisterOperation::Read);
     // A read allows the proposer both phases of a ballot, and then runs here if as much time is left. A ballot without the time to
     // finish would only preempt the proposer.
     let ballot = 2 * target.coordinator.retransmission_timeout(target.timeout);

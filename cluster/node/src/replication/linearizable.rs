@@ -80,7 +80,8 @@ pub(crate) async fn execute_here<W: ClusterWorld>(
     outcome.and_then(|ended| match ended {
         Ended::Holds(Current { value, version }) | Ended::Differs(Current { value, version }) => {
             let expires = value.as_ref().and_then(|value| value.expires);
-            let (value, revision) = (value.map(|value| rules.serve(value)), rules.revision());
+            let value = value.map(|value| rules.serve(value));
+            let revision = rules.revision();
             Ok(RegisterReply::Current(GetReply { value, version, siblings: None, revision, expires }))
         }
         Ended::Made(version, Written { value, warnings }) => {
@@ -94,7 +95,8 @@ pub(crate) async fn execute_here<W: ClusterWorld>(
 
 /// Turns a command into a function of the register's state. A whole value is validated at once.
 fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Error> {
-    let (stated, expires) = (command.stated(), command.options.expiry.map(Expiry::time));
+    let stated = command.stated();
+    let expires = command.options.expiry.map(Expiry::time);
     let effect: Box<dyn Fn(&Current) -> Effect + Send + Sync> = match command.operation.clone() {
         RegisterOperation::Read => return Ok(Wanted::Read),
         RegisterOperation::Write(value) => {

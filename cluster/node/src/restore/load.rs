@@ -128,7 +128,8 @@ impl<'a, C: Clock> Loader<'a, C> {
 
     async fn load_row<W: ClusterWorld>(&self, client: &mut Client<W>, row: &LiveRow) -> Result<Outcome, Failure> {
         let rejected = |reason: String| Ok(Outcome::Rejected(format!("key `{}`: {reason}", row.key.escape_ascii())));
-        let (began, values) = (self.retry.clock.now(), writable(&row.values));
+        let began = self.retry.clock.now();
+        let values = writable(&row.values);
         client.set_schema_version(self.schema_versions.and_then(|versions| versions.of(row.side)));
         client.set_expiry(row.expires.map(|_| Expiry::of_stored(row.expires)));
         loop {
@@ -151,7 +152,8 @@ impl<'a, C: Clock> Loader<'a, C> {
         LiveRow { key, expires, .. }: &LiveRow,
         wanted: &[Bytes],
     ) -> Result<Outcome, Failure> {
-        let (level, timeout) = (self.level, self.retry.timeout);
+        let level = self.level;
+        let timeout = self.retry.timeout;
         let current = self.read(client, key).await?;
         // An expired row replaces nothing, like a deleted one. Where the key is absent, the cluster's clock decides.
         let overwrites = self.overwrites && !has_expired(*expires, || self.retry.clock.wall());

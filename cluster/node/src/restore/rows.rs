@@ -101,7 +101,8 @@ impl<'a, W: World> PartitionRows<'a, W> {
     /// The next rows; `None` at the end.
     pub(super) async fn next_batch(&mut self) -> Result<Option<Vec<LiveRow>>, RestoreError> {
         let watermark = self.cursors.iter().map(|cursor| cursor.watermark).max().unwrap_or(0);
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         while batch.len() < BATCH_ROWS && bytes < BATCH_BYTES {
             for cursor in &mut self.cursors {
                 cursor.refill(self.range).await?;
@@ -125,7 +126,8 @@ impl<'a, W: World> PartitionRows<'a, W> {
     }
 
     fn live(&mut self, key: Bytes, read: ReadRow) -> Option<LiveRow> {
-        let (stored, ReadRow { row, siblings, .. }) = (read.tagged(), read);
+        let stored = read.tagged();
+        let ReadRow { row, siblings, .. } = read;
         if self.picker.as_mut().is_some_and(|picker| picker.pick(&key, row.stamp, row.value.is_none()) != Picked::Taken)
         {
             return None;

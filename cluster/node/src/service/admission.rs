@@ -96,7 +96,8 @@ mod tests {
 
     #[test]
     fn status_requests_are_admitted_during_overload_and_shutdown() {
-        let (admission, metrics) = (Admission::new(true), Metrics::default());
+        let admission = Admission::new(true);
+        let metrics = Metrics::default();
         let code = |class| admission.admit(class, &metrics).err().map(|failure| failure.code);
         let slots: Vec<_> = (0..FEW_REQUESTS).map(|_| admission.admit(Class::Limited, &metrics).unwrap()).collect();
         let classes = [Class::Status, Class::Control, Class::Limited];

@@ -69,7 +69,8 @@ impl<W: ClusterWorld> Handler<ClientBackup, W> for Arc<Backups<W>> {
         if number == 0 {
             return Ok(Outcome::of(self.backup_state().await.map_err(Error::invalid_request)));
         }
-        let (state, backups) = (self.begin_backup(number).await.map_err(Error::invalid_request)?, self.clone());
+        let state = self.begin_backup(number).await.map_err(Error::invalid_request)?;
+        let backups = self.clone();
         drop(self.context.world.tasks().spawn("a backup", async move {
             let made = backups.back_up_alone(number).await;
             backups.end_backup(made);
@@ -91,7 +92,8 @@ impl<W: ClusterWorld> Handler<Box<BackupRequest>, W> for Arc<Backups<W>> {
 
 impl<W: ClusterWorld> Backups<W> {
     pub(super) fn new(context: Arc<NodeContext<W>>) -> Self {
-        let (folder, survey_at) = (usual_folder(&context.config.data), Instant::default());
+        let folder = usual_folder(&context.config.data);
+        let survey_at = Instant::default();
         let inner = Inner { folder, state: BackupState::default(), job: None, stock: None, survey_at };
         Self { context, inner: Mutex::new(inner) }
     }
@@ -132,7 +134,8 @@ impl<W: ClusterWorld> Backups<W> {
 
     /// Starts or advances a cluster backup, and reports its progress.
     fn serve_backup(self: &Arc<Self>, request: BackupRequest) -> (BackupReply, BackupState) {
-        let (now, mut guard) = (self.context.world.clock().now(), self.backups());
+        let now = self.context.world.clock().now();
+        let mut guard = self.backups();
         let backups = &mut *guard;
         let reply = match (&mut backups.job, request) {
             (Some(job), request) if job.id() == request.id() => job.ask(Stage::of(&request), now),
@@ -158,7 +161,8 @@ impl<W: ClusterWorld> Backups<W> {
     }
 
     async fn run_stages(&self, manifest: Manifest) -> Result<(), BackupReply> {
-        let (id, number) = (manifest.id, manifest.number);
+        let id = manifest.id;
+        let number = manifest.number;
         self.require_placement(&manifest)?;
         let checkpoint = self.checkpoint().await.map_err(|error| BackupReply::Failed(error.to_string()))?;
         self.require_placement(&manifest)?;

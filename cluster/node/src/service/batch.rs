@@ -261,7 +261,8 @@ impl<W: ClusterWorld> Handler<GetBatch, W> for Batches<W> {
 
 /// Groups the items by key, in the order in which the keys first appear.
 fn chains<R: Item>(items: Vec<R>) -> VecDeque<Chain<R>> {
-    let (mut chains, mut chain_of_key) = (VecDeque::new(), BTreeMap::new());
+    let mut chains = VecDeque::new();
+    let mut chain_of_key = BTreeMap::new();
     for (position, item) in items.into_iter().enumerate() {
         let chain = *chain_of_key.entry(item.key().clone()).or_insert(chains.len());
         if chain == chains.len() {

@@ -109,7 +109,8 @@ impl<W: ClusterWorld> Service<W> {
             }
         };
         let action = self.context.access.security.get().and_then(|_| decoded.action());
-        let (service, audited) = (self.clone(), action.map(|action| Box::new((call.caller.clone(), action))));
+        let service = self.clone();
+        let audited = action.map(|action| Box::new((call.caller.clone(), action)));
         // A read that the local replica can answer never waits.
         let is_brief = matches!(decoded, Request::Get(_));
         let serving = async move {
@@ -133,7 +134,8 @@ impl<W: ClusterWorld> Service<W> {
 
     /// Returns the caller, the request and its timeout in microseconds, if the credential allows the request.
     fn authorize(&self, credential: &Credential, incoming: Incoming) -> Result<(Caller, Request, u64), Error> {
-        let (access, caller) = (&self.context.access, self.context.authenticate(credential, "request")?);
+        let access = &self.context.access;
+        let caller = self.context.authenticate(credential, "request")?;
         let (request, timeout_micros) = match incoming {
             Incoming::Decoded(request, timeout_micros) => (request, timeout_micros),
             Incoming::Encoded(encoded) => Request::decode(encoded)?,

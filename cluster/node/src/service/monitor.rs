@@ -75,7 +75,9 @@ impl<W: ClusterWorld> Handler<NodeStatus, W> for Monitor<W> {
         }
         let timeout = Duration::from_micros(probe_micros.min(MAX_TIMEOUT_MICROS));
         let health = self.health(&self.context.keyspaces(), timeout).await;
-        let (obstacles, not_ready, mut facts) = (health.obstacles(), health.not_ready(), self.facts());
+        let obstacles = health.obstacles();
+        let not_ready = health.not_ready();
+        let mut facts = self.facts();
         let mut add = |name: &str, value: &str| facts.push(Fact { name: name.to_string(), value: value.to_string() });
         add("can_write", if obstacles.is_empty() { "yes" } else { "no" });
         if !obstacles.is_empty() {
@@ -120,8 +122,10 @@ impl<W: ClusterWorld> Handler<ClientHot, W> for Monitor<W> {
 
 impl<W: ClusterWorld> Monitor<W> {
     fn facts(&self) -> Vec<Fact> {
-        let (context, coordinator) = (&self.context, self.context.coordinator());
-        let (placement, db) = (coordinator.placement(), coordinator.replica().db());
+        let context = &self.context;
+        let coordinator = self.context.coordinator();
+        let placement = coordinator.placement();
+        let db = coordinator.replica().db();
         let mut facts = status::facts(&context.config, placement, db, self.disk_fault(), &context.metrics);
         facts.extend(self.workers.facts());
         let ignored = coordinator.replica().time().ignored_micros(context.world.clock());
@@ -213,11 +217,14 @@ impl<W: ClusterWorld> Monitor<W> {
 
     pub(crate) async fn vitals(&self, timeout: Duration) -> Vitals {
         let health = self.health(&self.context.keyspaces(), timeout).await;
-        let (coordinator, group) = (self.context.coordinator(), self.context.group.as_ref());
-        let (replica, wall) = (coordinator.replica(), self.context.world.clock().wall());
+        let coordinator = self.context.coordinator();
+        let group = self.context.group.as_ref();
+        let replica = coordinator.replica();
+        let wall = self.context.world.clock().wall();
         let age = |micros: u64| Duration::from_micros(wall.micros.saturating_sub(micros));
         let engines = [Some(replica.db()), group.map(Group::db)];
-        let (status, stock) = (group.map(|group| group.view().status.clone()), self.backups.stock());
+        let status = group.map(|group| group.view().status.clone());
+        let stock = self.backups.stock();
         Vitals {
             is_ready: health.not_ready().is_none(),
             partitions_without_quorum: health.obstacles.partitions_without_quorum,

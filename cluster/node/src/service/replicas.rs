@@ -55,7 +55,8 @@ impl<W: ClusterWorld> ReplicaService<W> {
             Ok(slot) => slot,
             Err(failure) => return self.reply(from, header.request, self.refusal(failure)),
         };
-        let (service, is_brief) = (self.clone(), is_point_read(&request));
+        let service = self.clone();
+        let is_brief = is_point_read(&request);
         let serving = async move {
             let reply = service.serve(from, header, request).await.unwrap_or_else(|failure| service.refusal(failure));
             service.reply(from, header.request, reply);
@@ -75,7 +76,8 @@ impl<W: ClusterWorld> ReplicaService<W> {
             Box::pin(self.catch_up(group, from, &header)).await;
         }
         let coordinator = context.coordinator();
-        let (own_cluster, own_epoch) = (coordinator.placement().cluster(), coordinator.placement().epoch());
+        let own_cluster = coordinator.placement().cluster();
+        let own_epoch = coordinator.placement().epoch();
         if !context.observe_epoch(from, header.cluster, header.epoch) {
             Metrics::add(&context.metrics.replica_epoch_refused, 1);
             let own = if own_cluster == 0 { "none".to_string() } else { format!("{own_cluster:016x}") };

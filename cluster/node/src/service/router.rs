@@ -37,7 +37,8 @@ impl Request {
             }
             Self::Change(change) => ("change", Need::ReadWrite(&change.keyspace)),
             Self::Register(request) => {
-                let (keyspace, command) = (&request.keyspace, &request.command);
+                let keyspace = &request.keyspace;
+                let command = &request.command;
                 let is_conditional = command.condition.is_some() || command.revision.is_some();
                 match command.operation {
                     RegisterOperation::Read => ("get", Need::Read(keyspace)),
@@ -101,7 +102,8 @@ impl<W: ClusterWorld> Handlers<W> {
         migrations: Arc<Migrations>,
         follow_ups: Arc<FollowUps<W>>,
     ) -> Self {
-        let (statistics, backups) = (Arc::new(RequestStatistics::default()), Arc::new(Backups::new(context.clone())));
+        let statistics = Arc::new(RequestStatistics::default());
+        let backups = Arc::new(Backups::new(context.clone()));
         let data = Arc::new(DataService::new(context.clone(), statistics.clone()));
         Self {
             batches: Batches::new(context.clone(), admission.clone(), data.clone(), follow_ups),

@@ -23,8 +23,10 @@ impl RequestStatistics {
     /// Counts a request in the hot key statistics, if it is sampled.
     pub(super) fn record_access<W: ClusterWorld>(&self, target: &Target<W>, key: &Bytes, access: Access) {
         if self.hot.is_counted() {
-            let (coordinator, placement) = (&target.coordinator, target.coordinator.placement());
-            let (hot_key, now) = (coordinator.replica().model().hot_key(key), coordinator.world().clock().now());
+            let coordinator = &target.coordinator;
+            let placement = target.coordinator.placement();
+            let hot_key = coordinator.replica().model().hot_key(key);
+            let now = coordinator.world().clock().now();
             self.hot.count(placement.keyspace(), placement.partition_of(key), &hot_key, access == Access::Write, now);
         }
     }
@@ -39,7 +41,8 @@ impl RequestStatistics {
     ) {
         let (Some(report), is_write) = (&completed.report, access == Access::Write) else { return };
         if self.requests.note(is_write, report.took_micros) {
-            let (failure, at) = (completed.result.as_ref().err(), target.coordinator.world().clock().wall());
+            let failure = completed.result.as_ref().err();
+            let at = target.coordinator.world().clock().wall();
             self.requests.keep(&Ended { is_write, keyspace: &target.keyspace, key, report, failure, at });
         }
     }

@@ -46,7 +46,8 @@ impl<W: ClusterWorld> Monitor<W> {
     async fn rows_of(&self, ask: &SystemTable) -> Result<Vec<Value>, Error> {
         let coordinator = self.context.coordinator();
         let db = coordinator.replica().db();
-        let (engine, backlog) = (db.statistics(), db.backlog());
+        let engine = db.statistics();
+        let backlog = db.backlog();
         Ok(match &ask.table[..] {
             "summary" => vec![self.summary(&engine, &backlog).await],
             "samples" => rows(&self.statistics.samples.all()),
@@ -91,7 +92,8 @@ impl<W: ClusterWorld> Monitor<W> {
         let placement = coordinator.placement();
         let status = self.context.group.as_ref().map(|group| group.view().status.clone());
         let health = self.health(&self.context.keyspaces(), PROBE).await;
-        let (obstacles, not_ready) = (health.obstacles(), health.not_ready());
+        let obstacles = health.obstacles();
+        let not_ready = health.not_ready();
         let repair = self.workers.repairs.report(&self.context.keyspaces());
         let held_back = repair.passes.iter().find(|pass| !pass.obstacle.is_empty()).map(|pass| pass.obstacle.clone());
         json!({
@@ -156,7 +158,9 @@ impl<W: ClusterWorld> Monitor<W> {
     pub(crate) fn take_sample(&self, memory_bytes: u64) {
         let coordinator = self.context.coordinator();
         let db = coordinator.replica().db();
-        let (engine, backlog, (reads, writes)) = (db.statistics(), db.backlog(), self.statistics.requests.counts());
+        let engine = db.statistics();
+        let backlog = db.backlog();
+        let (reads, writes) = self.statistics.requests.counts();
         let load = |counter: &std::sync::atomic::AtomicU64| counter.load(Ordering::Relaxed);
         let totals = Totals {
             at_micros: self.context.world.clock().wall().micros,
@@ -197,7 +201,8 @@ async fn changes_after<W: ClusterWorld>(
     entry: u64,
     marks_restricted: bool,
 ) -> Result<Vec<Value>, Error> {
-    let (mut rows, mut after) = (Vec::new(), format!("change/{entry:016}"));
+    let mut rows = Vec::new();
+    let mut after = format!("change/{entry:016}");
     loop {
         let read = Request::Read { prefix: "change/".to_string(), after: after.clone(), stale: true };
         let Answer::Documents { documents, .. } = group.execute(read, (0, 0), PROBE).await? else { return Ok(rows) };

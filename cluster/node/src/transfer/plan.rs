@@ -66,7 +66,8 @@ impl Plan {
         own: Disk,
         saved: Saved,
     ) -> Self {
-        let (groups, mut sets) = (placement.groups(keyspaces), BTreeMap::new());
+        let groups = placement.groups(keyspaces);
+        let mut sets = BTreeMap::new();
         // While a keyspace is resized, two groups may share a backlog, and neither may clear it alone.
         let may_catch_up = !placement.handover().is_some_and(Handover::is_resizing);
         for (factor, KeyspaceGroup { placement, .. }) in &groups {
@@ -109,7 +110,9 @@ impl Plan {
             cursors: set.cursors.clone(),
             failures: set.failures.clone(),
         };
-        let (disk, epoch, sets) = (self.own.number, self.placement.epoch(), self.sets.iter().map(set).collect());
+        let disk = self.own.number;
+        let epoch = self.placement.epoch();
+        let sets = self.sets.iter().map(set).collect();
         Saved { disk, epoch, factors: self.factors(), sets, rows: self.rows, bytes: self.bytes }
     }
 
@@ -178,7 +181,9 @@ impl Plan {
         if !is_awaited || self.fills().any(|(_, set)| self.readiness(set) != Readiness::Ready) {
             return None;
         }
-        let (node, disk, epoch) = (self.own.node, self.own.number, self.placement.epoch());
+        let node = self.own.node;
+        let disk = self.own.number;
+        let epoch = self.placement.epoch();
         let unread = grouped(self.fills().flat_map(|(id, set)| set.unread().map(|source| (*id, source))));
         let unread = if self.placement.supports(Feature::Handover) { unread } else { Vec::new() };
         Some(match self.is_rebuild() {
@@ -199,7 +204,8 @@ impl Plan {
     /// `None` while the node serves everything that it holds.
     pub(crate) fn progress(&self) -> Option<Progress> {
         let mut progress = Progress { rows: self.rows, bytes: self.bytes, ..Progress::default() };
-        let (mut waiting, mut lost) = (None, None);
+        let mut waiting = None;
+        let mut lost = None;
         for (id, set) in self.fills() {
             let keyspaces = self.groups[&id.0].keyspaces.len();
             progress.partitions += keyspaces;
@@ -266,7 +272,8 @@ mod tests {
 
     #[test]
     fn progress_survives_a_restart_and_an_unrelated_epoch_but_no_gap_or_change() {
-        let (mut first, source) = (plan(5, &[1], Saved::default()), NodeId(2));
+        let mut first = plan(5, &[1], Saved::default());
+        let source = NodeId(2);
         first.left_of(source).into_iter().for_each(|(id, _)| first.advance(id, source, None));
         let stored = serde_json::to_vec(&first.save()).unwrap();
         let left =

@@ -73,7 +73,8 @@ impl<W: ClusterWorld> Worker for AntiEntropy<W> {
     }
 
     async fn step(&mut self) -> Next {
-        let (context, begun) = (&self.context, self.repairs.begun());
+        let context = &self.context;
+        let begun = self.repairs.begun();
         self.pass_over_all(begun).await;
         self.repairs.end(begun);
         self.repairs.keep(&context.world, &context.db()).await;
@@ -148,7 +149,8 @@ impl<W: ClusterWorld> AntiEntropy<W> {
 
     /// Whether this node leads a partition's repair: no more preferred replica responds. Moving partitions are skipped until they arrive.
     async fn leads(&self, coordinator: &Coordinator<W>, partition: PartitionId, heard: &mut Heard) -> bool {
-        let (node, placement) = (self.context.config.node, coordinator.placement());
+        let node = self.context.config.node;
+        let placement = coordinator.placement();
         let replicas = placement.replicas(partition);
         if placement.next_replicas(partition) != replicas || !replicas.contains(&node) {
             return false;
@@ -175,7 +177,8 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         heard: &mut Heard,
         begun: u64,
     ) -> Option<Pass> {
-        let (clock, node) = (self.context.world.clock(), self.context.config.node);
+        let clock = self.context.world.clock();
+        let node = self.context.config.node;
         let before = coordinator.replica().guarded_time().micros.saturating_sub(IN_FLIGHT.as_micros() as u64);
         let others = coordinator.placement().replicas(partition).iter().copied().filter(|other| *other != node);
         let (silent, others): (Vec<NodeId>, Vec<NodeId>) = others.partition(|other| heard.away.contains(other));

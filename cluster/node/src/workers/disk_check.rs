@@ -178,7 +178,8 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
             None => *self.start.insert(begin(&self.context, &self.group, self.client).await),
         };
         let is_known_here = self.report_address().await.is_ok();
-        let (node, Incarnation { disk, number: starts, token: by, .. }) = (self.context.config.node, start);
+        let node = self.context.config.node;
+        let Incarnation { disk, number: starts, token: by, .. } = start;
         // Reuse the request number on retry, so that a lost reply does not count as another start.
         let command = Command::DiskStarted { node, disk, starts, by, speaks: SPEAK_VERSION };
         let answer = self.group.execute(Request::Change(command), (self.client, self.number), REQUEST_TIMEOUT).await;

@@ -50,7 +50,8 @@ impl<W: ClusterWorld> Worker for DroppedKeyspaces<W> {
 
 async fn forget<W: World>(db: &Db<W>, keyspace: u32) -> Result<(), engine::Error> {
     let first = |keyspace| engine_key(keyspace, PartitionId(0), &[]);
-    let (from, until) = (first(keyspace), first(keyspace + 1));
+    let from = first(keyspace);
+    let until = first(keyspace + 1);
     let range = (Bound::Included(from.clone()), Bound::Excluded(until.clone()));
     let page = db.scan(range, ScanLimits { entries: 1, bytes: 1 }, &db.snapshot()).await?;
     if !page.entries.is_empty() || db.get(&catalogue_key(keyspace)).await?.is_some() {

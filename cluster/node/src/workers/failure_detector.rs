@@ -68,7 +68,8 @@ impl<W: ClusterWorld> Worker for FailureDetector<W> {
 
     async fn step(&mut self) -> Next {
         let Self { context, inbox, swim, announces_at, logged_down } = self;
-        let (clock, mut inbox) = (context.world.clock(), inbox.receiver.lock().await);
+        let clock = context.world.clock();
+        let mut inbox = inbox.receiver.lock().await;
         let wakes_at = swim.wakes_at().map_or(*announces_at, |wakes_at| wakes_at.min(*announces_at));
         let received = tokio::select! {
             biased;

@@ -95,7 +95,8 @@ impl Healer {
         ranges.sort();
         let mut pass =
             Pass { context, group, hints, keyspaces: group.keyspaces(), accepts_loss, unreachable: BTreeSet::new() };
-        let (layout, partitions) = (pass.layout(), context.coordinator().placement().partitions());
+        let layout = pass.layout();
+        let partitions = context.coordinator().placement().partitions();
         let mut result = Ok(());
         for (mut start, end) in ranges {
             let end = end.unwrap_or(Bytes::from_static(LAST_KEY));
@@ -132,7 +133,8 @@ impl Healer {
 
     /// Ensures that this node has applied an epoch after `served_in`.
     async fn fence<W: ClusterWorld>(&mut self, context: &NodeContext<W>, group: &Group<W>) -> Result<(), String> {
-        let (clock, after_epoch) = (context.world.clock(), self.served_in);
+        let clock = context.world.clock();
+        let after_epoch = self.served_in;
         if group.placement().epoch() <= after_epoch {
             self.fences += 1;
             let client = context.world.rng(&format!("healing fence {}", self.fences)).next_u64();
@@ -223,7 +225,8 @@ impl<W: ClusterWorld> Pass<'_, W> {
         index_entries: &Candidates,
         recheck: &mut Recheck,
     ) -> Result<Bytes, String> {
-        let (coordinator, node) = (self.coordinator(keyspace)?, self.context.config.node);
+        let coordinator = self.coordinator(keyspace)?;
+        let node = self.context.config.node;
         // A block of a small table spans partitions that this node does not hold.
         let (nodes, suffice) = match coordinator.placement().is_retained_by(partition, node) {
             true => sources(&coordinator.placement().configuration(partition), node),
@@ -234,7 +237,8 @@ impl<W: ClusterWorld> Pass<'_, W> {
         }
         let from = range.start.slice(PREFIX_BYTES.min(range.start.len())..);
         let request = ReplicaRequest::Fill(ReplicaFill { partition: u32::from(partition.0), from });
-        let (mut candidates, mut watermark) = (Candidates::new(), 0);
+        let mut candidates = Candidates::new();
+        let mut watermark = 0;
         for node in nodes {
             let page = recheck.during(self.context, self.read_page(&coordinator, node, &request)).await;
             let page = match page.ok_or("a quarantined block was released")? {
@@ -257,7 +261,8 @@ impl<W: ClusterWorld> Pass<'_, W> {
                 candidates.entry(engine_key(keyspace, partition, &row.key)).or_default().push(row.row);
             }
         }
-        let (replica, end) = (coordinator.replica(), range.end.clone());
+        let replica = coordinator.replica();
+        let end = range.end.clone();
         for (row, _) in index_entries.range(range.clone()) {
             candidates.entry(row.clone()).or_default();
         }
@@ -275,7 +280,8 @@ impl<W: ClusterWorld> Pass<'_, W> {
         node: NodeId,
         request: &ReplicaRequest,
     ) -> Result<ReplicaReply, Error> {
-        let (clock, mut refusal) = (self.context.world.clock(), None);
+        let clock = self.context.world.clock();
+        let mut refusal = None;
         let attempts = if self.unreachable.contains(&node) { 0 } else { PAGE_ATTEMPTS };
         for attempt in 0..attempts {
             match coordinator.ask_one(node, request, TIMEOUT * (1 << attempt)).await {
@@ -296,7 +302,8 @@ impl<W: ClusterWorld> Pass<'_, W> {
     /// The others (hints, progress, repair history) are dropped.
     async fn rebuild_system(&self, range: Range<Bytes>) -> Result<(), String> {
         let coordinator = self.context.coordinator();
-        let (replica, placement) = (coordinator.replica(), coordinator.placement());
+        let replica = coordinator.replica();
+        let placement = coordinator.placement();
         // Greater than any count from before the fence.
         let generation = Bytes::copy_from_slice(&(placement.epoch() << 32).to_be_bytes());
         let mut records = replica.watermarks().records();
@@ -324,7 +331,8 @@ impl<W: ClusterWorld> Pass<'_, W> {
 
 /// Builds the indexes of a keyspace whose catalogue was lost. The regular builder wakes only when keyspaces change.
 async fn build_indexes<W: ClusterWorld>(context: Arc<NodeContext<W>>, group: Group<W>, keyspace: u32) {
-    let (keyspaces, clock) = (group.keyspaces(), context.world.clock());
+    let keyspaces = group.keyspaces();
+    let clock = context.world.clock();
     let Some(name) = keyspaces.name_of(keyspace) else { return };
     let wanted: Vec<_> = keyspaces.indexes(name).iter().map(|(_, index)| (index.id, index.on.definition())).collect();
     while Arc::ptr_eq(&keyspaces, &group.keyspaces())

@@ -98,7 +98,8 @@ struct Later;
 
 impl<W: ClusterWorld> HintReplay<W> {
     async fn give_to(&self, node: NodeId) -> Result<(), Later> {
-        let (coordinator, db) = (self.context.coordinator(), self.context.coordinator().replica().db().clone());
+        let coordinator = self.context.coordinator();
+        let db = self.context.coordinator().replica().db().clone();
         let placement = coordinator.placement();
         let is_member = placement.members().contains(&node) || placement.arriving().contains(&node);
         if is_member {

@@ -61,7 +61,8 @@ impl<W: ClusterWorld> Maintenance<W> {
     }
 
     pub(crate) fn start_workers(self: &Arc<Self>) {
-        let (context, world) = (&self.context, &self.context.world);
+        let context = &self.context;
+        let world = &self.context.world;
         spawn(world, SpaceReclaimer(context.db().reclaimer()));
         spawn(world, Scrubber { maintenance: self.clone(), rng: world.rng("scrubbing") });
         spawn(world, SelfHealing(self.clone()));
@@ -76,7 +77,8 @@ impl<W: ClusterWorld> Maintenance<W> {
     /// Describes the quarantined blocks, if there are any.
     pub(crate) fn corruption(&self) -> Option<String> {
         let state = self.state();
-        let (count, obstacle) = (state.quarantined.len(), state.obstacle.as_deref().unwrap_or("rebuilding"));
+        let count = state.quarantined.len();
+        let obstacle = state.obstacle.as_deref().unwrap_or("rebuilding");
         (count > 0).then(|| format!("{count} corrupt block{}: {obstacle}", if count == 1 { "" } else { "s" }))
     }
 
@@ -141,7 +143,8 @@ impl<W: ClusterWorld> Maintenance<W> {
 
     /// Makes one attempt, and returns whether no quarantined block is left.
     async fn heal(&self, accepts_loss: bool) -> bool {
-        let (mut healer, db) = (self.healer.lock().await, self.context.db());
+        let mut healer = self.healer.lock().await;
+        let db = self.context.db();
         db.recheck_quarantined().await;
         let blocks = self.observe();
         Box::pin(healer.sweep_indexes(&self.context)).await;
@@ -157,9 +160,11 @@ impl<W: ClusterWorld> Maintenance<W> {
     }
 
     async fn run(&self, task: MaintenanceTask) -> Result<MaintenanceReport, engine::Error> {
-        let (db, clock) = (self.context.db(), self.context.world.clock());
+        let db = self.context.db();
+        let clock = self.context.world.clock();
         let bytes = |statistics: engine::Statistics| statistics.table_bytes() + statistics.wal_bytes;
-        let (bytes_before, healed_before) = (bytes(db.statistics()), self.blocks_healed());
+        let bytes_before = bytes(db.statistics());
+        let healed_before = self.blocks_healed();
         if task == MaintenanceTask::Compact {
             db.compact().await?;
         } else {
@@ -174,7 +179,8 @@ impl<W: ClusterWorld> Maintenance<W> {
                 self.heal(true).await;
             }
         }
-        let (bytes_after, blocks_healed) = (bytes(db.statistics()), self.blocks_healed() - healed_before);
+        let bytes_after = bytes(db.statistics());
+        let blocks_healed = self.blocks_healed() - healed_before;
         Ok(MaintenanceReport { bytes_before, bytes_after, blocks_healed, corruption: self.corruption() })
     }
 }
@@ -251,7 +257,8 @@ impl<W: ClusterWorld> Worker for GcClockWriter<W> {
     const NAME: &str = "GC clock";
 
     async fn step(&mut self) -> Next {
-        let (context, coordinator) = (&self.0, self.0.coordinator());
+        let context = &self.0;
+        let coordinator = self.0.coordinator();
         let replica = coordinator.replica();
         let has_cells = context.keyspaces().numbers().any(|(id, _)| has_partitioner(id));
         // Reading the GC clock advances it.

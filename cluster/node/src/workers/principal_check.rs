@@ -28,7 +28,8 @@ impl<W: ClusterWorld> Worker for PrincipalCheck<W> {
     const NAME: &str = "principal check";
 
     async fn step(&mut self) -> Next {
-        let (context, clock) = (&self.context, self.context.world.clock());
+        let context = &self.context;
+        let clock = self.context.world.clock();
         let Some(security) = context.access.security.get() else { return Next::Stop };
         let began = clock.now();
         let read = Request::Read { prefix: "rules".to_string(), after: String::new(), stale: false };

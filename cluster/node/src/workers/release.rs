@@ -68,7 +68,8 @@ pub(super) struct Release {
 impl Release {
     /// Updates the ranges to delete for a new placement. `keyspaces` must not be newer than it.
     pub(super) fn plan(&mut self, placement: &Placement, keyspaces: &Keyspaces, node: NodeId) {
-        let (mut before, due) = (std::mem::take(&mut self.roles), std::mem::take(&mut self.due));
+        let mut before = std::mem::take(&mut self.roles);
+        let due = std::mem::take(&mut self.due);
         // This node may have been abandoned as a source in an epoch that it missed.
         let has_gap = std::mem::replace(&mut self.epoch, placement.epoch()) + 1 != placement.epoch();
         for KeyspaceGroup { placement, keyspaces } in placement.groups(keyspaces.numbers()).into_values() {
@@ -120,7 +121,8 @@ async fn offer<W: ClusterWorld>(
     cursor: &mut Option<Bytes>,
 ) -> Option<()> {
     while let Some(from) = cursor {
-        let (coordinator, began) = (context.coordinator_for(keyspace)?, context.world.clock().now());
+        let coordinator = context.coordinator_for(keyspace)?;
+        let began = context.world.clock().now();
         let (page, _) = coordinator.replica().stored_page(partition, from).await.ok()?;
         if !page.rows.is_empty() {
             // The rows of an unconfirmed disk may be of a diverged epoch.
@@ -140,7 +142,9 @@ async fn offer<W: ClusterWorld>(
 }
 
 async fn delete<W: World>(replica: &Replica<W>, range @ (keyspace, partition): Range) -> Result<(), engine::Error> {
-    let (db, watermarks, keys) = (replica.db(), replica.watermarks(), keys_of(keyspace, partition, &[], &[]));
+    let db = replica.db();
+    let watermarks = replica.watermarks();
+    let keys = keys_of(keyspace, partition, &[], &[]);
     let (Bound::Included(from), Bound::Excluded(until)) = keys.clone() else {
         unreachable!("a partition is a half-open range")
     };

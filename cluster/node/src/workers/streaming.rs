@@ -89,7 +89,8 @@ impl<W: ClusterWorld> Worker for Streaming<W> {
             }
         }
         let own = Disk { node: context.config.node, number: group.view().status.disk };
-        let (had_work, keyspaces) = (saved.is_some(), group.keyspaces());
+        let had_work = saved.is_some();
+        let keyspaces = group.keyspaces();
         let plan =
             Plan::new(coordinator.placement().clone(), keyspaces.numbers(), own, saved.take().unwrap_or_default());
         status.set_progress(plan.progress());
@@ -163,7 +164,8 @@ impl<W: ClusterWorld> Round<'_, W> {
     async fn report_when_due(&self, client: u64) {
         let began = self.context.world.clock().now();
         let bytes_before = self.status.progress().map_or(0, |progress| progress.bytes);
-        let (mut number, mut has_reported_fill) = (0, false);
+        let mut number = 0;
+        let mut has_reported_fill = false;
         loop {
             let (filled, caught_up, sets) = {
                 let plan = self.plan();

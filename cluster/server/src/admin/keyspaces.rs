@@ -18,7 +18,8 @@ impl<W: Dial> Admin<W> {
         let mut kinds: BTreeMap<String, Kind> = self.records("kind/").await?;
         let mut models: BTreeMap<String, String> = self.records("model/").await?;
         let described = named.into_iter().map(|(name, settings)| {
-            let (kind, model) = (kinds.remove(&name).unwrap_or_default(), models.remove(&name));
+            let kind = kinds.remove(&name).unwrap_or_default();
+            let model = models.remove(&name);
             (name, Description { settings, kind, model })
         });
         Ok(described.collect())

@@ -90,7 +90,8 @@ impl<W: Dial> Admin<W> {
     /// Connects to every member.
     pub async fn nodes(&mut self) -> Result<Reachable<W>, Error> {
         let roster = Roster::read(&mut self.client, self.timeout).await?;
-        let (mut nodes, mut away) = (BTreeMap::new(), Vec::new());
+        let mut nodes = BTreeMap::new();
+        let mut away = Vec::new();
         for node in roster.nodes().collect::<Vec<_>>() {
             match roster.connect(node, self.timeout).await {
                 Ok(client) => drop(nodes.insert(node, client)),
@@ -112,7 +113,8 @@ impl<W: Dial> Admin<W> {
 
     /// All records under `prefix`, by the rest of their names.
     async fn records<T: DeserializeOwned>(&mut self, prefix: &str) -> Result<BTreeMap<String, T>, Error> {
-        let (mut all, mut after) = (BTreeMap::new(), String::new());
+        let mut all = BTreeMap::new();
+        let mut after = String::new();
         loop {
             let (_, records) = self.page(prefix, after, false).await?;
             let Some(last) = records.keys().next_back().cloned() else { return Ok(all) };

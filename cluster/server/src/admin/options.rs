@@ -79,7 +79,8 @@ impl KeyspaceOptions {
             return Err(Error::Invalid("only a wide keyspace has families and split points: add --kind wide".into()));
         }
         let conflict = if self.kind == Some(KindName::Document) { Conflict::Linearizable } else { Conflict::Lww };
-        let (name, keyspace) = (name.to_string(), self.over(Keyspace { replication, conflict, ..Keyspace::default() }));
+        let name = name.to_string();
+        let keyspace = self.over(Keyspace { replication, conflict, ..Keyspace::default() });
         Ok(match self.kind.unwrap_or(KindName::Kv) {
             KindName::Kv => Command::CreateKeyspace { name, keyspace },
             KindName::Document => Command::CreateKeyspaceOfKind { name, keyspace, kind: Kind::Document },
@@ -93,7 +94,8 @@ impl KeyspaceOptions {
 
     /// The steps that alter an existing keyspace, in order.
     pub(super) fn alter(&self, name: &str, before: &Description, can_resize: bool) -> Result<Vec<AlterStep>, Error> {
-        let (wanted, families) = (self.over(before.settings.clone()), self.families()?);
+        let wanted = self.over(before.settings.clone());
+        let families = self.families()?;
         self.check_fixed(before)?;
         check_levels(&wanted)?;
         if !families.is_empty() {
@@ -101,7 +103,8 @@ impl KeyspaceOptions {
             layout.families.extend(families.clone());
             layout.check(u32::MAX).map_err(|error| Error::Invalid(error.to_string()))?;
         }
-        let (now, target) = (before.settings.replication, wanted.replication);
+        let now = before.settings.replication;
+        let target = wanted.replication;
         if target != now && !can_resize {
             return Err(upgrade_required(Feature::ReplicationChanges));
         }

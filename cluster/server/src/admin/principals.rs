@@ -50,7 +50,8 @@ impl<W: Dial> Admin<W> {
     }
 
     async fn lagging(&self, roster: &Roster, entry: u64) -> Vec<NodeId> {
-        let (timeout, mut waits) = (self.timeout, tokio::task::JoinSet::new());
+        let timeout = self.timeout;
+        let mut waits = tokio::task::JoinSet::new();
         for (node, address) in roster.addresses.clone() {
             let member = (roster.cluster, node);
             let applied = async move {

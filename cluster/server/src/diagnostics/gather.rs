@@ -83,7 +83,9 @@ impl<W: Dial> Connections<W> {
     pub async fn rows_of_all(&self, roster: &Roster, ask: &Ask) -> BTreeMap<NodeId, Result<Vec<Value>, Error>> {
         let mut asked = JoinSet::new();
         for node in roster.addresses.keys().copied() {
-            let (connections, roster, ask) = (self.clone(), roster.clone(), ask.clone());
+            let connections = self.clone();
+            let roster = roster.clone();
+            let ask = ask.clone();
             asked.spawn(async move { (node, connections.rows(&roster, node, &ask).await) });
         }
         asked.join_all().await.into_iter().collect()

@@ -185,7 +185,8 @@ fn troubles_of(seen: &NodeSummary) -> Vec<Trouble> {
         found.push(trouble(Level::Bad, format!("cannot coordinate writes: {obstacles}"), ""));
     }
     for part in summary["pressure"].as_array().into_iter().flatten() {
-        let (percent, cause) = (part["percent"].as_u64().unwrap_or(0), part["cause"].as_str().unwrap_or_default());
+        let percent = part["percent"].as_u64().unwrap_or(0);
+        let cause = part["cause"].as_str().unwrap_or_default();
         let remedy = "Reduce the write load or use a faster disk. The pressure falls when compaction catches up.";
         match percent {
             100.. => found.push(trouble(Level::Warning, format!("is throttling writes: {cause}, {percent} %"), remedy)),
@@ -240,14 +241,15 @@ fn activities_of(summary: &Value) -> Vec<String> {
         doing.push("Partitions are moving to other nodes.".to_string());
     }
     for hint in summary["hints"].as_array().into_iter().flatten() {
-        let (to, bytes) = (hint["node"].as_str().unwrap_or("?"), hint["bytes"].as_u64().unwrap_or(0));
+        let to = hint["node"].as_str().unwrap_or("?");
+        let bytes = hint["bytes"].as_u64().unwrap_or(0);
         doing.push(format!("{node} holds {} of hints for {to}.", format_bytes(bytes)));
     }
     if let Some(backup) = summary["backup"].as_str() {
         doing.push(format!("{node} is being backed up: {backup}."));
     }
-    let (done, all) =
-        (summary["repair"]["done"].as_u64().unwrap_or(0), summary["repair"]["partitions"].as_u64().unwrap_or(0));
+    let done = summary["repair"]["done"].as_u64().unwrap_or(0);
+    let all = summary["repair"]["partitions"].as_u64().unwrap_or(0);
     if done < all {
         doing.push(format!("{node} is running anti-entropy repair: {done} of {all} partitions."));
     }

@@ -90,7 +90,8 @@ impl Cluster<'_> {
         let demands = [Demand::of_writes, Demand::of_reads].map(|of| of(self.placement, self.keyspaces));
         let shortfalls = demands.iter().flatten().filter_map(|demand| without(demand.shortfall(&able)?, ignored));
         let mut reasons: Vec<String> = shortfalls.map(|shortfall| format!("without {node}, {shortfall}")).collect();
-        let (voters, needed) = (self.voters.len(), majority(self.voters.len()));
+        let voters = self.voters.len();
+        let needed = majority(self.voters.len());
         let left = self.voters.iter().filter(|voter| able.contains(voter)).count();
         if let Some(failure) = &self.metadata_failure {
             reasons.push(format!("the metadata group has no quorum now: {failure}"));
@@ -147,7 +148,8 @@ mod tests {
             let summary = summary.map_or(json!({ "ready": true }), |(_, summary)| summary.clone());
             NodeSummary { node: *node, address: String::new(), summary: Ok(summary) }
         };
-        let (placement, keyspaces) = (&Placement::new(1, &members, 5, 8).unwrap(), &Keyspaces::default());
+        let placement = &Placement::new(1, &members, 5, 8).unwrap();
+        let keyspaces = &Keyspaces::default();
         let nodes: &Vec<NodeSummary> = &members.iter().map(seen).collect();
         let voters: &Vec<NodeId> = &voters.iter().copied().map(NodeId).collect();
         Cluster { placement, keyspaces, voters, metadata_failure: None, nodes }.reasons_against(NodeId(1), &[])

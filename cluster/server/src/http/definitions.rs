@@ -71,12 +71,14 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
             .returns(201, "Created. Poll `Location` until `is_built`.", [Media::json::<schemas::Committed>()]),
         create_index,
     );
-    let (path, one) = ("/v1/keyspaces/{keyspace}/indexes/{index}", [Media::json::<schemas::Index>()]);
+    let path = "/v1/keyspaces/{keyspace}/indexes/{index}";
+    let one = [Media::json::<schemas::Index>()];
     api.add(reading(path, "get_index", "Show an index").takes(&[INDEX]).returns(200, "Its state.", one), get_index);
     api.add(changing(Method::DELETE, path, "drop_index", "Drop an index").takes(&[INDEX]), drop_index);
 
     api.tag = "schemas";
-    let (path, one) = ("/v1/keyspaces/{keyspace}/schema", [Media::json::<schemas::StoredSchema>()]);
+    let path = "/v1/keyspaces/{keyspace}/schema";
+    let one = [Media::json::<schemas::StoredSchema>()];
     api.add(reading(path, "get_schema", "Show the JSON Schema").returns(200, "The schema.", one), get_schema);
     api.add(
         changing(Method::PUT, path, "set_schema", "Validate future writes against a JSON Schema")
@@ -87,7 +89,8 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(changing(Method::DELETE, path, "remove_schema", "Remove the JSON Schema"), remove_schema);
 
     api.tag = "migrations";
-    let (path, one) = ("/v1/keyspaces/{keyspace}/migration", [Media::json::<schemas::Migration>()]);
+    let path = "/v1/keyspaces/{keyspace}/migration";
+    let one = [Media::json::<schemas::Migration>()];
     api.add(
         reading(path, "get_migration", "Show the open migration").returns(200, "Its progress.", one),
         get_migration,
@@ -156,7 +159,8 @@ async fn drop_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 }
 
 async fn get_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let (mut admin, name) = (input.admin(&served), &input.keyspace);
+    let mut admin = input.admin(&served);
+    let name = &input.keyspace;
     let Some(KeyspaceSchema { refuses, text, .. }) = admin.record(&format!("schema/{name}")).await? else {
         admin.keyspace(name).await?;
         return Err(Problem::new(ErrorCode::NotFound, format!("keyspace `{name}` has no schema")));

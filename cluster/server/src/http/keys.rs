@@ -71,7 +71,8 @@ async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 /// Reads a key and returns its value with this media type, or without one as the fields of `get --json`.
 pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type: Option<&'static str>) -> Reply {
-    let (key, preconditions) = (input.parameters.bytes("key"), Preconditions::of(&input.headers)?);
+    let key = input.parameters.bytes("key");
+    let preconditions = Preconditions::of(&input.headers)?;
     let mut client = input.client(served);
     let Completed { result, report } = client.read(key.clone(), input.level, input.timeout).await.into();
     let entry: Entry = result.map_err(|failure| Problem::of_read(failure, report.as_ref()))?;
@@ -123,7 +124,8 @@ async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 }
 
 async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let ((from, until), limit) = (input.parameters.range(), input.parameters.page_size()?);
+    let (from, until) = input.parameters.range();
+    let limit = input.parameters.page_size()?;
     let mut client = input.client(&served);
     let page = client.read_range(from, until, limit, input.level, input.timeout).await;
     let page = page.result.map_err(|error| Problem::of_read(error.into(), None))?;
@@ -138,7 +140,8 @@ async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 /// Writes or deletes a key, subject to the request's conditional headers.
 pub(super) async fn change<W: Dial>(served: &Served<W>, input: &Input, value: Option<Bytes>) -> Reply {
-    let (mut client, key) = (input.client(served), input.parameters.bytes("key"));
+    let mut client = input.client(served);
+    let key = input.parameters.bytes("key");
     let knowing = single(&input.headers, CONTEXT_HEADER)?.map(context).transpose().map_err(Problem::bad_request)?;
     let preconditions = Preconditions::of(&input.headers)?;
     let Completed { result, report } = if preconditions.is_empty() {

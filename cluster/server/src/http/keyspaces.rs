@@ -93,7 +93,8 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
         ),
         create,
     );
-    let (path, one) = ("/v1/keyspaces/{keyspace}", [Media::json::<schemas::Keyspace>()]);
+    let path = "/v1/keyspaces/{keyspace}";
+    let one = [Media::json::<schemas::Keyspace>()];
     api.add(reading(path, "get_keyspace", "Show a keyspace's settings").returns(200, "Its settings.", one), get);
     let copying = "The data is being copied to its new replicas. Repeat the request until it returns 200.";
     api.add(
@@ -120,7 +121,8 @@ pub(super) fn changing(method: Method, path: &'static str, name: &'static str, s
 
 /// The response to a metadata change, once this node has applied it or the timeout has expired.
 pub(super) async fn committed<W: Dial>(admin: &mut Admin<W>, input: &Input, entry: Result<u64, Error>) -> Reply {
-    let (entry, deadline) = (entry.map_err(Problem::of_change)?, Instant::now() + input.timeout);
+    let entry = entry.map_err(Problem::of_change)?;
+    let deadline = Instant::now() + input.timeout;
     while matches!(admin.has_applied(entry).await, Ok(false)) && Instant::now() < deadline {
         sleep(POLL).await;
     }
@@ -152,7 +154,8 @@ async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 async fn create<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let NewKeyspace { name, kind, conflict, replication, write, read, families, splits } = input.json()?;
-    let (kind, families) = (kind.as_deref().map(kind_of).transpose()?, retentions(families)?);
+    let kind = kind.as_deref().map(kind_of).transpose()?;
+    let families = retentions(families)?;
     let mut admin = input.admin(&served);
     let entry =
         admin.create(&name, &KeyspaceOptions { kind, replication, conflict, write, read, families, splits }).await;
@@ -162,7 +165,9 @@ async fn create<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 async fn alter<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let KeyspaceChanges { replication, write, read, families } = input.json()?;
     let options = KeyspaceOptions { replication, write, read, families: retentions(families)?, ..Default::default() };
-    let (mut admin, name, deadline) = (input.admin(&served), &input.keyspace, Instant::now() + input.timeout);
+    let mut admin = input.admin(&served);
+    let name = &input.keyspace;
+    let deadline = Instant::now() + input.timeout;
     let mut entry = 0;
     for step in admin.plan_alter(name, &options).await? {
         let (command, replication) = match step {

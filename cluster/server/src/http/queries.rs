@@ -48,13 +48,16 @@ fn parse(parameters: &Parameters) -> Result<(Wanted, Refinement), Problem> {
     if wanted.equals.is_some() && (wanted.from.is_some() || wanted.until.is_some()) {
         return Err(Problem::bad_request("`equals` cannot be combined with `from` or `until`"));
     }
-    let (conditions, fields) = (parameters.all("where", condition)?, parameters.all("field", |path| Ok(path.into()))?);
+    let conditions = parameters.all("where", condition)?;
+    let fields = parameters.all("field", |path| Ok(path.into()))?;
     Ok((wanted, refinement(&conditions, &fields).map_err(Problem::bad_request)?))
 }
 
 async fn query<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let (parameters, mut client) = (&input.parameters, input.client(&served));
-    let ((wanted, refinement), after) = (parse(parameters)?, parameters.parsed("after", context)?.unwrap_or_default());
+    let parameters = &input.parameters;
+    let mut client = input.client(&served);
+    let (wanted, refinement) = parse(parameters)?;
+    let after = parameters.parsed("after", context)?.unwrap_or_default();
     if parameters.switch("count")? {
         return count(&mut client, (&wanted, &refinement), after, &input).await;
     }
@@ -63,7 +66,8 @@ async fn query<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let Rows { rows, next, cost, .. } = found.result.map_err(|error| Problem::of_read(error.into(), None))?;
     let cost = cost.unwrap_or_default();
     let documents = rows.iter().map(|row| document_json(&row.key, &row.value, row.expires));
-    let (documents, next) = (documents.collect::<Vec<_>>().join(","), next_link(next, &input));
+    let documents = documents.collect::<Vec<_>>().join(",");
+    let next = next_link(next, &input);
     let cost = if input.wants_report { format!(",\"cost\":{}", query_cost_json(&cost, 1)) } else { String::new() };
     Ok(([(CONTENT_TYPE, JSON)], format!("{{\"documents\":[{documents}],\"next\":{next}{cost}}}\n")).into_response())
 }
@@ -72,7 +76,9 @@ async fn count<W: Dial>(client: &mut Client<W>, query: (&Wanted, &Refinement), a
     if input.wants_report || input.parameters.has("field") || input.parameters.has("limit") {
         return Err(Problem::bad_request("`count` cannot be combined with `field`, `limit` or `report`"));
     }
-    let (started, mut next, mut count) = (Instant::now(), Some(after), 0);
+    let started = Instant::now();
+    let mut next = Some(after);
+    let mut count = 0;
     while let Some(after) = next.take() {
         let left = input.timeout.saturating_sub(started.elapsed());
         let page = client.query_refined(query, after, MAX_SCAN_ROWS, input.level, left).await;

@@ -116,7 +116,8 @@ impl NodeSecurity {
             Err(ending) => Err(ending),
         };
         login::send(&mut stream, &identified.as_ref().err().map(Ending::to_string).unwrap_or_default()).await?;
-        let (tls, credential) = (self.tls.clone(), identified?);
+        let tls = self.tls.clone();
+        let credential = identified?;
         Ok(match claimed {
             Peer::Node(node) => Channel::new(stream, claimed, tls.distrusted(chain, Some(node))),
             Peer::Client(id) => {

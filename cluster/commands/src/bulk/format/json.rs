@@ -23,7 +23,8 @@ impl JsonLines {
 impl Records for JsonLines {
     fn next(&mut self) -> Result<Option<Located>, Failed> {
         loop {
-            let (line, mut row) = (self.text.line(), Vec::new());
+            let line = self.text.line();
+            let mut row = Vec::new();
             match self.text.by_ref().take(ROW_BYTES_MAX as u64 + 1).read_until(b'\n', &mut row).map_err(unreadable)? {
                 0 => return Ok(None),
                 bytes if bytes > ROW_BYTES_MAX => return Err(too_long(line, "expected one JSON object per line")),
@@ -64,7 +65,9 @@ impl JsonValues {
     }
 
     fn value(&mut self) -> Result<Located, Failed> {
-        let (line, mut row, mut end) = (self.text.line(), Vec::new(), ValueEnd::default());
+        let line = self.text.line();
+        let mut row = Vec::new();
+        let mut end = ValueEnd::default();
         loop {
             let text = self.text.fill_buf().map_err(unreadable)?;
             if text.is_empty() {

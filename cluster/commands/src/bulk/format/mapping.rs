@@ -145,7 +145,8 @@ fn without_base64(name: &str) -> &str {
 }
 
 fn unknown_field(name: &str, model: Model) -> String {
-    let (name, expected) = (quoted(name), exported_fields(model).join(", "));
+    let name = quoted(name);
+    let expected = exported_fields(model).join(", ");
     format!("unknown field {name}: expected {expected}; to store whole rows, name their key with --key FIELD")
 }
 
@@ -153,7 +154,8 @@ fn unknown_field(name: &str, model: Model) -> String {
 fn decode_base64(record: &mut Record) -> Result<(), BadRow> {
     while let Some(position) = record.fields.iter().position(|(name, _)| name.ends_with("_base64")) {
         let (encoded_name, field) = record.fields.remove(position);
-        let (name, is_null) = (without_base64(&encoded_name), field.is_null());
+        let name = without_base64(&encoded_name);
+        let is_null = field.is_null();
         let text = field.into_bytes()?;
         if is_null || (text.is_empty() && record.fields.iter().any(|(found, _)| found == name)) {
             continue;
@@ -212,7 +214,8 @@ fn whole(record: &Record) -> Result<String, BadRow> {
 }
 
 fn address(record: &mut Record, now_micros: u64) -> Result<Address, BadRow> {
-    let (row, family) = (key_of(record, "row")?, utf8(&required(record, "family")?)?.to_string());
+    let row = key_of(record, "row")?;
+    let family = utf8(&required(record, "family")?)?.to_string();
     check_family_name(&family).map_err(|error| error.to_string())?;
     let qualifier = required(record, "qualifier")?;
     let timestamp = if let Some(micros) = optional(record, "timestamp_micros")? {

@@ -68,7 +68,8 @@ impl Record {
 
 /// serde_json counts lines from the start of the row, which would contradict the line of the file.
 fn json_fault(error: &serde_json::Error) -> String {
-    let (message, column) = (error.to_string(), error.column());
+    let message = error.to_string();
+    let column = error.column();
     let message = message.split(" at line ").next().unwrap_or_default();
     match error.line() {
         0 | 1 => format!("invalid JSON: {message} at byte {column} of the row"),

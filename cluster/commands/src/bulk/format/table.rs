@@ -40,7 +40,8 @@ impl Table {
         };
         let detected = detect_delimiter(text.peek().map_err(unreadable)?, mapping);
         let mut rows = RawRows::new(text, arguments.delimiter.or(hinted).unwrap_or(detected));
-        let (mut header, has_escapes) = (ByteRecord::new(), arguments.key.is_none());
+        let mut header = ByteRecord::new();
+        let has_escapes = arguments.key.is_none();
         let Some((line, read)) = rows.next(&mut header)? else {
             return Ok(Self { rows, header, columns: Vec::new(), has_escapes, is_padded: false });
         };
@@ -61,7 +62,8 @@ impl Table {
         }
         let named = self.columns.iter().rposition(|(name, _)| !name.is_empty()).map_or(0, |last| last + 1);
         if row.len() < named || row.len() > self.columns.len() {
-            let (found, expected) = (row.len(), self.columns.len());
+            let found = row.len();
+            let expected = self.columns.len();
             return Err(format!("expected {expected} fields as in the header, found {found}").into());
         }
         let mut record = Record::default();
@@ -131,7 +133,8 @@ fn columns(
 
 /// Converts a field to the type of its column. An empty field of any type but string is null.
 fn typed(text: &str, kind: ColumnType) -> Result<Field, String> {
-    let (trimmed, json) = (text.trim(), || serde_json::from_str::<&RawValue>(text).ok().map(RawValue::get));
+    let trimmed = text.trim();
+    let json = || serde_json::from_str::<&RawValue>(text).ok().map(RawValue::get);
     let (converted, expected) = match kind {
         ColumnType::String => return Ok(Field::Plain(Bytes::from(text.to_string()))),
         _ if trimmed.is_empty() => return Ok(Field::Json("null".to_string())),

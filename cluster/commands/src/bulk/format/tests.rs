@@ -65,8 +65,8 @@ fn csv_reads_the_same_in_every_encoding_delimiter_and_line_ending() {
         let expected = [format!("3 007=a,;{end}\"b"), "6 ü='=5\" 😀".to_string()];
         for text in [text.clone(), format!("\u{feff}{text}")] {
             let units = || text.encode_utf16();
-            let (little, big) =
-                (units().flat_map(u16::to_le_bytes).collect(), units().flat_map(u16::to_be_bytes).collect());
+            let little = units().flat_map(u16::to_le_bytes).collect();
+            let big = units().flat_map(u16::to_be_bytes).collect();
             for bytes in [text.clone().into_bytes(), little, big] {
                 assert_eq!(listed(bytes, "-", Model::Values), expected);
             }
@@ -84,7 +84,8 @@ fn csv_reads_the_same_in_every_encoding_delimiter_and_line_ending() {
 #[test]
 fn a_bad_csv_row_is_named_by_its_line_and_the_next_one_is_read() {
     let found = listed(b"key,value\na\nb,1,2\nc,\"1\"2\nd,\xfc\n,1\nkey,value\ne,1\n", "-", Model::Values);
-    let (fields, rest) = ("expected 2 fields as in the header", ["6: the key is empty", "7: the row repeats", "8 e=1"]);
+    let fields = "expected 2 fields as in the header";
+    let rest = ["6: the key is empty", "7: the row repeats", "8 e=1"];
     let first = [&format!("2: {fields}"), &format!("3: {fields}"), "4: text follows", "5: the text is not valid"];
     assert_starts(found, &[&first[..], &rest].concat());
     let lone_surrogate: Vec<u8> =
@@ -136,7 +137,8 @@ fn an_option_or_a_header_that_does_not_fit_fails_before_any_row() {
 
 #[test]
 fn json_is_read_as_lines_as_an_array_or_as_indented_objects() {
-    let (a, b) = (r#"a={"id":"a","n":1.0,"s":"] \" ,"}"#, r#"7={"id":7}"#);
+    let a = r#"a={"id":"a","n":1.0,"s":"] \" ,"}"#;
+    let b = r#"7={"id":7}"#;
     let text = "{\"id\": \"a\", \"n\": 1.0, \"s\": \"] \\\" ,\"}";
     let found = |text: String| listed(text, "x.json --key id", Model::Documents);
     assert_eq!(found(format!("{text}\r\n\r\n{{\"id\":7}}")), [format!("1 {a}"), format!("3 {b}")]);
@@ -179,7 +181,8 @@ fn bytes() -> impl Strategy<Value = Bytes> {
 
 fn row(model: Model) -> impl Strategy<Value = (Bytes, Bytes)> {
     let space = || select(vec!["", "", " ", "\n", "\r\n\t"]);
-    let (key, shape) = (bytes().prop_filter("a key is not empty", |key| !key.is_empty()), (0..5, space(), space()));
+    let key = bytes().prop_filter("a key is not empty", |key| !key.is_empty());
+    let shape = (0..5, space(), space());
     (key, bytes(), bytes(), any::<u64>(), shape).prop_map(move |(key, value, qualifier, timestamp, (shape, a, b))| {
         let text = Value::from(String::from_utf8_lossy(&value));
         match (model, shape) {
@@ -210,7 +213,8 @@ proptest! {
     #[test]
     fn export_then_import_is_the_identity((model, rows) in keyspace()) {
         for format in [Format::Jsonl, Format::Json, Format::Csv] {
-            let (encoder, (first, second)) = (Encoder::new(format, model), rows.split_at(rows.len() / 2));
+            let encoder = Encoder::new(format, model);
+            let (first, second) = rows.split_at(rows.len() / 2);
             let (first, second) = (encoder.rows(first, true).unwrap(), encoder.rows(second, first.is_empty()).unwrap());
             let file = [encoder.start().as_bytes(), &first, &second, encoder.end().as_bytes()].concat();
             let (read, failed) = read(&file, "-", model);

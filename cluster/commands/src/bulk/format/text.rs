@@ -48,7 +48,8 @@ impl Text {
         });
         let (found, mark_bytes) = Encoding::for_bom(&start).unwrap_or((unmarked, 0));
         if let Some(given) = encoding.filter(|given| *given != found && ![UTF_16LE, UTF_16BE].contains(given)) {
-            let (found, given) = (found.name(), given.name());
+            let found = found.name();
+            let given = given.name();
             return Err(Failed::usage(format!("the input is marked as {found}, not {given}; leave out --encoding")));
         }
         let input = Cursor::new(start.split_off(mark_bytes)).chain(input);
@@ -143,7 +144,8 @@ impl<R: Read> Read for Transcoder<R> {
             let Some(decoder) = self.decoder.as_mut().filter(|_| bytes == 0 && !into.is_empty()) else {
                 return Ok(bytes);
             };
-            let (input, mut output) = (self.input.fill_buf()?, vec![0; 4_096]);
+            let input = self.input.fill_buf()?;
+            let mut output = vec![0; 4_096];
             let is_last = input.is_empty();
             let (result, read, written) = decoder.decode_to_utf8_without_replacement(input, &mut output, is_last);
             output.truncate(written);

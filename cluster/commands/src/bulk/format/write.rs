@@ -78,7 +78,8 @@ impl Encoder {
 }
 
 fn csv_record(fields: impl Iterator<Item = (&'static str, Bytes)>) -> Vec<String> {
-    let (mut record, mut escapes) = (Vec::new(), Vec::new());
+    let mut record = Vec::new();
+    let mut escapes = Vec::new();
     for (name, field) in fields {
         let (text, escape) = escape(&field);
         record.push(text);

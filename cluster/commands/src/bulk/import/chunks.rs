@@ -79,7 +79,8 @@ impl Chunks {
         state: &State,
         items: usize,
     ) -> Result<Self, Failed> {
-        let ((sender, receiver), State { started_micros, position, .. }) = (mpsc::channel(1), state.clone());
+        let (sender, receiver) = mpsc::channel(1);
+        let State { started_micros, position, .. } = state.clone();
         let read = move || {
             let input_bytes = Arc::new(AtomicU64::new(0));
             let input = Box::new(Counted(source.input, input_bytes.clone()));
@@ -110,7 +111,8 @@ fn cut(
     items: usize,
     send: impl Fn(Chunk) -> bool,
 ) -> Result<(), Failed> {
-    let (mut position, mut repeats) = (Position::default(), Repeats::default());
+    let mut position = Position::default();
+    let mut repeats = Repeats::default();
     let mut repeat = |put: &BatchPut| if model == Model::Siblings { repeats.count(put) } else { 0 };
     while position.rows < resumed.rows
         && let Some(row) = reader.next_row()?
@@ -123,7 +125,8 @@ fn cut(
                       --resume to start over";
         return Err(Failed::new(ErrorCode::InvalidState, reason));
     }
-    let (mut chunk, mut bytes) = (Chunk::default(), 0);
+    let mut chunk = Chunk::default();
+    let mut bytes = 0;
     let end = loop {
         let row = match reader.next_row() {
             Ok(Some(row)) => row,

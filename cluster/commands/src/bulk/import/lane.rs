@@ -136,10 +136,12 @@ impl Lane {
     }
 
     async fn write(&mut self, mut items: VecDeque<Item>) -> Result<Remarks, Failure> {
-        let (mut remarks, mut backoff) = (Vec::new(), Backoff::new());
+        let mut remarks = Vec::new();
+        let mut backoff = Backoff::new();
         while !items.is_empty() {
             let batch = next_batch(&mut items, self.size_now, self.model);
-            let (sent, outcomes) = (batch.len(), self.attempt(&batch).await?);
+            let sent = batch.len();
+            let outcomes = self.attempt(&batch).await?;
             let (again, failure) = settle(batch, outcomes, &mut remarks);
             let size = if failure.is_some() { self.size_now / 2 } else { self.size_now + self.size_now / 4 };
             self.size_now = size.max(BATCH_SIZE_LEAST).min(self.batch_size);
@@ -155,7 +157,8 @@ impl Lane {
     /// Returns the warnings or the failure of each item.
     async fn attempt(&mut self, batch: &[Item]) -> Result<Vec<Result<Vec<String>, Failure>>, Failure> {
         let Connection { client, nodes, .. } = &mut self.connection;
-        let (level, timeout) = (nodes.target.consistency, nodes.target.asked.timeout);
+        let level = nodes.target.consistency;
+        let timeout = nodes.target.asked.timeout;
         self.write.apply_to(client);
         let mut outcomes = vec![None; batch.len()];
         if self.model == Model::Siblings {
@@ -183,7 +186,10 @@ impl Lane {
 
 /// Takes the first items that fit in a batch. With siblings, a key appears only once, because its read must follow its previous write.
 fn next_batch(items: &mut VecDeque<Item>, batch_size: usize, model: Model) -> Vec<Item> {
-    let (mut batch, mut later, mut keys, mut bytes) = (Vec::new(), Vec::new(), BTreeSet::new(), 0);
+    let mut batch = Vec::new();
+    let mut later = Vec::new();
+    let mut keys = BTreeSet::new();
+    let mut bytes = 0;
     while batch.len() + later.len() < batch_size
         && items.front().is_some_and(|item| bytes + item.put.bytes() <= MAX_BATCH_BYTES)
         && let Some(item) = items.pop_front()
@@ -201,7 +207,9 @@ fn settle(
     outcomes: Vec<Result<Vec<String>, Failure>>,
     remarks: &mut Remarks,
 ) -> (Vec<Item>, Option<Failure>) {
-    let (mut again, mut failed_keys, mut failures) = (Vec::new(), BTreeSet::new(), Vec::new());
+    let mut again = Vec::new();
+    let mut failed_keys = BTreeSet::new();
+    let mut failures = Vec::new();
     for (item, outcome) in batch.into_iter().zip(outcomes) {
         let remark = |remark| (item.row, item.line, remark);
         match outcome {

@@ -85,7 +85,8 @@ struct State {
 }
 
 pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Failed> {
-    let (source, checkpoint) = (Source::open(&import.file)?, checkpoint_of(import));
+    let source = Source::open(&import.file)?;
+    let checkpoint = checkpoint_of(import);
     if import.resume && checkpoint.is_none() {
         return Err(Failed::usage("to resume an import from a pipe, both runs need --checkpoint PATH"));
     }
@@ -96,7 +97,8 @@ pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Fail
     let lanes =
         Lanes::open(&nodes, (keyspace.model, import.write), import.concurrency.into(), import.batch_size.into())
             .await?;
-    let (progress, resumed_rows) = (Progress::new(source.bytes, json), state.position.rows);
+    let progress = Progress::new(source.bytes, json);
+    let resumed_rows = state.position.rows;
     let chunks = Chunks::read(source, (import.input.clone(), keyspace.model), &state, lanes.capacity())?;
     let mut run = Run { import, state, checkpoint, progress, json };
     let result = interruptible(run.write(chunks, &lanes)).await;
@@ -160,7 +162,8 @@ impl Run<'_> {
         let mut in_flight: VecDeque<(Chunk, Submitted)> = VecDeque::new();
         let mut end = None;
         loop {
-            let (has_room, is_idle) = (end.is_none() && in_flight.len() < CHUNKS_IN_FLIGHT, in_flight.is_empty());
+            let has_room = end.is_none() && in_flight.len() < CHUNKS_IN_FLIGHT;
+            let is_idle = in_flight.is_empty();
             let oldest = async { in_flight.front_mut().expect("a chunk is in flight").1.remarks().await };
             tokio::select! {
                 biased;
@@ -189,7 +192,8 @@ impl Run<'_> {
     fn finish(&mut self, chunk: Chunk, mut remarks: Vec<(u64, u64, Remark)>) -> Result<(), Failed> {
         remarks.extend(chunk.rejected.into_iter().map(|(row, line, bad)| (row, line, Remark::Rejected(bad))));
         remarks.sort_by_key(|(row, ..)| *row);
-        let (mut state, mut last_rejected) = (self.state.clone(), None);
+        let mut state = self.state.clone();
+        let mut last_rejected = None;
         for (row, line, remark) in remarks {
             // Several cells of one row may be rejected.
             let is_rejection = matches!(remark, Remark::Rejected(_));

@@ -92,7 +92,10 @@ impl Left {
 
 impl Progress {
     fn new(id: u64, now: Instant) -> Self {
-        let (seen, rewritten, rewritten_before, passes) = (0, 0, 0, 0);
+        let seen = 0;
+        let rewritten = 0;
+        let rewritten_before = 0;
+        let passes = 0;
         let (from, left, left_before) = Default::default();
         Self {
             id,
@@ -145,7 +148,8 @@ impl Migrations {
 
     /// A keyspace's schema versions, and what this node's backfill has left unconverted.
     pub(crate) fn report(&self, catalog: &Keyspaces, name: &str) -> MigrationReport {
-        let (versions, open) = (SchemaVersions::of(Definition { name, catalog }), catalog.migration(name));
+        let versions = SchemaVersions::of(Definition { name, catalog });
+        let open = catalog.migration(name);
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let progress = all.get(name).filter(|progress| open.is_some_and(|open| progress.id == open.id));
         let Left { count, examples } = progress.map(|progress| progress.left_before.clone()).unwrap_or_default();
@@ -170,7 +174,8 @@ impl<W: ClusterWorld> Worker for Backfill<W> {
 
     async fn step(&mut self) -> Next {
         let clock = self.context.world.clock();
-        let (keyspaces, began) = (self.group.keyspaces(), clock.now());
+        let keyspaces = self.group.keyspaces();
+        let began = clock.now();
         let open: Vec<&str> = keyspaces.names().filter(|name| keyspaces.migration(name).is_some()).collect();
         if open.is_empty() {
             self.group.keyspaces_changed(&keyspaces).await;
@@ -207,7 +212,8 @@ impl<W: ClusterWorld> Backfill<W> {
             return Ok(false);
         }
         let resolve = || {
-            let (keyspace, level) = (name.to_string(), Level::OF_KEYSPACE);
+            let keyspace = name.to_string();
+            let level = Level::OF_KEYSPACE;
             self.context.resolve(Route { caller: (0, 0), keyspace, level, timeout: TIMEOUT, access: Access::Write })
         };
         let from = progress.from.clone();
@@ -217,7 +223,8 @@ impl<W: ClusterWorld> Backfill<W> {
         let Listed { rows, next, .. } =
             self.context.across_epochs(&resolve().await?, &listing).await.completed.result?;
         progress.seen += rows.len() as u64;
-        let (versions, mut old) = (SchemaVersions::of(Definition { name, catalog: keyspaces }), Vec::new());
+        let versions = SchemaVersions::of(Definition { name, catalog: keyspaces });
+        let mut old = Vec::new();
         for (key, document) in rows {
             match versions.migrate(&document) {
                 Ok(converted) => old.extend(converted.map(|_| key)),

@@ -134,8 +134,10 @@ impl<W: ClusterWorld> Worker for IndexBuilder<W> {
 
     async fn step(&mut self) -> Next {
         let clock = self.context.world.clock();
-        let (keyspaces, began) = (self.group.keyspaces(), clock.now());
-        let (mut is_more, mut has_failed) = (false, false);
+        let keyspaces = self.group.keyspaces();
+        let began = clock.now();
+        let mut is_more = false;
+        let mut has_failed = false;
         for (name, keyspace) in keyspaces.names().filter_map(|name| Some((name, keyspaces.get(name)?))) {
             let Ok(coordinator) = self.context.coordinator_of(keyspace.id, keyspace.replication) else { continue };
             if keyspaces.kind(name) == Kind::Document {

@@ -123,7 +123,8 @@ impl SchemaVersions {
         match (side, other) {
             (Some(side), Ok(other)) if side != own => Ok(self.store(self.tagged(apply(Some(&other))?, side))),
             (Some(side), Err(reason)) if side != own => {
-                let (has, wanted) = (self.number(own), self.number(side));
+                let has = self.number(own);
+                let wanted = self.number(side);
                 let reason =
                     format!("the document has schema version {has} and cannot be converted to {wanted}: {reason}");
                 Err(Rejection::Invalid(Error::invalid(ErrorCode::SchemaVersionMismatch, reason)))

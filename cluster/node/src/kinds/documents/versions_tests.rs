@@ -90,7 +90,8 @@ fn a_patch_of_swapped_members_needs_a_version() {
 
 #[test]
 fn a_document_that_cannot_be_converted_is_served_and_patched_as_stored_until_it_can() {
-    let (versions, both) = (open(MOVE), r#"{"phone":"1","contact":{"phone":"2"}}"#);
+    let versions = open(MOVE);
+    let both = r#"{"phone":"1","contact":{"phone":"2"}}"#;
     assert!(versions.migrate(&old(both)).is_err());
     assert_eq!(versions.serve(old(both)), both);
     assert_eq!(merged(&versions, both, r#"{"n":1}"#, Stated::Version(3)), Err(ErrorCode::SchemaVersionMismatch));

@@ -120,7 +120,10 @@ pub(super) fn merge(
         let (newer, taken) = picker.counted_before(key);
         Resume { key: key.clone(), newer, taken }
     };
-    let (mut cells, mut behind, mut taken, mut is_short) = (Vec::new(), Vec::new(), 0, false);
+    let mut cells = Vec::new();
+    let mut behind = Vec::new();
+    let mut taken = 0;
+    let mut is_short = false;
     let (mut column, mut was_full): (&[u8], bool) = (&[], false);
     let first_stop = |column: &[u8]| stops.get(column).and_then(|stops| stops.values().min());
     let ends_short = |column: &[u8], was_full: bool| {

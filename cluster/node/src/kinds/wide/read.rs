@@ -65,7 +65,8 @@ struct Section {
 
 impl Section {
     fn first_of(placement: &Placement, layout: &Layout, selection: &Selection) -> Self {
-        let (mut selection, mut next) = (selection.clone(), None);
+        let mut selection = selection.clone();
+        let mut next = None;
         let Selection { from, until, .. } = &selection;
         if selection.is_single_row() {
             return Self { partition: Some(placement.partition_of(from)), selection, next };
@@ -73,8 +74,10 @@ impl Section {
         let row = Scopes::of(until).row;
         if selection.backwards && row > 0 && until.len() > row {
             // Finish the row in which the last page ended, then go on with the rows before it.
-            let (partition, next) = (Some(placement.partition_of(until)), Some(until.slice(..row)));
-            let (from, until) = (until.clone(), next_row(until, row).into());
+            let partition = Some(placement.partition_of(until));
+            let next = Some(until.slice(..row));
+            let from = until.clone();
+            let until = next_row(until, row).into();
             return Self { partition, selection: Selection { from, until, backwards: false, ..selection }, next };
         }
         if !layout.is_ordered() {
@@ -138,11 +141,14 @@ impl<W: ClusterWorld> Operation<W> for CellRead<'_, W> {
             Ok(current) => current,
             Err(failure) => return tried(Err(failure), None),
         };
-        let (world, placement, node) = (coordinator.world(), &**coordinator.placement(), coordinator.node());
+        let world = coordinator.world();
+        let placement = &**coordinator.placement();
+        let node = coordinator.node();
         coordinator.refresh_clocks(deadline).await;
-        let (mut newer_epoch, now_micros) = (None, coordinator.time_of_most().micros);
-        let (reader, terms) =
-            (CellReader { coordinator, world, placement, node }, Terms { level, deadline, now_micros });
+        let mut newer_epoch = None;
+        let now_micros = coordinator.time_of_most().micros;
+        let reader = CellReader { coordinator, world, placement, node };
+        let terms = Terms { level, deadline, now_micros };
         let result = reader.cells_in_epoch(self.selection.clone().ordered(), terms, &mut newer_epoch).await;
         tried(result, newer_epoch)
     }
@@ -171,7 +177,9 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         selection.backwards &= !selection.is_single_row();
         let began = self.world.clock().now();
         let half = began + terms.deadline.saturating_since(began) / 2;
-        let (limit, mut found, mut bytes) = (selection.limit as usize, CellsFound::default(), 0);
+        let limit = selection.limit as usize;
+        let mut found = CellsFound::default();
+        let mut bytes = 0;
         loop {
             let section = Section::first_of(self.placement, &layout.layout, &selection);
             for partition in section.partitions(self.placement) {
@@ -225,7 +233,8 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         terms: Terms,
         newer_epoch: &mut Option<u64>,
     ) -> Result<(CellsFound, bool), Error> {
-        let (mut costs, mut whole) = (BTreeMap::new(), false);
+        let mut costs = BTreeMap::new();
+        let mut whole = false;
         let Answers { cells: merged, next, behind, .. } = loop {
             let pages = self.gather_cells(section, whole, terms, newer_epoch).await?;
             add_costs(&mut costs, pages.iter().map(|(node, page)| (*node, page.cost)).collect());
@@ -239,7 +248,8 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             whole = true;
         };
         self.bring_up_to_date(behind);
-        let (mut cells, mut has_vanished) = (Vec::with_capacity(merged.len()), false);
+        let mut cells = Vec::with_capacity(merged.len());
+        let mut has_vanished = false;
         let mut merged = merged.into_iter().peekable();
         while merged.peek().is_some() {
             let several: Vec<Merged> = merged.by_ref().take(READ_AT_ONCE).collect();
@@ -294,7 +304,8 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         terms: Terms,
         newer_epoch: &mut Option<u64>,
     ) -> Result<CellsFound, Error> {
-        let (mut all, mut bytes) = (CellsFound::default(), 0);
+        let mut all = CellsFound::default();
+        let mut bytes = 0;
         loop {
             let found = self.forwards(&section, layout, terms, newer_epoch).await?;
             bytes += found.cells.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
@@ -328,7 +339,8 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         // A replica that returned a full page may have more rows before it.
         let told = pages.values().filter(|page| page.rows.len() >= count);
         let told_from = told.filter_map(|page| page.rows.keys().next()).max();
-        let (known_from, has_more) = (told_from.unwrap_or(from).clone(), told_from.is_some());
+        let known_from = told_from.unwrap_or(from).clone();
+        let has_more = told_from.is_some();
         let mut rows: Vec<Bytes> = pages.values().flat_map(|page| page.rows.keys().cloned()).collect();
         rows.retain(|row| *row >= known_from);
         rows.sort_unstable_by(|one, other| other.cmp(one));
@@ -412,11 +424,13 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             now_micros: terms.now_micros,
             whole,
         };
-        let (mut exchange, asked) = (self.coordinator.exchanges().open(), self.world.clock().now());
+        let mut exchange = self.coordinator.exchanges().open();
+        let asked = self.world.clock().now();
         self.coordinator.ask(&exchange, &members, &ReplicaRequest::Cells(Box::new(ask)));
         let deadline = self.world.clock().sleep_until(terms.deadline);
         tokio::pin!(deadline);
-        let (mut pages, mut refused) = (BTreeMap::new(), BTreeMap::new());
+        let mut pages = BTreeMap::new();
+        let mut refused = BTreeMap::new();
         loop {
             let (node, reply) = tokio::select! {
                 biased;
@@ -462,7 +476,8 @@ pub(crate) async fn read_local<W: ClusterWorld>(
     let layout = coordinator.replica().layout().ok_or("not a wide-column keyspace")?;
     let now_micros = coordinator.time_of_most().micros;
     let mut picker = Picker::new(selection, &layout, now_micros, false);
-    let (mut cells, mut page) = (Vec::new(), selection.clone());
+    let mut cells = Vec::new();
+    let mut page = selection.clone();
     loop {
         let ask = ReplicaCells { selection: Some(page.clone()), partition: None, now_micros, whole: false };
         let held = coordinator.replica().cells(ask).await.map_err(|refusal| refusal.reason)?;

@@ -37,7 +37,9 @@ pub(super) fn bounds(
 ) -> Result<(Vec<u8>, Vec<u8>), DocumentError> {
     let [equals, from, until] =
         [equals, from, until].map(|json| json.map(|json| Tuple::parse(json, paths)).transpose());
-    let (equals, from, until) = (equals?, from?, until?);
+    let equals = equals?;
+    let from = from?;
+    let until = until?;
     let given = Vec::from_iter([&equals, &from, &until].into_iter().flatten());
     if given.windows(2).any(|pair| pair[0].prefix != pair[1].prefix) {
         let why = r#"the range bounds may differ only in their last value, as in ["Oslo", 18] and ["Oslo", 65]"#;

@@ -225,7 +225,8 @@ pub(super) fn scalar_bounds(
         // Appending a zero byte gives the value's immediate successor.
         return Ok((value.clone(), [value, vec![0]].concat()));
     }
-    let (from, until) = (from.map(query_value).transpose()?, until.map(query_value).transpose()?);
+    let from = from.map(query_value).transpose()?;
+    let until = until.map(query_value).transpose()?;
     let kinds = [&from, &until].map(|bound| bound.as_ref().map(|bound| kind(bound)));
     if let [Some(one), Some(other)] = &kinds
         && one != other
@@ -468,7 +469,8 @@ mod tests {
         ) {
             let texts: Vec<(String, String)> = values.iter().enumerate().map(|(key, values)| (format!("k{key}"), format!("{{\"n\":{values:?}}}"))).collect();
             let documents: Vec<(&str, &str)> = texts.iter().map(|(key, text)| (&key[..], &text[..])).collect();
-            let (from, until) = (bounds.0.min(bounds.1), bounds.0.max(bounds.1));
+            let from = bounds.0.min(bounds.1);
+            let until = bounds.0.max(bounds.1);
             let index = on("n", range, true);
             let (query, wants): (_, Box<dyn Fn(i32) -> bool>) = match range {
                 true => (Query::new(index, None, Some(&from.to_string()), Some(&until.to_string())), Box::new(|value| (from..until).contains(&value))),

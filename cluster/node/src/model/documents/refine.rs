@@ -89,7 +89,8 @@ impl Refinement {
             return Ok(document);
         }
         check(&document)?;
-        let (paths, mut work) = (Vec::from_iter(self.fields.iter().map(Pointer::steps)), Work::default());
+        let paths = Vec::from_iter(self.fields.iter().map(Pointer::steps));
+        let mut work = Work::default();
         let kept = keep(Json::of(json::text(&document)?), &paths, &mut work)?;
         Ok(kept.unwrap_or(Json::Text("{}")).to_text(&mut work)?.into())
     }

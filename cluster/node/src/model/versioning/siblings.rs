@@ -232,7 +232,9 @@ mod tests {
     fn concurrent_writes_stay_siblings_until_a_context_covers_both() {
         let mut first = Siblings::default();
         put(&mut first, &VersionVector::default(), "milk", 1, 5);
-        let (mut one, mut other, knowing) = (first.clone(), first.clone(), first.seen().clone());
+        let mut one = first.clone();
+        let mut other = first.clone();
+        let knowing = first.seen().clone();
         put(&mut one, &knowing, "milk tea", 1, 7);
         put(&mut other, &knowing, "milk rum", 2, 6);
         let mut both = one.merge(&other, 0);
@@ -264,7 +266,9 @@ mod tests {
 
     #[test]
     fn a_retry_has_the_same_value_dot_and_context() {
-        let (mut row, milk, nothing) = (Siblings::default(), Bytes::from("milk"), VersionVector::default());
+        let mut row = Siblings::default();
+        let milk = Bytes::from("milk");
+        let nothing = VersionVector::default();
         put(&mut row, &nothing, "milk", 1, 5);
         put(&mut row, &nothing, "tea", 2, 9);
         assert!(row.has_applied(&nothing, &milk, (actor(1), 5)));
@@ -289,7 +293,8 @@ mod tests {
 
     #[test]
     fn a_value_whose_deletion_has_left_the_disk_does_not_come_back() {
-        let (mut old, mut new) = (Siblings::default(), Siblings::default());
+        let mut old = Siblings::default();
+        let mut new = Siblings::default();
         put(&mut old, &VersionVector::default(), "old", 1, 5);
         put(&mut new, &VersionVector::default(), "new", 2, 100);
         assert_eq!(texts(&new.merge(&old, 50)), ["new"]);
@@ -332,7 +337,8 @@ mod tests {
         fn exactly_those_values_are_left_that_no_other_writer_knew(steps in proptest::collection::vec(step(), 0..40)) {
             let mut replicas = [const { Siblings { seen: VersionVector(BTreeMap::new()), values: BTreeMap::new() } }; 3];
             let mut known: [BTreeSet<u64>; 3] = Default::default();
-            let (mut replaced, mut written) = (BTreeSet::new(), BTreeSet::new());
+            let mut replaced = BTreeSet::new();
+            let mut written = BTreeSet::new();
             for (number, step) in (1_u64..).zip(steps) {
                 match step {
                     Step::Write { at, knowing, deletes } => {

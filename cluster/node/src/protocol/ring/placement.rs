@@ -178,7 +178,8 @@ impl Placement {
         let owners = if is_dealt { Vec::new() } else { self.owners.clone() };
         let moving = self.all().zip(self.owners.iter().zip(&self.next)).filter(|(_, (now, next))| now != next);
         let moving = moving.map(|(partition, (_, next))| (partition, *next)).collect();
-        let (zones, handover) = (self.zones.names().clone(), self.handover().cloned());
+        let zones = self.zones.names().clone();
+        let handover = self.handover().cloned();
         Arrangement { owners, moving, new_disks: self.new_disks.clone(), zones, handover }
     }
 
@@ -219,7 +220,8 @@ impl Placement {
 
     /// The placement of a keyspace with its own replication factor: the same ring, with longer or shorter preference lists.
     pub fn of_keyspace(&self, keyspace: u32, replication: usize) -> Result<Self, PlacementError> {
-        let (owners, next) = (self.owners.clone(), self.next.clone());
+        let owners = self.owners.clone();
+        let next = self.next.clone();
         Self { keyspace, partitioner: None, ..self.clone() }.owned(owners, next, replication)
     }
 
@@ -318,7 +320,8 @@ impl Placement {
     /// Whether a node must read a partition before the current move ends: it does not hold it yet, or stays in a set that shrinks, as a
     /// whole or in its data centre.
     pub(crate) fn arrives(&self, partition: PartitionId, node: NodeId) -> bool {
-        let (now, next) = (self.replicas(partition), self.next_replicas(partition));
+        let now = self.replicas(partition);
+        let next = self.next_replicas(partition);
         let near = |set: &[NodeId]| set.iter().filter(|other| self.is_near(**other, node)).count();
         let shrinks_locally = || self.supports(Feature::Handover) && must_read_locally(near(now), near(next));
         next.contains(&node) && (next.len() < now.len() || !now.contains(&node) || shrinks_locally())
@@ -434,7 +437,8 @@ mod tests {
     fn ownership_is_even_to_within_one_partition() {
         for count in 1..=16 {
             let shares = Placement::new(1, &members(count), 1, 256).unwrap().shares();
-            let (least, most) = (shares.values().min().unwrap(), shares.values().max().unwrap());
+            let least = shares.values().min().unwrap();
+            let most = shares.values().max().unwrap();
             assert!(most - least <= 1, "{count} nodes: {shares:?}");
         }
     }
@@ -455,7 +459,8 @@ mod tests {
             let other = placement.of_keyspace(9, replication).unwrap();
             assert_eq!((other.keyspace(), other.epoch(), other.replication()), (9, 1, replication));
             for partition in placement.all() {
-                let (one, two) = (placement.replicas(partition), other.replicas(partition));
+                let one = placement.replicas(partition);
+                let two = other.replicas(partition);
                 assert!(one.iter().zip(two).all(|(one, two)| one == two), "{one:?} and {two:?}");
             }
         }

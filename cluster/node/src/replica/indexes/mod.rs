@@ -152,9 +152,11 @@ impl<W: World> Replica<W> {
                 let document = row.and_then(|row| row.row.value.as_ref());
                 document.map(|document| index.on.entries(key, document)).unwrap_or_default()
             };
-            let (before, now) = (entries(held), entries(new));
+            let before = entries(held);
+            let now = entries(new);
             let prefix = prefix(self.placement.keyspace(), partition, index.id);
-            let (mut changed, mut bytes) = (0, 0);
+            let mut changed = 0;
+            let mut bytes = 0;
             let entries: BTreeSet<&Bytes> = before.keys().chain(now.keys()).collect();
             for entry in entries.into_iter().filter(|entry| before.get(*entry) != now.get(*entry)) {
                 let at = [&prefix, &entry[..]].concat();

@@ -43,7 +43,8 @@ impl<W: World> Replica<W> {
         limit: usize,
     ) -> Result<ReplicaPage, Refusal> {
         self.check_page(limit)?;
-        let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
+        let keyspace = self.placement.keyspace();
+        let snapshot = self.db.snapshot();
         // Use the same snapshot: an index is incomplete before it is built and after it is dropped.
         let catalogue = self.catalogue_at(&snapshot).await?;
         let not_yet = || {
@@ -56,7 +57,8 @@ impl<W: World> Replica<W> {
         let query = Query::of(index.ok_or_else(not_yet)?.on, bounds).in_value_order(in_value_order);
         self.index_usage.note_page(id);
         let page_bytes = self.page_bytes();
-        let (limits, found) = (ScanLimits { entries: limit, bytes: page_bytes }, Merged::new(limit, page_bytes));
+        let limits = ScanLimits { entries: limit, bytes: page_bytes };
+        let found = Merged::new(limit, page_bytes);
         let mut search = Search { query: &query, snapshot: &snapshot, from, limits, found, examined_bytes: 0 };
         for partition in self.placement.held_by(self.node) {
             for range in query.ranges(from) {
@@ -64,7 +66,8 @@ impl<W: World> Replica<W> {
             }
         }
         let mut page = search.found.into_page();
-        let (mut rows, mut bytes) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut bytes = 0;
         for (entry, _) in std::mem::take(&mut page.rows) {
             let Some((key, row)) = self.row_of_entry(&entry, &snapshot).await? else { continue };
             // The document may also have an entry for another of its values.

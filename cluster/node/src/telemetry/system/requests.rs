@@ -80,8 +80,10 @@ impl Requests {
     #[cold]
     pub(crate) fn keep(&self, ended: &Ended<'_>) {
         let key = Bytes::copy_from_slice(&ended.key[..ended.key.len().min(KEY_BYTES_MAX)]);
-        let (is_write, keyspace, report, at) =
-            (ended.is_write, ended.keyspace.to_string(), ended.report.clone(), ended.at);
+        let is_write = ended.is_write;
+        let keyspace = ended.keyspace.to_string();
+        let report = ended.report.clone();
+        let at = ended.at;
         let failure = ended.failure.map(|failure| failure.message.to_string());
         let mut slow = self.slow.lock().unwrap_or_else(PoisonError::into_inner);
         if slow.len() == KEPT_MAX {
@@ -151,7 +153,8 @@ pub(crate) fn because(report: &ConsistencyReport) -> String {
         let (answered, missing): (Vec<_>, Vec<_>) =
             report.answers.iter().partition(|(_, answer)| answer.has_answered());
         let missing: Vec<String> = missing.into_iter().map(|(node, _)| node.to_string()).collect();
-        let (count, required) = (answered.len(), report.required);
+        let count = answered.len();
+        let required = report.required;
         return format!("received {count} of {required} required responses; none from {}", missing.join(", "));
     };
     let rest = report.took_micros.saturating_sub(decisive);
@@ -207,7 +210,8 @@ mod tests {
 
     #[test]
     fn only_slow_requests_are_kept_and_only_the_latest() {
-        let (requests, key) = (Requests::default(), Bytes::from_static(b"\xffk"));
+        let requests = Requests::default();
+        let key = Bytes::from_static(b"\xffk");
         for took_micros in (0..300).map(|number| 100_000 + number).chain([99_999]) {
             let report = report(took_micros, &[(1, Some(1)), (2, Some(2)), (3, None)]);
             let at = WallTime { micros: took_micros };

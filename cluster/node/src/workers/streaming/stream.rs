@@ -91,7 +91,8 @@ impl<W: ClusterWorld> Stream<'_, W> {
                 plan.left_of(self.source).into_iter().for_each(|(id, _)| plan.fail(id, self.source, Setback::Silent));
             });
         }
-        let (mut ranges, mut from) = (BTreeSet::new(), Bytes::new());
+        let mut ranges = BTreeSet::new();
+        let mut from = Bytes::new();
         loop {
             let ask = ReplicaRequest::Inventory { from };
             let reply = self.round.coordinator.ask_one(self.source, &ask, TIMEOUT_MIN).await.ok_or(Setback::Silent)?;
@@ -136,8 +137,8 @@ impl<W: ClusterWorld> Stream<'_, W> {
             |keyspace| if keyspace == first.keyspace { first.clone() } else { Cursor { keyspace, key: Vec::new() } };
         let mut left: VecDeque<Cursor> = keyspaces.into_iter().map(start).collect();
         while !left.is_empty() {
-            let (asked, began) =
-                (Vec::from_iter(left.drain(..left.len().min(*width))), self.round.context.world.clock().now());
+            let asked = Vec::from_iter(left.drain(..left.len().min(*width)));
+            let began = self.round.context.world.clock().now();
             let pages =
                 together(asked.iter().map(|cursor| Box::pin(self.copy_page(id, cursor.clone()))).collect()).await;
             let mut is_large = false;
@@ -164,8 +165,11 @@ impl<W: ClusterWorld> Stream<'_, W> {
         let coordinator =
             self.round.context.coordinator_for(cursor.keyspace).filter(|it| it.placement().epoch() == epoch);
         let coordinator = &*coordinator.ok_or_else(|| Setback::Local("the placement has changed".to_string()))?;
-        let (clock, replica, partition) = (self.round.context.world.clock(), coordinator.replica(), id.1);
-        let (keyspace, from) = (cursor.keyspace, Bytes::from(cursor.key));
+        let clock = self.round.context.world.clock();
+        let replica = coordinator.replica();
+        let partition = id.1;
+        let keyspace = cursor.keyspace;
+        let from = Bytes::from(cursor.key);
         let ReplicaReply { rows, complete_until, compared, .. } =
             self.fetch(coordinator, partition, from.clone()).await?;
         let rows: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
@@ -200,8 +204,10 @@ impl<W: ClusterWorld> Stream<'_, W> {
         partition: PartitionId,
         from: Bytes,
     ) -> Result<ReplicaReply, Setback> {
-        let (clock, timeout) = (self.round.context.world.clock(), self.timeouts.of(self.source));
-        let (began, ask) = (clock.now(), ReplicaRequest::Fill(ReplicaFill { partition: u32::from(partition.0), from }));
+        let clock = self.round.context.world.clock();
+        let timeout = self.timeouts.of(self.source);
+        let began = clock.now();
+        let ask = ReplicaRequest::Fill(ReplicaFill { partition: u32::from(partition.0), from });
         let Some(mut reply) = coordinator.ask_one(self.source, &ask, timeout).await else {
             self.timeouts.set(self.source, timeout * 2);
             return Err(Setback::Silent);
