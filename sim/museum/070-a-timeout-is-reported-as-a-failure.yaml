@@ -9,6 +9,6 @@ campaign: storm run over the library
 edits:
   - item: WriteOperation::on_deadline
     replace: |-
-      Failure::unknown
+      Error::unknown
     with: |-
-      Failure::not_applied
+      Error::not_applied

@@ -10,6 +10,6 @@ campaign: storm run over the library
 edits:
   - item: repair
     replace: |-
-      Body::ReplicaPut(ReplicaPut { key, row: row.stored.clone(), origin: Origin::Repair.to_wire() })
+      ReplicaRequest::Put(ReplicaPut { key, row: row.stored.clone(), origin: Origin::Repair.to_wire() })
     with: |-
-      Body::ReplicaPut(ReplicaPut { key, row: row.stored.clone(), origin: Origin::New.to_wire() })
+      ReplicaRequest::Put(ReplicaPut { key, row: row.stored.clone(), origin: Origin::New.to_wire() })

@@ -8,8 +8,8 @@ check: >-
   linearizable: a failed write is never read
 campaign: storm run over the library
 edits:
-  - item: Client::call
+  - item: Client::exchange
     replace: |-
-      Failure::unknown
+      Error::unknown
     with: |-
-      Failure::not_applied
+      Error::not_applied

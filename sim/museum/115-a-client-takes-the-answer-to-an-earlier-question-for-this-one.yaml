@@ -11,10 +11,6 @@ campaign: not known
 edits:
   - item: Client::reply
     replace: |-
-      if from == Peer::Node(self.node) && message.request == request {
-          return reply;
-      }
+      from == Peer::Node(self.node) && header.request == number
     with: |-
-      if from == Peer::Node(self.node) {
-          return reply;
-      }
+      from == Peer::Node(self.node)

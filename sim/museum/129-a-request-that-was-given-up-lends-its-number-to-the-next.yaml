@@ -7,19 +7,11 @@ mechanism: >-
 check: an acknowledged write is there; a client gets through once the faults are over
 campaign: storm fuzz
 edits:
-  - item: Client::call
+  - item: Client::execute
     replace: |-
-      self.last_request += 1;
+      self.exchange(R::KIND, request.into(), timeout).await.of::<R>()
     with: |-
-      let number = self.last_request + 1;
-  - item: Client::call
-    replace: |-
-      self.reply(self.last_request, request.into_body(micros(timeout)))
-    with: |-
-      self.reply(number, request.into_body(micros(timeout)))
-  - item: Client::call
-    replace: |-
-      completed::<R>(reply)
-    with: |-
-      self.last_request = number;
-      completed::<R>(reply)
+      let reported = self.exchange(R::KIND, request.into(), timeout).await.of::<R>();
+      let is_own_timeout = |error: &Error| error.code == ErrorCode::Timeout && reported.report.is_none();
+      self.last_request -= u64::from(reported.result.as_ref().is_err_and(is_own_timeout));
+      reported

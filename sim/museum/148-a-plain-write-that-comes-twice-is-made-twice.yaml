@@ -7,7 +7,7 @@ mechanism: >-
 check: a write happens once
 campaign: storm run
 edits:
-  - item: Metadata::apply
+  - item: Metadata::apply_entry
     replace: |-
       let remembered: Option<Remembered> = self.table.get(&name);
     with: |-

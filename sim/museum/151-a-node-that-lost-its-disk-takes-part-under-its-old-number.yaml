@@ -11,17 +11,12 @@ campaign: storm run
 edits:
   - item: Participant::hear
     replace: |-
-      if message.to_disk != self.identity.disk || !is_known || message.said.is_none()
+      if message.to_disk != local.identity.disk || !is_known || message.said.is_none()
     with: |-
       if !is_known || message.said.is_none()
   - item: Participant::hear
     replace: |-
-      if message.is_answer() {
-          // An answer counts for the disk that the question was for. Questions of a disk that this node has not heard of
-          // are as good as any: it may be behind.
-          if self.members.get(&from).is_some_and(|member| member.disk != message.from_disk) {
-              return;
-          }
-      } else
-    with: |-
-      if !message.is_answer()
+      if message.is_answer() && local.members.get(&from).is_some_and(|member| member.disk != message.from_disk) {
+          return;
+      }
+    with: ""

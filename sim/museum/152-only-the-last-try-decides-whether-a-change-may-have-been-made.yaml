@@ -9,11 +9,11 @@ mechanism: >-
 check: a write reported as not applied never appears
 campaign: storm run
 edits:
-  - item: Group::request
+  - item: Group::execute
     replace: |-
       let mut may_have_applied = false;
     with: ""
-  - item: Group::request
+  - item: Group::execute
     replace: |-
       let reply = match leader
     with: |-

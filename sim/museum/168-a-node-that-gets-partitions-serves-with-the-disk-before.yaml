@@ -13,6 +13,6 @@ edits:
       if self.member(node)?.disk != disk
   - item: Plan::filled
     replace: |-
-      self.is_rebuild(), self.placement.handover
+      match self.is_rebuild()
     with: |-
-      self.is_rebuild() && !self.placement.is_moving(), self.placement.handover
+      match self.is_rebuild() && !self.placement.is_moving()

@@ -8,7 +8,7 @@ mechanism: >-
 check: lost writes, endless move
 campaign: storm fuzz swarm
 edits:
-  - item: told
+  - item: arrangement_of
     replace: |-
       STEP => arrangement.moving = serde_json::from_value::<Step>(document).ok()?.moving,
     with: |-

@@ -7,7 +7,8 @@ mechanism: >-
 check: it comes to rest
 campaign: storm fuzz scenarios/requests-without-a-level-get-that-of-their-keyspace.yaml
 edits:
-  - item: Metadata::apply
+  - item: Metadata::apply_entry
     replace: |-
-      | Command::AlterKeyspace { .. }
-    with: ""
+      if affects_requests(&proposal.command)
+    with: |-
+      if affects_requests(&proposal.command) && !matches!(proposal.command, Command::AlterKeyspace { .. })

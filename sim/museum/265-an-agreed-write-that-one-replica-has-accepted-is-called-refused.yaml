@@ -9,6 +9,6 @@ campaign: storm fuzz scenarios/what-was-refused-for-certain-never-appears.yaml
 edits:
   - item: Agreement::failed
     replace: |-
-      Failure { unknown: failure.unknown || self.pending.may_have_applied(), ..failure }
+      failure.unknown_if(self.pending.may_have_applied())
     with: |-
       failure

@@ -7,7 +7,7 @@ check: linearizable; stale_reads; lost_writes
 campaign: storm fuzz scenarios/a-late-copy-of-a-change-does-not-undo-the-next-one.yaml
 blind: true
 edits:
-  - item: Metadata::apply
+  - item: Metadata::apply_entry
     replace: |-
       self.table.put(name, &Remembered { sequence: proposal.sequence, index, refused });
     with: |-

@@ -15,20 +15,20 @@ edits:
       let (mut refused, mut is_silent) = (Vec::new(), false);
   - item: Coordinator::begin_update
     replace: |-
-      let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left).await else {
+      let Some(reply) = self.ask_one(node, &ReplicaRequest::Update(update), left).await else {
           self.last_replies.forget(node);
           let reason =
               format!("timed out waiting for {node}; read the key to find out whether the write was applied");
-          return Err(Failure::unknown(FailureKind::Timeout, reason).into());
+          return Err(Error::unknown(ErrorCode::Timeout, reason).into());
       };
     with: |-
-      let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left / 2).await else {
+      let Some(reply) = self.ask_one(node, &ReplicaRequest::Update(update), left / 2).await else {
           refused.push(format!("timed out waiting for {node}"));
           is_silent = true;
           continue;
       };
   - item: Coordinator::begin_update
     replace: |-
-      || Failure::not_applied(FailureKind::Refused, reason)
+      || Error::not_applied(ErrorCode::Unavailable, reason)
     with: |-
-      || Failure { unknown: is_silent, ..Failure::not_applied(FailureKind::Refused, reason) }
+      || Error::not_applied(ErrorCode::Unavailable, reason).unknown_if(is_silent)

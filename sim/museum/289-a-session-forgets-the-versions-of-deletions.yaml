@@ -8,11 +8,11 @@ check: read_your_writes
 campaign: storm fuzz swarm
 blind: true
 edits:
-  - item: Client::get_all
+  - item: Client::read
     replace: |-
       self.note(&key, read.result.as_ref().ok().and_then(|read| read.version));
     with: |-
-      let is_noted = |read: &&Values| !read.values.is_empty();
+      let is_noted = |read: &&Entry| !read.values.is_empty();
       self.note(&key, read.result.as_ref().ok().filter(is_noted).and_then(|read| read.version));
   - item: Client::delete_knowing
     replace: |-

@@ -7,9 +7,9 @@ campaign: storm fuzz swarm
 edits:
   - item: Metadata::accept_loss
     replace: |-
-      if self.handover().is_some()
+      if self.supports(Feature::Handover)
     with: |-
-      if self.handover().is_some() && self.filling(node).is_err()
+      if self.supports(Feature::Handover) && self.filling(node).is_err()
   - item: Round::run
     replace: |-
       let sources = self.plan().sources();

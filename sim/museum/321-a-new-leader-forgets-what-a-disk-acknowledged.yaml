@@ -6,8 +6,8 @@ mechanism: >-
 check: stale reads and durability
 campaign: storm run over the library
 edits:
-  - item: Participant::hear_acknowledgements
+  - item: Rollbacks::hear_acknowledgements
     replace: |-
-      index > self.machine.log().last_index()
+      index > local.machine.log().last_index()
     with: |-
       index == u64::MAX
