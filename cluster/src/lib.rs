@@ -13,3 +13,8 @@
 //! Start with [`client::Client`] and [`node::Node`]. The documentation of [`stormglass_node`] follows the path of one write.
 
 pub use stormglass_node::*;
+
+/// Compiles the examples of the guide.
+#[cfg(doctest)]
+#[doc = include_str!("../docs/rust-client.md")]
+mod guide {}

@@ -69,6 +69,26 @@ pub struct Values {
 }
 
 /// A client. Not for use by two tasks at once: a session has one operation in flight.
+///
+/// `cluster/docs/rust-client.md` is a guide.
+///
+/// ```no_run
+/// # use stormglass_node as cluster;
+/// use std::time::Duration;
+///
+/// use cluster::client::Client;
+/// use cluster::world::real::RealClusterWorld;
+///
+/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+/// let (world, node) = RealClusterWorld::connect("127.0.0.1:7101").await?;
+/// let mut client = Client::new(world, node);
+/// let timeout = Duration::from_secs(5);
+/// client.put("user:1".into(), "Ada".into(), None, timeout).await.result?;
+/// let entry = client.read("user:1".into(), None, timeout).await.result?;
+/// assert_eq!(entry.values, ["Ada"]);
+/// # Ok(())
+/// # }
+/// ```
 pub struct Client<W: ClusterWorld> {
     world: W,
     node: NodeId,
@@ -140,6 +160,19 @@ impl<W: ClusterWorld> Client<W> {
 
     /// Sets the expiry of this client's later puts, patches and increments. With `None`, a put never expires, and a patch or an increment
     /// keeps the key's expiry. Needs cluster version 3.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::client::Expiry;
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// client.set_expiry(Some(Expiry::After(Duration::from_secs(60))));
+    /// client.put("session".into(), "open".into(), None, timeout).await.result?;
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn set_expiry(&mut self, expiry: Option<Expiry>) {
         self.options.expiry = expiry;
     }
@@ -173,6 +206,18 @@ impl<W: ClusterWorld> Client<W> {
     }
 
     /// Writes a value that replaces the siblings covered by `context`. Concurrent values remain as siblings.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let cart = client.read("ann".into(), None, timeout).await.result?;
+    /// let merged = cart.values.concat();
+    /// client.put_knowing("ann".into(), merged.into(), cart.context, None, timeout).await.result?;
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn put_knowing(
         &mut self,
         key: Bytes,

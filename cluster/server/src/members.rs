@@ -107,17 +107,12 @@ impl Dial for RealClusterWorld {
             let reason = format!("invalid node address `{address}`: expected HOST:PORT, such as 127.0.0.1:7101");
             return Err(Error::Invalid(reason));
         }
-        let world = RealWorld::new();
-        let identity = ClientId(world.rng("client").next_u64());
-        let settings = TcpSettings::new(0, world.rng("reconnect"));
-        let network = TcpNetwork::client_guarded(identity, BTreeMap::new(), settings, SECURITY.get().cloned());
-        let node = network.dial(address).await.map_err(|ending| {
+        Self::connect_through(address, SECURITY.get().cloned()).await.map_err(|ending| {
             let explained = |why: &dyn std::fmt::Display| format!("cannot connect to a node at {address}: {why}");
             match ending.refusal() {
                 Some(refusal) => Error::Refused(refusal.code, explained(&refusal.message)),
                 None => Error::Unavailable(explained(&ending)),
             }
-        })?;
-        Ok((RealClusterWorld::new(world, network), node))
+        })
     }
 }

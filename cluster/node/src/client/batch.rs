@@ -85,6 +85,21 @@ impl<W: ClusterWorld> Client<W> {
     /// # Errors
     ///
     /// The batch exceeds a [limit](crate::limits::MAX_BATCH_ITEMS), and nothing was sent.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::client::BatchPut;
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let items = [BatchPut::new("user:1", "Ada"), BatchPut::new("user:2", "Grace")];
+    /// for outcome in client.put_batch(&items, None, timeout).await? {
+    ///     println!("version {}", outcome?.version);
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn put_batch(
         &mut self,
         items: &[BatchPut],
@@ -161,6 +176,18 @@ impl<W: ClusterWorld> Client<W> {
     /// # Errors
     ///
     /// The batch exceeds a [limit](crate::limits::MAX_BATCH_ITEMS), and nothing was sent.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// for entry in client.read_batch(&["user:1".into(), "user:2".into()], None, timeout).await? {
+    ///     println!("{:?}", entry?.value());
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn read_batch(
         &mut self,
         keys: &[Bytes],

@@ -65,6 +65,21 @@ impl<W: ClusterWorld> Client<W> {
     }
 
     /// Reads a page of cells.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::cells::{Rows, Selection};
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let station = Selection::of(&Rows::One("station-7".into()), &[]);
+    /// for cell in client.cells(&station, None, timeout).await.result?.cells {
+    ///     println!("{cell:?}");
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn cells(
         &mut self,
         selection: &Selection,

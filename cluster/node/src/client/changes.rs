@@ -32,6 +32,21 @@ pub enum Changed {
 
 impl<W: ClusterWorld> Client<W> {
     /// Writes a value if the condition holds, or unconditionally if there is none. The consistency level is at least quorum.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::client::{Changed, Condition};
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// match client.put_if("leader".into(), "ada".into(), Condition::Absent, None, timeout).await.result? {
+    ///     Changed::Made(version) => println!("elected at {version}"),
+    ///     Changed::Differs(current) => println!("{:?} leads", current.value),
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn put_if(
         &mut self,
         key: Bytes,

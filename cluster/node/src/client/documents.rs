@@ -42,6 +42,22 @@ impl<W: ClusterWorld> Client<W> {
     }
 
     /// Applies a patch atomically. If `version` is given, the document must have that version.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::client::Patched;
+    /// use cluster::documents::Patch;
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let patch = Patch::Merge(r#"{"city": "Oslo"}"#.into());
+    /// if let Patched::Made { document, .. } = client.patch("ada".into(), &patch, None, None, timeout).await.result? {
+    ///     println!("{document:?}");
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn patch(
         &mut self,
         key: Bytes,
@@ -61,6 +77,16 @@ impl<W: ClusterWorld> Client<W> {
 
     /// Atomically adds `by` to the integer at `path` in a JSON value, or to the whole value if `path` is empty. A missing key or member
     /// counts as 0. If `version` is given, the key must have that version.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// client.increment("ada".into(), ("visits", 1), None, None, timeout).await.result?;
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn increment(
         &mut self,
         key: Bytes,

@@ -61,6 +61,21 @@ impl<W: ClusterWorld> Client<W> {
     /// level. Pages share no snapshot: a document whose indexed value changes between pages may appear twice or not at all.
     ///
     /// The client applies the filters and the projection of the refinement to what the index finds.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::client::Wanted;
+    /// use cluster::documents::Refinement;
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let in_oslo = Wanted { on: "city".to_string(), equals: Some(r#""Oslo""#.to_string()), ..Wanted::default() };
+    /// let page = client.read_index((&in_oslo, &Refinement::default()), Default::default(), 100, None, timeout).await.result?;
+    /// println!("{} documents", page.rows.len());
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn read_index(
         &mut self,
         (wanted, refinement): (&Wanted, &Refinement),

@@ -72,6 +72,19 @@ pub(super) fn wall_time(expires: Expires) -> Option<WallTime> {
 
 impl<W: ClusterWorld> Client<W> {
     /// Reads a key.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::outcome::Level;
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let entry = client.read("session".into(), Level::Quorum, timeout).await.result?;
+    /// println!("{:?} until {:?}", entry.value(), entry.expires);
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn read(&mut self, key: Bytes, level: impl Into<Option<Level>>, timeout: Duration) -> Reported<Entry> {
         if let Err(error) = limits::check_key(&key) {
             return Reported { result: Err(error.into()), report: None };
@@ -90,6 +103,21 @@ impl<W: ClusterWorld> Client<W> {
     }
 
     /// Reads a page of up to `limit` keys from `from` to `until` (exclusive; empty for no end).
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let mut next = Some("user:".into());
+    /// while let Some(from) = next {
+    ///     let page = client.read_range(from, "user;".into(), 100, None, timeout).await.result?;
+    ///     page.rows.iter().for_each(|row| println!("{:?}", row.key));
+    ///     next = page.next;
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
     pub async fn read_range(
         &mut self,
         from: Bytes,

@@ -37,10 +37,13 @@ pub use proxy::{Link, Proxy};
 pub use queue::{QueueLimits, QueueStatistics};
 pub use unauthenticated::{AuthenticationSlot, MeteredStream, Unauthenticated};
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use engine::world::real::{RealClock, RealDisk, RealTasks, RealWorld};
 use engine::world::{Buggify, Rng, World};
 
-use super::ClusterWorld;
+use super::{ClientId, ClusterWorld, NodeId};
 
 /// The world of a production node, or of a client of one.
 #[derive(Clone)]
@@ -53,6 +56,21 @@ impl RealClusterWorld {
     /// The process's world and its end of the network.
     pub fn new(world: RealWorld, network: TcpNetwork) -> Self {
         Self { world, network }
+    }
+
+    /// A new client's world, connected without TLS to the node at `address` (`host:port`), and that node's id. It reconnects by itself.
+    pub async fn connect(address: &str) -> Result<(Self, NodeId), Ending> {
+        Self::connect_through(address, None).await
+    }
+
+    /// Like [`RealClusterWorld::connect`], with a guard that secures the connection.
+    pub async fn connect_through(address: &str, guard: Option<Arc<dyn Guard>>) -> Result<(Self, NodeId), Ending> {
+        let world = RealWorld::new();
+        let identity = ClientId(world.rng("client").next_u64());
+        let settings = TcpSettings::new(0, world.rng("reconnect"));
+        let network = TcpNetwork::client_guarded(identity, BTreeMap::new(), settings, guard);
+        let node = network.dial(address).await?;
+        Ok((Self::new(world, network), node))
     }
 }
 
