@@ -28,6 +28,9 @@ def upgrade(cluster: Cluster, old: str, new: str) -> Iterator[str]:
         cluster.restart(node, program)
     yield "raise the cluster version"
     cluster.must("cluster", "upgrade")
+    yield "use the old client"
+    cluster.must("put", "written", "by the old client", program=old)
+    cluster.must("keyspace", "create", "of-the-old-client", program=old)
 
 
 def turn_on_tls(cluster: Cluster, new: str) -> Iterator[str]:
