@@ -11,8 +11,9 @@
 //!                  coordinator (quorums), replica (local rows), data_model (the trait that kinds implement)
 //!   algorithms     register (CASPaxos), repair (Merkle trees), hints, transfer (streaming plans), healing, swim
 //!   metadata       metadata (members, placement, keyspaces), raft (a pure state machine)
-//!   foundations    protocol (wire formats, errors, ring, replica sets), model (versions, documents, cells),
+//!   foundations    protocol (messages, errors, features, ring, replica sets), model (versions, documents, cells),
 //!                  access (grants), telemetry, world (the network), config
+//!   beside all     compat (released types and encodings)
 //! ```
 //!
 //! The path of one write: `client` → `node` (drops duplicates) → `service` admits and validates it → `coordinator` timestamps it and sends
