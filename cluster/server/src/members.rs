@@ -6,14 +6,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use engine::world::World;
-use engine::world::real::RealWorld;
 use serde_json::Value;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, GroupStatus, Member, Request};
 use stormglass_node::world::ClusterWorld;
-use stormglass_node::world::real::{Guard, RealClusterWorld, TcpNetwork, TcpSettings};
-use stormglass_node::world::{ClientId, NodeId};
+use stormglass_node::world::NodeId;
+use stormglass_node::world::real::{Guard, RealClusterWorld};
 
 use crate::Error;
 use crate::security::ClientSecurity;
