@@ -49,7 +49,7 @@ fn replica_body(request: ReplicaRequest) -> Body {
             Body::ReplicaScan(ReplicaScan { from, until, limit, is_probe: false, is_agreed: is_linearizable, found_by })
         }
         ReplicaRequest::Cells(cells) => Body::ReplicaCells(cells),
-        ReplicaRequest::Probe(limit) => Body::ReplicaScan(ReplicaScan { is_probe: true, limit, ..Default::default() }),
+        ReplicaRequest::Probe => Body::ReplicaScan(ReplicaScan { is_probe: true, limit: 1, ..Default::default() }),
         ReplicaRequest::Fill(fill) => Body::ReplicaFill(fill),
         ReplicaRequest::Inventory { from } => Body::ReplicaFill(ReplicaFill { partition: INVENTORY, from }),
         ReplicaRequest::Compare(compare) => Body::ReplicaCompare(compare),
@@ -66,7 +66,7 @@ pub(crate) fn from_body(body: Body) -> Message {
         Body::ReplicaPut(put) => ReplicaRequest::Put(put),
         Body::ReplicaUpdate(update) => ReplicaRequest::Update(update),
         Body::ReplicaVote(vote) => ReplicaRequest::Vote(vote),
-        Body::ReplicaScan(scan) if scan.is_probe => ReplicaRequest::Probe(scan.limit),
+        Body::ReplicaScan(scan) if scan.is_probe => ReplicaRequest::Probe,
         Body::ReplicaScan(ReplicaScan { from, until, limit, is_agreed, found_by, .. }) => {
             let index = found_by.map(|by| {
                 let in_value_order = by.index & IN_VALUE_ORDER != 0;

@@ -159,7 +159,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut silent: Vec<NodeId> = members.iter().copied().filter(|member| *member != self.node).collect();
         let mut exchange = self.exchanges.open();
         let asked = clock.now();
-        self.ask(&exchange, &silent, &ReplicaRequest::Probe(1));
+        self.ask(&exchange, &silent, &ReplicaRequest::Probe);
         while !is_enough(silent.is_empty()) {
             let (from, reply) = tokio::select! {
                 biased;

@@ -107,7 +107,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let mut refused = BTreeMap::<_, String>::new();
         let mut exchange = self.exchanges.open();
-        self.ask(&exchange, &asked, &ReplicaRequest::Probe(1));
+        self.ask(&exchange, &asked, &ReplicaRequest::Probe);
         let began = self.world.clock().now();
         let deadline = self.world.clock().sleep_until(began + patience);
         tokio::pin!(deadline);

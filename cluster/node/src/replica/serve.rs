@@ -36,7 +36,7 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: Repli
     let own = replica.placement().epoch();
     let mut answer = Ok(ReplicaReply::default());
     let mut has_made_dot = false;
-    let is_probe = matches!(request, ReplicaRequest::Probe(_));
+    let is_probe = matches!(request, ReplicaRequest::Probe);
     if replica.newer_epoch().is_none() {
         let is_update = matches!(request, ReplicaRequest::Update(_));
         let held = match &request {
@@ -88,7 +88,7 @@ async fn answer_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest)
             Ok(ReplicaReply { row: Some(row), ..Default::default() })
         }
         ReplicaRequest::Vote(vote) => Box::pin(answer_vote(replica, vote)).await,
-        ReplicaRequest::Probe(_) => {
+        ReplicaRequest::Probe => {
             replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| ReplicaReply::default())
         }
         // Boxed to keep the future of every read small.

@@ -157,7 +157,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         }
         for other in replicas.iter().take_while(|other| **other != node) {
             if !heard.there.contains(other) && !heard.away.contains(other) {
-                let ask = ReplicaRequest::Probe(0);
+                let ask = ReplicaRequest::Probe;
                 let answer = coordinator.ask_one(*other, &ask, PROBE_TIMEOUT).await;
                 let heard_in = if answer.is_some() { &mut heard.there } else { &mut heard.away };
                 heard_in.insert(*other);

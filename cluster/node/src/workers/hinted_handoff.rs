@@ -103,7 +103,7 @@ impl<W: ClusterWorld> HintReplay<W> {
         let placement = coordinator.placement();
         let is_member = placement.members().contains(&node) || placement.arriving().contains(&node);
         if is_member {
-            let ask = ReplicaRequest::Probe(0);
+            let ask = ReplicaRequest::Probe;
             coordinator.ask_one(node, &ask, PROBE_TIMEOUT).await.ok_or(Later)?;
         }
         loop {

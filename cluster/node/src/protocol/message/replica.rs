@@ -25,7 +25,7 @@ pub(crate) enum ReplicaRequest {
     /// `rows`, `complete_until` and `cells_cost`.
     Cells(Box<ReplicaCells>),
     /// Asks whether the replica can serve reads and writes. `unguarded_micros`, or a refusal.
-    Probe(u32),
+    Probe,
     /// `rows`, `complete_until` and `compared`.
     Fill(ReplicaFill),
     /// Lists the ranges that have rows, from this one on. `rows` and `complete_until`.

@@ -15,7 +15,7 @@ fn is_golden(header: Header, message: Message, bytes: &[u8]) {
 #[test]
 fn replica_requests_keep_their_released_frames() {
     let replica = |request, bytes: &[u8]| is_golden(Header::default(), Message::Replica(request), bytes);
-    replica(ReplicaRequest::Probe(1), b"\xb2\x01\x04\x18\x01\x20\x01");
+    replica(ReplicaRequest::Probe, b"\xb2\x01\x04\x18\x01\x20\x01");
     replica(ReplicaRequest::Inventory { from: "a".into() }, b"\xba\x01\x09\x08\xff\xff\xff\xff\x0f\x12\x01a");
     let index = Some(Box::new(IndexRange { id: 7, bounds: (vec![1], vec![2]), in_value_order: true }));
     let scan = ReplicaRequest::Scan(ScanRequest { limit: 9, index, ..ScanRequest::default() });
@@ -65,7 +65,7 @@ fn what_accompanies_a_message_keeps_its_released_tags() {
 fn a_replica_request_names_its_keyspace_unless_it_is_the_default() {
     let placement = Placement::new(3, &[NodeId(1), NodeId(2)], 2, 8).unwrap();
     let frame =
-        |placement: &Placement| Message::Replica(ReplicaRequest::Probe(1)).encode(Header::to_replica(7, placement));
+        |placement: &Placement| Message::Replica(ReplicaRequest::Probe).encode(Header::to_replica(7, placement));
     assert_eq!(wire::decode(frame(&placement)).unwrap().keyspace, None);
     assert_eq!(wire::decode(frame(&placement.of_keyspace(9, 1).unwrap())).unwrap().keyspace, Some((9, 1)));
 }
