@@ -55,6 +55,7 @@ pub(crate) struct Watermark {
 struct Waits {
     clock: Option<GcClock>,
     /// For each keyspace and partition: the next purge watermark, and how long it has waited.
+    #[serde(rename = "floors")]
     watermarks: Vec<((u32, PartitionId), u64, Duration)>,
 }
 
@@ -312,5 +313,13 @@ mod tests {
         let floor = Watermark::stored(9, 5, Instant::from_micros(4));
         assert_eq!(read(&name(of), &record, Instant::from_micros(4)), Some((of, floor)));
         assert_eq!(read(&name(of), b"short", Instant::from_micros(4)), None);
+    }
+
+    #[test]
+    fn the_stored_waits_keep_their_released_form() {
+        let stored = r#"{"clock":null,"floors":[[[2,7],9,{"secs":3,"nanos":0}]]}"#;
+        let waits: Waits = serde_json::from_str(stored).unwrap();
+        assert_eq!(waits.watermarks, [((2, PartitionId(7)), 9, Duration::from_secs(3))]);
+        assert_eq!(serde_json::to_string(&waits).unwrap(), stored);
     }
 }
