@@ -6,12 +6,14 @@
 //! | file | released | working |
 //! |---|---|---|
 //! | `failure.rs`, `ending.rs` | `Failure`, `Completed`, codes as a suffix | `Error`, `Reported` |
+//! | `causes.rs` | contention and overload, which only a message states | |
 //! | `wire.rs`, `frames.rs` | `Body`, `ReplicaReply` | `Message` |
 //! | `requests.rs`, `replies.rs` | several requests in one body, `ClientReply` | `api` |
 //! | `metadata/`, `group.rs` | `Command`, `Request`, `Reply`, commands as a `Set` of `/command` | `metadata::command` |
 //! | `index.rs` | `IndexOn`, paths joined by ` ~ ` | `IndexDefinition` |
 //! | `client.rs` | `Client::expiry_of`, and the reads that need it | `Entry`, `Rows` |
 
+pub(crate) mod causes;
 pub(crate) mod client;
 mod ending;
 pub(crate) mod failure;

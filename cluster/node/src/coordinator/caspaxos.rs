@@ -20,7 +20,7 @@ use engine::world::{Clock, Instant};
 
 use super::fail_fast::{Wanted as Asked, in_vain};
 use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
-use super::vote_failures::{not_its_turn, refused, timed_out};
+use super::vote_failures::{hidden_by_other_writes, not_its_turn, refused, timed_out};
 use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Said, Tried, majority};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
@@ -151,10 +151,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         };
         let (result, newer_epoch, late) = match round {
             Round::Ended(Some(ended), late) => (Ok(ended), None, late.map(|late| *late)),
-            Round::Ended(None, late) => {
-                let reason = "concurrent writes hide whether this write was applied; read the key to find out";
-                (Err(Error::unknown(ErrorCode::Unavailable, reason)), None, late.map(|late| *late))
-            }
+            Round::Ended(None, late) => (Err(hidden_by_other_writes()), None, late.map(|late| *late)),
             Round::Failed(failure) => (Err(agreement.failed(failure)), None, None),
             Round::NewerEpoch(epoch) => {
                 let reason = format!("the coordinator has not received epoch {epoch} yet; try again");

@@ -17,13 +17,13 @@ mod fail_fast;
 mod health;
 mod last_replies;
 mod proposal_queue;
-mod quorum;
+pub(crate) mod quorum;
 mod read;
 mod repair;
 mod scan;
 mod scan_quorum;
 mod siblings;
-mod vote_failures;
+pub(crate) mod vote_failures;
 mod vote_latency;
 mod write;
 

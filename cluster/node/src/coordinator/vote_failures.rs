@@ -6,12 +6,17 @@ use super::{ConsistencyReport, refusal_by};
 use crate::outcome::{Error, ErrorCode};
 use crate::world::NodeId;
 
-pub(super) fn not_its_turn() -> Error {
+pub(crate) fn not_its_turn() -> Error {
     let reason = "timed out competing with other proposers for this key; try again";
     Error::not_applied(ErrorCode::Timeout, reason)
 }
 
-pub(super) fn timed_out(report: &ConsistencyReport) -> Error {
+pub(crate) fn hidden_by_other_writes() -> Error {
+    let reason = "concurrent writes hide whether this write was applied; read the key to find out";
+    Error::unknown(ErrorCode::Unavailable, reason)
+}
+
+pub(crate) fn timed_out(report: &ConsistencyReport) -> Error {
     let required = report.required;
     let silent = report.silent();
     let answered = report.answers.values().filter(|answer| answer.has_answered()).count();
@@ -29,7 +34,7 @@ pub(super) fn timed_out(report: &ConsistencyReport) -> Error {
     Error::unknown(ErrorCode::Timeout, format!("{reason}; try again"))
 }
 
-pub(super) fn refused(report: &ConsistencyReport) -> Error {
+pub(crate) fn refused(report: &ConsistencyReport) -> Error {
     let refusals: Vec<String> = refusals(report).map(|(node, reason)| refusal_by(node, reason)).collect();
     let reason = format!("no quorum among {} replicas; {}", report.answers.len(), refusals.join("; "));
     Error::not_applied(ErrorCode::Unavailable, reason)

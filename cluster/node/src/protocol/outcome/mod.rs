@@ -18,6 +18,8 @@ pub use error::Error;
 pub use level::{Level, LevelError, majority};
 pub use report::{Answer, ConsistencyReport, Said};
 
+#[doc(hidden)]
+pub use crate::compat::causes::is_caused_by_clients;
 pub use crate::compat::failure::{Completed, Failure, FailureKind};
 
 /// The result of an operation on one key, with its consistency report.
