@@ -8,7 +8,7 @@ use stormglass_runtime::FileOperation;
 use stormglass_world::Rng;
 
 use crate::fault::dice::{Dice, latency, one_of};
-use crate::fault::{self, Action, Draw, Drawn, FaultPlan, Happening, Times, Trigger};
+use crate::fault::{self, Draw, Drawn, Fault, FaultEntry, Happening, Times, Trigger};
 use crate::scenario::{Scenario, unavailable};
 
 const SECOND: u64 = 1_000_000;
@@ -63,11 +63,11 @@ pub(crate) fn generate(seed: u64, nodes: RangeInclusive<u16>, faults: &[&str]) -
 }
 
 /// One of `count` faults.
-fn draw_fault(kind: Drawn, dice: &mut Dice<'_>, duration_micros: u64, count: u64) -> FaultPlan {
+fn draw_fault(kind: Drawn, dice: &mut Dice<'_>, duration_micros: u64, count: u64) -> FaultEntry {
     let (mut action, last_micros) = (kind(dice), duration_micros * 9 / 10);
     match &mut action {
-        Action::Messages { message, .. } => *message = None,
-        Action::Disk { file, .. } => *file = None,
+        Fault::Messages { message, .. } => *message = None,
+        Fault::Disk { file, .. } => *file = None,
         _ => {}
     }
     let mut longest_micros = duration_micros / (count / 2).max(2);
@@ -80,7 +80,11 @@ fn draw_fault(kind: Drawn, dice: &mut Dice<'_>, duration_micros: u64, count: u64
         }
         _ => Times::When(draw_trigger(dice, last_micros)),
     };
-    FaultPlan { times, lasts: action.declaration().lasts_as_said().then(|| dice.range(10_000, longest_micros)), action }
+    FaultEntry {
+        times,
+        lasts: action.declaration().lasts_as_said().then(|| dice.range(10_000, longest_micros)),
+        action,
+    }
 }
 
 /// A moment that a random time would rarely hit.

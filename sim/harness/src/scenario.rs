@@ -15,7 +15,7 @@ use serde::Deserialize;
 use stormglass_world::NodeId;
 
 use crate::errors::ScenarioError;
-use crate::fault::{Action, FaultPlan, Happening, Times, fault_text};
+use crate::fault::{Fault, FaultEntry, Happening, Times};
 use crate::file;
 use crate::yaml::{Checker, FieldPath, Flaw, Latency, LatencyText, Node, Note, Text, TextOrMap, positive_time, units};
 
@@ -45,7 +45,7 @@ pub struct Scenario {
     pub(crate) timeout_micros: u64,
     pub(crate) keys: u64,
     pub(crate) value_bytes: (u64, u64),
-    pub(crate) faults: Vec<FaultPlan>,
+    pub(crate) faults: Vec<FaultEntry>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -181,7 +181,7 @@ impl Scenario {
         let [loss, duplicate] = [self.loss_ppm, self.duplicate_ppm].map(units::share_text);
         let [duration, timeout] = [self.duration_micros, self.timeout_micros].map(units::time_text);
         let (name, (least, most)) = (serde_json::json!(self.name), self.value_bytes);
-        let faults: String = self.faults.iter().map(|fault| format!("\n  - {}", fault_text(fault))).collect();
+        let faults: String = self.faults.iter().map(|fault| format!("\n  - {}", fault.to_yaml())).collect();
         format!(
             "name: {name}\nseed: {seed}\ncluster: {{ nodes: {nodes} }}\n\
              network: {{ {latency}, loss: {loss}, duplicate: {duplicate} }}\ndisk: {{ {sync_latency} }}\n\
@@ -193,14 +193,14 @@ impl Scenario {
 }
 
 /// The part of a fault that needs to know the system's messages or files, or copies its disk.
-pub(crate) fn unavailable(fault: &FaultPlan) -> Option<&'static str> {
+pub(crate) fn unavailable(fault: &FaultEntry) -> Option<&'static str> {
     let waits_for = if let Times::When(trigger) = fault.times { Some(trigger.what) } else { None };
     match (&fault.action, waits_for) {
-        (Action::Messages { message: Some(_), .. }, _) | (_, Some(Happening::Message { message: Some(_), .. })) => {
+        (Fault::Messages { message: Some(_), .. }, _) | (_, Some(Happening::Message { message: Some(_), .. })) => {
             Some("message")
         }
-        (Action::Disk { file: Some(_), .. }, _) | (_, Some(Happening::Operation { file: Some(_), .. })) => Some("file"),
-        (Action::BitRot { .. } | Action::RestoreBackup { .. } | Action::Unmount { .. } | Action::Metadata(_), _) => {
+        (Fault::Disk { file: Some(_), .. }, _) | (_, Some(Happening::Operation { file: Some(_), .. })) => Some("file"),
+        (Fault::BitRot { .. } | Fault::RestoreBackup { .. } | Fault::Unmount { .. } | Fault::Metadata(_), _) => {
             Some(fault.action.declaration().key)
         }
         _ => None,

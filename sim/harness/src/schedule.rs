@@ -16,12 +16,14 @@ use std::collections::BTreeMap;
 use stormglass_world::NodeId;
 use stormglass_world::Rng;
 
-use crate::fault::{Action, Again, FaultPlan, Injection, NodeChoice, Recrash, Times, Trigger, Turn, Victim, Victims};
+use crate::fault::{
+    Again, Fault, FaultEntry, NodeChoice, Recrash, ResolvedFault, Times, Trigger, Turn, Victim, Victims,
+};
 use crate::yaml::TimeRange;
 
 /// One concrete occurrence of a fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ScheduledFault {
+pub struct Occurrence {
     /// Its index in `plan.faults`, used to attribute hit counts to declared faults.
     pub fault: usize,
     /// The start time, in microseconds of the workload. For a triggered fault, the earliest start.
@@ -34,13 +36,13 @@ pub struct ScheduledFault {
     /// step), or is triggered.
     pub until_micros: Option<u64>,
     /// What it does.
-    pub injection: Injection,
+    pub injection: ResolvedFault,
     /// The display name, such as `faults[0] partition n1 n2 | n3 n4 n5`.
     pub name: String,
 }
 
 /// All fault occurrences in time order. The same plan and seed give the same schedule; `rng` is not advanced.
-pub fn schedule(faults: &[FaultPlan], nodes: &[NodeId], duration_micros: u64, rng: &Rng) -> Vec<ScheduledFault> {
+pub fn schedule(faults: &[FaultEntry], nodes: &[NodeId], duration_micros: u64, rng: &Rng) -> Vec<Occurrence> {
     let mut streams: Vec<Rng> = (0..faults.len()).map(|fault| rng.fork(&format!("fault {fault}"))).collect();
     let mut occurrences = Vec::new();
     for (fault, planned) in faults.iter().enumerate() {
@@ -55,7 +57,7 @@ pub fn schedule(faults: &[FaultPlan], nodes: &[NodeId], duration_micros: u64, rn
         let planned = &faults[fault];
         let rng = &mut streams[fault];
         let lasts_micros = planned.lasts.map(|lasts| lasts.draw(rng));
-        let occurrence = Occurrence { at_micros, lasts_micros, end_micros: duration_micros, nodes };
+        let slot = Slot { at_micros, lasts_micros, end_micros: duration_micros, nodes };
         let when = match planned.times {
             Times::When(trigger) => Some(trigger),
             _ => None,
@@ -63,9 +65,9 @@ pub fn schedule(faults: &[FaultPlan], nodes: &[NodeId], duration_micros: u64, rn
         // Which nodes are down when a trigger fires is only known at run time.
         let mut nobody = Claims::default();
         let claims = if when.is_some() { &mut nobody } else { &mut claims };
-        let Some((injection, lasts_micros)) = occurrence.resolve(&planned.action, claims, rng) else { continue };
+        let Some((injection, lasts_micros)) = slot.resolve(&planned.action, claims, rng) else { continue };
         let until_micros = lasts_micros.filter(|_| when.is_none()).map(|length| at_micros + length);
-        scheduled.push(ScheduledFault {
+        scheduled.push(Occurrence {
             fault,
             at_micros,
             when,
@@ -80,15 +82,15 @@ pub fn schedule(faults: &[FaultPlan], nodes: &[NodeId], duration_micros: u64, rn
 }
 
 /// The order in which faults claim nodes: one-off before recurring, and named nodes before `any`.
-fn claim_rank(fault: &FaultPlan) -> u8 {
+fn claim_rank(fault: &FaultEntry) -> u8 {
     let choosy = match &fault.action {
-        Action::Crash { victims, .. } => *victims != Victims::One(NodeChoice::Any),
-        Action::Pause { node }
-        | Action::Freeze { node }
-        | Action::Unmount { node }
-        | Action::Wipe { node, .. }
-        | Action::RestoreBackup { node, .. } => *node != NodeChoice::Any,
-        Action::RollingRestart { .. } => true,
+        Fault::Crash { victims, .. } => *victims != Victims::One(NodeChoice::Any),
+        Fault::Pause { node }
+        | Fault::Freeze { node }
+        | Fault::Unmount { node }
+        | Fault::Wipe { node, .. }
+        | Fault::RestoreBackup { node, .. } => *node != NodeChoice::Any,
+        Fault::RollingRestart { .. } => true,
         _ => return 0,
     };
     match (fault.times, choosy) {
@@ -133,35 +135,35 @@ impl Claims {
     }
 }
 
-/// One occurrence of a fault.
-struct Occurrence<'a> {
+/// The time of an occurrence that is not resolved yet.
+struct Slot<'a> {
     at_micros: u64,
     lasts_micros: Option<u64>,
     end_micros: u64,
     nodes: &'a [NodeId],
 }
 
-impl Occurrence<'_> {
+impl Slot<'_> {
     /// The concrete injection and its duration; `None` if every candidate node is out of service.
-    fn resolve(&self, action: &Action, claims: &mut Claims, rng: &mut Rng) -> Option<(Injection, Option<u64>)> {
+    fn resolve(&self, action: &Fault, claims: &mut Claims, rng: &mut Rng) -> Option<(ResolvedFault, Option<u64>)> {
         let injection = match action {
-            Action::Crash { victims, power, down, again } => {
+            Fault::Crash { victims, power, down, again } => {
                 let victims = self.victims(*victims, *down, *again, claims, rng);
                 let length_micros = victims.iter().map(Victim::outage_micros).max()?;
-                return Some((Injection::Crash { power: *power, victims }, Some(length_micros)));
+                return Some((ResolvedFault::Crash { power: *power, victims }, Some(length_micros)));
             }
-            Action::Wipe { node, down } => return self.replacement(*node, None, *down, claims, rng),
-            Action::RestoreBackup { node, taken_micros, down } => {
+            Fault::Wipe { node, down } => return self.replacement(*node, None, *down, claims, rng),
+            Fault::RestoreBackup { node, taken_micros, down } => {
                 return self.replacement(*node, Some(*taken_micros), *down, claims, rng);
             }
-            Action::RollingRestart { power, down, between } => {
+            Fault::RollingRestart { power, down, between } => {
                 let turns = self.turns(*down, *between, claims, rng);
                 let length_micros = turns.last().map(|turn| turn.after_micros + turn.down_micros)?;
-                return Some((Injection::RollingRestart { power: *power, turns }, Some(length_micros)));
+                return Some((ResolvedFault::RollingRestart { power: *power, turns }, Some(length_micros)));
             }
-            Action::Pause { node } => Injection::Pause { node: self.stood_still(*node, claims, rng)? },
-            Action::Unmount { node } => Injection::Unmount { node: self.stood_still(*node, claims, rng)? },
-            Action::Freeze { node } => Injection::Freeze { node: self.stood_still(*node, claims, rng)? },
+            Fault::Pause { node } => ResolvedFault::Pause { node: self.stood_still(*node, claims, rng)? },
+            Fault::Unmount { node } => ResolvedFault::Unmount { node: self.stood_still(*node, claims, rng)? },
+            Fault::Freeze { node } => ResolvedFault::Freeze { node: self.stood_still(*node, claims, rng)? },
             action => action.settled(self.nodes, |choice| self.named(choice, rng))?,
         };
         Some((injection, self.lasts_micros))
@@ -175,12 +177,12 @@ impl Occurrence<'_> {
         down: TimeRange,
         claims: &mut Claims,
         rng: &mut Rng,
-    ) -> Option<(Injection, Option<u64>)> {
+    ) -> Option<(ResolvedFault, Option<u64>)> {
         let down_micros = down.draw(rng);
         let until_micros = self.at_micros + down_micros;
         let node = self.in_service(node, until_micros, claims, rng)?;
         claims.take(node, self.at_micros, until_micros);
-        Some((Injection::ReplaceDisk { node, taken_micros, down_micros }, Some(down_micros)))
+        Some((ResolvedFault::ReplaceDisk { node, taken_micros, down_micros }, Some(down_micros)))
     }
 
     /// The steps of a rolling restart, skipping nodes that are out of service at their turn.

@@ -14,7 +14,8 @@ use std::process::ExitCode;
 use clap::Parser;
 use reports::Style;
 use reports::facts::Verdict;
-use stormglass_runner::{run, scenario, swarm};
+use stormglass_runner::scenario::Scenario;
+use stormglass_runner::swarm;
 
 /// A run makes a million allocations per virtual minute.
 #[global_allocator]
@@ -47,9 +48,9 @@ struct Arguments {
 fn main() -> ExitCode {
     let Arguments { scenario, seed, json } = Arguments::parse();
     let plan = match (scenario.as_os_str() == swarm::NAME, seed) {
-        (true, Some(seed)) => Ok(swarm::draw(seed)),
+        (true, Some(seed)) => Ok(Scenario::generate(seed)),
         (true, None) => Err("swarm needs a seed to generate the scenario; pass one, e.g. --seed 17".to_string()),
-        (false, _) => scenario::find(&scenario).map_err(|error| error.to_string()),
+        (false, _) => Scenario::find(&scenario).map_err(|error| error.to_string()),
     };
     let plan = match plan {
         Ok(plan) => plan,
@@ -58,7 +59,7 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let facts = run::run(&plan, seed.unwrap_or(plan.seed)).facts;
+    let facts = plan.run(seed.unwrap_or(plan.seed)).facts;
     let style = Style { colours: std::io::stdout().is_terminal() };
     let as_json = || serde_json::to_string(&facts).expect("run facts serialize to JSON");
     let told = if json { as_json() } else { reports::text(&facts, style) };

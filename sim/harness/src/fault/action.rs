@@ -1,18 +1,18 @@
-//! The two fault enums: [`Action`] is a fault as planned, and [`Injection`] is the fully resolved fault that a run injects.
+//! The two fault enums: [`Fault`] is a fault as planned, and [`ResolvedFault`] is the fully resolved fault that a run injects.
 //!
 //! ```text
 //!   SlowDisk of node { factor: u32 } = "slow_disk"
-//!     ├─▶ Action::SlowDisk    { node: NodeChoice, factor: u32 }      node: any
+//!     ├─▶ Fault::SlowDisk    { node: NodeChoice, factor: u32 }      node: any
 //!     │     ╰── settled: the seed chooses the node ──╮
-//!     ├─▶ Injection::SlowDisk { node: NodeId, factor: u32 }  ◀───────╯
+//!     ├─▶ ResolvedFault::SlowDisk { node: NodeId, factor: u32 }  ◀───────╯
 //!     ╰─▶ both map to the declaration with that key; an undeclared key is a compile error
 //! ```
 //!
 //! Most variants differ between the enums only in the type of their node, so the macro below generates them in both. Variants that
-//! differ in more (which nodes crash, and when they restart) are listed separately for each enum, and `scenario::schedule` converts
+//! differ in more (which nodes crash, and when they restart) are listed separately for each enum, and `schedule` converts
 //! them.
 //!
-//! A fault in a disk operation needs no variant: it is a [`DiskFault`] inside [`Action::Disk`].
+//! Both may gain variants. The released enums are in `compat`.
 
 use stormglass_world::NodeId;
 
@@ -51,23 +51,24 @@ macro_rules! faults {
     ) => {
         /// A fault as specified in a scenario.
         #[derive(Debug, Clone, PartialEq, Eq)]
-        pub enum Action {
+        #[doc(hidden)]
+        pub enum Fault {
             $($(#[$about])* $Name { $(/** Which, or any. */ $node: NodeChoice,)? $($(#[$says])* $field: $Type),* },)*
             $($(#[$open_about])* $Open $({ $($open)* })? $(( $($open_only)* ))?,)*
         }
 
-        /// An [`Action`] with all random choices resolved.
+        /// A [`Fault`] with all random choices resolved.
         #[derive(Debug, Clone, PartialEq, Eq)]
-        #[allow(missing_docs)] // The fields are those of `Action`.
-        pub enum Injection {
+        #[doc(hidden)]
+        pub enum ResolvedFault {
             $($(#[$about])* $Name { $($node: NodeId,)? $($(#[$says])* $field: $Type),* },)*
             $($(#[$settled_about])* $Settled $({ $($settled)* })? $(( $($settled_only)* ))?,)*
         }
 
-        impl Action {
+        impl Fault {
             /// The declaration of this fault type.
             #[allow(unused_variables)] // Few need their fields to know what they are.
-            #[doc(hidden)] pub fn declaration(&self) -> &'static Declaration {
+            pub fn declaration(&self) -> &'static Declaration {
                 match self {
                     $(Self::$Name { $($field,)* .. } => declaration!($kind),)*
                     $(Self::$Open { .. } => declaration!($open_kind),)*
@@ -75,10 +76,10 @@ macro_rules! faults {
             }
 
             /// Resolves the node. Returns `None` if `choose` fails or the variant needs more than a node resolved.
-            fn with_node(&self, mut choose: impl FnMut(NodeChoice) -> Option<NodeId>) -> Option<Injection> {
+            fn with_node(&self, mut choose: impl FnMut(NodeChoice) -> Option<NodeId>) -> Option<ResolvedFault> {
                 Some(match self.clone() {
                     $(Self::$Name { $($node,)? $($field),* } => {
-                        Injection::$Name { $($node: choose($node)?,)? $($field),* }
+                        ResolvedFault::$Name { $($node: choose($node)?,)? $($field),* }
                     })*
                     $(Self::$Open { .. } => return None,)*
                 })
@@ -93,10 +94,10 @@ macro_rules! faults {
             }
         }
 
-        impl Injection {
+        impl ResolvedFault {
             /// The declaration of this fault type.
             #[allow(unused_variables)] // Few need their fields to know what they are.
-            #[doc(hidden)] pub fn declaration(&self) -> &'static Declaration {
+            pub fn declaration(&self) -> &'static Declaration {
                 match self {
                     $(Self::$Name { $($field,)* .. } => declaration!($kind),)*
                     $(Self::$Settled { .. } => declaration!($settled_kind),)*
@@ -311,7 +312,7 @@ faults! {
     }
 }
 
-impl Action {
+impl Fault {
     /// The target node, if the fault has exactly one.
     pub fn node_mut(&mut self) -> Option<&mut NodeChoice> {
         match self {
@@ -329,13 +330,11 @@ impl Action {
     }
 
     /// Whether a node comes back with an empty disk, or with an old copy.
-    #[doc(hidden)]
     pub fn replaces_a_disk(&self) -> bool {
         self.loses_a_disk() || matches!(self, Self::RestoreBackup { .. })
     }
 
     /// The target node, or all nodes if there is no single target.
-    #[doc(hidden)]
     pub fn victims(&self) -> Victims {
         self.clone().node_mut().map_or(Victims::All, |node| Victims::One(*node))
     }
@@ -390,21 +389,24 @@ impl Action {
 
     /// Resolves the action to an injection. Returns `None` if no node can be chosen, and for actions that take nodes out of
     /// service on their own schedule.
-    #[doc(hidden)]
-    pub fn settled(&self, nodes: &[NodeId], mut choose: impl FnMut(NodeChoice) -> Option<NodeId>) -> Option<Injection> {
+    pub fn settled(
+        &self,
+        nodes: &[NodeId],
+        mut choose: impl FnMut(NodeChoice) -> Option<NodeId>,
+    ) -> Option<ResolvedFault> {
         Some(match self {
             Self::Bridge { node } => {
                 let node = choose(*node)?;
-                Injection::Bridge { node, ways: network::halves(nodes, node) }
+                ResolvedFault::Bridge { node, ways: network::halves(nodes, node) }
             }
-            Self::MajoritiesRing => Injection::MajoritiesRing { ways: network::ring(nodes) },
-            Self::Metadata(what) => Injection::Metadata(*what),
+            Self::MajoritiesRing => ResolvedFault::MajoritiesRing { ways: network::ring(nodes) },
+            Self::Metadata(what) => ResolvedFault::Metadata(*what),
             other => return other.with_node(choose),
         })
     }
 }
 
-impl Injection {
+impl ResolvedFault {
     /// The target node, if the fault has exactly one.
     pub fn node(&self) -> Option<NodeId> {
         match self {
@@ -418,7 +420,6 @@ impl Injection {
     }
 
     /// The nodes that go down or are otherwise targeted.
-    #[doc(hidden)]
     pub fn nodes(&self) -> Vec<NodeId> {
         match self {
             Self::Crash { victims, .. } => victims.iter().map(|victim| victim.node).collect(),
@@ -438,19 +439,19 @@ impl Injection {
     }
 
     /// The name and targets shown on a timeline.
-    pub fn told(&self) -> (String, String) {
-        let told = self.declaration().told(self);
-        (told.name, told.targets)
+    pub fn label(&self) -> (String, String) {
+        let label = self.declaration().label(self);
+        (label.name, label.targets)
     }
 }
 
-impl std::fmt::Display for Injection {
+impl std::fmt::Display for ResolvedFault {
     /// Formats as `crash n3 (power lost, back after 1.9s)`.
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let told = self.declaration().told(self);
-        match told.phrase {
+        let label = self.declaration().label(self);
+        match label.phrase {
             Some(phrase) => formatter.write_str(&phrase),
-            None => write!(formatter, "{} {}", told.name, told.targets),
+            None => write!(formatter, "{} {}", label.name, label.targets),
         }
     }
 }

@@ -9,14 +9,14 @@
 //!   crash           n1          ├──                      rejected: n1 is already down
 //! ```
 
-use super::action::Action;
-use super::entry::{FaultPlan, Times};
+use super::action::Fault;
+use super::entry::{FaultEntry, Times};
 use super::parts::{NodeChoice, Victims};
 use crate::yaml::{Checker, Contradiction, FieldPath, units};
 
 impl Checker {
     /// Rejects overlapping faults that own the same setting.
-    pub(super) fn one_owner_a_setting(&mut self, read: &[(usize, FaultPlan)]) {
+    pub(super) fn one_owner_a_setting(&mut self, read: &[(usize, FaultEntry)]) {
         for (place, (position, fault)) in read.iter().enumerate() {
             let Some((setting, node)) = owns(&fault.action) else { continue };
             for (other, earlier) in &read[..place] {
@@ -31,7 +31,7 @@ impl Checker {
     }
 
     /// Rejects a crash of a node that is certain to be down.
-    pub(super) fn somebody_to_crash(&mut self, read: &[(usize, FaultPlan)]) {
+    pub(super) fn somebody_to_crash(&mut self, read: &[(usize, FaultEntry)]) {
         for (position, fault) in read {
             let Some((at_micros, Victims::One(node @ NodeChoice::Named(_)), _)) = crash(fault) else { continue };
             let before = read.iter().find_map(|(other, earlier)| {
@@ -47,13 +47,13 @@ impl Checker {
         }
     }
 
-    fn may_overlap(&self, one: &FaultPlan, other: &FaultPlan) -> bool {
+    fn may_overlap(&self, one: &FaultEntry, other: &FaultEntry) -> bool {
         let ((from, until), (other_from, other_until)) = (self.span(one), self.span(other));
         from < other_until && other_from < until
     }
 
     /// The interval in which a fault may be active.
-    fn span(&self, fault: &FaultPlan) -> (u64, u64) {
+    fn span(&self, fault: &FaultEntry) -> (u64, u64) {
         let lasts_micros = fault.lasts.map(|lasts| lasts.most_micros);
         match fault.times {
             Times::At { micros } => (micros, lasts_micros.map_or(self.duration_micros, |lasts| micros + lasts)),
@@ -66,7 +66,7 @@ impl Checker {
 }
 
 /// The setting that a fault overrides, and on which node.
-fn owns(action: &Action) -> Option<(&'static str, NodeChoice)> {
+fn owns(action: &Fault) -> Option<(&'static str, NodeChoice)> {
     let setting = action.declaration().effects.owns?;
     match action.victims() {
         Victims::One(node) => Some((setting, node)),
@@ -75,9 +75,9 @@ fn owns(action: &Action) -> Option<(&'static str, NodeChoice)> {
 }
 
 /// The time, targets and minimum downtime of a crash with a fixed start time.
-fn crash(fault: &FaultPlan) -> Option<(u64, Victims, u64)> {
+fn crash(fault: &FaultEntry) -> Option<(u64, Victims, u64)> {
     match (fault.times, &fault.action) {
-        (Times::At { micros }, Action::Crash { victims, down, .. }) => Some((micros, *victims, down.least_micros)),
+        (Times::At { micros }, Fault::Crash { victims, down, .. }) => Some((micros, *victims, down.least_micros)),
         _ => None,
     }
 }

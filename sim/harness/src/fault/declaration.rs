@@ -3,7 +3,7 @@
 //! ```text
 //!   key, about, form, example     scenario authors      ▶ scenarios/FAULTS.md, errors, tests
 //!   read, write                   scenario, shrinker    ▶ YAML parsing and serialization
-//!   told                          run, reports          ▶ the timeline
+//!   label                          run, reports          ▶ the timeline
 //!   draw                          swarm                 ▶ randomly generated scenarios
 //!   effects                       other faults          ▶ conflicts, and triggers that wait for its end
 //!                                 the fault budget      ▶ which guarantees still apply
@@ -11,7 +11,7 @@
 //!
 //! All fields are required. Effects can be written as overrides of [`HARMLESS`].
 
-use super::action::{Action, Injection};
+use super::action::{Fault, ResolvedFault};
 use super::dice::Dice;
 use super::given::Given;
 
@@ -26,11 +26,11 @@ pub struct Declaration {
     /// An example YAML value for a five-node cluster. Tests use it as parser input and inject it in a run.
     pub example: &'static str,
     /// Parses the fault. Returns `None` if a field that has no placeholder is missing or invalid.
-    pub(super) read: fn(&mut Given<'_>) -> Option<Action>,
+    pub(super) read: fn(&mut Given<'_>) -> Option<Fault>,
     /// Serializes the action to a YAML value; the inverse of `read`.
-    pub(super) write: fn(&Action) -> String,
+    pub(super) write: fn(&Fault) -> String,
     /// Describes an injection for timelines and reports.
-    pub(super) told: fn(&Injection) -> Told,
+    pub(super) label: fn(&ResolvedFault) -> Label,
     /// How the scenario generator produces it.
     #[doc(hidden)]
     pub draw: Draw,
@@ -47,9 +47,9 @@ pub(super) struct Effects {
     /// The disk setting that it overrides and later restores. Only one fault at a time can own a setting.
     pub(super) owns: Option<&'static str>,
     /// The damage it does to acknowledged writes on the affected nodes, if any.
-    pub(super) damage: fn(&Action, Circumstances) -> Option<Damage>,
+    pub(super) damage: fn(&Fault, Circumstances) -> Option<Damage>,
     /// Whether it causes a power loss.
-    pub(super) takes_power: fn(&Action) -> bool,
+    pub(super) takes_power: fn(&Fault) -> bool,
     /// Whether it skews clocks, during the fault or afterwards.
     pub(super) moves_clocks: bool,
 }
@@ -171,7 +171,7 @@ pub struct Circumstances {
 }
 
 /// A human-readable description of a fault.
-pub(super) struct Told {
+pub(super) struct Label {
     /// The fault's name on a timeline.
     pub(super) name: String,
     /// The affected nodes or links.
@@ -180,13 +180,13 @@ pub(super) struct Told {
     pub(super) phrase: Option<String>,
 }
 
-impl Told {
+impl Label {
     pub(super) fn of(name: impl Into<String>, targets: impl Into<String>) -> Self {
         Self { name: name.into(), targets: targets.into(), phrase: None }
     }
 
     /// Describes a fault that targets one node.
-    pub(super) fn of_node(name: impl Into<String>, injection: &Injection) -> Self {
+    pub(super) fn of_node(name: impl Into<String>, injection: &ResolvedFault) -> Self {
         Self::of(name, injection.node().map_or(String::new(), |node| node.to_string()))
     }
 
@@ -197,7 +197,7 @@ impl Told {
 
 /// Generates a random fault of one type.
 #[doc(hidden)]
-pub type Drawn = fn(&mut Dice<'_>) -> Action;
+pub type Drawn = fn(&mut Dice<'_>) -> Fault;
 
 /// How the scenario generator produces a fault type.
 #[derive(Clone, Copy)]
@@ -242,8 +242,8 @@ impl Declaration {
         self.effects.moves_clocks
     }
 
-    pub(super) fn told(&self, injection: &Injection) -> Told {
-        (self.told)(injection)
+    pub(super) fn label(&self, injection: &ResolvedFault) -> Label {
+        (self.label)(injection)
     }
 
     /// Its fields, in the order used by error messages.
@@ -255,7 +255,7 @@ impl Declaration {
     }
 }
 
-impl Action {
+impl Fault {
     /// The damage it does to acknowledged writes on the affected nodes, if any.
     #[doc(hidden)]
     pub fn damage(&self, circumstances: Circumstances) -> Option<Damage> {

@@ -6,7 +6,7 @@
 use stormglass_world::NodeId;
 use stormglass_world::Rng;
 
-use super::action::Action;
+use super::action::Fault;
 use super::parts::{Again, MessageVerdict, NodeChoice, Power, Victims};
 use crate::yaml::{Latency, Member, TimeRange};
 use stormglass_runtime::{DiskFault, FileKind, FileOperation, Hit, MessageKind};
@@ -76,7 +76,7 @@ impl Dice<'_> {
 
     /// Builds an action from two disjoint, non-empty sets of members.
     #[doc(hidden)]
-    pub fn ways(&mut self, action: impl FnOnce(Vec<Member>, Vec<Member>, &mut Rng) -> Action) -> Action {
+    pub fn ways(&mut self, action: impl FnOnce(Vec<Member>, Vec<Member>, &mut Rng) -> Fault) -> Fault {
         let members = self.members();
         let from = self.rng.within(1..members.len() as u64) as usize;
         let to = self.rng.within(from as u64 + 1..members.len() as u64 + 1) as usize;
@@ -124,25 +124,25 @@ impl Dice<'_> {
     }
 
     #[doc(hidden)]
-    pub fn disk(&mut self, fault: DiskFault) -> Action {
+    pub fn disk(&mut self, fault: DiskFault) -> Fault {
         let file = match fault.operation() {
             FileOperation::SyncDir => None,
             // WALs and manifests are read only at startup; SSTables are read continuously.
             FileOperation::Read => one_of(self.rng, &[None, Some(FileKind::Table)]),
             _ => self.file(),
         };
-        Action::Disk { node: self.node(), fault, file, hit: self.hit() }
+        Fault::Disk { node: self.node(), fault, file, hit: self.hit() }
     }
 
     #[doc(hidden)]
-    pub fn messages(&mut self, verdict: MessageVerdict) -> Action {
+    pub fn messages(&mut self, verdict: MessageVerdict) -> Fault {
         let message = if self.rng.chance(1, 3) { None } else { Some(self.message()) };
         let anyone_or_one = |dice: &mut Self| {
             if dice.rng.chance(1, 2) { Vec::new() } else { vec![Member::Node(dice.named_node())] }
         };
         let from = anyone_or_one(self);
         let to = anyone_or_one(self);
-        Action::Messages { verdict, message, from, to, hit: self.hit() }
+        Fault::Messages { verdict, message, from, to, hit: self.hit() }
     }
 
     /// A message type that workloads produce.
@@ -153,21 +153,21 @@ impl Dice<'_> {
     }
 
     #[doc(hidden)]
-    pub fn weather(&mut self) -> Action {
+    pub fn weather(&mut self) -> Fault {
         let mut ppm = || self.rng.chance(1, 2).then(|| one_of(self.rng, &[1_000, 50_000, 300_000]));
         let (loss_ppm, duplicate_ppm) = (ppm(), ppm());
         let calm = loss_ppm.is_none() && duplicate_ppm.is_none();
         let latency = (calm || self.rng.chance(1, 2)).then(|| latency(self.rng, &[1_000, 20_000, 200_000]));
-        Action::Network { latency, loss_ppm, duplicate_ppm }
+        Fault::Network { latency, loss_ppm, duplicate_ppm }
     }
 
     #[doc(hidden)]
-    pub fn crash(&mut self) -> Action {
+    pub fn crash(&mut self) -> Fault {
         let victims = if self.rng.chance(1, 5) { Victims::All } else { Victims::One(self.node()) };
         let again = self.rng.chance(1, 4).then(|| {
             let longest = one_of(self.rng, &[500, 5_000, 500_000]);
             Again { after: self.range(0, longest), times: self.rng.within(1..4) as u32 }
         });
-        Action::Crash { victims, power: self.power(), down: self.down(), again }
+        Fault::Crash { victims, power: self.power(), down: self.down(), again }
     }
 }

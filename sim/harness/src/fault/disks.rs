@@ -6,13 +6,13 @@
 //!   stored data        bit_rot  wipe  restore_backup
 //! ```
 //!
-//! The per-operation faults all use [`Action::Disk`], and the simulated disk distinguishes them by [`DiskFault`]. A new one needs
+//! The per-operation faults all use [`Fault::Disk`], and the simulated disk distinguishes them by [`DiskFault`]. A new one needs
 //! only a variant of that enum and a declaration here.
 
-use super::action::{Action, Injection};
+use super::action::{Fault, ResolvedFault};
 use super::declaration::{
-    COUNT, Circumstances, DOWN, Damage, Declaration, Draw, Effects, Ends, FILE, Field, Form, HARMLESS, Lasts, NODE,
-    NTH, SHARE, Told, in_turn, own,
+    COUNT, Circumstances, DOWN, Damage, Declaration, Draw, Effects, Ends, FILE, Field, Form, HARMLESS, Label, Lasts,
+    NODE, NTH, SHARE, in_turn, own,
 };
 use super::declared;
 use super::given::Given;
@@ -68,17 +68,17 @@ pub(super) const DECLARED: &[Declaration] = &[
             let fault = given.value("operation", DiskFault::SyncError, |text| word(text, &operations));
             calls(given, fault)
         },
-        write: own!(Action::Disk { node: whose, fault, file: kind, hit: share } => {
+        write: own!(Fault::Disk { node: whose, fault, file: kind, hit: share } => {
             let operation = Some(field("operation", fault.operation()));
             map([Some(node(whose)), operation, file(kind), hit(share)].into_iter().flatten())
         }),
-        told: |injection| {
+        label: |injection| {
             let name = match injection {
-                Injection::Disk { fault: DiskFault::ReadError, .. } => "failing reads",
-                Injection::Disk { fault: DiskFault::AppendError, .. } => "failing appends",
+                ResolvedFault::Disk { fault: DiskFault::ReadError, .. } => "failing reads",
+                ResolvedFault::Disk { fault: DiskFault::AppendError, .. } => "failing appends",
                 _ => "failing syncs",
             };
-            told_calls(name, injection)
+            label_calls(name, injection)
         },
         draw: in_turn(|dice| {
             let fault = dice.one_of(&[DiskFault::ReadError, DiskFault::AppendError, DiskFault::SyncError]);
@@ -88,7 +88,7 @@ pub(super) const DECLARED: &[Declaration] = &[
             // A failed write is not acknowledged, unless acknowledgements do not wait for syncs.
             damage: |action, circumstances| {
                 let Circumstances { is_volatile, loses_power, .. } = circumstances;
-                let of_syncs = matches!(action, Action::Disk { fault: DiskFault::SyncError, .. });
+                let of_syncs = matches!(action, Fault::Disk { fault: DiskFault::SyncError, .. });
                 (of_syncs && is_volatile && loses_power).then_some(Damage::Forgets)
             },
             ..HARMLESS
@@ -101,7 +101,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, file: table, share: 20% }",
         read: |given| calls(given, DiskFault::ShortRead),
         write: write_calls,
-        told: |injection| told_calls("short reads", injection),
+        label: |injection| label_calls("short reads", injection),
         draw: in_turn(|dice| dice.disk(DiskFault::ShortRead)),
         effects: HARMLESS,
     },
@@ -112,7 +112,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, file: table, share: 20% }",
         read: |given| calls(given, DiskFault::MisdirectedRead),
         write: write_calls,
-        told: |injection| told_calls("misdirected reads", injection),
+        label: |injection| label_calls("misdirected reads", injection),
         draw: in_turn(|dice| dice.disk(DiskFault::MisdirectedRead)),
         effects: HARMLESS,
     },
@@ -123,7 +123,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, file: table, count: 1 }",
         read: |given| calls(given, DiskFault::MisdirectedWrite),
         write: write_calls,
-        told: |injection| told_calls("misdirected writes", injection),
+        label: |injection| label_calls("misdirected writes", injection),
         draw: in_turn(|dice| dice.disk(DiskFault::MisdirectedWrite)),
         effects: SPOILS_FILES,
     },
@@ -134,7 +134,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, file: table, count: 1 }",
         read: |given| calls(given, DiskFault::LostWrite),
         write: write_calls,
-        told: |injection| told_calls("lost writes", injection),
+        label: |injection| label_calls("lost writes", injection),
         draw: in_turn(|dice| dice.disk(DiskFault::LostWrite)),
         effects: SPOILS_FILES,
     },
@@ -155,15 +155,15 @@ pub(super) const DECLARED: &[Declaration] = &[
                 FileKind::ALL.iter().map(|kind| (kind.name(), (DiskFault::LyingSync, Some(*kind)))).collect();
             kinds.push(("folders", (DiskFault::LyingSyncDir, None)));
             let (fault, file) = given.value("file", (DiskFault::LyingSync, None), |text| word(text, &kinds));
-            Some(Action::Disk { node: given.node(), fault, file, hit: given.hit() })
+            Some(Fault::Disk { node: given.node(), fault, file, hit: given.hit() })
         },
-        write: own!(Action::Disk { node: whose, fault, file: kind, hit: share } => {
+        write: own!(Fault::Disk { node: whose, fault, file: kind, hit: share } => {
             let folders = (*fault == DiskFault::LyingSyncDir).then(|| field("file", "folders"));
             map([Some(node(whose)), folders.or(file(kind)), hit(share)].into_iter().flatten())
         }),
-        told: |injection| {
-            let of_folders = matches!(injection, Injection::Disk { fault: DiskFault::LyingSyncDir, .. });
-            told_calls(if of_folders { "lying directory syncs" } else { "lying syncs" }, injection)
+        label: |injection| {
+            let of_folders = matches!(injection, ResolvedFault::Disk { fault: DiskFault::LyingSyncDir, .. });
+            label_calls(if of_folders { "lying directory syncs" } else { "lying syncs" }, injection)
         },
         draw: in_turn(|dice| {
             let fault = dice.one_of(&[DiskFault::LyingSync, DiskFault::LyingSync, DiskFault::LyingSyncDir]);
@@ -182,7 +182,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, file: wal, count: 1 }",
         read: |given| calls(given, DiskFault::StaleBlock),
         write: write_calls,
-        told: |injection| told_calls("stale blocks", injection),
+        label: |injection| label_calls("stale blocks", injection),
         draw: Draw::By { stream: "stale_block", kind: |dice| dice.disk(DiskFault::StaleBlock) },
         // The block is missing from the medium immediately, whether or not this run loses power.
         effects: SPOILS_FILES,
@@ -197,13 +197,13 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, room_bytes: 100 }",
         read: |given| {
             let room_bytes = given.number("room_bytes", 0..=ROOM_BYTES_MAX);
-            Some(Action::FullDisk { node: given.node(), room_bytes })
+            Some(Fault::FullDisk { node: given.node(), room_bytes })
         },
-        write: own!(Action::FullDisk { node: whose, room_bytes } => {
+        write: own!(Fault::FullDisk { node: whose, room_bytes } => {
             map([node(whose), field("room_bytes", room_bytes)])
         }),
-        told: |injection| Told::of_node("full disk", injection),
-        draw: in_turn(|dice| Action::FullDisk { node: dice.node(), room_bytes: dice.one_of(&[0, 1_000, 20_000]) }),
+        label: |injection| Label::of_node("full disk", injection),
+        draw: in_turn(|dice| Fault::FullDisk { node: dice.node(), room_bytes: dice.one_of(&[0, 1_000, 20_000]) }),
         effects: Effects { owns: Some("free space"), ..HARMLESS },
     },
     Declaration {
@@ -213,13 +213,13 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, bytes_per_second: 50000 }",
         read: |given| {
             let bytes_per_second = given.speed();
-            Some(Action::ThrottledDisk { node: given.node(), bytes_per_second })
+            Some(Fault::ThrottledDisk { node: given.node(), bytes_per_second })
         },
-        write: own!(Action::ThrottledDisk { node: whose, bytes_per_second } => {
+        write: own!(Fault::ThrottledDisk { node: whose, bytes_per_second } => {
             map([node(whose), speed(bytes_per_second)])
         }),
-        told: |injection| Told::of_node("throttled disk", injection),
-        draw: in_turn(|dice| Action::ThrottledDisk {
+        label: |injection| Label::of_node("throttled disk", injection),
+        draw: in_turn(|dice| Fault::ThrottledDisk {
             node: dice.node(),
             bytes_per_second: dice.one_of(&[10_000, 100_000, 1_000_000]),
         }),
@@ -232,14 +232,14 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, by: 50 }",
         read: |given| {
             let node = given.node();
-            Some(Action::SlowDisk { node, factor: given.factor() })
+            Some(Fault::SlowDisk { node, factor: given.factor() })
         },
-        write: own!(Action::SlowDisk { node: whose, factor } => map([node(whose), field("by", factor)])),
-        told: own!(Injection::SlowDisk { node, factor } => {
-            Told::of(format!("disk {factor} x slower"), node.to_string())
+        write: own!(Fault::SlowDisk { node: whose, factor } => map([node(whose), field("by", factor)])),
+        label: own!(ResolvedFault::SlowDisk { node, factor } => {
+            Label::of(format!("disk {factor} x slower"), node.to_string())
                 .or(format!("slow disk {node} ({factor} times)"))
         }),
-        draw: in_turn(|dice| Action::SlowDisk { node: dice.node(), factor: dice.one_of(&[2, 10, 30]) }),
+        draw: in_turn(|dice| Fault::SlowDisk { node: dice.node(), factor: dice.one_of(&[2, 10, 30]) }),
         effects: HARMLESS,
     },
     Declaration {
@@ -247,10 +247,10 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "Every disk operation blocks until the fault ends.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n1 }",
-        read: |given| Some(Action::StalledDisk { node: given.node() }),
-        write: own!(Action::StalledDisk { node: whose } => map([node(whose)])),
-        told: |injection| Told::of_node("stalled disk", injection),
-        draw: in_turn(|dice| Action::StalledDisk { node: dice.node() }),
+        read: |given| Some(Fault::StalledDisk { node: given.node() }),
+        write: own!(Fault::StalledDisk { node: whose } => map([node(whose)])),
+        label: |injection| Label::of_node("stalled disk", injection),
+        draw: in_turn(|dice| Fault::StalledDisk { node: dice.node() }),
         effects: HARMLESS,
     },
     Declaration {
@@ -258,10 +258,10 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "The disk is mounted read-only.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n1 }",
-        read: |given| Some(Action::ReadOnlyDisk { node: given.node() }),
-        write: own!(Action::ReadOnlyDisk { node: whose } => map([node(whose)])),
-        told: |injection| Told::of_node("read-only disk", injection),
-        draw: in_turn(|dice| Action::ReadOnlyDisk { node: dice.node() }),
+        read: |given| Some(Fault::ReadOnlyDisk { node: given.node() }),
+        write: own!(Fault::ReadOnlyDisk { node: whose } => map([node(whose)])),
+        label: |injection| Label::of_node("read-only disk", injection),
+        draw: in_turn(|dice| Fault::ReadOnlyDisk { node: dice.node() }),
         effects: Effects { owns: Some("mount"), ..HARMLESS },
     },
     Declaration {
@@ -276,13 +276,13 @@ pub(super) const DECLARED: &[Declaration] = &[
         read: |given| {
             let bytes = given.number("bytes", 1..=ROTTEN_BYTES_MAX);
             let file = given.file();
-            Some(Action::BitRot { node: given.node(), file, bytes })
+            Some(Fault::BitRot { node: given.node(), file, bytes })
         },
-        write: own!(Action::BitRot { node: whose, file: kind, bytes } => {
+        write: own!(Fault::BitRot { node: whose, file: kind, bytes } => {
             map([Some(node(whose)), file(kind), Some(field("bytes", bytes))].into_iter().flatten())
         }),
-        told: own!(Injection::BitRot { node, bytes, .. } => Told::of(format!("{bytes} bit flips"), node.to_string())),
-        draw: in_turn(|dice| Action::BitRot { node: dice.node(), file: dice.file(), bytes: dice.one_of(&[1, 1, 10]) }),
+        label: own!(ResolvedFault::BitRot { node, bytes, .. } => Label::of(format!("{bytes} bit flips"), node.to_string())),
+        draw: in_turn(|dice| Fault::BitRot { node: dice.node(), file: dice.file(), bytes: dice.one_of(&[1, 1, 10]) }),
         effects: Effects { lasts: Lasts::AtOnce("bit rot is permanent"), ..SPOILS_FILES },
     },
     Declaration {
@@ -292,11 +292,11 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, down: 100ms }",
         read: |given| {
             let node = given.node();
-            Some(Action::Wipe { node, down: given.range("down") })
+            Some(Fault::Wipe { node, down: given.range("down") })
         },
-        write: own!(Action::Wipe { node: whose, down } => map([node(whose), field("down", down)])),
-        told: told_replacement,
-        draw: in_turn(|dice| Action::Wipe { node: dice.node(), down: dice.down() }),
+        write: own!(Fault::Wipe { node: whose, down } => map([node(whose), field("down", down)])),
+        label: label_replacement,
+        draw: in_turn(|dice| Fault::Wipe { node: dice.node(), down: dice.down() }),
         effects: LOSES_A_DISK,
     },
     Declaration {
@@ -305,10 +305,10 @@ pub(super) const DECLARED: &[Declaration] = &[
             back when the fault ends.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n1 }",
-        read: |given| Some(Action::Unmount { node: given.node() }),
-        write: own!(Action::Unmount { node: whose } => map([node(whose)])),
-        told: |injection| Told::of_node("disk not mounted", injection),
-        draw: Draw::By { stream: "unmount", kind: |dice| Action::Unmount { node: dice.node() } },
+        read: |given| Some(Fault::Unmount { node: given.node() }),
+        write: own!(Fault::Unmount { node: whose } => map([node(whose)])),
+        label: |injection| Label::of_node("disk not mounted", injection),
+        draw: Draw::By { stream: "unmount", kind: |dice| Fault::Unmount { node: dice.node() } },
         effects: Effects { lasts: Lasts::AsSaid, ..LOSES_A_DISK },
     },
     Declaration {
@@ -323,13 +323,13 @@ pub(super) const DECLARED: &[Declaration] = &[
                 given.checker.refuse(given.path.key("taken"), Contradiction::BackupFromTheFuture { taken, at });
             }
             let node = given.node();
-            Some(Action::RestoreBackup { node, taken_micros, down: given.range("down") })
+            Some(Fault::RestoreBackup { node, taken_micros, down: given.range("down") })
         },
-        write: own!(Action::RestoreBackup { node: whose, taken_micros, down } => {
+        write: own!(Fault::RestoreBackup { node: whose, taken_micros, down } => {
             map([node(whose), field("taken", time_text(*taken_micros)), field("down", down)])
         }),
-        told: told_replacement,
-        draw: in_turn(|dice| Action::RestoreBackup {
+        label: label_replacement,
+        draw: in_turn(|dice| Fault::RestoreBackup {
             node: dice.node(),
             taken_micros: dice.rng.within(1..400_000),
             down: dice.down(),
@@ -351,37 +351,39 @@ pub(super) fn of_calls(fault: DiskFault) -> &'static Declaration {
     }
 }
 
-fn calls(given: &mut Given<'_>, fault: DiskFault) -> Option<Action> {
+fn calls(given: &mut Given<'_>, fault: DiskFault) -> Option<Fault> {
     let (file, hit) = (given.file(), given.hit());
-    Some(Action::Disk { node: given.node(), fault, file, hit })
+    Some(Fault::Disk { node: given.node(), fault, file, hit })
 }
 
-fn write_calls(action: &Action) -> String {
-    let Action::Disk { node: whose, file: kind, hit: share, .. } = action else { return map([]) };
+fn write_calls(action: &Fault) -> String {
+    let Fault::Disk { node: whose, file: kind, hit: share, .. } = action else { return map([]) };
     map([Some(node(whose)), file(kind), hit(share)].into_iter().flatten())
 }
 
-fn told_calls(name: &str, injection: &Injection) -> Told {
+fn label_calls(name: &str, injection: &ResolvedFault) -> Label {
     let of_file = match injection {
-        Injection::Disk { file: Some(file), .. } => format!(" of a {file}"),
+        ResolvedFault::Disk { file: Some(file), .. } => format!(" of a {file}"),
         _ => String::new(),
     };
-    Told::of_node(format!("{name}{of_file}"), injection)
+    Label::of_node(format!("{name}{of_file}"), injection)
 }
 
-fn told_replacement(injection: &Injection) -> Told {
+fn label_replacement(injection: &ResolvedFault) -> Label {
     let name = match injection {
-        Injection::ReplaceDisk { taken_micros: Some(taken), .. } => format!("backup of {} restored", time_text(*taken)),
+        ResolvedFault::ReplaceDisk { taken_micros: Some(taken), .. } => {
+            format!("backup of {} restored", time_text(*taken))
+        }
         _ => "disk wiped".to_string(),
     };
-    Told::of_node(name, injection)
+    Label::of_node(name, injection)
 }
 
 /// SSTable corruption fails a checksum and causes errors. Nothing records where a log ends, so corruption in its tail is
 /// treated as a torn write and truncated.
-fn of_file(action: &Action, _: Circumstances) -> Option<Damage> {
+fn of_file(action: &Fault, _: Circumstances) -> Option<Damage> {
     match action {
-        Action::Disk { file: Some(FileKind::Table), .. } | Action::BitRot { file: Some(FileKind::Table), .. } => {
+        Fault::Disk { file: Some(FileKind::Table), .. } | Fault::BitRot { file: Some(FileKind::Table), .. } => {
             Some(Damage::Refuses)
         }
         _ => Some(Damage::Forgets),

@@ -1,14 +1,14 @@
 //! Parses and serializes one entry under `faults`: a start condition, a duration and exactly one declared fault.
 //!
 //! ```text
-//!   { at: 5s, for: 1s, disk_error: { node: n2, operation: sync, file: wal, nth: 3 } } ◀──▶ FaultPlan
+//!   { at: 5s, for: 1s, disk_error: { node: n2, operation: sync, file: wal, nth: 3 } } ◀──▶ FaultEntry
 //!     ╰─ timing keys   ╰─ a fault key; its declaration parses the value
 //! ```
 //!
 //! A fault that might never fire is rejected, because a run without it would be `vacuous`. A fault that overlaps itself is also
 //! rejected, because ending the first occurrence would end the second.
 
-use super::action::Action;
+use super::action::Fault;
 use super::declaration::{Declaration, Lasts};
 use super::given::Given;
 use super::trigger::{Trigger, WhenText};
@@ -23,13 +23,14 @@ const OWN_KEYS: [&str; 6] = ["at", "every", "from", "until", "when", "for"];
 
 /// One entry under `faults`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FaultPlan {
+#[doc(hidden)]
+pub struct FaultEntry {
     /// When it begins.
     pub times: Times,
     /// Duration. With `None`, the fault lasts until the workload ends, unless the action sets its own duration.
     pub lasts: Option<TimeRange>,
     /// What it does.
-    pub action: Action,
+    pub action: Fault,
 }
 
 /// When a fault begins.
@@ -78,9 +79,9 @@ struct Timing {
 impl Checker {
     /// Parses and validates a scenario's faults.
     #[doc(hidden)]
-    pub fn faults(&mut self, entries: &[Node]) -> Vec<FaultPlan> {
+    pub fn faults(&mut self, entries: &[Node]) -> Vec<FaultEntry> {
         let path = FieldPath::root().key("faults");
-        let read: Vec<(usize, FaultPlan)> = entries
+        let read: Vec<(usize, FaultEntry)> = entries
             .iter()
             .enumerate()
             .filter_map(|(position, entry)| Some((position, self.fault(entry, &path.index(position))?)))
@@ -91,7 +92,7 @@ impl Checker {
         read.into_iter().map(|(_, fault)| fault).collect()
     }
 
-    fn fault(&mut self, entry: &Node, path: &FieldPath) -> Option<FaultPlan> {
+    fn fault(&mut self, entry: &Node, path: &FieldPath) -> Option<FaultEntry> {
         let keys: Vec<&'static str> = OWN_KEYS.into_iter().chain(all().map(|declared| declared.key)).collect();
         let mut entries = yaml::entries(entry, path, &keys, &mut self.notes);
         entries.retain(|(_, value)| *value != Node::Null);
@@ -116,7 +117,7 @@ impl Checker {
             }
             _ => {}
         }
-        Some(FaultPlan { times, lasts, action })
+        Some(FaultEntry { times, lasts, action })
     }
 
     fn timing(&mut self, entries: &[&(String, Node)], path: &FieldPath) -> Timing {
@@ -140,7 +141,7 @@ impl Checker {
     }
 
     /// Parses the entry's single fault key.
-    fn action(&mut self, entries: &[&(String, Node)], times: Option<Times>, path: &FieldPath) -> Option<Action> {
+    fn action(&mut self, entries: &[&(String, Node)], times: Option<Times>, path: &FieldPath) -> Option<Fault> {
         let found: Vec<(&'static Declaration, &Node)> = all()
             .filter_map(|declared| {
                 let (_, value) = entries.iter().find(|(key, _)| key == declared.key)?;
@@ -225,20 +226,36 @@ impl Checker {
     }
 }
 
-/// Serializes an entry under `faults` as one line of YAML.
-pub fn fault_text(fault: &FaultPlan) -> String {
-    let FaultPlan { times, lasts, action } = fault;
-    let mut fields = match times {
-        Times::At { micros } => vec![field("at", time_text(*micros))],
-        Times::Every { every, from_micros, until_micros } => vec![
-            field("every", every),
-            field("from", time_text(*from_micros)),
-            field("until", time_text(*until_micros)),
-        ],
-        Times::When(waits) => vec![field("when", trigger::write(waits)), field("from", time_text(waits.from_micros))],
-    };
-    fields.extend(lasts.map(|lasts| field("for", lasts)));
-    let declared = action.declaration();
-    fields.push(field(declared.key, (declared.write)(action)));
-    map(fields)
+impl FaultEntry {
+    /// One line of YAML.
+    pub fn to_yaml(&self) -> String {
+        let Self { times, lasts, action } = self;
+        let mut fields = match times {
+            Times::At { micros } => vec![field("at", time_text(*micros))],
+            Times::Every { every, from_micros, until_micros } => vec![
+                field("every", every),
+                field("from", time_text(*from_micros)),
+                field("until", time_text(*until_micros)),
+            ],
+            Times::When(waits) => {
+                vec![field("when", trigger::write(waits)), field("from", time_text(waits.from_micros))]
+            }
+        };
+        fields.extend(lasts.map(|lasts| field("for", lasts)));
+        let declared = action.declaration();
+        fields.push(field(declared.key, (declared.write)(action)));
+        map(fields)
+    }
+
+    /// The inverse of [`Self::to_yaml`]. The entry is not validated against any cluster or workload.
+    pub fn from_yaml(text: &str) -> Option<Self> {
+        let mut checker = Checker {
+            notes: Vec::new(),
+            node_count: u16::MAX,
+            client_count: u32::MAX,
+            duration_micros: units::TIME_MICROS_MAX,
+            has_metadata: true,
+        };
+        checker.fault(&yaml::load::tree(text).ok()?, &FieldPath::root())
+    }
 }

@@ -7,9 +7,9 @@
 
 use serde::Deserialize;
 
-use super::action::{Action, Injection};
+use super::action::{Fault, ResolvedFault};
 use super::declaration::{
-    DOWN, Damage, Declaration, Effects, Ends, Field, Form, HARMLESS, Lasts, NODE, Told, in_turn, own, together,
+    DOWN, Damage, Declaration, Effects, Ends, Field, Form, HARMLESS, Label, Lasts, NODE, in_turn, own, together,
 };
 use super::given::Given;
 use super::parts::{Again, Power, Victim, Victims};
@@ -42,14 +42,14 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, by: -300ms }",
         read: |given| {
             let node = given.node();
-            Some(Action::ClockStep { node, by_micros: given.shift(units::time_signed) })
+            Some(Fault::ClockStep { node, by_micros: given.shift(units::time_signed) })
         },
-        write: own!(Action::ClockStep { node, by_micros } => moved(node, *by_micros)),
-        told: own!(Injection::ClockStep { node, by_micros } => {
+        write: own!(Fault::ClockStep { node, by_micros } => moved(node, *by_micros)),
+        label: own!(ResolvedFault::ClockStep { node, by_micros } => {
             let by = time_signed_text(*by_micros);
-            Told::of(format!("clock {by}"), node.to_string()).or(format!("clock step {node} by {by}"))
+            Label::of(format!("clock {by}"), node.to_string()).or(format!("clock step {node} by {by}"))
         }),
-        draw: in_turn(|dice| Action::ClockStep { node: dice.node(), by_micros: dice.step() }),
+        draw: in_turn(|dice| Fault::ClockStep { node: dice.node(), by_micros: dice.step() }),
         effects: Effects { lasts: Lasts::AtOnce("a clock step is permanent"), ..MOVES_CLOCKS },
     },
     Declaration {
@@ -59,13 +59,13 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, by: -100ms }",
         read: |given| {
             let node = given.node();
-            Some(Action::ClockSkew { node, by_micros: given.shift(units::time_signed) })
+            Some(Fault::ClockSkew { node, by_micros: given.shift(units::time_signed) })
         },
-        write: own!(Action::ClockSkew { node, by_micros } => moved(node, *by_micros)),
-        told: own!(Injection::ClockSkew { node, by_micros } => {
-            Told::of(format!("clock {}", time_signed_text(*by_micros)), node.to_string())
+        write: own!(Fault::ClockSkew { node, by_micros } => moved(node, *by_micros)),
+        label: own!(ResolvedFault::ClockSkew { node, by_micros } => {
+            Label::of(format!("clock {}", time_signed_text(*by_micros)), node.to_string())
         }),
-        draw: in_turn(|dice| Action::ClockSkew { node: dice.node(), by_micros: dice.step() }),
+        draw: in_turn(|dice| Fault::ClockSkew { node: dice.node(), by_micros: dice.step() }),
         effects: MOVES_CLOCKS,
     },
     Declaration {
@@ -75,15 +75,15 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, by: 5000ppm }",
         read: |given| {
             let by_ppm = given.shift(units::drift);
-            Some(Action::ClockDrift { node: given.node(), by_ppm })
+            Some(Fault::ClockDrift { node: given.node(), by_ppm })
         },
-        write: own!(Action::ClockDrift { node: whose, by_ppm } => {
+        write: own!(Fault::ClockDrift { node: whose, by_ppm } => {
             map([node(whose), field("by", format!("{by_ppm}ppm"))])
         }),
-        told: own!(Injection::ClockDrift { node, by_ppm } => {
-            Told::of(format!("clock drift {by_ppm}ppm"), node.to_string())
+        label: own!(ResolvedFault::ClockDrift { node, by_ppm } => {
+            Label::of(format!("clock drift {by_ppm}ppm"), node.to_string())
         }),
-        draw: in_turn(|dice| Action::ClockDrift {
+        draw: in_turn(|dice| Fault::ClockDrift {
             node: dice.node(),
             by_ppm: dice.one_of(&[-50_000, -500, 500, 50_000]),
         }),
@@ -97,16 +97,16 @@ pub(super) const DECLARED: &[Declaration] = &[
         read: |given| {
             let every_micros = given.time_from("every", STROBE_MICROS_LEAST);
             let by_micros = given.shift(units::time_signed);
-            Some(Action::ClockStrobe { node: given.node(), by_micros, every_micros })
+            Some(Fault::ClockStrobe { node: given.node(), by_micros, every_micros })
         },
-        write: own!(Action::ClockStrobe { node: whose, by_micros, every_micros } => {
+        write: own!(Fault::ClockStrobe { node: whose, by_micros, every_micros } => {
             let (by, every) = (time_signed_text(*by_micros), time_text(*every_micros));
             map([node(whose), field("by", by), field("every", every)])
         }),
-        told: |injection| Told::of_node("clock strobe", injection),
+        label: |injection| Label::of_node("clock strobe", injection),
         draw: in_turn(|dice| {
             let every_micros = dice.one_of(&[1_000, 20_000, 300_000]);
-            Action::ClockStrobe { node: dice.node(), by_micros: dice.step(), every_micros }
+            Fault::ClockStrobe { node: dice.node(), by_micros: dice.step(), every_micros }
         }),
         effects: MOVES_CLOCKS,
     },
@@ -115,10 +115,10 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "The process is paused, as by `SIGSTOP`. Its clocks keep running.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n2 }",
-        read: |given| Some(Action::Pause { node: given.node() }),
-        write: own!(Action::Pause { node: whose } => map([node(whose)])),
-        told: own!(Injection::Pause { node } => Told::of("paused", node.to_string()).or(format!("pause {node}"))),
-        draw: in_turn(|dice| Action::Pause { node: dice.node() }),
+        read: |given| Some(Fault::Pause { node: given.node() }),
+        write: own!(Fault::Pause { node: whose } => map([node(whose)])),
+        label: own!(ResolvedFault::Pause { node } => Label::of("paused", node.to_string()).or(format!("pause {node}"))),
+        draw: in_turn(|dice| Fault::Pause { node: dice.node() }),
         effects: HARMLESS,
     },
     Declaration {
@@ -126,10 +126,10 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "The process and its clocks are paused, as in a suspended virtual machine.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n2 }",
-        read: |given| Some(Action::Freeze { node: given.node() }),
-        write: own!(Action::Freeze { node: whose } => map([node(whose)])),
-        told: |injection| Told::of_node("frozen", injection),
-        draw: in_turn(|dice| Action::Freeze { node: dice.node() }),
+        read: |given| Some(Fault::Freeze { node: given.node() }),
+        write: own!(Fault::Freeze { node: whose } => map([node(whose)])),
+        label: |injection| Label::of_node("frozen", injection),
+        draw: in_turn(|dice| Fault::Freeze { node: dice.node() }),
         effects: MOVES_CLOCKS,
     },
     Declaration {
@@ -152,9 +152,9 @@ pub(super) const DECLARED: &[Declaration] = &[
                 text => Victims::One(given.named(text.as_ref())),
             };
             let again = given.field("again").map(|raw| self::again(given, &raw));
-            Some(Action::Crash { victims, power: read_power(given), down: given.range("down"), again })
+            Some(Fault::Crash { victims, power: read_power(given), down: given.range("down"), again })
         },
-        write: own!(Action::Crash { victims, power: of, down, again } => {
+        write: own!(Fault::Crash { victims, power: of, down, again } => {
             let victims = match victims {
                 Victims::One(which) => node(which),
                 Victims::All => field("node", "all"),
@@ -163,12 +163,12 @@ pub(super) const DECLARED: &[Declaration] = &[
                 .map(|Again { after, times }| field("again", map([field("after", after), field("times", times)])));
             map([victims, power(of), field("down", down)].into_iter().chain(again))
         }),
-        told: own!(Injection::Crash { power, victims } => {
+        label: own!(ResolvedFault::Crash { power, victims } => {
             let name = if *power == Power::Lost { "power lost" } else { "killed" };
             let nodes = together(&victims.iter().map(|victim| victim.node).collect::<Vec<_>>());
             let longest_micros = victims.iter().map(Victim::outage_micros).max().unwrap_or(0);
             let phrase = format!("crash {nodes} ({name}, back after {})", time_text(longest_micros));
-            Told::of(name, nodes).or(phrase)
+            Label::of(name, nodes).or(phrase)
         }),
         draw: in_turn(|dice| dice.crash()),
         effects: Effects { lasts: Lasts::OfItself("the duration of a crash is set by `down`"), ..RESTARTS },
@@ -180,11 +180,11 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n1, by: 20 }",
         read: |given| {
             let node = given.node();
-            Some(Action::SlowNode { node, factor: given.factor() })
+            Some(Fault::SlowNode { node, factor: given.factor() })
         },
-        write: own!(Action::SlowNode { node: whose, factor } => map([node(whose), field("by", factor)])),
-        told: own!(Injection::SlowNode { node, factor } => Told::of(format!("{factor} x slower"), node.to_string())),
-        draw: in_turn(|dice| Action::SlowNode { node: dice.node(), factor: dice.one_of(&[2, 10]) }),
+        write: own!(Fault::SlowNode { node: whose, factor } => map([node(whose), field("by", factor)])),
+        label: own!(ResolvedFault::SlowNode { node, factor } => Label::of(format!("{factor} x slower"), node.to_string())),
+        draw: in_turn(|dice| Fault::SlowNode { node: dice.node(), factor: dice.one_of(&[2, 10]) }),
         effects: HARMLESS,
     },
     Declaration {
@@ -198,18 +198,18 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ power: lost, down: 50ms, between: 100ms }",
         read: |given| {
             let (power, down) = (read_power(given), given.range("down"));
-            Some(Action::RollingRestart { power, down, between: given.range("between") })
+            Some(Fault::RollingRestart { power, down, between: given.range("between") })
         },
-        write: own!(Action::RollingRestart { power: of, down, between } => {
+        write: own!(Fault::RollingRestart { power: of, down, between } => {
             map([power(of), field("down", down), field("between", between)])
         }),
-        told: own!(Injection::RollingRestart { turns, .. } => {
-            Told::of("rolling restart", together(&turns.iter().map(|turn| turn.node).collect::<Vec<_>>()))
+        label: own!(ResolvedFault::RollingRestart { turns, .. } => {
+            Label::of("rolling restart", together(&turns.iter().map(|turn| turn.node).collect::<Vec<_>>()))
         }),
         draw: in_turn(|dice| {
             let between = dice.range(10_000, 1_000_000);
             let power = dice.power();
-            Action::RollingRestart { power, down: TimeRange { least_micros: 1_000, most_micros: 500_000 }, between }
+            Fault::RollingRestart { power, down: TimeRange { least_micros: 1_000, most_micros: 500_000 }, between }
         }),
         effects: Effects { lasts: Lasts::OfItself("the duration is set by `down`"), ..RESTARTS },
     },
@@ -237,8 +237,8 @@ fn read_power(given: &mut Given<'_>) -> Power {
     given.value("power", Power::Lost, |text| word(text, &[("lost", Power::Lost), ("kept", Power::Kept)]))
 }
 
-fn takes_power(action: &Action) -> bool {
-    matches!(action, Action::Crash { power: Power::Lost, .. } | Action::RollingRestart { power: Power::Lost, .. })
+fn takes_power(action: &Fault) -> bool {
+    matches!(action, Fault::Crash { power: Power::Lost, .. } | Fault::RollingRestart { power: Power::Lost, .. })
 }
 
 /// Serializes a clock offset fault.

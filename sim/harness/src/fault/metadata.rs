@@ -3,8 +3,8 @@
 //! The leader is looked up at injection time. Only some clusters have a metadata group, so `swarm::agreement` generates these
 //! faults separately from the others.
 
-use super::action::{Action, Injection};
-use super::declaration::{Declaration, Draw, Effects, Form, HARMLESS, Told, own};
+use super::action::{Fault, ResolvedFault};
+use super::declaration::{Declaration, Draw, Effects, Form, HARMLESS, Label, own};
 use super::parts::MetadataFault;
 use crate::yaml::{Contradiction, Text, word};
 
@@ -24,13 +24,13 @@ pub(super) const DECLARED: &[Declaration] = &[Declaration {
         }
         let text: Option<Text> = given.whole();
         let words = MetadataFault::ALL.map(|(name, fault, _)| (name, fault));
-        given.checker.optional(&text, |text| word(text, &words)).map(Action::Metadata)
+        given.checker.optional(&text, |text| word(text, &words)).map(Fault::Metadata)
     },
-    write: own!(Action::Metadata(what) => what.name().to_string()),
-    told: own!(Injection::Metadata(what) => Told::of(what.words(), "metadata group")),
+    write: own!(Fault::Metadata(what) => what.name().to_string()),
+    label: own!(ResolvedFault::Metadata(what) => Label::of(what.words(), "metadata group")),
     draw: Draw::Elsewhere,
     effects: Effects {
-        takes_power: |action| matches!(action, Action::Metadata(MetadataFault::CrashLeader)),
+        takes_power: |action| matches!(action, Fault::Metadata(MetadataFault::CrashLeader)),
         ..HARMLESS
     },
 }];

@@ -7,6 +7,7 @@
 //!     given, write, dice                    parsing, serialization and random generation helpers
 //!   action      a fault as planned and as injected                  parts   their shared field types
 //!   entry       one entry under `faults`: start, duration, fault    trigger, conflicts
+//!   compat      the released `Action`, `Injection` and `FaultPlan`
 //!   manual      generates scenarios/FAULTS.md, the reference for scenario authors
 //! ```
 //!
@@ -31,6 +32,7 @@
 //! `inject`. Faults that take nodes out of service are resolved by `schedule`.
 
 mod action;
+mod compat;
 mod conflicts;
 mod declaration;
 #[doc(hidden)]
@@ -46,11 +48,15 @@ mod parts;
 mod trigger;
 pub(crate) mod write;
 
-pub use action::{Action, Injection};
+#[doc(hidden)]
+pub use action::{Fault, ResolvedFault};
+pub use compat::{Action, FaultPlan, Injection, fault_text};
 #[doc(hidden)]
 pub use declaration::{Circumstances, Draw, Drawn, FIRST};
 pub use declaration::{Damage, Declaration, Field, Form, Missing};
-pub use entry::{FaultPlan, Times, fault_text};
+#[doc(hidden)]
+pub use entry::FaultEntry;
+pub use entry::Times;
 pub use manual::manual;
 pub use parts::{
     Again, MessageVerdict, MetadataFault, NodeChoice, Power, Recrash, Turn, Victim, Victims, WayVerdict, after_crash,

@@ -10,9 +10,9 @@
 
 use stormglass_world::NodeId;
 
-use super::action::{Action, Injection};
+use super::action::{Fault, ResolvedFault};
 use super::declaration::{
-    COUNT, Declaration, Effects, Ends, Field, Form, HARMLESS, NODE, NTH, SHARE, Told, in_turn, own, together,
+    COUNT, Declaration, Effects, Ends, Field, Form, HARMLESS, Label, NODE, NTH, SHARE, in_turn, own, together,
 };
 use super::declared;
 use super::dice::latency as drawn_latency;
@@ -53,11 +53,11 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "[[n1, n2], [n3, c0]]",
         read: |given| {
             let (groups, path) = (given.whole::<Vec<Vec<Text>>>()?, given.path.clone());
-            Some(Action::Partition { groups: given.partition(&groups, &path) })
+            Some(Fault::Partition { groups: given.partition(&groups, &path) })
         },
-        write: own!(Action::Partition { groups: cut } => groups(cut)),
-        told: own!(Injection::Partition { groups } => Told::of("partition", parted(groups))),
-        draw: in_turn(|dice| Action::Partition { groups: dice.groups() }),
+        write: own!(Fault::Partition { groups: cut } => groups(cut)),
+        label: own!(ResolvedFault::Partition { groups } => Label::of("partition", parted(groups))),
+        draw: in_turn(|dice| Fault::Partition { groups: dice.groups() }),
         effects: HEALED,
     },
     Declaration {
@@ -67,13 +67,13 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ from: [n1], to: [n2, n3] }",
         read: |given| {
             let (from, to) = given.ends();
-            Some(Action::PartitionOneWay { from, to })
+            Some(Fault::PartitionOneWay { from, to })
         },
-        write: own!(Action::PartitionOneWay { from, to } => map(ends(from, to))),
-        told: own!(Injection::PartitionOneWay { from, to } => {
-            Told::of("one-way partition", way(from, to)).or(format!("partition one way {}", way(from, to)))
+        write: own!(Fault::PartitionOneWay { from, to } => map(ends(from, to))),
+        label: own!(ResolvedFault::PartitionOneWay { from, to } => {
+            Label::of("one-way partition", way(from, to)).or(format!("partition one way {}", way(from, to)))
         }),
-        draw: in_turn(|dice| dice.ways(|from, to, _| Action::PartitionOneWay { from, to })),
+        draw: in_turn(|dice| dice.ways(|from, to, _| Fault::PartitionOneWay { from, to })),
         effects: HEALED,
     },
     Declaration {
@@ -85,13 +85,13 @@ pub(super) const DECLARED: &[Declaration] = &[
             if given.checker.node_count == 1 {
                 given.refuse(Contradiction::NobodyToIsolateFrom);
             }
-            Some(Action::Isolate { node: given.node() })
+            Some(Fault::Isolate { node: given.node() })
         },
-        write: own!(Action::Isolate { node: whom } => map([node(whom)])),
-        told: own!(Injection::Isolate { node } => {
-            Told::of("isolated", node.to_string()).or(format!("isolate {node}"))
+        write: own!(Fault::Isolate { node: whom } => map([node(whom)])),
+        label: own!(ResolvedFault::Isolate { node } => {
+            Label::of("isolated", node.to_string()).or(format!("isolate {node}"))
         }),
-        draw: in_turn(|dice| Action::Isolate { node: dice.node() }),
+        draw: in_turn(|dice| Fault::Isolate { node: dice.node() }),
         effects: HEALED,
     },
     Declaration {
@@ -101,11 +101,11 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ node: n3 }",
         read: |given| {
             given.nodes_at_least(BRIDGE_NODES_LEAST, "a bridge");
-            Some(Action::Bridge { node: given.node() })
+            Some(Fault::Bridge { node: given.node() })
         },
-        write: own!(Action::Bridge { node: whom } => map([node(whom)])),
-        told: own!(Injection::Bridge { ways, .. } => Told::of("bridge", barred(ways))),
-        draw: in_turn(|dice| Action::Bridge { node: dice.node() }),
+        write: own!(Fault::Bridge { node: whom } => map([node(whom)])),
+        label: own!(ResolvedFault::Bridge { ways, .. } => Label::of("bridge", barred(ways))),
+        draw: in_turn(|dice| Fault::Bridge { node: dice.node() }),
         effects: HEALED,
     },
     Declaration {
@@ -115,11 +115,11 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{}",
         read: |given| {
             given.nodes_at_least(RING_NODES_LEAST, "a ring of majorities");
-            Some(Action::MajoritiesRing)
+            Some(Fault::MajoritiesRing)
         },
-        write: own!(Action::MajoritiesRing => map([])),
-        told: own!(Injection::MajoritiesRing { ways } => Told::of("ring of majorities", barred(ways))),
-        draw: in_turn(|_| Action::MajoritiesRing),
+        write: own!(Fault::MajoritiesRing => map([])),
+        label: own!(ResolvedFault::MajoritiesRing { ways } => Label::of("ring of majorities", barred(ways))),
+        draw: in_turn(|_| Fault::MajoritiesRing),
         effects: HEALED,
     },
     Declaration {
@@ -136,13 +136,13 @@ pub(super) const DECLARED: &[Declaration] = &[
             let groups = given.partition(&groups, &path);
             let (cut, whole) =
                 (given.range_from("cut", FLAP_MICROS_LEAST), given.range_from("whole", FLAP_MICROS_LEAST));
-            Some(Action::Flapping { groups, cut, whole })
+            Some(Fault::Flapping { groups, cut, whole })
         },
-        write: own!(Action::Flapping { groups: cut_off, cut, whole } => {
+        write: own!(Fault::Flapping { groups: cut_off, cut, whole } => {
             map([field("groups", groups(cut_off)), field("cut", cut), field("whole", whole)])
         }),
-        told: own!(Injection::Flapping { groups, .. } => Told::of("flapping partition", parted(groups))),
-        draw: in_turn(|dice| Action::Flapping {
+        label: own!(ResolvedFault::Flapping { groups, .. } => Label::of("flapping partition", parted(groups))),
+        draw: in_turn(|dice| Fault::Flapping {
             groups: dice.groups(),
             cut: dice.range(5_000, 500_000),
             whole: dice.range(5_000, 500_000),
@@ -157,17 +157,17 @@ pub(super) const DECLARED: &[Declaration] = &[
         read: |given| {
             let latency = given.latency("latency");
             let (from, to) = given.ends();
-            Some(Action::SlowLink { from, to, latency: latency? })
+            Some(Fault::SlowLink { from, to, latency: latency? })
         },
-        write: own!(Action::SlowLink { from, to, latency: slow } => {
+        write: own!(Fault::SlowLink { from, to, latency: slow } => {
             map(ends(from, to).into_iter().chain([latency(slow)]))
         }),
-        told: own!(Injection::SlowLink { from, to, latency } => {
+        label: own!(ResolvedFault::SlowLink { from, to, latency } => {
             let phrase = format!("slow link {} ({})", way(from, to), time_text(latency.median_micros));
-            Told::of("slow link", way(from, to)).or(phrase)
+            Label::of("slow link", way(from, to)).or(phrase)
         }),
         draw: in_turn(|dice| {
-            dice.ways(|from, to, rng| Action::SlowLink { from, to, latency: drawn_latency(rng, &[10_000, 100_000]) })
+            dice.ways(|from, to, rng| Fault::SlowLink { from, to, latency: drawn_latency(rng, &[10_000, 100_000]) })
         }),
         effects: HEALED,
     },
@@ -189,19 +189,19 @@ pub(super) const DECLARED: &[Declaration] = &[
             if !["latency", "loss", "duplicate"].into_iter().any(|key| given.has(key)) {
                 given.refuse(Contradiction::ChangesNothing);
             }
-            Some(Action::Network { latency, loss_ppm, duplicate_ppm })
+            Some(Fault::Network { latency, loss_ppm, duplicate_ppm })
         },
-        write: own!(Action::Network { latency: slow, loss_ppm, duplicate_ppm } => {
+        write: own!(Fault::Network { latency: slow, loss_ppm, duplicate_ppm } => {
             let loss = loss_ppm.map(|ppm| field("loss", share_text(ppm)));
             let duplicate = duplicate_ppm.map(|ppm| field("duplicate", share_text(ppm)));
             map(slow.iter().map(latency).chain(loss).chain(duplicate))
         }),
-        told: own!(Injection::Network { latency, loss_ppm, duplicate_ppm } => {
+        label: own!(ResolvedFault::Network { latency, loss_ppm, duplicate_ppm } => {
             let latency = latency.map(|latency| format!(" latency {}", time_text(latency.median_micros)));
             let loss = loss_ppm.map(|ppm| format!(" loss {}", share_text(ppm)));
             let duplicate = duplicate_ppm.map(|ppm| format!(" duplicate {}", share_text(ppm)));
             let changes: String = latency.into_iter().chain(loss).chain(duplicate).collect();
-            Told::of("network", "all links").or(format!("network{changes}"))
+            Label::of("network", "all links").or(format!("network{changes}"))
         }),
         draw: in_turn(|dice| dice.weather()),
         effects: HEALED,
@@ -213,7 +213,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ message: replica_put, from: n1, share: 30% }",
         read: |given| messages(given, MessageVerdict::Drop),
         write: write_messages,
-        told: told_messages,
+        label: told_messages,
         draw: in_turn(|dice| dice.messages(MessageVerdict::Drop)),
         effects: HEALED,
     },
@@ -235,7 +235,7 @@ pub(super) const DECLARED: &[Declaration] = &[
             messages(given, MessageVerdict::Delay(later))
         },
         write: write_messages,
-        told: told_messages,
+        label: told_messages,
         draw: in_turn(|dice| {
             let later = drawn_latency(dice.rng, &[1_000, 20_000, 300_000]);
             dice.messages(MessageVerdict::Delay(later))
@@ -249,7 +249,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ message: client_put, count: 5 }",
         read: |given| messages(given, MessageVerdict::Duplicate),
         write: write_messages,
-        told: told_messages,
+        label: told_messages,
         draw: in_turn(|dice| dice.messages(MessageVerdict::Duplicate)),
         effects: HEALED,
     },
@@ -260,7 +260,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ from: [n1], share: 10% }",
         read: |given| messages(given, MessageVerdict::Corrupt),
         write: write_messages,
-        told: told_messages,
+        label: told_messages,
         draw: in_turn(|dice| dice.messages(MessageVerdict::Corrupt)),
         effects: HEALED,
     },
@@ -271,8 +271,8 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ from: [n1], to: [n2, n3] }",
         read: |given| ways(given, WayVerdict::Clog),
         write: write_way,
-        told: told_way,
-        draw: in_turn(|dice| dice.ways(|from, to, _| Action::Way { verdict: WayVerdict::Clog, from, to })),
+        label: told_way,
+        draw: in_turn(|dice| dice.ways(|from, to, _| Fault::Way { verdict: WayVerdict::Clog, from, to })),
         effects: HEALED,
     },
     Declaration {
@@ -282,8 +282,8 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ from: [n1], to: [n2, n3] }",
         read: |given| ways(given, WayVerdict::HalfOpen),
         write: write_way,
-        told: told_way,
-        draw: in_turn(|dice| dice.ways(|from, to, _| Action::Way { verdict: WayVerdict::HalfOpen, from, to })),
+        label: told_way,
+        draw: in_turn(|dice| dice.ways(|from, to, _| Fault::Way { verdict: WayVerdict::HalfOpen, from, to })),
         effects: HEALED,
     },
     Declaration {
@@ -301,10 +301,10 @@ pub(super) const DECLARED: &[Declaration] = &[
             ways(given, WayVerdict::Capacity { bytes_per_second })
         },
         write: write_way,
-        told: told_way,
+        label: told_way,
         draw: in_turn(|dice| {
             let bytes_per_second = dice.one_of(&[2_000, 20_000, 200_000]);
-            dice.ways(move |from, to, _| Action::Way { verdict: WayVerdict::Capacity { bytes_per_second }, from, to })
+            dice.ways(move |from, to, _| Fault::Way { verdict: WayVerdict::Capacity { bytes_per_second }, from, to })
         }),
         effects: HEALED,
     },
@@ -318,10 +318,10 @@ pub(super) const DECLARED: &[Declaration] = &[
             ways(given, WayVerdict::Drip { every_micros })
         },
         write: write_way,
-        told: told_way,
+        label: told_way,
         draw: in_turn(|dice| {
             let every_micros = dice.one_of(&[1_000, 10_000, 50_000]);
-            dice.ways(move |from, to, _| Action::Way { verdict: WayVerdict::Drip { every_micros }, from, to })
+            dice.ways(move |from, to, _| Fault::Way { verdict: WayVerdict::Drip { every_micros }, from, to })
         }),
         effects: HEALED,
     },
@@ -347,10 +347,10 @@ pub(super) fn of_way(verdict: WayVerdict) -> &'static Declaration {
     }
 }
 
-fn messages(given: &mut Given<'_>, verdict: MessageVerdict) -> Option<Action> {
+fn messages(given: &mut Given<'_>, verdict: MessageVerdict) -> Option<Fault> {
     let message = given.value("message", None, message_kind);
     let (from, to) = (members_or_any(given, "from"), members_or_any(given, "to"));
-    Some(Action::Messages { verdict, message, from, to, hit: given.hit() })
+    Some(Fault::Messages { verdict, message, from, to, hit: given.hit() })
 }
 
 /// Parses a member list; empty matches any member.
@@ -366,8 +366,8 @@ fn members_or_any(given: &mut Given<'_>, key: &'static str) -> Vec<Member> {
     }
 }
 
-fn write_messages(action: &Action) -> String {
-    let Action::Messages { verdict, message, from, to, hit: share } = action else { return map([]) };
+fn write_messages(action: &Fault) -> String {
+    let Fault::Messages { verdict, message, from, to, hit: share } = action else { return map([]) };
     let side = |key, members: &[Member]| (!members.is_empty()).then(|| field(key, list(members)));
     let slow = match verdict {
         MessageVerdict::Delay(by) => Some(latency(by)),
@@ -377,8 +377,8 @@ fn write_messages(action: &Action) -> String {
     map([message, side("from", from), side("to", to), hit(share), slow].into_iter().flatten())
 }
 
-fn told_messages(injection: &Injection) -> Told {
-    let Injection::Messages { verdict, message, from, to, .. } = injection else { return Told::of("", "") };
+fn told_messages(injection: &ResolvedFault) -> Label {
+    let ResolvedFault::Messages { verdict, message, from, to, .. } = injection else { return Label::of("", "") };
     let fate = match verdict {
         MessageVerdict::Drop => "dropped",
         MessageVerdict::Delay(_) => "delayed",
@@ -388,16 +388,16 @@ fn told_messages(injection: &Injection) -> Told {
     let anyone = |members: &[Member]| if members.is_empty() { "any".to_string() } else { together(members) };
     let message = message.map_or("message", MessageKind::name);
     let many = if message.ends_with('s') { "" } else { "s" };
-    Told::of(format!("{message}{many} {fate}"), format!("{} -> {}", anyone(from), anyone(to)))
+    Label::of(format!("{message}{many} {fate}"), format!("{} -> {}", anyone(from), anyone(to)))
 }
 
-fn ways(given: &mut Given<'_>, verdict: WayVerdict) -> Option<Action> {
+fn ways(given: &mut Given<'_>, verdict: WayVerdict) -> Option<Fault> {
     let (from, to) = given.ends();
-    Some(Action::Way { verdict, from, to })
+    Some(Fault::Way { verdict, from, to })
 }
 
-fn write_way(action: &Action) -> String {
-    let Action::Way { verdict, from, to } = action else { return map([]) };
+fn write_way(action: &Fault) -> String {
+    let Fault::Way { verdict, from, to } = action else { return map([]) };
     let more = match verdict {
         WayVerdict::Clog | WayVerdict::HalfOpen => None,
         WayVerdict::Capacity { bytes_per_second } => Some(speed(bytes_per_second)),
@@ -406,15 +406,15 @@ fn write_way(action: &Action) -> String {
     map(ends(from, to).into_iter().chain(more))
 }
 
-fn told_way(injection: &Injection) -> Told {
-    let Injection::Way { verdict, from, to } = injection else { return Told::of("", "") };
+fn told_way(injection: &ResolvedFault) -> Label {
+    let ResolvedFault::Way { verdict, from, to } = injection else { return Label::of("", "") };
     let name = match verdict {
         WayVerdict::Clog => "clogged",
         WayVerdict::Capacity { .. } => "narrow",
         WayVerdict::Drip { .. } => "dripping",
         WayVerdict::HalfOpen => "half open",
     };
-    Told::of(name, way(from, to))
+    Label::of(name, way(from, to))
 }
 
 /// `n1 n2 -> n3`.

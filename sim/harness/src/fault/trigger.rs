@@ -14,9 +14,9 @@ use std::fmt;
 use serde::Deserialize;
 use stormglass_world::NodeId;
 
-use super::action::Action;
+use super::action::Fault;
 use super::declaration::Ends;
-use super::entry::{FaultPlan, Times};
+use super::entry::{FaultEntry, Times};
 use super::given::{file_kind, message_kind};
 use crate::yaml::{Checker, Contradiction, FieldPath, Member, Text, field, map, time_text, units, word};
 use stormglass_runtime::{FileKind, FileOperation, MessageKind};
@@ -226,7 +226,7 @@ impl Checker {
     }
 
     /// Rejects triggers that wait for an event that no other fault causes. Skipped unless every fault parsed.
-    pub(super) fn events_happen(&mut self, read: &[(usize, FaultPlan)], count: usize) {
+    pub(super) fn events_happen(&mut self, read: &[(usize, FaultEntry)], count: usize) {
         if read.len() < count {
             return;
         }
@@ -248,7 +248,7 @@ impl Checker {
 }
 
 /// Whether the end of a fault causes `event`.
-fn causes(action: &Action, event: Event) -> bool {
+fn causes(action: &Fault, event: Event) -> bool {
     let ends = match event {
         Event::Heal => Ends::Healed,
         Event::Restart { .. } => Ends::Restarted,

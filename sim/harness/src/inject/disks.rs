@@ -4,19 +4,19 @@
 use stormglass_world::NodeId;
 
 use super::{Injector, Machines};
-use crate::fault::Injection;
+use crate::fault::ResolvedFault;
 use stormglass_runtime::{DiskRule, DiskSettings, FileKind};
 
 impl<M: Machines> Injector<M> {
     /// Injects a disk fault and returns its hit count; `None` for other faults.
-    pub(super) async fn inject_disk(&self, injection: &Injection, end: u64) -> Option<u64> {
+    pub(super) async fn inject_disk(&self, injection: &ResolvedFault, end: u64) -> Option<u64> {
         Some(match injection {
-            Injection::SlowDisk { node, factor } => self.slow_disk(*node, *factor, end).await,
-            Injection::Disk { node, fault, file, hit } => {
+            ResolvedFault::SlowDisk { node, factor } => self.slow_disk(*node, *factor, end).await,
+            ResolvedFault::Disk { node, fault, file, hit } => {
                 let rule = DiskRule { fault: *fault, file: *file, hit: *hit };
                 self.disk_rule(*node, rule, end).await
             }
-            Injection::FullDisk { node, room_bytes } => {
+            ResolvedFault::FullDisk { node, room_bytes } => {
                 let disk = self.machines.machine(*node).disk();
                 let quota_bytes = disk.settings().quota_bytes;
                 disk.leave_room(*room_bytes);
@@ -24,22 +24,24 @@ impl<M: Machines> Injector<M> {
                 disk.set(DiskSettings { quota_bytes, ..disk.settings() });
                 met
             }
-            Injection::ReadOnlyDisk { node } => {
+            ResolvedFault::ReadOnlyDisk { node } => {
                 let disk = self.machines.machine(*node).disk();
                 disk.set(DiskSettings { read_only: true, ..disk.settings() });
                 let met = self.refused_until(*node, end).await;
                 disk.set(DiskSettings { read_only: false, ..disk.settings() });
                 met
             }
-            Injection::StalledDisk { node } => {
+            ResolvedFault::StalledDisk { node } => {
                 let machine = self.machines.machine(*node);
                 let before = machine.counters().disk.operations();
                 machine.disk().stall_micros(self.micros_until(end));
                 self.wait_until(end).await;
                 machine.counters().disk.operations() - before
             }
-            Injection::ThrottledDisk { node, bytes_per_second } => self.throttle(*node, *bytes_per_second, end).await,
-            Injection::BitRot { node, file, bytes } => self.rot(*node, *file, *bytes),
+            ResolvedFault::ThrottledDisk { node, bytes_per_second } => {
+                self.throttle(*node, *bytes_per_second, end).await
+            }
+            ResolvedFault::BitRot { node, file, bytes } => self.rot(*node, *file, *bytes),
             _ => return None,
         })
     }

@@ -8,43 +8,43 @@ use std::collections::BTreeSet;
 use stormglass_world::{NodeId, Peer};
 
 use super::{Injector, Loss, Machines};
-use crate::fault::{Injection, Power, Turn, Victim, after_crash};
+use crate::fault::{Power, ResolvedFault, Turn, Victim, after_crash};
 use stormglass_runtime::{Hit, Mark, NetworkRule, NetworkVerdict};
 
 impl<M: Machines> Injector<M> {
     /// Injects a clock or machine fault and returns its hit count; `None` for other faults.
-    pub(super) async fn inject_machine(&self, injection: &Injection, end: u64) -> Option<u64> {
+    pub(super) async fn inject_machine(&self, injection: &ResolvedFault, end: u64) -> Option<u64> {
         Some(match injection {
-            Injection::Crash { power, victims } => self.crash(*power, victims).await,
-            Injection::RollingRestart { power, turns } => self.roll(*power, turns).await,
-            Injection::ReplaceDisk { node, taken_micros, down_micros } => {
+            ResolvedFault::Crash { power, victims } => self.crash(*power, victims).await,
+            ResolvedFault::RollingRestart { power, turns } => self.roll(*power, turns).await,
+            ResolvedFault::ReplaceDisk { node, taken_micros, down_micros } => {
                 self.replace(*node, taken_micros.is_some(), *down_micros).await
             }
-            Injection::Pause { node } => self.pause(*node, end, false).await,
-            Injection::Unmount { node } => self.unmount(*node, end).await,
-            Injection::Freeze { node } => self.pause(*node, end, true).await,
-            Injection::ClockStep { node, by_micros } => {
+            ResolvedFault::Pause { node } => self.pause(*node, end, false).await,
+            ResolvedFault::Unmount { node } => self.unmount(*node, end).await,
+            ResolvedFault::Freeze { node } => self.pause(*node, end, true).await,
+            ResolvedFault::ClockStep { node, by_micros } => {
                 self.machines.machine(*node).clock().step_micros(*by_micros);
                 self.sent_until(*node, end).await
             }
-            Injection::ClockSkew { node, by_micros } => {
+            ResolvedFault::ClockSkew { node, by_micros } => {
                 let clock = self.machines.machine(*node).clock();
                 clock.step_micros(*by_micros);
                 let met = self.sent_until(*node, end).await;
                 clock.step_micros(-*by_micros);
                 met
             }
-            Injection::ClockDrift { node, by_ppm } => {
+            ResolvedFault::ClockDrift { node, by_ppm } => {
                 let clock = self.machines.machine(*node).clock();
                 clock.add_drift_ppm(*by_ppm);
                 let met = self.sent_until(*node, end).await;
                 clock.add_drift_ppm(-*by_ppm);
                 met
             }
-            Injection::ClockStrobe { node, by_micros, every_micros } => {
+            ResolvedFault::ClockStrobe { node, by_micros, every_micros } => {
                 self.strobe(*node, *by_micros, *every_micros, end).await
             }
-            Injection::SlowNode { node, factor } => self.slow_node(*node, *factor, end).await,
+            ResolvedFault::SlowNode { node, factor } => self.slow_node(*node, *factor, end).await,
             _ => return None,
         })
     }

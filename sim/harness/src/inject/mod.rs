@@ -18,8 +18,8 @@ use stormglass_runtime::{DiskCopy, Laboratory, Latency, Mark, SimulatedNode, Wat
 use stormglass_world::{ClientId, NodeId, Peer, Rng};
 
 pub use self::links::LinkChanges;
-use crate::fault::{Event, Happening, Injection, Power, Trigger};
-use crate::schedule::ScheduledFault;
+use crate::fault::{Event, Happening, Power, ResolvedFault, Trigger};
+use crate::schedule::Occurrence;
 use crate::yaml::{self, Member};
 
 /// The machines of a run, and how the system under test is started and stopped on them.
@@ -76,7 +76,7 @@ impl<M: Machines> Injector<M> {
     }
 
     /// Waits for a fault's start. Returns that time and the time to heal it; `None` if its trigger never fires.
-    pub async fn wait_for(&mut self, fault: &ScheduledFault, duration: u64) -> Option<(u64, u64)> {
+    pub async fn wait_for(&mut self, fault: &Occurrence, duration: u64) -> Option<(u64, u64)> {
         self.take_copy(&fault.injection).await;
         let at_micros = self.begins(fault, duration).await?;
         let end = match fault.when {
@@ -102,8 +102,8 @@ impl<M: Machines> Injector<M> {
     }
 
     /// If the fault restores a snapshot, waits for the snapshot time and takes it.
-    async fn take_copy(&mut self, injection: &Injection) {
-        if let Injection::ReplaceDisk { node, taken_micros: Some(taken), .. } = injection {
+    async fn take_copy(&mut self, injection: &ResolvedFault) {
+        if let ResolvedFault::ReplaceDisk { node, taken_micros: Some(taken), .. } = injection {
             self.wait_until(*taken).await;
             let machine = self.machines.machine(*node);
             self.copy = Some((machine.disk().copy(), machine.starts()));
@@ -111,7 +111,7 @@ impl<M: Machines> Injector<M> {
     }
 
     /// Waits for a fault's start and returns the time; `None` if its trigger never fires.
-    async fn begins(&self, fault: &ScheduledFault, duration: u64) -> Option<u64> {
+    async fn begins(&self, fault: &Occurrence, duration: u64) -> Option<u64> {
         let Some(trigger) = fault.when else {
             self.wait_until(fault.at_micros).await;
             return Some(fault.at_micros);
@@ -128,7 +128,7 @@ impl<M: Machines> Injector<M> {
     }
 
     /// Injects a fault, heals it at `end`, and returns its hit count; `None` for a fault that only the system itself can inject.
-    pub async fn inject(&self, injection: &Injection, end: u64) -> Option<u64> {
+    pub async fn inject(&self, injection: &ResolvedFault, end: u64) -> Option<u64> {
         if let Some(met) = self.inject_network(injection, end).await {
             return Some(met);
         }

@@ -6,44 +6,44 @@ use stormglass_world::Peer;
 use super::links::{Change, Scope};
 use super::{Injector, Machines};
 use super::{latency, peer};
-use crate::fault::{Injection, MessageVerdict, WayVerdict};
+use crate::fault::{MessageVerdict, ResolvedFault, WayVerdict};
 use crate::yaml::{Member, TimeRange};
 use stormglass_runtime::{Hit, Mark, NetworkRule, NetworkVerdict, PartitionId};
 
 impl<M: Machines> Injector<M> {
     /// Injects a network fault and returns its hit count; `None` for other faults.
-    pub(super) async fn inject_network(&self, injection: &Injection, end: u64) -> Option<u64> {
+    pub(super) async fn inject_network(&self, injection: &ResolvedFault, end: u64) -> Option<u64> {
         let network = self.laboratory.network();
         Some(match injection {
-            Injection::Partition { groups } => {
+            ResolvedFault::Partition { groups } => {
                 let partition = network.split(&groups_of_peers(groups));
                 self.heal_at(partition, end).await
             }
-            Injection::PartitionOneWay { from, to } => {
+            ResolvedFault::PartitionOneWay { from, to } => {
                 let partition = network.block(&peers(from), &peers(to));
                 self.heal_at(partition, end).await
             }
-            Injection::Isolate { node } => {
+            ResolvedFault::Isolate { node } => {
                 let others = self.machines.nodes().into_iter().filter(|other| other != node).map(Peer::Node).collect();
                 let partition = network.split(&[vec![Peer::Node(*node)], others]);
                 self.heal_at(partition, end).await
             }
-            Injection::Bridge { ways, .. } | Injection::MajoritiesRing { ways } => {
+            ResolvedFault::Bridge { ways, .. } | ResolvedFault::MajoritiesRing { ways } => {
                 let blocks: Vec<PartitionId> =
                     ways.iter().map(|(from, to)| network.block(&peers(from), &peers(to))).collect();
                 self.wait_until(end).await;
                 blocks.into_iter().map(|block| network.unblock(block)).sum()
             }
-            Injection::Flapping { groups, cut, whole } => self.flap(groups, *cut, *whole, end).await,
-            Injection::SlowLink { from, to, latency: slow } => {
+            ResolvedFault::Flapping { groups, cut, whole } => self.flap(groups, *cut, *whole, end).await,
+            ResolvedFault::SlowLink { from, to, latency: slow } => {
                 let change = Change { latency: Some(latency(*slow)), ..Change::default() };
                 self.change_links(Scope::Links(peers(from), peers(to)), change, end).await
             }
-            Injection::Network { latency: slow, loss_ppm, duplicate_ppm } => {
+            ResolvedFault::Network { latency: slow, loss_ppm, duplicate_ppm } => {
                 let change = Change { latency: slow.map(latency), loss_ppm: *loss_ppm, duplicate_ppm: *duplicate_ppm };
                 self.change_network(change, end).await
             }
-            Injection::Messages { verdict, message, from, to, hit } => {
+            ResolvedFault::Messages { verdict, message, from, to, hit } => {
                 let verdict = match verdict {
                     MessageVerdict::Drop => NetworkVerdict::Drop,
                     MessageVerdict::Delay(by) => NetworkVerdict::Delay(latency(*by)),
@@ -54,7 +54,7 @@ impl<M: Machines> Injector<M> {
                 let rule = NetworkRule { from: set(from), to: set(to), message: *message, hit: *hit, verdict };
                 self.rules(vec![rule], end).await
             }
-            Injection::Way { verdict, from, to } => {
+            ResolvedFault::Way { verdict, from, to } => {
                 let verdict = match *verdict {
                     WayVerdict::Clog => NetworkVerdict::Clog,
                     WayVerdict::Capacity { bytes_per_second } => NetworkVerdict::BytesPerSecond(bytes_per_second),

@@ -16,12 +16,12 @@ use super::clients::{Clients, RECOVERY_MICROS};
 use super::locked;
 use super::nodes::Nodes;
 use super::record::Record;
-use crate::fault::{Injection, Power};
+use crate::fault::{Power, ResolvedFault};
 use crate::host::{self, Setting, Violation};
 use crate::inject::{Injector, LinkChanges, Machines as _, latency};
 use crate::panics::PanicSlot;
 use crate::scenario::Scenario;
-use crate::schedule::{ScheduledFault, schedule};
+use crate::schedule::{Occurrence, schedule};
 use crate::system::{System, Workload};
 
 /// A run ends at most this long after a violation.
@@ -123,12 +123,12 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
 
 async fn inject<S: System>(
     mut injector: Injector<Nodes<S>>,
-    fault: ScheduledFault,
+    fault: Occurrence,
     duration_micros: u64,
     record: Arc<Mutex<Record>>,
 ) {
     let Some((at_micros, end)) = injector.wait_for(&fault, duration_micros).await else { return };
-    let ((name, targets), until_micros) = (fault.injection.told(), (!fault.injection.is_instant()).then_some(end));
+    let ((name, targets), until_micros) = (fault.injection.label(), (!fault.injection.is_instant()).then_some(end));
     // It is recorded first, because the run may end before it heals.
     let place = {
         let faults = &mut locked(&record).faults;
@@ -142,7 +142,9 @@ async fn inject<S: System>(
     let mut record = locked(&record);
     // Clients are not on the network, so the injector does not see what these faults do to them.
     let slowed = match fault.injection {
-        Injection::Pause { node } | Injection::Freeze { node } | Injection::SlowNode { node, .. } => Some(node),
+        ResolvedFault::Pause { node } | ResolvedFault::Freeze { node } | ResolvedFault::SlowNode { node, .. } => {
+            Some(node)
+        }
         _ => None,
     };
     let calls = record.calls.iter().rev().take_while(|call| call.invoked_micros >= at_micros);

@@ -5,7 +5,7 @@
 use std::time::{Duration, Instant};
 
 use super::Run;
-use crate::fault::{Action, FaultPlan, Times};
+use crate::fault::{Fault, FaultEntry, Times};
 use crate::scenario::Scenario;
 
 /// The seeds tried for each candidate in successive rounds. Cheap rounds come first, and make the later ones cheaper.
@@ -68,7 +68,7 @@ fn end_at(scenario: &mut Scenario, micros: u64) {
     let end = micros.max(1).next_multiple_of(STEP_MICROS).min(scenario.duration_micros);
     scenario.duration_micros = end;
     scenario.faults.retain(|fault| fault.times.from_micros() < end);
-    for FaultPlan { times, .. } in &mut scenario.faults {
+    for FaultEntry { times, .. } in &mut scenario.faults {
         if let Times::Every { until_micros, .. } = times {
             *until_micros = end.min(*until_micros);
         }
@@ -90,8 +90,8 @@ fn skip(scenario: &mut Scenario, micros: u64) {
     }
 }
 
-fn crash_once(action: &mut Action) {
-    if let Action::Crash { again, .. } = action {
+fn crash_once(action: &mut Fault) {
+    if let Fault::Crash { again, .. } = action {
         *again = None;
     }
 }

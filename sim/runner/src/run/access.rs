@@ -22,7 +22,7 @@ use reports::facts::{ExpectationFact, Held};
 
 use super::credentials::{self, REVOCATION_TIMEOUT};
 use super::nodes::Cluster;
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
 const NAME: &str = "app";
@@ -94,10 +94,10 @@ pub(super) struct Driver {
 pub(super) fn begin(
     laboratory: &Laboratory,
     cluster: &Cluster,
-    plan: &Plan,
+    plan: &Scenario,
     zero: u64,
 ) -> Option<SimulatedTask<Driver>> {
-    plan.extras().operator.access.then(|| {
+    plan.operator.access.then(|| {
         let record =
             Record { changes: vec![Change { proposed_micros: 0, committed_micros: Some(0) }], ..Record::default() };
         let (rng, end) = (laboratory.rng("access"), zero + plan.workload.duration_micros);

@@ -14,7 +14,7 @@ use cluster::ring::Placement;
 use cluster::world::NodeId;
 
 use super::nodes::Cluster;
-use crate::scenario::{DataModel, KeyspaceKind, Plan};
+use crate::scenario::{DataModel, KeyspaceKind, Scenario};
 use crate::world::Laboratory;
 
 const SAMPLE_MICROS: u64 = 100_000;
@@ -143,7 +143,7 @@ impl Activity {
 }
 
 /// Samples the cluster until the workload's last operation has ended.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) {
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) {
     let end = zero + plan.workload.duration_micros;
     of_plan(plan).into_iter().for_each(|feature| cluster.activity.note_feature(feature, zero..end));
     let (own, cluster) = (laboratory.clone(), cluster.clone());
@@ -163,9 +163,8 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
 }
 
 /// The features that clients use throughout the workload.
-fn of_plan(plan: &Plan) -> Vec<Feature> {
-    let extras = plan.extras();
-    let kinds = plan.workload.target.kind().into_iter().chain(extras.keyspaces.iter().map(|cold| cold.kind));
+fn of_plan(plan: &Scenario) -> Vec<Feature> {
+    let kinds = plan.workload.target.kind().into_iter().chain(plan.keyspaces.iter().map(|cold| cold.kind));
     let keyspaces = kinds.map(|kind| match kind {
         KeyspaceKind::Lww => Feature::LastWriteWins,
         KeyspaceKind::Siblings => Feature::Siblings,
@@ -173,7 +172,7 @@ fn of_plan(plan: &Plan) -> Vec<Feature> {
         KeyspaceKind::Document => Feature::Documents,
         KeyspaceKind::Wide => Feature::Cells,
     });
-    let models = extras.models.iter().map(|model| match model {
+    let models = plan.models.iter().map(|model| match model {
         DataModel::Keys => Feature::Ttl,
         DataModel::Documents => Feature::Documents,
         DataModel::Cells => Feature::Cells,

@@ -13,7 +13,7 @@ use engine::world::Rng;
 use super::activity::{Disturbance, Reach};
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::setup::settings;
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::{Laboratory, SimulatedTask};
 
 /// Their keys under `operator`, which are also their names in a campaign's matrix.
@@ -26,8 +26,8 @@ pub const SWAP: &str = "swap_addresses";
 const SEARCH_MICROS: u64 = 8_000_000;
 
 /// Starts the mistakes that the plan asks for. Each begins in the first quarter of the workload.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Vec<SimulatedTask<()>> {
-    let (operator, duration) = (plan.extras().operator, plan.workload.duration_micros);
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Vec<SimulatedTask<()>> {
+    let (operator, duration) = (plan.operator, plan.workload.duration_micros);
     let wanted = [(operator.clone, CLONE), (operator.swaps_addresses, SWAP)];
     let spawn = |(_, key): (bool, &'static str)| {
         let (own, cluster, plan, mut rng) = (laboratory.clone(), cluster.clone(), plan.clone(), laboratory.rng(key));
@@ -56,7 +56,7 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
 async fn run_clone(
     laboratory: &Laboratory,
     cluster: &Cluster,
-    plan: &Plan,
+    plan: &Scenario,
     node: NodeId,
     (end, rng): (u64, &mut Rng),
 ) -> u64 {

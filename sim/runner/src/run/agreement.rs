@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::Laboratory;
 
 /// Observations of the group.
@@ -41,7 +41,7 @@ impl Watch {
 }
 
 /// Starts sampling, if the cluster has a metadata group.
-pub(super) fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Watch {
+pub(super) fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> Watch {
     let watch = Watch::default();
     if !plan.cluster.metadata {
         return watch;

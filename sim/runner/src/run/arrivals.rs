@@ -13,7 +13,7 @@ use engine::world::Rng;
 use super::workloads;
 use super::workloads::values::{key_name, value_name};
 use crate::history::{Invocation, OperationKind};
-use crate::scenario::{Coordinators, ListedOperation, Plan, Target, near_node};
+use crate::scenario::{Coordinators, ListedOperation, Scenario, WorkloadKind, near_node};
 use crate::workload::keys::KeyChooser;
 
 /// The label of the arrivals' random stream.
@@ -26,12 +26,12 @@ pub struct Order {
     /// The value's number and length; for writes.
     pub value: Option<(u64, usize)>,
     pub node: NodeId,
-    pub(super) target: Target,
+    pub(super) target: WorkloadKind,
 }
 
 impl Order {
     /// The order for a listed operation; `number` is its position, from 1.
-    pub fn listed(plan: &Plan, operation: &ListedOperation, number: u64) -> Self {
+    pub fn listed(plan: &Scenario, operation: &ListedOperation, number: u64) -> Self {
         Self {
             kind: operation.kind,
             key: operation.key,
@@ -42,7 +42,7 @@ impl Order {
     }
 
     /// The history entry for invoking this operation.
-    pub fn invocation(&self, plan: &Plan, session: u32, invoked_micros: u64) -> Invocation {
+    pub fn invocation(&self, plan: &Scenario, session: u32, invoked_micros: u64) -> Invocation {
         Invocation {
             session,
             coordinator: self.node.to_string(),
@@ -62,7 +62,7 @@ impl Order {
 
 /// The generator of arrival times and operations.
 pub struct Arrivals {
-    plan: Arc<Plan>,
+    plan: Arc<Scenario>,
     rng: Rng,
     chooser: KeyChooser,
     at_micros: u64,
@@ -71,7 +71,7 @@ pub struct Arrivals {
 
 impl Arrivals {
     /// `rng` should be the run's [`ARRIVALS`] stream.
-    pub fn new(rng: Rng, plan: &Arc<Plan>) -> Self {
+    pub fn new(rng: Rng, plan: &Arc<Scenario>) -> Self {
         let chooser = KeyChooser::new(plan.workload.key_count, plan.workload.distribution);
         Self { plan: plan.clone(), rng, chooser, at_micros: 0, values: 0 }
     }

@@ -27,7 +27,7 @@ use super::machine::{Machine, address};
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::operators;
 use super::setup::{config, settings};
-use crate::scenario::{Expectation, Plan};
+use crate::scenario::{Check, Metric, Scenario};
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 use stormglass_sim_node::Membership;
 
@@ -65,7 +65,7 @@ impl Made {
 pub(super) struct Keeper {
     laboratory: Laboratory,
     cluster: Cluster,
-    plan: Arc<Plan>,
+    plan: Arc<Scenario>,
     zero: u64,
     rng: Rng,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
@@ -82,12 +82,12 @@ pub(super) struct Keeper {
 pub(super) fn begin(
     laboratory: &Laboratory,
     cluster: &Cluster,
-    plan: &Arc<Plan>,
+    plan: &Arc<Scenario>,
     zero: u64,
 ) -> Option<SimulatedTask<Keeper>> {
-    let (mut rng, operator) = (laboratory.rng("backups"), plan.extras().operator);
-    let is_measured = |one: &Expectation| {
-        matches!(one, Expectation::Latency { .. } | Expectation::WritesHeldBack(_) | Expectation::Memory(_))
+    let (mut rng, operator) = (laboratory.rng("backups"), plan.operator);
+    let is_measured = |one: &Check| {
+        matches!(one, Check::Latency { .. } | Check::Bound(Metric::WritesHeldBack, _) | Check::Bound(Metric::Memory, _))
     };
     let may_be_drawn = operators::newcomer(laboratory, plan).is_none() && !plan.expect.iter().any(is_measured);
     if !operator.backups.unwrap_or_else(|| may_be_drawn && rng.chance(1, 4)) {
@@ -112,7 +112,7 @@ pub(super) fn begin(
 }
 
 /// Starts an unrelated single-node cluster.
-fn start_foreign_node(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> NodeId {
+fn start_foreign_node(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> NodeId {
     let node = NodeId(plan.cluster.node_count + 2);
     let config = NodeConfig { nodes: [(node, address(node, 0))].into(), replication: 1, ..config(plan, node) };
     let machine = laboratory.node(node, settings(plan, node));

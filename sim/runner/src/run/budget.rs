@@ -16,7 +16,7 @@ use reports::facts::{ExpectationFact, Held};
 use super::Observed;
 use crate::check::Findings;
 use crate::check::convergence::FinalRead;
-use crate::scenario::{Budget, Damage, Expectation, Plan, note};
+use crate::scenario::{Budget, Damage, Metric, Scenario, note};
 
 /// The nodes whose data the faults damaged.
 pub(super) fn damaged(observed: &Observed) -> BTreeMap<NodeId, Damage> {
@@ -29,13 +29,12 @@ pub(super) fn damaged(observed: &Observed) -> BTreeMap<NodeId, Damage> {
 
 /// The verdict row for the guarantees that remain after the damage.
 pub(super) fn keep(
-    plan: &Plan,
+    plan: &Scenario,
     observed: &Observed,
     (lost, stale, replaced): (&Findings, &Findings, &Findings),
 ) -> ExpectationFact {
     let nodes = damaged(observed);
-    let budget = Budget::of_damage(plan, &nodes);
-    let own = |is_one: fn(&Expectation) -> bool| plan.expect.iter().any(is_one);
+    let budget = plan.budget_with(&nodes);
     let in_step = plan.clocks_in_step();
     let mut promises = Vec::new();
     let mut broken = Vec::new();
@@ -46,9 +45,9 @@ pub(super) fn keep(
         }
     };
     let first = |findings: &Findings| findings.anomalies.first().map(|anomaly| anomaly.explanation.clone());
-    let demands_losses = own(|expectation| matches!(expectation, Expectation::LostWrites(_)));
+    let demands_losses = plan.bounds(Metric::LostWrites);
     judge(budget.keeps_in(plan) && in_step && !demands_losses, "no lost writes", first(lost));
-    let demands_stale = own(|expectation| matches!(expectation, Expectation::StaleReads(_)));
+    let demands_stale = plan.bounds(Metric::StaleReads);
     judge(budget.is_fresh() && in_step && !demands_stale, "no stale reads", first(stale));
     // This guarantee does not depend on clocks.
     judge(budget.keeps() && replaced.examined > 0, "no overwritten value returns", first(replaced));
@@ -112,7 +111,7 @@ mod tests {
 
     fn held(lines: &str, damaged: &[(u16, Damage)]) -> (String, Held) {
         let text = format!("name: x\nabout: y\n{lines}");
-        let plan = crate::scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"));
+        let plan = crate::scenario::Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"));
         let anomaly = Anomaly {
             kind: AnomalyKind::LostWrite,
             key: "k1".to_string(),

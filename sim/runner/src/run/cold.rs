@@ -20,7 +20,7 @@ use super::workloads::values::{stored_value, value_name};
 use super::workloads::{self, Read, cells, documents, outcome};
 use crate::check::lost_writes::FinalValues;
 use crate::history::{History, Operation, OperationKind, Outcome};
-use crate::scenario::{ColdKeyspace, KeyspaceKind, Plan};
+use crate::scenario::{ColdKeyspace, KeyspaceKind, Scenario};
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
 /// The first client id of the writers.
@@ -61,23 +61,23 @@ pub(super) fn index_of(key: &[u8]) -> Option<usize> {
     std::str::from_utf8(after_number.split(|byte| *byte == b'k').next()?).ok()?.parse().ok()
 }
 
-pub(super) fn create_keyspaces(plan: &Plan) -> Vec<Command> {
+pub(super) fn create_keyspaces(plan: &Scenario) -> Vec<Command> {
     let create = |(index, ColdKeyspace { kind, replication }): (usize, ColdKeyspace)| {
         workloads::create_keyspace(plan, name(index), kind, replication.into())
     };
-    plan.extras().keyspaces.into_iter().enumerate().map(create).collect()
+    plan.keyspaces.iter().copied().enumerate().map(create).collect()
 }
 
 /// One task for each cold keyspace.
 pub(super) struct Writers(Vec<SimulatedTask<Written>>);
 
 /// Writes until the workload ends.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Writers {
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Writers {
     let spawn = |(index, keyspace)| {
         let times = (zero, plan.workload.duration_micros);
         laboratory.spawn(write_keys(laboratory.clone(), cluster.clone(), (index, keyspace), times))
     };
-    Writers(plan.extras().keyspaces.into_iter().enumerate().map(spawn).collect())
+    Writers(plan.keyspaces.iter().copied().enumerate().map(spawn).collect())
 }
 
 /// A new client at `node`. `serial` must not have been used in this keyspace.

@@ -17,7 +17,7 @@ use reports::detail::{AnswerFact, ConsistencyFact, MessageFact, MessagesFact, Op
 
 use super::Run;
 use crate::history::{Operation, Outcome};
-use crate::scenario::{Plan, Window, time_text};
+use crate::scenario::{Scenario, Window, time_text};
 use crate::world::{MessageLog, SeenMessage};
 
 /// Coordinators' consistency reports, by operation.
@@ -48,7 +48,7 @@ pub enum Choice {
 }
 
 pub(super) fn detail(
-    plan: &Plan,
+    plan: &Scenario,
     run: &Run,
     reports: &Reports,
     messages: &MessageLog,

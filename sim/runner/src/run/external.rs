@@ -22,15 +22,14 @@ use crate::check::convergence::KeyAtRest;
 use crate::check::linearizable::Swap;
 use crate::check::removals::Rewrites;
 use crate::history::History;
-use crate::scenario::{Expectation, Plan, ScheduledFault};
+use crate::scenario::{Metric, Occurrence, Scenario};
 use crate::world::{MessageLog, Sealed};
 
 /// The observed value shown for a skipped expectation.
 const NOT_EXAMINED: &str = "not examined with --real";
 
-/// Rows of the verdict that need the disks or the memory of the nodes, by name.
-const INSIDE: [&str; 7] =
-    [ledger::NAME, "files are sound", "metadata agrees", "writes_held_back", "memory", "unhealed", "missing_rows"];
+/// The lines of every verdict that need the disks or the memory of the nodes, by name.
+const INSIDE: [&str; 3] = [ledger::NAME, verdict::FILES_ARE_SOUND, verdict::METADATA_AGREES];
 
 /// Observations of real clients and processes. Times are microseconds of the workload.
 #[derive(Debug, Default)]
@@ -45,7 +44,7 @@ pub struct SeenOutside {
     /// The cart contents that each cart update read.
     pub rewrites: Rewrites,
     /// The injected faults, with their start and end times.
-    pub faults: Vec<(ScheduledFault, u64, u64)>,
+    pub faults: Vec<(Occurrence, u64, u64)>,
     pub at_rest: BTreeMap<String, KeyAtRest>,
     /// When the final reads were done.
     pub settled_micros: u64,
@@ -55,19 +54,14 @@ pub struct SeenOutside {
     pub refusals: Vec<(NodeId, String)>,
 }
 
-/// Whether an expectation can be examined from outside the nodes.
-pub fn is_examined_outside(expectation: &Expectation) -> bool {
-    !matches!(
-        expectation,
-        Expectation::WritesHeldBack(_)
-            | Expectation::Memory(_)
-            | Expectation::Unhealed(_)
-            | Expectation::MissingRows(_)
-    )
-}
-
 /// Checks a run of real processes. `left_out` names the parts of the scenario that were not executed.
-pub fn judged(plan: &Plan, seed: u64, started: Instant, seen: SeenOutside, left_out: &[String]) -> (Run, RunDetail) {
+pub fn judged(
+    plan: &Scenario,
+    seed: u64,
+    started: Instant,
+    seen: SeenOutside,
+    left_out: &[String],
+) -> (Run, RunDetail) {
     let mut injected: Vec<Injected> =
         seen.faults.iter().map(|(fault, from, until)| injected(plan, &seen.history, fault, *from, *until)).collect();
     injected.sort_by_key(|fault| (fault.at_micros, fault.fault));
@@ -86,12 +80,17 @@ pub fn judged(plan: &Plan, seed: u64, started: Instant, seen: SeenOutside, left_
     };
     let phases = phases::of(plan, &observed.injected);
     let mut judged = verdict::judge(plan, &observed);
-    for fact in judged.expectations.iter_mut().filter(|fact| INSIDE.contains(&fact.name.as_str())) {
-        (fact.observed, fact.examined, fact.held) = (NOT_EXAMINED.to_string(), 0, Held::Vacuous);
+    let internal = Metric::ALL.iter().map(|metric| metric.declaration()).filter(|declared| !declared.counts_anomalies);
+    let skipped: Vec<&str> = internal.map(|declared| declared.key).chain(INSIDE).collect();
+    let is_skipped = |fact: &ExpectationFact| skipped.contains(&fact.name.as_str());
+    for fact in judged.expectations.iter_mut().filter(|fact| is_skipped(fact)) {
+        fact.observed = NOT_EXAMINED.to_string();
+        fact.examined = 0;
+        fact.held = Held::Vacuous;
         fact.note.clear();
     }
     judged.verdict =
-        verdict::verdict(judged.expectations.iter().filter(|fact| fact.observed != NOT_EXAMINED).map(|fact| fact.held));
+        verdict::verdict(judged.expectations.iter().filter(|fact| !is_skipped(fact)).map(|fact| fact.held));
     judged.expectations.push(carried_out(plan, left_out));
     let sealed = Sealed::of(observed);
     let mut facts = facts::facts(plan, seed, &sealed, &phases, judged, started.elapsed());
@@ -109,8 +108,8 @@ pub fn judged(plan: &Plan, seed: u64, started: Instant, seen: SeenOutside, left_
 }
 
 /// A real fault's hit count is the number of operations sent while it was active.
-fn injected(plan: &Plan, history: &History, fault: &ScheduledFault, from: u64, until: u64) -> Injected {
-    let (name, targets) = fault.injection.told();
+fn injected(plan: &Scenario, history: &History, fault: &Occurrence, from: u64, until: u64) -> Injected {
+    let (name, targets) = fault.injection.label();
     let sent = history.operations.iter().filter(|operation| (from..until).contains(&operation.invoked_micros));
     Injected {
         fault: fault.fault,
@@ -124,7 +123,7 @@ fn injected(plan: &Plan, history: &History, fault: &ScheduledFault, from: u64, u
 }
 
 /// Reports which parts of the scenario were skipped. Does not affect the verdict.
-fn carried_out(plan: &Plan, left_out: &[String]) -> ExpectationFact {
+fn carried_out(plan: &Scenario, left_out: &[String]) -> ExpectationFact {
     let is_whole = left_out.is_empty();
     ExpectationFact {
         name: "carried out".to_string(),

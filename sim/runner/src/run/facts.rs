@@ -4,13 +4,13 @@
 use std::time::Duration;
 
 use reports::RunFacts;
-use reports::facts::{AnomalyFact, BucketFact, CounterFact, FaultFact, KindFact, LatencyFact, PhaseFact, speed_ratio};
+use reports::facts::{BucketFact, CounterFact, FaultFact, KindFact, LatencyFact, PhaseFact, speed_ratio};
 
 use super::verdict::Judged;
 use super::{Observed, micros, whole};
 use crate::check::{Phase, latency};
 use crate::history::{History, Operation, OperationKind, Outcome};
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::Sealed;
 
 /// The counter name prefix for sites of `engine::world::buggify`.
@@ -20,7 +20,7 @@ const BUGGIFY: &str = "buggify: ";
 const BUCKETS: u64 = 120;
 
 pub(super) fn facts(
-    plan: &Plan,
+    plan: &Scenario,
     seed: u64,
     sealed: &Sealed<Observed>,
     phases: &[Phase],
@@ -32,7 +32,7 @@ pub(super) fn facts(
     let (bucket_micros, throughput) = throughput(&observed.history, duration);
     RunFacts {
         scenario: plan.name.clone(),
-        about: plan.description().to_string(),
+        about: plan.about.clone(),
         file: plan.file.clone(),
         seed,
         cluster: format!(
@@ -59,16 +59,7 @@ pub(super) fn facts(
                 met: fault.met,
             })
             .collect(),
-        anomalies: judged
-            .anomalies
-            .into_iter()
-            .map(|anomaly| AnomalyFact {
-                at_micros: anomaly.at_micros,
-                kind: anomaly.kind.to_string(),
-                sentence: anomaly.explanation,
-                operations: anomaly.operations.iter().map(|id| u64::from(*id)).collect(),
-            })
-            .collect(),
+        anomalies: judged.anomalies,
         kinds: kinds(plan, &observed.history),
         latencies: latencies(plan, &observed.history, phases),
         bucket_micros,
@@ -107,7 +98,7 @@ fn phase_fact(history: &History, phase: &Phase) -> PhaseFact {
     }
 }
 
-fn kinds(plan: &Plan, history: &History) -> Vec<KindFact> {
+fn kinds(plan: &Scenario, history: &History) -> Vec<KindFact> {
     let sent = OperationKind::ALL.into_iter().filter(|kind| plan.workload.mix.of(*kind) > 0);
     sent.map(|kind| {
         let (ok, fail, unknown) = tally(history.operations.iter().filter(|operation| operation.kind == kind));
@@ -117,7 +108,7 @@ fn kinds(plan: &Plan, history: &History) -> Vec<KindFact> {
     .collect()
 }
 
-fn latencies(plan: &Plan, history: &History, phases: &[Phase]) -> Vec<LatencyFact> {
+fn latencies(plan: &Scenario, history: &History, phases: &[Phase]) -> Vec<LatencyFact> {
     let measured = latency::measure(history, phases);
     let mut facts = Vec::new();
     let mut add = |phase: Option<&Phase>, by_kind: &latency::ByKind| {

@@ -17,7 +17,7 @@ use cluster::world::NodeId;
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::workloads;
 use super::workloads::values::key_name;
-use crate::scenario::{KeyspaceKind, Plan, damage};
+use crate::scenario::{KeyspaceKind, Scenario, damage};
 use crate::world::Laboratory;
 
 /// The timeout for reading a replica's local row.
@@ -30,7 +30,7 @@ const KEYS_MAX: u32 = 32;
 const AGAIN_MICROS: u64 = 1_000_000;
 
 /// Checks every move until `end` and returns the violations.
-pub(super) async fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64) -> Vec<String> {
+pub(super) async fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, end: u64) -> Vec<String> {
     let is_whole = plan.faults.iter().all(|fault| damage(plan, &fault.action).is_none());
     let are_rows = plan.workload.target.kind().is_some_and(|kind| kind != KeyspaceKind::Wide);
     // A purged tombstone would look like missing data.
@@ -77,7 +77,7 @@ struct Held {
 
 impl<'l> Before<'l> {
     /// Reads the sampled keys. The baseline is empty if the epoch changes meanwhile.
-    async fn look(cluster: &'l Cluster, plan: &Plan) -> Self {
+    async fn look(cluster: &'l Cluster, plan: &Scenario) -> Self {
         let mut before =
             Self { cluster, keyspace: workloads::of(plan).keyspace(), epoch: cluster.epoch(), keys: BTreeMap::new() };
         for name in (0..plan.workload.key_count.min(KEYS_MAX)).map(key_name) {

@@ -17,7 +17,7 @@ use super::nodes::Cluster;
 use super::setup::plan_links;
 use super::{Injected, liveness};
 use crate::check::ledger::Cause;
-use crate::scenario::{Damage, Injection, Plan, Power, ScheduledFault, damage, note};
+use crate::scenario::{Damage, Occurrence, Power, ResolvedFault, Scenario, damage, note};
 use crate::world::{DiskCopy, Laboratory, Mark, SimulatedNode, SimulatedTask};
 
 /// The running fault tasks of a run.
@@ -42,8 +42,8 @@ impl Injections {
 pub(super) fn begin(
     laboratory: &Laboratory,
     cluster: &Cluster,
-    plan: &Arc<Plan>,
-    scheduled: Vec<ScheduledFault>,
+    plan: &Arc<Scenario>,
+    scheduled: Vec<Occurrence>,
     zero: u64,
 ) -> Injections {
     let done: Arc<Mutex<Vec<Injected>>> = Arc::default();
@@ -56,7 +56,7 @@ pub(super) fn begin(
             let met = inject(&injector, &fault.injection, end).await;
             let (damaged, now) = (damaged(&plan, &fault), injector.laboratory.now_micros());
             // A clock step counts its hits until the end.
-            let is_moment = matches!(fault.injection, Injection::ClockStep { .. });
+            let is_moment = matches!(fault.injection, ResolvedFault::ClockStep { .. });
             injector.machines.activity.note_fault(Disturbance {
                 key: plan.faults[fault.fault].action.declaration().key,
                 during: zero + at_micros..if is_moment { zero + at_micros } else { now },
@@ -67,7 +67,7 @@ pub(super) fn begin(
             if fault.injection.is_of_the_network() {
                 injector.laboratory.mark(Mark::Heal);
             }
-            let (name, targets) = fault.injection.told();
+            let (name, targets) = fault.injection.label();
             done.lock().unwrap_or_else(PoisonError::into_inner).push(Injected {
                 fault: fault.fault,
                 name,
@@ -83,7 +83,7 @@ pub(super) fn begin(
 }
 
 /// The nodes whose data a fault damages, and how.
-pub(super) fn damaged(plan: &Plan, fault: &ScheduledFault) -> BTreeMap<NodeId, Damage> {
+pub(super) fn damaged(plan: &Scenario, fault: &Occurrence) -> BTreeMap<NodeId, Damage> {
     let mut nodes = BTreeMap::new();
     let Some(damage) = damage(plan, &plan.faults[fault.fault].action) else { return nodes };
     fault.injection.nodes().into_iter().for_each(|node| note(&mut nodes, node, damage));
@@ -137,10 +137,10 @@ impl Machines for Cluster {
 }
 
 /// Injects a fault, heals it at `end`, and returns its hit count.
-async fn inject(injector: &Injector<Cluster>, injection: &Injection, end: u64) -> u64 {
+async fn inject(injector: &Injector<Cluster>, injection: &ResolvedFault, end: u64) -> u64 {
     injector.machines.ledger.before_fault(&injector.machines, injection);
     match injection {
-        Injection::Metadata(fault) => MetadataInjector(injector).inject_metadata(*fault, end).await,
+        ResolvedFault::Metadata(fault) => MetadataInjector(injector).inject_metadata(*fault, end).await,
         other => injector.inject(other, end).await.expect("the harness injects every other fault"),
     }
 }

@@ -22,7 +22,7 @@ use super::activity::{Reach, Sample, Timeline};
 use super::nodes::Cluster;
 use super::{Observed, workloads};
 use crate::history::{Operation, OperationKind, Outcome};
-use crate::scenario::{Injection, Member, MetadataFault, Plan, ReadBy, time_text};
+use crate::scenario::{Member, MetadataFault, ReadBy, ResolvedFault, Scenario, time_text};
 use crate::world::Laboratory;
 
 /// A violation takes this many failures in a row, over at least this time.
@@ -53,9 +53,9 @@ impl Probes {
 }
 
 /// Checks the readiness of one node throughout the workload, as a load balancer would.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Probes {
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Probes {
     let probes = Probes::default();
-    if plan.extras().recovers_within_micros.is_none() {
+    if plan.recovers_within_micros().is_none() {
         return probes;
     }
     let node = NodeId(1 + laboratory.rng("readiness").below(plan.cluster.node_count.into()) as u16);
@@ -77,13 +77,13 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
 }
 
 /// The nodes that a fault may keep from working. Crashes show in the samples instead.
-pub(super) fn reach(injection: &Injection) -> Reach {
+pub(super) fn reach(injection: &ResolvedFault) -> Reach {
     let nodes = |members: &[&Member]| {
         let node = |member: &&Member| if let Member::Node(node) = member { Some(*node) } else { None };
         members.iter().map(node).collect::<Option<_>>().map_or(Reach::All, Reach::Nodes)
     };
     match injection {
-        Injection::Partition { groups } | Injection::Flapping { groups, .. } => {
+        ResolvedFault::Partition { groups } | ResolvedFault::Flapping { groups, .. } => {
             let mut groups: Vec<&Vec<Member>> = groups.iter().collect();
             groups.sort_by_key(|group| group.len());
             match groups.iter().flat_map(|group| *group).all(|member| matches!(member, Member::Node(_))) {
@@ -91,27 +91,27 @@ pub(super) fn reach(injection: &Injection) -> Reach {
                 false => Reach::All,
             }
         }
-        Injection::PartitionOneWay { from, to }
-        | Injection::SlowLink { from, to, .. }
-        | Injection::Way { from, to, .. } => nodes(&from.iter().chain(to).collect::<Vec<_>>()),
-        Injection::Messages { from, to, .. } if !from.is_empty() || !to.is_empty() => {
+        ResolvedFault::PartitionOneWay { from, to }
+        | ResolvedFault::SlowLink { from, to, .. }
+        | ResolvedFault::Way { from, to, .. } => nodes(&from.iter().chain(to).collect::<Vec<_>>()),
+        ResolvedFault::Messages { from, to, .. } if !from.is_empty() || !to.is_empty() => {
             nodes(&from.iter().chain(to).collect::<Vec<_>>())
         }
-        Injection::Messages { .. }
-        | Injection::Network { .. }
-        | Injection::Bridge { .. }
-        | Injection::MajoritiesRing { .. }
-        | Injection::Metadata(
+        ResolvedFault::Messages { .. }
+        | ResolvedFault::Network { .. }
+        | ResolvedFault::Bridge { .. }
+        | ResolvedFault::MajoritiesRing { .. }
+        | ResolvedFault::Metadata(
             MetadataFault::IsolateLeader | MetadataFault::PauseLeader | MetadataFault::StrandLeader,
         ) => Reach::All,
-        Injection::ClockStep { .. } => Reach::Nodes(BTreeSet::new()),
+        ResolvedFault::ClockStep { .. } => Reach::Nodes(BTreeSet::new()),
         other => Reach::Nodes(other.nodes().into_iter().collect()),
     }
 }
 
 /// Decides which requests were due.
 struct Judge<'r> {
-    plan: &'r Plan,
+    plan: &'r Scenario,
     timeline: &'r Timeline,
     within_micros: u64,
 }
@@ -126,7 +126,7 @@ impl Judge<'_> {
     }
 
     fn is_fast_enough(&self, node: NodeId) -> bool {
-        let Plan { cluster, network, disk, .. } = self.plan;
+        let Scenario { cluster, network, disk, .. } = self.plan;
         let own = disk.nodes.iter().find(|(slow, _)| *slow == node).map_or(disk.latency, |(_, latency)| *latency);
         (network.latency.p99_micros + own.p99_micros) * SLACK <= cluster.coordinator_timeout_micros
     }
@@ -218,8 +218,8 @@ impl Streaks {
 }
 
 /// The verdict row; `None` if the scenario does not ask for it, or nothing was sampled.
-pub(super) fn judge(plan: &Plan, observed: &Observed) -> Option<ExpectationFact> {
-    let within_micros = plan.extras().recovers_within_micros.filter(|_| !observed.timeline.samples.is_empty())?;
+pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationFact> {
+    let within_micros = plan.recovers_within_micros().filter(|_| !observed.timeline.samples.is_empty())?;
     let (judge, zero) = (Judge { plan, timeline: &observed.timeline, within_micros }, observed.zero_micros);
     let mut streaks = Streaks::default();
     for operation in &observed.history.operations {
@@ -275,8 +275,8 @@ mod tests {
 
     /// The same, where every write is the given compare-and-set.
     fn verdict_of_swaps(impaired: &[u16], until: u64, reason: &str, swap: Option<Swap>) -> Held {
-        let plan =
-            crate::scenario::parse("x.yaml", "name: a\nabout: b\nexpect: { recovers_within: 3s }\n").expect("a plan");
+        let plan = crate::scenario::Scenario::parse("x.yaml", "name: a\nabout: b\nexpect: { recovers_within: 3s }\n")
+            .expect("a plan");
         let nodes = [1, 2, 3].map(NodeId);
         let placement = Arc::new(Placement::new(1, &nodes, 3, 4).expect("a placement"));
         let mut observed = Observed::default();

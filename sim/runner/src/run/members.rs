@@ -15,7 +15,7 @@ use cluster::metadata::{Answer, Balance, Command, Request};
 use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::Laboratory;
 
 const TIMEOUT: Duration = Duration::from_millis(500);
@@ -29,7 +29,7 @@ const LATE_MICROS: u64 = 30_000_000;
 const ZONES: [&str; 4] = ["eu/a", "eu/b", "us/a", ""];
 
 /// In half of the runs, changes members until the workload ends.
-pub(super) async fn change(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64) {
+pub(super) async fn change(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, end: u64) {
     let mut rng = laboratory.rng("members");
     if rng.chance(1, 2) {
         return;

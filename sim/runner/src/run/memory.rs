@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
-use crate::scenario::{Expectation, Plan};
+use crate::scenario::{Metric, Scenario};
 use crate::world::Laboratory;
 
 /// The sampling results.
@@ -35,9 +35,9 @@ impl Watch {
 }
 
 /// Starts sampling, if the scenario has a `memory` expectation.
-pub(super) fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Watch {
+pub(super) fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> Watch {
     let watch = Watch::default();
-    if !plan.expect.iter().any(|expectation| matches!(expectation, Expectation::Memory(_))) {
+    if !plan.bounds(Metric::Memory) {
         return watch;
     }
     let zero = laboratory.now_micros();

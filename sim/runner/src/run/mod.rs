@@ -1,4 +1,4 @@
-//! Executes one run: takes a plan and a seed, and returns report data and an operation history.
+//! Executes one run: takes a scenario and a seed, and returns report data and an operation history.
 //!
 //! ```text
 //!   inside the simulator                                                afterwards
@@ -6,7 +6,7 @@
 //!                  └── safety ───────┘  └─────── liveness ────────────┘ │
 //! ```
 //!
-//! The simulation is a pure function of plan and seed. The checks run afterwards, on plain values.
+//! The simulation is a pure function of scenario and seed. The checks run afterwards, on plain values.
 
 mod access;
 mod activity;
@@ -16,7 +16,9 @@ mod agreement;
 pub mod arrivals;
 mod backups;
 mod budget;
+mod checks;
 mod cold;
+mod compat;
 mod credentials;
 mod detail;
 #[doc(hidden)]
@@ -63,6 +65,9 @@ pub use self::activity::{Feature, Overlaps};
 pub use self::addresses::{CLONE, SWAP};
 use self::agreement::Agreement;
 use self::backups::Restored;
+pub use self::compat::{
+    Seen, engine_options, fault_schedule, run, run_in_detail, run_recording, run_unjudged, run_watched,
+};
 use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
 use self::memory::Memory;
@@ -75,7 +80,7 @@ use crate::check::lost_writes::FinalValues;
 use crate::check::removals::Rewrites;
 use crate::check::soundness::NodeAtRest;
 use crate::history::History;
-use crate::scenario::{Damage, Plan, Recoveries, ScheduledFault, schedule};
+use crate::scenario::{Damage, Occurrence, Recoveries, Scenario};
 use crate::world::{
     Counters, Laboratory, MessageLog, Recording, Sealed, TraceHash, laboratory_rng, run_sealed_recording,
     thread_cpu_micros,
@@ -182,50 +187,9 @@ struct Observed {
     zero_micros: u64,
 }
 
-/// Runs `plan` with `seed` in a new simulation and checks the result.
-pub fn run(plan: &Plan, seed: u64) -> Run {
-    run_watched(plan, seed, &Progress::default(), 0)
-}
-
-/// Like [`run`], and also returns the faults and features that were active at the same time.
-#[doc(hidden)]
-pub fn run_with_overlaps(plan: &Plan, seed: u64) -> (Run, Overlaps) {
-    let (watch, sealed) = (StopWatch::start(), sealed(plan, seed, &Progress::default(), Recording::last(0), None));
-    let overlaps = sealed.value.timeline.overlaps();
-    (judged(plan, seed, watch, sealed), overlaps)
-}
-
-/// Like [`run`], but updates `progress` (virtual microseconds of the workload) and keeps the last `trace_tail` events.
-pub fn run_watched(plan: &Plan, seed: u64, progress: &Progress, trace_tail: usize) -> Run {
-    run_recording(plan, seed, progress, Recording::last(trace_tail))
-}
-
-/// Like [`run`], but updates `progress` and records events.
-pub fn run_recording(plan: &Plan, seed: u64, progress: &Progress, recording: Recording) -> Run {
-    let watch = StopWatch::start();
-    judged(plan, seed, watch, sealed(plan, seed, progress, recording, None))
-}
-
-/// Like [`run_recording`], but also returns report details for every operation and for the messages that `choice` selects.
-pub fn run_in_detail(
-    plan: &Plan,
-    seed: u64,
-    progress: &Progress,
-    recording: Recording,
-    choice: Choice,
-) -> (Run, RunDetail) {
-    let (watch, reports) = (StopWatch::start(), Reports::default());
-    let mut sealed = sealed(plan, seed, progress, recording, Some(reports.clone()));
-    let messages = std::mem::take(&mut sealed.value.messages);
-    let zero = sealed.value.zero_micros;
-    let run = judged(plan, seed, watch, sealed);
-    let detail = detail::detail(plan, &run, &reports, &messages, zero, choice);
-    (run, detail)
-}
-
 /// A run's observations, for callers that apply their own checks.
 #[derive(Debug, Clone)]
-pub struct Seen {
+pub struct Observations {
     /// What the clients saw.
     pub history: History,
     /// The cart contents that each cart update read.
@@ -240,21 +204,65 @@ pub struct Seen {
     pub trace: TraceHash,
 }
 
-/// Runs `plan` with `seed` in a new simulation, without checking the result.
-pub fn run_unjudged(plan: &Plan, seed: u64) -> Seen {
-    let sealed = sealed(plan, seed, &Progress::default(), Recording::last(0), None);
-    let final_values = verdict::final_values(&sealed.value);
-    let Observed { history, swaps, rewrites, settled_micros, mut unsettled, refusals, .. } = sealed.value;
-    // A compare-and-set whose condition failed still observed a value.
-    let history = with_what_swaps_saw(&history, &swaps);
-    unsettled
-        .extend(refusals.into_iter().map(|refusal| format!("{} is unavailable: {}", refusal.node, refusal.reason)));
-    Seen { history, rewrites, final_values, settled_micros, unsettled, trace: sealed.trace }
+impl Scenario {
+    /// Runs it with `seed` in a new simulation, and checks the result.
+    pub fn run(&self, seed: u64) -> Run {
+        self.run_recording(seed, &Progress::default(), Recording::last(0))
+    }
+
+    /// Like [`Self::run`], and also returns the faults and features that were active at the same time.
+    pub fn run_with_overlaps(&self, seed: u64) -> (Run, Overlaps) {
+        let watch = StopWatch::start();
+        let sealed = sealed(self, seed, &Progress::default(), Recording::last(0), None);
+        let overlaps = sealed.value.timeline.overlaps();
+        (judged(self, seed, watch, sealed), overlaps)
+    }
+
+    /// Like [`Self::run`], but updates `progress` (virtual microseconds of the workload) and records events.
+    pub fn run_recording(&self, seed: u64, progress: &Progress, recording: Recording) -> Run {
+        let watch = StopWatch::start();
+        judged(self, seed, watch, sealed(self, seed, progress, recording, None))
+    }
+
+    /// Like [`Self::run_recording`], but also returns report details for every operation and for the messages that `choice` selects.
+    pub fn run_in_detail(
+        &self,
+        seed: u64,
+        progress: &Progress,
+        recording: Recording,
+        choice: Choice,
+    ) -> (Run, RunDetail) {
+        let watch = StopWatch::start();
+        let reports = Reports::default();
+        let mut sealed = sealed(self, seed, progress, recording, Some(reports.clone()));
+        let messages = std::mem::take(&mut sealed.value.messages);
+        let zero = sealed.value.zero_micros;
+        let run = judged(self, seed, watch, sealed);
+        let detail = detail::detail(self, &run, &reports, &messages, zero, choice);
+        (run, detail)
+    }
+
+    /// Runs it with `seed` in a new simulation, without checking the result.
+    pub fn observe(&self, seed: u64) -> Observations {
+        let sealed = sealed(self, seed, &Progress::default(), Recording::last(0), None);
+        let final_values = verdict::final_values(&sealed.value);
+        let Observed { history, swaps, rewrites, settled_micros, mut unsettled, refusals, .. } = sealed.value;
+        // A compare-and-set whose condition failed still observed a value.
+        let history = with_what_swaps_saw(&history, &swaps);
+        unsettled
+            .extend(refusals.into_iter().map(|refusal| format!("{} is unavailable: {}", refusal.node, refusal.reason)));
+        Observations { history, rewrites, final_values, settled_micros, unsettled, trace: sealed.trace }
+    }
+
+    /// The fault schedule of its run with `seed`.
+    pub fn fault_schedule(&self, seed: u64) -> Vec<Occurrence> {
+        self.schedule(&laboratory_rng(seed).fork(FAULTS))
+    }
 }
 
 /// Runs the simulation. If `reports` is given, collects consistency reports there and logs messages.
 fn sealed(
-    plan: &Plan,
+    plan: &Scenario,
     seed: u64,
     progress: &Progress,
     recording: Recording,
@@ -289,7 +297,7 @@ impl StopWatch {
     }
 }
 
-fn judged(plan: &Plan, seed: u64, watch: StopWatch, sealed: Sealed<Observed>) -> Run {
+fn judged(plan: &Scenario, seed: u64, watch: StopWatch, sealed: Sealed<Observed>) -> Run {
     let phases = phases::of(plan, &sealed.value.injected);
     let judged = verdict::judge(plan, &sealed.value);
     let wall = watch.started.elapsed();
@@ -299,21 +307,11 @@ fn judged(plan: &Plan, seed: u64, watch: StopWatch, sealed: Sealed<Observed>) ->
     Run { facts, history, replica_states, trace: sealed.trace, trace_tail: sealed.trace_tail, cpu_micros }
 }
 
-/// The fault schedule that a run of `plan` with `seed` uses.
-pub fn fault_schedule(plan: &Plan, seed: u64) -> Vec<ScheduledFault> {
-    schedule(plan, &laboratory_rng(seed).fork(FAULTS))
-}
-
-/// A node's engine options in runs of `plan`, for models that predict its behaviour.
-pub fn engine_options(plan: &Plan, node: NodeId) -> engine::Options {
-    setup::config(plan, node).engine_options()
-}
-
 /// The label of the fault schedule's random stream.
 #[doc(hidden)]
 pub const FAULTS: &str = "faults";
 
-async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports: Option<Reports>) -> Observed {
+async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, reports: Option<Reports>) -> Observed {
     let plan = Arc::new(plan);
     if reports.is_some() {
         laboratory.keep_messages(detail::MESSAGES_KEPT_MAX);
@@ -325,9 +323,9 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     }
     let watch = agreement::watch(&laboratory, &cluster, &plan);
     let memory = memory::watch(&laboratory, &cluster, &plan);
-    let scheduled = schedule(&plan, &laboratory.rng(FAULTS));
+    let scheduled = plan.schedule(&laboratory.rng(FAULTS));
     let operators = operators::begin(&laboratory, &cluster, &plan, zero);
-    let restarts_nodes = operators.are_at_work() || plan.extras().operator.swaps_addresses;
+    let restarts_nodes = operators.are_at_work() || plan.operator.swaps_addresses;
     let asking = monitoring::begin(&laboratory, &cluster, &plan, (&scheduled, restarts_nodes), zero);
     let keeping = backups::begin(&laboratory, &cluster, &plan, zero);
     let writers = cold::begin(&laboratory, &cluster, &plan, zero);
@@ -396,7 +394,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
 }
 
 /// A phase covering all of the workload.
-fn whole(plan: &Plan) -> Phase {
+fn whole(plan: &Scenario) -> Phase {
     Phase { name: "workload".to_string(), from_micros: 0, until_micros: plan.workload.duration_micros }
 }
 

@@ -37,7 +37,7 @@ use super::setup::DATA;
 use super::workloads;
 use super::workloads::values::key_name;
 use crate::check::soundness::NodeAtRest;
-use crate::scenario::{Injection, KeyspaceKind, Member, Plan, ScheduledFault};
+use crate::scenario::{KeyspaceKind, Member, Occurrence, ResolvedFault, Scenario};
 use crate::world::{ClientWorld, DiskSettings, Fate, Laboratory, SimulatedTask, SoloMachine, SoloWorld, Survivor};
 
 const FIRST_CLIENT: u64 = 1 << 43;
@@ -111,7 +111,7 @@ struct Cut {
 pub(super) struct Questioner {
     laboratory: Laboratory,
     cluster: Cluster,
-    plan: Arc<Plan>,
+    plan: Arc<Scenario>,
     zero: u64,
     rng: Rng,
     cuts: Vec<Cut>,
@@ -127,8 +127,8 @@ pub(super) struct Questioner {
 pub(super) fn begin(
     laboratory: &Laboratory,
     cluster: &Cluster,
-    plan: &Arc<Plan>,
-    (scheduled, is_restless): (&[ScheduledFault], bool),
+    plan: &Arc<Scenario>,
+    (scheduled, is_restless): (&[Occurrence], bool),
     zero: u64,
 ) -> Option<SimulatedTask<Questioner>> {
     let mut rng = laboratory.rng("questions");
@@ -137,7 +137,7 @@ pub(super) fn begin(
     }
     let end = zero + plan.workload.duration_micros;
     let nodes: BTreeSet<NodeId> = cluster.nodes().collect();
-    let lasts = |fault: &ScheduledFault| {
+    let lasts = |fault: &Occurrence| {
         let until = if fault.when.is_some() { u64::MAX } else { fault.until_micros.map_or(u64::MAX, |at| zero + at) };
         (zero + fault.at_micros, until.saturating_add(CALM_MICROS))
     };
@@ -168,13 +168,13 @@ pub(super) async fn finish(asking: Option<SimulatedTask<Questioner>>, is_whole: 
 }
 
 /// The partition that a timed fault is certain to cause, if any.
-fn cut(fault: &ScheduledFault, nodes: &BTreeSet<NodeId>, zero: u64, end: u64) -> Option<Cut> {
+fn cut(fault: &Occurrence, nodes: &BTreeSet<NodeId>, zero: u64, end: u64) -> Option<Cut> {
     let groups = match &fault.injection {
         _ if fault.when.is_some() => return None,
-        Injection::Isolate { node } => {
+        ResolvedFault::Isolate { node } => {
             vec![BTreeSet::from([*node]), nodes.iter().copied().filter(|other| other != node).collect()]
         }
-        Injection::Partition { groups } => {
+        ResolvedFault::Partition { groups } => {
             let node = |member: &Member| if let Member::Node(node) = member { Some(*node) } else { None };
             groups.iter().map(|group| group.iter().filter_map(node).collect()).collect()
         }

@@ -25,7 +25,7 @@ use super::workloads::{self, cells};
 use super::{cold, models, operators};
 use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
-use crate::scenario::{self, GC_GRACE_MICROS, Plan, Recoveries};
+use crate::scenario::{self, GC_GRACE_MICROS, Recoveries, Scenario};
 use crate::world::{Laboratory, Survival};
 use stormglass_sim_node::Membership;
 
@@ -76,9 +76,9 @@ pub struct Cluster {
 
 impl Cluster {
     /// Sets up the network and machines and waits until every node serves. Also returns any startup failures.
-    pub(super) async fn start(laboratory: &Laboratory, plan: &Plan) -> (Self, Vec<String>) {
+    pub(super) async fn start(laboratory: &Laboratory, plan: &Scenario) -> (Self, Vec<String>) {
         set_up_network(laboratory, plan);
-        plan.extras().buggify_sites.into_iter().for_each(|sites| laboratory.list_buggify_sites(sites));
+        plan.buggify_sites.clone().into_iter().for_each(|sites| laboratory.list_buggify_sites(sites));
         let (mut members, gc_grace) = (BTreeMap::new(), gc_grace(laboratory, plan));
         let replication = replication_of_others(laboratory, plan);
         let newcomer = operators::newcomer(laboratory, plan);
@@ -87,20 +87,20 @@ impl Cluster {
             let mut config = NodeConfig { replication, ..config(plan, node) };
             let membership = match plan.cluster.metadata {
                 _ if newcomer == Some(node) => Membership::Join,
-                true => Membership::Bootstrap(plan.workload.zones.clone()),
+                true => Membership::Bootstrap(plan.zones.clone()),
                 false => Membership::Fixed,
             };
             if membership == Membership::Join {
                 config.nodes = BTreeMap::from([(node, address(node, 0))]);
             }
-            let (member, operator) = (Machine::new(machine, config, membership, gc_grace), plan.extras().operator);
+            let (member, operator) = (Machine::new(machine, config, membership, gc_grace), plan.operator);
             member.lock().address = operator.uses_addresses().then(|| address(node, 0));
             member.lock().reopens = operator.reopens;
             member.lock().is_secured = operator.access;
             members.insert(node, member);
         }
         let placement = config(plan, NodeId(1)).placement();
-        let placement = placement.and_then(|placement| placement.in_zones(plan.workload.zones.clone()));
+        let placement = placement.and_then(|placement| placement.in_zones(plan.zones.clone()));
         let first = Arc::new(placement.expect("validation rejects impossible placements"));
         let survival = match plan.disk.survival {
             scenario::Survival::Random => Survival::Random,

@@ -23,7 +23,7 @@ use super::nodes::{Cluster, LOOK_MICROS};
 use super::workloads;
 use super::{handover, transfers};
 use crate::history::OperationKind;
-use crate::scenario::{Action, FaultPlan, MetadataFault, Plan, damage};
+use crate::scenario::{Fault, FaultEntry, MetadataFault, Scenario, damage};
 use crate::world::{Laboratory, SimulatedTask};
 
 /// Workloads with larger values get no operators.
@@ -50,7 +50,7 @@ enum Chore {
 }
 
 /// Whether a run has operators at all.
-fn has_operators(plan: &Plan) -> bool {
+fn has_operators(plan: &Scenario) -> bool {
     let asks_nothing = OperationKind::ALL.iter().all(|kind| plan.at_least.of(*kind) == 0);
     // Large values cost run time mostly through copying, and a move copies them all.
     let is_light = plan.workload.value_bytes_most <= VALUE_BYTES_MAX;
@@ -58,12 +58,12 @@ fn has_operators(plan: &Plan) -> bool {
 }
 
 /// What the operators of a run do.
-fn chores(laboratory: &Laboratory, plan: &Plan) -> Vec<Chore> {
+fn chores(laboratory: &Laboratory, plan: &Scenario) -> Vec<Chore> {
     if !has_operators(plan) {
         return Vec::new();
     }
     // The guarantees of `local_quorum` depend on the nodes' zones, and a restore needs the machines of its backup.
-    let may_join = plan.workload.consistency.read != Level::LocalQuorum && plan.extras().operator.backups != Some(true);
+    let may_join = plan.workload.consistency.read != Level::LocalQuorum && plan.operator.backups != Some(true);
     let may_move = plan.workload.target.kind().is_some() && plan.cluster.replication < plan.cluster.node_count;
     let mut rng = laboratory.rng("operators");
     let possible = [
@@ -76,7 +76,7 @@ fn chores(laboratory: &Laboratory, plan: &Plan) -> Vec<Chore> {
 }
 
 /// Whether a plan's expectations hold for every replication factor.
-fn may_resize(plan: &Plan) -> bool {
+fn may_resize(plan: &Scenario) -> bool {
     let levels = plan.workload.consistency;
     let always_intersect = match (levels.read, levels.write) {
         (Level::Quorum, Level::Quorum) | (Level::All, Level::ONE) => true,
@@ -90,7 +90,7 @@ fn may_resize(plan: &Plan) -> bool {
 }
 
 /// The machine that joins the cluster of a run, if one does.
-pub(super) fn newcomer(laboratory: &Laboratory, plan: &Plan) -> Option<NodeId> {
+pub(super) fn newcomer(laboratory: &Laboratory, plan: &Scenario) -> Option<NodeId> {
     chores(laboratory, plan).contains(&Chore::Machines).then(|| NodeId(plan.cluster.node_count + 1))
 }
 
@@ -127,8 +127,8 @@ async fn accept_losses(laboratory: Laboratory, cluster: Cluster, end: u64) {
 }
 
 /// Starts the operators, who work until the workload ends.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Operators {
-    if plan.extras().operator.accepts_loss {
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Operators {
+    if plan.operator.accepts_loss {
         drop(laboratory.spawn(accept_losses(
             laboratory.clone(),
             cluster.clone(),
@@ -137,7 +137,7 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
     }
     let chores = chores(laboratory, plan);
     let moves =
-        |fault: &FaultPlan| matches!(fault.action, Action::Metadata(MetadataFault::Drain | MetadataFault::Rebalance));
+        |fault: &FaultEntry| matches!(fault.action, Fault::Metadata(MetadataFault::Drain | MetadataFault::Rebalance));
     if chores.is_empty() && !(has_operators(plan) && plan.faults.iter().any(moves)) {
         return Operators::default();
     }
@@ -157,7 +157,7 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
 struct Shift<'l> {
     laboratory: &'l Laboratory,
     cluster: &'l Cluster,
-    plan: &'l Plan,
+    plan: &'l Scenario,
     operator: Operator<'l>,
     faults_ended: Arc<AtomicBool>,
     end: u64,
@@ -339,7 +339,7 @@ impl Shift<'_> {
         let member = self.cluster.member(node);
         member.start();
         self.wait_until_serving(node).await;
-        let (address, zones) = (member.address(), &self.plan.workload.zones);
+        let (address, zones) = (member.address(), &self.plan.zones);
         let zone = self.rng.pick(&zones.values().collect::<Vec<_>>()).map(|zone| zone.to_string());
         let add = match zone {
             Some(zone) => Command::AddNodeInZone { node, address, zone },

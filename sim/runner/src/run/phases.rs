@@ -10,12 +10,12 @@
 
 use super::Injected;
 use crate::check::Phase;
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 
 const PHASES_MAX: usize = 8;
 
 /// The phases of a run, in order, without gaps.
-pub(super) fn of(plan: &Plan, injected: &[Injected]) -> Vec<Phase> {
+pub(super) fn of(plan: &Scenario, injected: &[Injected]) -> Vec<Phase> {
     let end = plan.workload.duration_micros;
     let mut cuts = vec![0, end];
     for fault in injected {
@@ -68,9 +68,9 @@ mod tests {
         }
     }
 
-    fn plan() -> Plan {
+    fn plan() -> Scenario {
         let text = "name: x\nabout: x\nworkload: { duration: 10s }\nexpect: { lost_writes: 0 }\n";
-        crate::scenario::parse("x.yaml", text).unwrap()
+        crate::scenario::Scenario::parse("x.yaml", text).unwrap()
     }
 
     fn told(injected: &[Injected]) -> String {

@@ -11,7 +11,7 @@ use cluster::node::Node;
 use engine::world::{Clock, World};
 
 use super::nodes::Cluster;
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::{Laboratory, NodeWorld, SimulatedTask};
 
 const POLL: Duration = Duration::from_millis(500);
@@ -26,9 +26,9 @@ pub(super) async fn until_released(world: &NodeWorld, node: &Node<NodeWorld>) {
 }
 
 /// Restarts the nodes that have released their data or met a disk error at startup, until the task is cancelled.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Option<SimulatedTask<()>> {
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> Option<SimulatedTask<()>> {
     let (own, cluster) = (laboratory.clone(), cluster.clone());
-    plan.extras().operator.reopens.then(|| {
+    plan.operator.reopens.then(|| {
         laboratory.spawn(async move {
             loop {
                 for node in Vec::from_iter(cluster.nodes()) {

@@ -29,7 +29,7 @@ use crate::check::linearizable::Swap;
 use crate::check::refusals;
 use crate::check::removals::Rewrites;
 use crate::history::{History, OperationId, Outcome, Recorder};
-use crate::scenario::{Plan, near_node};
+use crate::scenario::{Scenario, near_node};
 use crate::world::{ClientWorld, Laboratory};
 
 /// The network identity of a session.
@@ -40,7 +40,7 @@ pub fn client_id(session: u32) -> ClientId {
 /// What sessions and arrivals share.
 struct Shared {
     laboratory: Laboratory,
-    plan: Arc<Plan>,
+    plan: Arc<Scenario>,
     zero: u64,
     recorder: Mutex<Recorder>,
     /// Idle sessions, by near node.
@@ -76,7 +76,7 @@ pub(super) struct Seen {
 pub(super) async fn run_workload(
     laboratory: &Laboratory,
     cluster: &Cluster,
-    plan: &Arc<Plan>,
+    plan: &Arc<Scenario>,
     zero: u64,
     progress: &Progress,
     reports: Option<Reports>,
@@ -237,7 +237,7 @@ async fn serve_session(
 
 /// Why an operation failed prematurely, if it did (see `check::refusals`).
 pub fn refused_early(
-    plan: &Plan,
+    plan: &Scenario,
     outcome: &Outcome,
     report: Option<&ConsistencyReport>,
     timeout: Duration,

@@ -29,7 +29,7 @@ use super::workloads::values::key_name;
 use super::workloads::{self, AtRest, Operations, Read, Versions, Workload};
 use super::{Refusal, repair};
 use crate::check::convergence::{FinalRead, KeyAtRest};
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::{ClientWorld, Laboratory};
 
 /// Within this much virtual time after the workload's end the cluster must serve every key at `all`.
@@ -67,7 +67,7 @@ pub(super) struct Rest {
 }
 
 /// Waits for convergence and reads the final state.
-pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Rest {
+pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Rest {
     // Operators may have worked long past the end of the workload.
     let deadline = (zero + plan.workload.duration_micros + REST_MICROS).max(laboratory.now_micros() + REST_MICROS / 2);
     let (failures, refused) = cluster.wait_until_started(laboratory, deadline).await;

@@ -14,10 +14,10 @@ use stormglass_harness::inject::{latency, peer};
 
 use super::machine::address;
 use super::workloads;
-use crate::scenario::{self, Compaction, GC_GRACE_MICROS, Plan, SHORT_GC_GRACE_MICROS};
+use crate::scenario::{self, Compaction, GC_GRACE_MICROS, SHORT_GC_GRACE_MICROS, Scenario};
 use crate::world::{DiskSettings, Laboratory, Latency, LinkSettings, NodeSettings};
 
-pub(super) fn set_up_network(laboratory: &Laboratory, plan: &Plan) {
+pub(super) fn set_up_network(laboratory: &Laboratory, plan: &Scenario) {
     let network = laboratory.network();
     let default = LinkSettings {
         latency: latency(plan.network.latency),
@@ -32,7 +32,7 @@ pub(super) fn set_up_network(laboratory: &Laboratory, plan: &Plan) {
 }
 
 /// The plan's per-link overrides.
-pub(super) fn plan_links(plan: &Plan, default: LinkSettings) -> BTreeMap<(Peer, Peer), LinkSettings> {
+pub(super) fn plan_links(plan: &Scenario, default: LinkSettings) -> BTreeMap<(Peer, Peer), LinkSettings> {
     let mut links = BTreeMap::new();
     for link in &plan.network.links {
         let settings = LinkSettings {
@@ -47,7 +47,7 @@ pub(super) fn plan_links(plan: &Plan, default: LinkSettings) -> BTreeMap<(Peer, 
     links
 }
 
-pub(super) fn settings(plan: &Plan, node: NodeId) -> NodeSettings {
+pub(super) fn settings(plan: &Scenario, node: NodeId) -> NodeSettings {
     let sync = plan.disk.nodes.iter().find(|(named, _)| *named == node).map_or(plan.disk.latency, |(_, own)| *own);
     let clock = plan.clocks.iter().find(|clock| clock.node == node);
     NodeSettings {
@@ -63,7 +63,7 @@ pub(super) const DATA: &str = "/data";
 
 /// A node's compaction strategy; with `mixed`, it varies by node. Levels are small so that a run creates several. With an explicit
 /// strategy, tables are as large as memtables, because such scenarios measure bytes written and not per-file overhead.
-fn compaction(plan: &Plan, node: NodeId) -> Strategy {
+fn compaction(plan: &Scenario, node: NodeId) -> Strategy {
     let table_bytes = match plan.cluster.compaction {
         Compaction::Mixed => 16 << 10,
         _ => plan.cluster.memtable_bytes,
@@ -83,7 +83,7 @@ fn compaction(plan: &Plan, node: NodeId) -> Strategy {
 
 /// The replication factor of the default keyspace. In half of the buggified runs that use a named keyspace it is random, so that
 /// rebalancing handles two different factors.
-pub(super) fn replication_of_others(laboratory: &Laboratory, plan: &Plan) -> usize {
+pub(super) fn replication_of_others(laboratory: &Laboratory, plan: &Scenario) -> usize {
     let mut rng = laboratory.rng("replication of others");
     let may_differ = plan.cluster.buggify && plan.cluster.metadata && !workloads::of(plan).keyspace().is_empty();
     match may_differ && rng.chance(1, 2) {
@@ -92,7 +92,7 @@ pub(super) fn replication_of_others(laboratory: &Laboratory, plan: &Plan) -> usi
     }
 }
 
-pub(super) fn config(plan: &Plan, node: NodeId) -> NodeConfig {
+pub(super) fn config(plan: &Scenario, node: NodeId) -> NodeConfig {
     NodeConfig {
         node,
         data: PathBuf::from(DATA),
@@ -115,8 +115,8 @@ pub(super) fn config(plan: &Plan, node: NodeId) -> NodeConfig {
 }
 
 /// How long nodes keep tombstones. A scenario with `buggify` that does not say so leaves it to the seed.
-pub(super) fn gc_grace(laboratory: &Laboratory, plan: &Plan) -> Duration {
+pub(super) fn gc_grace(laboratory: &Laboratory, plan: &Scenario) -> Duration {
     let is_short = plan.cluster.buggify && laboratory.draws_as_site("deletions are kept for a moment");
     let drawn = if is_short { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS };
-    Duration::from_micros(plan.extras().gc_grace_micros.unwrap_or(drawn))
+    Duration::from_micros(plan.gc_grace_micros.unwrap_or(drawn))
 }

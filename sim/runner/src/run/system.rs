@@ -20,7 +20,7 @@ use super::arrivals::Order;
 use super::setup::config;
 use super::workloads::{self, Context, WRONGLY};
 use crate::history::{OperationKind, Outcome};
-use crate::scenario::{self, Plan, Target};
+use crate::scenario::{Scenario, WorkloadKind};
 use crate::world::{NodeWorld, protocol};
 
 /// A value must hold its name and length.
@@ -32,10 +32,10 @@ const VALUE_BYTES_LEAST: usize = 16;
 pub struct Stormglass;
 
 /// The default scenario, for a cluster of this size.
-fn plan(nodes: usize) -> Plan {
+fn plan(nodes: usize) -> Scenario {
     let cluster = format!("cluster: {{ nodes: {nodes}, replication: 3, metadata: true }}");
     let text = format!("name: system\nabout: The defaults.\n{cluster}\nexpect: {{ converged: true }}");
-    scenario::parse("system", &text).expect("the defaults are valid for three nodes or more")
+    Scenario::parse("system", &text).expect("the defaults are valid for three nodes or more")
 }
 
 impl System for Stormglass {
@@ -58,23 +58,23 @@ impl System for Stormglass {
 /// The workload of a scenario's `target:`, at `quorum`. Each key must be a linearizable register.
 #[derive(Debug)]
 pub struct Keys<const TARGET: usize> {
-    plan: Plan,
+    plan: Scenario,
     has_keyspace: AtomicBool,
 }
 
 /// `target: rows`.
-pub type Rows = Keys<{ Target::Rows as usize }>;
+pub type Rows = Keys<{ WorkloadKind::Rows as usize }>;
 /// `target: registers`.
-pub type Registers = Keys<{ Target::Registers as usize }>;
+pub type Registers = Keys<{ WorkloadKind::Registers as usize }>;
 /// `target: documents`.
-pub type Documents = Keys<{ Target::Documents as usize }>;
+pub type Documents = Keys<{ WorkloadKind::Documents as usize }>;
 /// `target: settings`.
-pub type Settings = Keys<{ Target::Settings as usize }>;
+pub type Settings = Keys<{ WorkloadKind::Settings as usize }>;
 
 impl<const TARGET: usize> Default for Keys<TARGET> {
     fn default() -> Self {
         let mut plan = plan(3);
-        plan.workload.target = const { Target::ALL[TARGET].1 };
+        plan.workload.target = const { WorkloadKind::ALL[TARGET].1 };
         Self { plan, has_keyspace: AtomicBool::new(false) }
     }
 }

@@ -18,54 +18,64 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use reports::facts::{ExpectationFact, Held, Verdict};
+use reports::facts::{AnomalyFact, ExpectationFact, Held, Verdict};
 
-use super::memory::Memory;
-use super::nodes::EngineWrites;
+use super::checks::{self, Context, anomaly_fact};
 use super::setup::DATA;
 use super::{Observed, Refusal, backups, budget, ledger, monitoring, whole, workloads};
+use crate::check::carts::Carts as SetFindings;
 use crate::check::convergence::FinalRead;
 use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;
 use crate::check::lost_writes::FinalValues;
 use crate::check::soundness::NodeAtRest;
 use crate::check::{
-    Anomaly, AnomalyKind, Findings, Index, causality, convergence, linearizable, lost_writes, refusals, replaced,
-    resurrection, sessions, soundness, stale_reads,
+    Anomaly, AnomalyKind, Findings, Index, convergence, linearizable, lost_writes, refusals, replaced, resurrection,
+    sessions, soundness, stale_reads,
 };
 use crate::history::{History, Operation, OperationKind};
-use crate::scenario::{Comparison, Expectation, KeyspaceKind, Plan, ReadBy, Selection, share_text, time_text};
+use crate::scenario::{Check, Comparison, KeyspaceKind, ReadBy, Scenario, Selection, share_text, time_text};
+
+pub(super) const FILES_ARE_SOUND: &str = "files are sound";
+pub(super) const METADATA_AGREES: &str = "metadata agrees";
 
 /// The results of checking a run.
 pub(super) struct Judged {
     pub(super) verdict: Verdict,
     pub(super) expectations: Vec<ExpectationFact>,
-    pub(super) anomalies: Vec<Anomaly>,
+    pub(super) anomalies: Vec<AnomalyFact>,
     pub(super) failure: Option<String>,
 }
 
-/// Everything that the checks found.
-struct Found {
-    lost_writes: Findings,
-    stale: Findings,
-    resurrections: Findings,
+/// The findings of the checkers that examine every run.
+pub(super) struct Found {
+    pub(super) lost_writes: Findings,
+    pub(super) stale: Findings,
+    pub(super) resurrections: Findings,
     phantom: Findings,
     soundness: Findings,
     refused: Findings,
-    sessions: sessions::SessionFindings,
+    pub(super) sessions: sessions::SessionFindings,
     /// Empty unless clients use session tokens.
     replaced: Findings,
-    /// Empty unless the scenario has a causality expectation.
-    causality: causality::CausalFindings,
     linearizable: linearizable::Linearizability,
     convergence: Findings,
 }
 
-pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
-    let mut found = examine(plan, observed);
-    let balance = ledger::check(plan, observed, &observed.evidence, &final_values(observed));
-    let mut expectations: Vec<ExpectationFact> =
-        plan.expect.iter().map(|expectation| hold(expectation, plan, observed, &found)).collect();
-    expectations.extend(super::liveness::judge(plan, observed));
+pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Judged {
+    let last = final_values(observed);
+    let balance = ledger::check(plan, observed, &observed.evidence, &last);
+    // Keys that are sets have checks of their own.
+    let sets = workloads::of(plan).check_sets(&observed.history, &observed.rewrites, &last, observed.settled_micros);
+    let registers = match sets {
+        Some(_) => History::default(),
+        None => linearizable::with_what_swaps_saw(&observed.history, &observed.swaps),
+    };
+    let index = Index::of(&registers);
+    let mut found = examine(plan, observed, &index, last, sets);
+    let context = Context { plan, observed, index: &index, found: &found };
+    let mut requested = Vec::new();
+    let mut expectations: Vec<_> =
+        plan.expect.iter().filter_map(|check| hold(check, &context, &mut requested)).collect();
     expectations.push(no_phantoms(&found));
     expectations.extend(balance.as_ref().map(ledger::fact));
     expectations.push(sound(&found));
@@ -81,7 +91,9 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
     let verdict = verdict(expectations.iter().map(|expectation| expectation.held));
     let failure = (!observed.unsettled.is_empty()).then(|| observed.unsettled.join("; "));
     found.add_losses(balance.unwrap_or_default().lost);
-    Judged { verdict, expectations, anomalies: found.anomalies(), failure }
+    let mut anomalies: Vec<AnomalyFact> = found.anomalies().iter().map(anomaly_fact).chain(requested).collect();
+    anomalies.sort_by_key(|anomaly| anomaly.at_micros);
+    Judged { verdict, expectations, anomalies, failure }
 }
 
 /// The overall verdict: the worst of the individual results.
@@ -95,16 +107,16 @@ pub(super) fn verdict(held: impl Iterator<Item = Held> + Clone) -> Verdict {
     }
 }
 
-fn examine(plan: &Plan, observed: &Observed) -> Found {
-    // Keys that are sets have checks of their own.
-    let (no_history, last) = (History::default(), final_values(observed));
-    let sets = workloads::of(plan).check_sets(&observed.history, &observed.rewrites, &last, observed.settled_micros);
-    let are_sets = sets.is_some();
-    let history = linearizable::with_what_swaps_saw(&observed.history, &observed.swaps);
-    let index = Index::of(if are_sets { &no_history } else { &history });
-    let last = if are_sets { FinalValues::new() } else { last };
-    let reads = stale_reads::check(&index);
-    let mut lost_writes = lost_writes::check(&index, &last, observed.settled_micros);
+fn examine(
+    plan: &Scenario,
+    observed: &Observed,
+    index: &Index<'_>,
+    last: FinalValues,
+    sets: Option<SetFindings>,
+) -> Found {
+    let last = if sets.is_some() { FinalValues::new() } else { last };
+    let reads = stale_reads::check(index);
+    let mut lost_writes = lost_writes::check(index, &last, observed.settled_micros);
     // A phantom final value is not a lost write, and must not satisfy an expectation of lost writes.
     let is_phantom = |anomaly: &Anomaly| anomaly.kind == AnomalyKind::PhantomFinalValue;
     let phantom_finals: Vec<Anomaly> = lost_writes.anomalies.iter().filter(|one| is_phantom(one)).cloned().collect();
@@ -115,21 +127,17 @@ fn examine(plan: &Plan, observed: &Observed) -> Found {
     let damaged = budget::damaged(observed);
     let whole: Vec<NodeAtRest> =
         observed.disks.iter().filter(|disk| !damaged.contains_key(&disk.node)).cloned().collect();
-    let asks = |expectation: &Expectation| {
-        matches!(expectation, Expectation::MonotonicWrites(_) | Expectation::WritesFollowReads(_))
-    };
     let mut stale = reads.stale;
-    let mut sessions = sessions::check(&index);
-    let mut resurrections = resurrection::check(&index, &last, observed.settled_micros);
+    let mut sessions = sessions::check(index);
+    let mut resurrections = resurrection::check(index, &last, observed.settled_micros);
     if let Some(sets) = sets {
         (lost_writes, stale, phantom, resurrections) = (sets.lost, sets.stale, sets.phantom, sets.risen);
         sessions.monotonic_reads = sets.back;
     }
     let replaced = match remember_versions(plan) {
-        true => replaced::check(&index, &last, observed.settled_micros),
+        true => replaced::check(index, &last, observed.settled_micros),
         false => Findings::default(),
     };
-    let causality = if plan.expect.iter().any(asks) { causality::check(&index) } else { Default::default() };
     Found {
         lost_writes,
         stale,
@@ -139,14 +147,13 @@ fn examine(plan: &Plan, observed: &Observed) -> Found {
         refused: refusals::check(&observed.history, &observed.refused_early),
         sessions,
         replaced,
-        causality,
-        linearizable: linearizable::check_with_swaps(&index, &observed.swaps, DEFAULT_STEPS_PER_KEY),
+        linearizable: linearizable::check_with_swaps(index, &observed.swaps, DEFAULT_STEPS_PER_KEY),
         convergence: convergence::check(&observed.at_rest, observed.settled_micros),
     }
 }
 
 /// Whether clients send session tokens with the versions they have seen. Scan pages carry none.
-fn remember_versions(plan: &Plan) -> bool {
+fn remember_versions(plan: &Scenario) -> bool {
     let are_versions = plan.workload.target.kind() == Some(KeyspaceKind::Lww);
     plan.workload.remembers && plan.workload.read_by == ReadBy::Get && are_versions
 }
@@ -182,8 +189,6 @@ impl Found {
             self.sessions.monotonic_reads,
             self.sessions.read_your_writes,
             self.replaced,
-            self.causality.monotonic_writes,
-            self.causality.writes_follow_reads,
             self.linearizable.findings,
             self.convergence,
         ];
@@ -194,29 +199,22 @@ impl Found {
     }
 }
 
-fn hold(expectation: &Expectation, plan: &Plan, observed: &Observed, found: &Found) -> ExpectationFact {
-    match expectation {
-        Expectation::LostWrites(is) => count("lost_writes", *is, &found.lost_writes),
-        Expectation::StaleReads(is) => count("stale_reads", *is, &found.stale),
-        Expectation::Resurrections(is) => count("resurrections", *is, &found.resurrections),
-        Expectation::MonotonicReads(is) => count("monotonic_reads", *is, &found.sessions.monotonic_reads),
-        Expectation::ReadYourWrites(is) => count("read_your_writes", *is, &found.sessions.read_your_writes),
-        Expectation::MonotonicWrites(is) => count("monotonic_writes", *is, &found.causality.monotonic_writes),
-        Expectation::WritesFollowReads(is) => count("writes_follow_reads", *is, &found.causality.writes_follow_reads),
-        Expectation::Linearizable(demanded) => linearizability(*demanded, &found.linearizable),
-        Expectation::Converged => {
+/// The verdict line of a check; `None` for `recovers_within` if nothing was sampled.
+fn hold(check: &Check, context: &Context<'_>, anomalies: &mut Vec<AnomalyFact>) -> Option<ExpectationFact> {
+    let Context { plan, observed, found, .. } = *context;
+    Some(match check {
+        Check::Bound(metric, is) => checks::judge(*metric, *is, context, anomalies),
+        Check::Linearizable(demanded) => linearizability(*demanded, &found.linearizable),
+        Check::Converged => {
             let findings = &found.convergence;
             let converged = findings.anomalies.is_empty();
             let held = held(findings.examined, converged);
             fact("converged", "true".to_string(), converged.to_string(), findings.examined, held, findings)
         }
-        Expectation::Availability { of, is } => availability(of, *is, plan, observed),
-        Expectation::Latency { of, percentile_ppm, is } => latency(of, *percentile_ppm, *is, plan, observed),
-        Expectation::WritesHeldBack(is) => held_back(*is, observed.writes),
-        Expectation::Memory(is) => memory(*is, observed.memory),
-        Expectation::Unhealed(is) => unhealed(*is, observed),
-        Expectation::MissingRows(is) => missing_rows(*is, observed),
-    }
+        Check::Availability { of, is } => availability(of, *is, plan, observed),
+        Check::Latency { of, percentile_ppm, is } => latency(of, *percentile_ppm, *is, plan, observed),
+        Check::RecoversWithin { .. } => return super::liveness::judge(plan, observed),
+    })
 }
 
 /// The metadata Raft group's invariants: one leader per term, one state per log index.
@@ -224,7 +222,7 @@ fn agree(observed: &Observed) -> ExpectationFact {
     let agreement = &observed.agreement;
     let agrees = agreement.broken.is_empty();
     ExpectationFact {
-        name: "metadata agrees".to_string(),
+        name: METADATA_AGREES.to_string(),
         demanded: "true".to_string(),
         observed: agrees.to_string(),
         examined: agreement.compared,
@@ -233,7 +231,7 @@ fn agree(observed: &Observed) -> ExpectationFact {
     }
 }
 
-fn held(examined: u64, met: bool) -> Held {
+pub(super) fn held(examined: u64, met: bool) -> Held {
     match (examined, met) {
         (0, _) => Held::Vacuous,
         (_, true) => Held::Yes,
@@ -256,12 +254,6 @@ fn fact(
     ExpectationFact { name: name.to_string(), demanded, observed, examined, held, note }
 }
 
-fn count(name: &str, is: Comparison, findings: &Findings) -> ExpectationFact {
-    let number = findings.anomalies.len() as u64;
-    let held = held(findings.examined, is.holds(number));
-    fact(name, is.to_string(), number.to_string(), findings.examined, held, findings)
-}
-
 fn linearizability(demanded: bool, checked: &linearizable::Linearizability) -> ExpectationFact {
     let findings = &checked.findings;
     let violated = !findings.anomalies.is_empty();
@@ -273,7 +265,7 @@ fn linearizability(demanded: bool, checked: &linearizable::Linearizability) -> E
     fact("linearizable", demanded.to_string(), observed, findings.examined, held, findings)
 }
 
-fn selected<'o>(of: &'o Selection, observed: &'o Observed, plan: &Plan) -> impl Iterator<Item = &'o Operation> {
+fn selected<'o>(of: &'o Selection, observed: &'o Observed, plan: &Scenario) -> impl Iterator<Item = &'o Operation> {
     let through: BTreeSet<String> = of.through.iter().map(ToString::to_string).collect();
     let all = whole(plan);
     observed.history.operations.iter().filter(move |operation| {
@@ -284,7 +276,7 @@ fn selected<'o>(of: &'o Selection, observed: &'o Observed, plan: &Plan) -> impl 
     })
 }
 
-fn availability(of: &Selection, is: Comparison, plan: &Plan, observed: &Observed) -> ExpectationFact {
+fn availability(of: &Selection, is: Comparison, plan: &Scenario, observed: &Observed) -> ExpectationFact {
     let (mut ok, mut all) = (0_u64, 0_u64);
     for operation in selected(of, observed, plan) {
         all += 1;
@@ -301,7 +293,13 @@ fn availability(of: &Selection, is: Comparison, plan: &Plan, observed: &Observed
     }
 }
 
-fn latency(of: &Selection, percentile_ppm: u32, is: Comparison, plan: &Plan, observed: &Observed) -> ExpectationFact {
+fn latency(
+    of: &Selection,
+    percentile_ppm: u32,
+    is: Comparison,
+    plan: &Scenario,
+    observed: &Observed,
+) -> ExpectationFact {
     let mut took: Vec<u64> = selected(of, observed, plan)
         .filter(|operation| operation.outcome.is_ok())
         .filter_map(|operation| Some(operation.completed_micros?.saturating_sub(operation.invoked_micros)))
@@ -325,62 +323,6 @@ fn latency(of: &Selection, percentile_ppm: u32, is: Comparison, plan: &Plan, obs
     }
 }
 
-fn held_back(is: Comparison, writes: EngineWrites) -> ExpectationFact {
-    let EngineWrites { committed, held_back } = writes;
-    let share = (u128::from(held_back) * 1_000_000 / u128::from(committed.max(1))) as u32;
-    ExpectationFact {
-        name: "writes_held_back".to_string(),
-        demanded: is.to_string(),
-        observed: format!("{} ({held_back} of {committed})", share_text(share / 100 * 100)),
-        examined: committed,
-        held: held(committed, is.holds_for_share(held_back, committed.max(1))),
-        note: String::new(),
-    }
-}
-
-fn memory(is: Comparison, seen: Memory) -> ExpectationFact {
-    let of = seen.most_of.map(|(node, micros)| format!(" ({node} at {})", time_text(micros / 1_000 * 1_000)));
-    ExpectationFact {
-        name: "memory".to_string(),
-        demanded: is.to_string(),
-        observed: format!("{}{}", engine::quantity::format_bytes(seen.most_bytes), of.unwrap_or_default()),
-        examined: seen.looks,
-        held: held(seen.looks, is.holds(seen.most_bytes)),
-        note: String::new(),
-    }
-}
-
-fn counted(observed: &Observed, name: &str) -> u64 {
-    observed.node_counters.iter().find(|(known, _)| *known == name).map_or(0, |(_, count)| *count)
-}
-
-/// Vacuous if no replica missed a write.
-fn missing_rows(is: Comparison, observed: &Observed) -> ExpectationFact {
-    let (missing, missed) = (counted(observed, "repair_rows_healed"), counted(observed, "hints_kept"));
-    ExpectationFact {
-        name: "missing_rows".to_string(),
-        demanded: is.to_string(),
-        observed: missing.to_string(),
-        examined: missed,
-        held: held(missed, is.holds(missing)),
-        note: String::new(),
-    }
-}
-
-fn unhealed(is: Comparison, observed: &Observed) -> ExpectationFact {
-    // Hint replay may heal a row before repair does, so both count.
-    let healed = counted(observed, "repair_rows_healed") + counted(observed, "hints_given");
-    let differ = observed.unhealed;
-    ExpectationFact {
-        name: "unhealed".to_string(),
-        demanded: is.to_string(),
-        observed: differ.to_string(),
-        examined: healed,
-        held: held(healed, is.holds(differ)),
-        note: String::new(),
-    }
-}
-
 fn no_phantoms(found: &Found) -> ExpectationFact {
     let number = found.phantom.anomalies.len();
     // `enough` already reports a run without reads.
@@ -392,14 +334,7 @@ fn sound(found: &Found) -> ExpectationFact {
     let number = found.soundness.anomalies.len();
     let held = if number == 0 { Held::Yes } else { Held::No };
     let observed = if number == 0 { "yes".to_string() } else { format!("corrupt on {number} nodes") };
-    fact(
-        "files are sound",
-        "on undamaged disks".to_string(),
-        observed,
-        found.soundness.examined,
-        held,
-        &found.soundness,
-    )
+    fact(FILES_ARE_SOUND, "on undamaged disks".to_string(), observed, found.soundness.examined, held, &found.soundness)
 }
 
 fn patient(found: &Found) -> ExpectationFact {
@@ -452,7 +387,7 @@ fn rest(observed: &Observed) -> ExpectationFact {
 }
 
 /// Whether enough happened to prove anything.
-fn enough(plan: &Plan, observed: &Observed) -> ExpectationFact {
+fn enough(plan: &Scenario, observed: &Observed) -> ExpectationFact {
     let mut missing = Vec::new();
     for (place, _) in plan.faults.iter().enumerate() {
         let mut injected = observed.injected.iter().filter(|injected| injected.fault == place).peekable();

@@ -26,9 +26,9 @@ use cluster::coordinator::Level;
 use cluster::ring::Placement;
 use cluster::world::NodeId;
 
-use super::extras::KeyspaceKind;
-use super::plan::{Durability, Plan};
-use crate::fault::{Action, Circumstances, Damage, NodeChoice, Times, Victims};
+use super::background::KeyspaceKind;
+use super::plan::{Durability, Scenario};
+use crate::fault::{Circumstances, Damage, Fault, NodeChoice, Times, Victims};
 use crate::history::OperationKind;
 
 /// The worst-case damage, and the quorum sizes that decide which guarantees remain.
@@ -49,8 +49,8 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// The worst that the plan's faults can do, whatever the seed.
-    pub fn of(plan: &Plan) -> Self {
+    /// The worst that the scenario's faults can do, whatever the seed.
+    fn worst_case(plan: &Scenario) -> Self {
         let mut nodes: BTreeMap<NodeId, Damage> = BTreeMap::new();
         // Randomly chosen nodes may all be distinct and all in one replica set.
         let (mut open_damaged, mut open_forgetful, mut is_filled) = (0, 0, false);
@@ -67,7 +67,7 @@ impl Budget {
                 }
             }
         }
-        let mut budget = Self::of_damage(plan, &nodes);
+        let mut budget = Self::with_damage(plan, &nodes);
         budget.damaged = (budget.damaged + open_damaged).min(budget.copies);
         budget.forgetful = (budget.forgetful + open_forgetful).min(budget.copies);
         budget.is_filled |= is_filled;
@@ -75,12 +75,12 @@ impl Budget {
     }
 
     /// The budget for a given set of damaged nodes.
-    pub fn of_damage(plan: &Plan, nodes: &BTreeMap<NodeId, Damage>) -> Self {
+    fn with_damage(plan: &Scenario, nodes: &BTreeMap<NodeId, Damage>) -> Self {
         let copies = usize::from(plan.cluster.replication);
         let members: Vec<NodeId> = plan.cluster.nodes().collect();
         let placed = || {
             let plain = Placement::new(1, &members, copies, plan.cluster.partition_count).ok()?;
-            plain.in_zones(plan.workload.zones.clone()).ok()
+            plain.in_zones(plan.zones.clone()).ok()
         };
         // Without damage, placement is irrelevant.
         let placement = if nodes.is_empty() { None } else { placed() };
@@ -96,7 +96,7 @@ impl Budget {
         let near = |placement: &Placement| {
             let centres = |replicas: &[NodeId]| {
                 let mut centres: BTreeMap<&str, usize> = BTreeMap::new();
-                replicas.iter().for_each(|node| *centres.entry(plan.workload.data_centre(*node)).or_default() += 1);
+                replicas.iter().for_each(|node| *centres.entry(plan.data_centre(*node)).or_default() += 1);
                 centres.into_values().min().unwrap_or(copies)
             };
             placement.all().map(|partition| centres(placement.replicas(partition))).min().unwrap_or(copies)
@@ -125,8 +125,8 @@ impl Budget {
 
     /// Like [`Self::keeps`], but under consensus one surviving copy is not enough. After an undetected rollback, a majority may lack a
     /// chosen value, and its next ballot overwrites that copy. The durability ledger still checks the writes that did not need the disk.
-    pub(crate) fn keeps_in(&self, plan: &Plan) -> bool {
-        let rolls_back = plan.faults.iter().any(|fault| matches!(fault.action, Action::RestoreBackup { .. }));
+    pub(crate) fn keeps_in(&self, plan: &Scenario) -> bool {
+        let rolls_back = plan.faults.iter().any(|fault| matches!(fault.action, Fault::RestoreBackup { .. }));
         self.keeps() && !(rolls_back && self.forgetful > 0 && plan.workload.target.uses_consensus())
     }
 
@@ -150,12 +150,12 @@ pub(crate) fn note(nodes: &mut BTreeMap<NodeId, Damage>, node: NodeId, damage: D
 }
 
 /// The damage that an action does to its targets' acknowledged data, if any.
-pub(crate) fn damage(plan: &Plan, action: &Action) -> Option<Damage> {
+pub(crate) fn damage(plan: &Scenario, action: &Fault) -> Option<Damage> {
     let actions = || plan.faults.iter().map(|fault| &fault.action);
     action.damage(Circumstances {
         is_volatile: plan.cluster.durability != Durability::Always,
         // A wipe cuts the power only to a disk that it empties anyway.
-        loses_power: actions().any(|action| action.takes_power() && !matches!(action, Action::Wipe { .. })),
+        loses_power: actions().any(|action| action.takes_power() && !matches!(action, Fault::Wipe { .. })),
         fills_disks: plan.cluster.metadata,
     })
 }
@@ -170,7 +170,17 @@ fn times_at_most(times: Times) -> usize {
     }
 }
 
-impl Plan {
+impl Scenario {
+    /// The worst that its faults can do, whatever the seed.
+    pub fn budget(&self) -> Budget {
+        Budget::worst_case(self)
+    }
+
+    /// The budget for a given set of damaged nodes.
+    pub fn budget_with(&self, nodes: &BTreeMap<NodeId, Damage>) -> Budget {
+        Budget::with_damage(self, nodes)
+    }
+
     /// Whether all clocks stay accurate throughout the run, which last-write-wins depends on.
     pub fn clocks_in_step(&self) -> bool {
         self.clocks.is_empty() && !self.faults.iter().any(|fault| fault.action.declaration().moves_clocks())
@@ -180,8 +190,7 @@ impl Plan {
     /// Buggify restarts nodes, and shortens the time for which they ignore a jump.
     pub(crate) fn keeps_true_time(&self) -> bool {
         let is_large = |by_micros: i64| by_micros.unsigned_abs() > 2 * self.cluster.max_clock_offset_micros;
-        let is_ignored =
-            |action: &Action| matches!(action, Action::ClockSkew { by_micros, .. } if is_large(*by_micros));
+        let is_ignored = |action: &Fault| matches!(action, Fault::ClockSkew { by_micros, .. } if is_large(*by_micros));
         let is_plain = self.clocks.is_empty() && !self.cluster.buggify && self.workload.duration_micros < 300_000_000;
         self.clocks_in_step() || (is_plain && self.faults.iter().all(|fault| is_ignored(&fault.action)))
     }
@@ -198,7 +207,7 @@ mod tests {
 
     fn budget(lines: &str) -> Budget {
         let text = format!("name: x\nabout: y\nexpect: {{ converged: true }}\n{lines}");
-        Budget::of(&super::super::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}")))
+        Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}")).budget()
     }
 
     #[track_caller]

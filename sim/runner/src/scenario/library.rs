@@ -18,7 +18,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::ScenarioError;
-use super::plan::Plan;
+use super::plan::Scenario;
 use crate::yaml::nearest;
 
 /// The directory that holds the library in a checkout, or a user's own scenarios elsewhere.
@@ -60,12 +60,12 @@ pub fn library_at_hand() -> Result<Vec<Result<LibraryEntry, ScenarioError>>, Sce
 
 /// Loads a scenario by path or by library name. For a library name, the directory and extension are optional.
 /// A former name stands for the current one, also in a path, unless a file has that name.
-pub fn find(named: &Path) -> Result<Plan, ScenarioError> {
+pub(super) fn find(named: &Path) -> Result<Scenario, ScenarioError> {
     let name = name_in_library(named);
     let given = [Some(named.to_path_buf()), name.map(file_in_library)].into_iter().flatten();
     let renamed = given.clone().filter_map(|file| with_current_name(&file));
     if let Some(file) = given.chain(renamed).find(|file| file.exists()) {
-        return super::load(&file);
+        return Scenario::load(&file);
     }
     match name.and_then(scenarios::named) {
         Some(scenario) => built_in(scenario),
@@ -91,8 +91,8 @@ fn file_in_library(name: &str) -> PathBuf {
     Path::new(FOLDER).join(format!("{name}.yaml"))
 }
 
-fn built_in(scenario: &scenarios::Scenario) -> Result<Plan, ScenarioError> {
-    super::parse(&file_in_library(scenario.name).to_string_lossy(), scenario.text)
+fn built_in(scenario: &scenarios::Scenario) -> Result<Scenario, ScenarioError> {
+    Scenario::parse(&file_in_library(scenario.name).to_string_lossy(), scenario.text)
 }
 
 fn unknown(name: Option<&str>) -> io::Error {
@@ -106,12 +106,12 @@ fn unknown(name: Option<&str>) -> io::Error {
 }
 
 fn entry(path: &Path) -> Result<LibraryEntry, ScenarioError> {
-    super::load(path).map(LibraryEntry::of)
+    Scenario::load(path).map(LibraryEntry::of)
 }
 
 impl LibraryEntry {
-    fn of(plan: Plan) -> Self {
-        Self { summary: first_sentence(plan.description()), file: plan.file, name: plan.name }
+    fn of(plan: Scenario) -> Self {
+        Self { summary: first_sentence(&plan.about), file: plan.file, name: plan.name }
     }
 }
 

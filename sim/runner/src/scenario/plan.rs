@@ -1,31 +1,49 @@
 //! A validated scenario: units are converted, names resolved, defaults filled in and contradictions rejected. Code that receives a
-//! [`Plan`] need not validate it again.
+//! [`Scenario`] need not validate it again.
 //!
 //! Times are microseconds of virtual time counted from the workload's start; shares are parts per million. Nodes are
 //! numbered from 1 (`n1`), clients from 0 (`c0`).
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
 
-use super::expectation::Expectation;
-use super::workload::{PerKind, WorkloadPlan};
-use crate::fault::FaultPlan;
+use super::background::{ColdKeyspace, DataModel, OperatorPlan};
+use super::checks::{Check, Metric};
+use super::workload::{PerKind, WorkloadSettings};
+use crate::fault::FaultEntry;
 use crate::history::OperationKind;
 use crate::yaml::{Latency, Member};
 
-/// A whole scenario.
+/// A whole scenario. It may gain fields; the released type is `Plan`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Plan {
+#[doc(hidden)]
+pub struct Scenario {
     /// The property or bug it shows, as a sentence.
     pub name: String,
-    /// What the scenario demonstrates. Keys that have no field follow in a trailer, which [`Plan::description`] omits.
+    /// What the scenario demonstrates.
     pub about: String,
     /// Where it was read from, as named on the command line.
     pub file: String,
     /// The seed for every random choice of the run. The command line may override it.
     pub seed: u64,
+    /// Whether it was generated, and possibly saved since. It then has no specific purpose, so it passes even if a fault has no effect.
+    pub is_generated: bool,
     /// The nodes.
     pub cluster: ClusterPlan,
+    /// The zone of each node that has one, such as `eu/a`. Zones determine placement and `local_quorum`.
+    pub zones: BTreeMap<NodeId, String>,
+    /// How long nodes keep tombstones; `None` leaves it to the seed.
+    pub gc_grace_micros: Option<u64>,
+    /// The active buggify sites; `None` leaves them to the seed.
+    pub buggify_sites: Option<BTreeSet<String>>,
+    /// Keyspaces in addition to the workload's.
+    pub keyspaces: Vec<ColdKeyspace>,
+    /// The data models that are compared with their reference models.
+    pub models: BTreeSet<DataModel>,
+    /// What an operator does while the workload runs.
+    pub operator: OperatorPlan,
     /// Network behaviour in the absence of faults.
     pub network: NetworkPlan,
     /// Disk behaviour in the absence of faults.
@@ -33,11 +51,11 @@ pub struct Plan {
     /// Nodes with clock skew or drift, each listed at most once.
     pub clocks: Vec<ClockPlan>,
     /// What the clients do.
-    pub workload: WorkloadPlan,
+    pub workload: WorkloadSettings,
     /// The faults, in file order. Any still active when the workload ends are healed then.
-    pub faults: Vec<FaultPlan>,
-    /// The expectations, in reporting order. Never empty.
-    pub expect: Vec<Expectation>,
+    pub faults: Vec<FaultEntry>,
+    /// The checks, in reporting order. Never empty.
+    pub expect: Vec<Check>,
     /// The minimum successful operations of each kind, below which the run is vacuous; 0 for a kind that is never sent.
     pub at_least: PerKind<u64>,
     /// The minimum recoveries of each kind, below which the run is vacuous.
@@ -177,10 +195,47 @@ pub struct ClockPlan {
     pub drift_ppm: i64,
 }
 
-impl Plan {
+impl Scenario {
     /// The consistency level that a session uses for a kind of operation.
     pub fn level(&self, session: u32, kind: OperationKind) -> Level {
         let reads_all = self.workload.read_all_one_in > 0 && session.is_multiple_of(self.workload.read_all_one_in);
         if reads_all && kind == OperationKind::Read { Level::All } else { self.workload.consistency.of(kind) }
     }
+
+    /// A node's data centre; empty for nodes without a zone.
+    pub fn data_centre(&self, node: NodeId) -> &str {
+        data_centre(&self.zones, node)
+    }
+
+    /// Whether it has a bound on this metric.
+    pub(crate) fn bounds(&self, metric: Metric) -> bool {
+        self.expect.iter().any(|check| matches!(check, Check::Bound(bounded, _) if *bounded == metric))
+    }
+
+    /// The time of its `recovers_within` check, if it has one.
+    pub(crate) fn recovers_within_micros(&self) -> Option<u64> {
+        self.expect.iter().find_map(|check| match check {
+            Check::RecoversWithin { micros } => Some(*micros),
+            _ => None,
+        })
+    }
+
+    /// The replication factor of the data models' keyspaces.
+    pub(crate) fn model_replication(&self) -> u16 {
+        self.cluster.node_count.min(3)
+    }
+
+    /// Removes everything that happens beside the workload and the faults, or leaves it to the seed.
+    pub fn clear_background(&mut self) {
+        self.gc_grace_micros = None;
+        self.buggify_sites = None;
+        self.keyspaces.clear();
+        self.models.clear();
+        self.operator = OperatorPlan::default();
+    }
+}
+
+pub(super) fn data_centre(zones: &BTreeMap<NodeId, String>, node: NodeId) -> &str {
+    let zone = zones.get(&node).map_or("", String::as_str);
+    zone.split_once('/').map_or(zone, |(centre, _)| centre)
 }

@@ -5,6 +5,7 @@
 //!
 //! ```yaml
 //! name, about: text         # required          seed: 1
+//! generated: false          # true: a vacuous run passes
 //! cluster:     { nodes: 3, replication: 3, partitions: 64, durability: always | interval 10ms | none,
 //!                max_clock_offset: 500ms, timeout: 1s,                     # timeout: the coordinator's
 //!                wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144,
@@ -53,13 +54,14 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use crate::yaml::{LatencyText, MapOrList, Node, Text, TextMapOrList, TextOrMap};
+use crate::yaml::{LatencyText, Node, Text, TextOrMap};
 
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(super) struct Scenario {
     pub(super) name: Option<Text>,
     pub(super) about: Option<Text>,
     pub(super) seed: Option<Text>,
+    pub(super) generated: Option<Text>,
     pub(super) cluster: Option<Cluster>,
     pub(super) buggify_sites: Option<Vec<Text>>,
     pub(super) keyspaces: Option<Vec<Keyspace>>,
@@ -70,7 +72,7 @@ pub(super) struct Scenario {
     pub(super) clocks: Option<Vec<Clock>>,
     pub(super) workload: Option<Workload>,
     pub(super) faults: Option<Vec<Node>>,
-    pub(super) expect: Option<Expect>,
+    pub(super) expect: Option<Node>,
     pub(super) at_least: Option<AtLeast>,
 }
 
@@ -201,26 +203,6 @@ pub(super) struct AtLeast {
     pub(super) delete: Option<Text>,
     pub(super) torn_tails: Option<Text>,
     pub(super) interrupted_recoveries: Option<Text>,
-}
-
-#[derive(Debug, Clone, Default, Deserialize)]
-pub(super) struct Expect {
-    pub(super) lost_writes: Option<Text>,
-    pub(super) stale_reads: Option<Text>,
-    pub(super) resurrections: Option<Text>,
-    pub(super) monotonic_reads: Option<Text>,
-    pub(super) read_your_writes: Option<Text>,
-    pub(super) monotonic_writes: Option<Text>,
-    pub(super) writes_follow_reads: Option<Text>,
-    pub(super) linearizable: Option<Text>,
-    pub(super) converged: Option<Text>,
-    pub(super) availability: Option<TextMapOrList<Availability>>,
-    pub(super) latency: Option<MapOrList<LatencyDemand>>,
-    pub(super) writes_held_back: Option<Text>,
-    pub(super) memory: Option<Text>,
-    pub(super) unhealed: Option<Text>,
-    pub(super) missing_rows: Option<Text>,
-    pub(super) recovers_within: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

@@ -5,19 +5,19 @@
 //! is closed after an `unknown` outcome. A scenario may instead list its operations explicitly, as the output of `storm shrink` does.
 //! This file holds only the parameters; the clients are in `run::sessions`, and their operations in `run::workloads`.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
 
-use super::extras::KeyspaceKind;
+use super::background::KeyspaceKind;
 use crate::history::OperationKind;
 use crate::yaml::time_text;
 
 /// What the clients do.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct WorkloadPlan {
+#[doc(hidden)]
+pub struct WorkloadSettings {
     /// Sessions that are open from the start, `c0` to `c<count - 1>`; client *n* is near node `n mod nodes`.
     pub client_count: u32,
     /// How long operations are sent.
@@ -45,24 +45,16 @@ pub struct WorkloadPlan {
     /// Whether reads use gets or scans.
     pub read_by: ReadBy,
     /// The kind of data that clients operate on.
-    pub target: Target,
+    pub target: WorkloadKind,
     /// One client in this many reads at `all`, regardless of the read level; 0 for none.
     pub read_all_one_in: u32,
     /// Whether clients use session tokens, so that they never read a version older than one they have seen.
     pub remembers: bool,
-    /// The zone of each node that has one, such as `eu/a`. Zones determine placement and `local_quorum`.
-    pub zones: BTreeMap<NodeId, String>,
     /// The explicit operations in time order; empty for a random workload. If non-empty, the mix holds the count of each kind.
     pub operations: Vec<ListedOperation>,
 }
 
-impl WorkloadPlan {
-    /// A node's data centre; empty for nodes without a zone.
-    pub fn data_centre(&self, node: NodeId) -> &str {
-        let zone = self.zones.get(&node).map_or("", String::as_str);
-        zone.split_once('/').map_or(zone, |(centre, _)| centre)
-    }
-
+impl WorkloadSettings {
     /// A generous estimate of the number of operations in a random workload.
     pub fn arrivals_expected(&self) -> usize {
         let expected = u128::from(self.operations_per_second) * u128::from(self.duration_micros) / 1_000_000;
@@ -134,9 +126,10 @@ pub enum Coordinators {
     Outsiders,
 }
 
-/// What clients read and write.
+/// What clients read and write. Add a new workload at the end, and its operations in `run::workloads`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Target {
+#[doc(hidden)]
+pub enum WorkloadKind {
     /// Rows of the default keyspace.
     Rows,
     /// Rows of a newly created keyspace, which some nodes may not know yet.
@@ -155,9 +148,9 @@ pub enum Target {
     Settings,
 }
 
-impl Target {
+impl WorkloadKind {
     /// With their names in scenario files, in the order of their declaration.
-    pub(crate) const ALL: [(&'static str, Self); 8] = [
+    pub(crate) const ALL: &[(&'static str, Self)] = &[
         ("rows", Self::Rows),
         ("keyspace", Self::Keyspace),
         ("defaults", Self::Defaults),

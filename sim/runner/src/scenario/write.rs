@@ -1,4 +1,4 @@
-//! Serializes a plan as a scenario file that loads back to an equal plan. Used to save generated and shrunk scenarios.
+//! Serializes a scenario as a file that loads back to an equal scenario. Used to save generated and shrunk scenarios.
 //!
 //! ```text
 //!   # comment lines: seed, signature, how to replay
@@ -18,11 +18,14 @@ use std::fmt::Write;
 
 use cluster::world::NodeId;
 
-use super::expectation::{Comparison, Expectation, Operator, Selection, Unit};
-use super::extras::{ColdKeyspace, Extras, OperatorPlan};
-use super::plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, NetworkPlan, Plan, Recoveries, Survival};
-use super::workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, WorkloadPlan};
-use crate::fault::fault_text;
+use super::background::{ColdKeyspace, OperatorPlan};
+use super::checks::Check;
+use super::comparison::{Comparison, Operator, Selection, Unit};
+use super::compat::has_generated_name;
+use super::plan::{
+    ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, NetworkPlan, Recoveries, Scenario, Survival,
+};
+use super::workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, WorkloadSettings};
 use crate::history::OperationKind;
 use crate::yaml::{
     Latency, Member, WHOLE_PPM, decimal_text, field, list, map, share_text, time_signed_text, time_text,
@@ -34,15 +37,28 @@ mod tests;
 /// The wrap width of long text.
 const LINE_LETTERS_MAX: usize = 110;
 
-/// The YAML for a plan, with `comments` at the top. Loading it gives an equal plan, except for the file name.
-pub fn write(plan: &Plan, comments: &[String]) -> String {
+impl Scenario {
+    /// Its YAML, with `comments` at the top. Loading that gives an equal scenario, except for the file name.
+    pub fn to_yaml(&self, comments: &[String]) -> String {
+        file_text(self, comments)
+    }
+}
+
+fn file_text(plan: &Scenario, comments: &[String]) -> String {
     // `file` is not written: it is set when the file is loaded.
-    let Plan {
+    let Scenario {
         name,
-        about: _,
+        about,
         file: _,
         seed,
+        is_generated,
         cluster,
+        zones,
+        gc_grace_micros,
+        buggify_sites,
+        keyspaces,
+        models,
+        operator,
         network,
         disk,
         clocks,
@@ -52,16 +68,18 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
         at_least: PerKind { read, write, delete },
         at_least_recoveries: Recoveries { torn_tails, interrupted },
     } = plan;
-    let Extras { gc_grace_micros, buggify_sites, keyspaces, operator, models, recovers_within_micros } = plan.extras();
     let mut text = String::new();
     for line in comments.iter().flat_map(|comment| comment.lines()) {
         let line: String = line.chars().map(|letter| if is_plain(letter) { letter } else { '?' }).collect();
         let _ = writeln!(text, "# {line}");
     }
     let _ = writeln!(text, "name: {}", quoted(name));
-    let _ = writeln!(text, "about: {}", running_text(plan.description()));
+    let _ = writeln!(text, "about: {}", running_text(about));
     let _ = writeln!(text, "seed: {seed}");
-    let _ = writeln!(text, "cluster: {}", self::cluster(cluster, &workload.zones, gc_grace_micros));
+    if *is_generated || has_generated_name(name) {
+        let _ = writeln!(text, "generated: {is_generated}");
+    }
+    let _ = writeln!(text, "cluster: {}", self::cluster(cluster, zones, *gc_grace_micros));
     if let Some(sites) = buggify_sites {
         text.push_str(if sites.is_empty() { "buggify_sites: []\n" } else { "buggify_sites:\n" });
         sites.iter().for_each(|site| _ = writeln!(text, "  - {}", quoted(site)));
@@ -72,8 +90,8 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
     if !models.is_empty() {
         let _ = writeln!(text, "models: {}", list(models.iter().map(|model| model.name().to_string())));
     }
-    if operator != OperatorPlan::default() {
-        let _ = writeln!(text, "operator: {}", self::operator(operator));
+    if *operator != OperatorPlan::default() {
+        let _ = writeln!(text, "operator: {}", self::operator(*operator));
     }
     let _ = writeln!(text, "network: {}", self::network(network));
     let _ = writeln!(text, "disk: {}", self::disk(disk));
@@ -84,13 +102,11 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
     if !faults.is_empty() {
         text.push_str("faults:\n");
         for planned in faults {
-            let _ = writeln!(text, "  - {}", fault_text(planned));
+            let _ = writeln!(text, "  - {}", planned.to_yaml());
         }
     }
     text.push_str("expect:\n");
-    for line in
-        self::expect(expect).into_iter().chain(recovers_within_micros.map(|it| field("recovers_within", time_text(it))))
-    {
+    for line in check_lines(expect) {
         let _ = writeln!(text, "  {line}");
     }
     let at_least = [
@@ -275,8 +291,8 @@ fn clock(clock: &ClockPlan) -> String {
 }
 
 /// The lines below `workload:`.
-fn workload(workload: &WorkloadPlan) -> String {
-    let WorkloadPlan {
+fn workload(workload: &WorkloadSettings) -> String {
+    let WorkloadSettings {
         client_count,
         duration_micros,
         operations_per_second,
@@ -293,8 +309,6 @@ fn workload(workload: &WorkloadPlan) -> String {
         read_by,
         read_all_one_in,
         remembers,
-        // Zones are written under `cluster`.
-        zones: _,
         operations,
     } = workload;
     let levels = ["read", "write", "delete"].into_iter().zip([consistency.read, consistency.write, consistency.delete]);
@@ -369,24 +383,21 @@ fn listed(operation: &ListedOperation) -> String {
     map(fields)
 }
 
-/// The lines below `expect:`. Expectations with the same key form one list.
-fn expect(expectations: &[Expectation]) -> Vec<String> {
-    let (mut lines, mut availability, mut latencies) = (Vec::new(), Vec::new(), Vec::new());
+/// The lines below `expect:`. Checks with the same key form one list.
+pub(super) fn check_lines(expectations: &[Check]) -> Vec<String> {
+    let mut lines = Vec::new();
+    let mut availability = Vec::new();
+    let mut latencies = Vec::new();
+    let mut recovery = None;
     for expectation in expectations {
         match expectation {
-            Expectation::LostWrites(is) => lines.push(field("lost_writes", comparison(*is))),
-            Expectation::StaleReads(is) => lines.push(field("stale_reads", comparison(*is))),
-            Expectation::Resurrections(is) => lines.push(field("resurrections", comparison(*is))),
-            Expectation::MonotonicReads(is) => lines.push(field("monotonic_reads", comparison(*is))),
-            Expectation::ReadYourWrites(is) => lines.push(field("read_your_writes", comparison(*is))),
-            Expectation::MonotonicWrites(is) => lines.push(field("monotonic_writes", comparison(*is))),
-            Expectation::WritesFollowReads(is) => lines.push(field("writes_follow_reads", comparison(*is))),
-            Expectation::Linearizable(is) => lines.push(field("linearizable", is)),
-            Expectation::Converged => lines.push(field("converged", true)),
-            Expectation::Availability { of, is } => {
+            Check::Bound(_, is) => lines.push(field(expectation.key(), comparison(*is))),
+            Check::Linearizable(is) => lines.push(field(expectation.key(), is)),
+            Check::Converged => lines.push(field(expectation.key(), true)),
+            Check::Availability { of, is } => {
                 availability.push(map(selection(of).into_iter().chain([field("is", comparison(*is))])));
             }
-            Expectation::Latency { of, percentile_ppm, is } => {
+            Check::Latency { of, percentile_ppm, is } => {
                 let percentile = match *percentile_ppm {
                     WHOLE_PPM => "max".to_string(),
                     ppm => format!("p{}", decimal_text(u64::from(ppm), 10_000)),
@@ -394,10 +405,7 @@ fn expect(expectations: &[Expectation]) -> Vec<String> {
                 let demand = [field("percentile", percentile), field("is", comparison(*is))];
                 latencies.push(map(selection(of).into_iter().chain(demand)));
             }
-            Expectation::WritesHeldBack(is) => lines.push(field("writes_held_back", comparison(*is))),
-            Expectation::Memory(is) => lines.push(field("memory", comparison(*is))),
-            Expectation::Unhealed(is) => lines.push(field("unhealed", comparison(*is))),
-            Expectation::MissingRows(is) => lines.push(field("missing_rows", comparison(*is))),
+            Check::RecoversWithin { micros } => recovery = Some(field(expectation.key(), time_text(*micros))),
         }
     }
     for (name, demands) in [("availability", availability), ("latency", latencies)] {
@@ -405,6 +413,7 @@ fn expect(expectations: &[Expectation]) -> Vec<String> {
             lines.push(field(name, list(demands)));
         }
     }
+    lines.extend(recovery);
     lines
 }
 

@@ -15,8 +15,8 @@ use engine::world::Rng;
 
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    Action, Durability, FaultPlan, KeyDistribution, MessageVerdict, NodeChoice, PerKind, Plan, Power, ReadBy, Target,
-    TimeRange, Times, Victims,
+    Durability, Fault, FaultEntry, KeyDistribution, MessageVerdict, NodeChoice, PerKind, Power, ReadBy, Scenario,
+    TimeRange, Times, Victims, WorkloadKind,
 };
 use crate::world::{Hit, MessageKind};
 
@@ -25,8 +25,8 @@ const ONE_IN: u64 = 24;
 const DURATION_MICROS: u64 = 34_000_000;
 
 /// Makes a node miss deletes in some eligible plans. Other plans are unchanged.
-pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
-    let are_rows = matches!(plan.workload.target, Target::Rows | Target::Keyspace);
+pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
+    let are_rows = matches!(plan.workload.target, WorkloadKind::Rows | WorkloadKind::Keyspace);
     if !rng.chance(1, ONE_IN) || !are_rows || plan.cluster.replication < 3 {
         return;
     }
@@ -43,11 +43,11 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     let (begins, away) = (rng.within(5_000_000..7_000_000), TimeRange::fixed(rng.within(22_000_000..26_000_000)));
     let (action, lasts) = if rng.chance(1, 2) {
         let power = one_of(rng, &[Power::Lost, Power::Kept]);
-        (Action::Crash { victims: Victims::One(node), power, down: away, again: None }, None)
+        (Fault::Crash { victims: Victims::One(node), power, down: away, again: None }, None)
     } else {
-        (Action::Isolate { node }, Some(away))
+        (Fault::Isolate { node }, Some(away))
     };
-    let hints = Action::Messages {
+    let hints = Fault::Messages {
         verdict: MessageVerdict::Drop,
         message: Some(MessageKind::ReplicaHints),
         from: Vec::new(),
@@ -58,7 +58,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         plan.faults.clear();
     }
     plan.faults.extend([
-        FaultPlan { times: Times::At { micros: begins }, lasts, action },
-        FaultPlan { times: Times::At { micros: 1 }, lasts: None, action: hints },
+        FaultEntry { times: Times::At { micros: begins }, lasts, action },
+        FaultEntry { times: Times::At { micros: 1 }, lasts: None, action: hints },
     ]);
 }

@@ -14,8 +14,8 @@ use engine::world::Rng;
 use super::faults::LAST_BEGIN_MICROS;
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    Action, Durability, FaultPlan, Happening, MetadataFault, NodeChoice, PerKind, Plan, Power, ReadBy, Target,
-    TimeRange, Times, Trigger, Victims, damage,
+    Durability, Fault, FaultEntry, Happening, MetadataFault, NodeChoice, PerKind, Power, ReadBy, Scenario, TimeRange,
+    Times, Trigger, Victims, WorkloadKind, damage,
 };
 use crate::world::{FileKind, FileOperation};
 
@@ -29,7 +29,7 @@ pub(super) const RECORDING_MICROS: u64 = 3_000_000;
 pub(super) const REBUILD_MICROS: u64 = 8_000_000;
 
 /// Gives most plans a metadata group, and chooses the kind of keyspace.
-pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
+pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     // With static membership, a wiped disk is indistinguishable from a new cluster.
     let loses_a_disk = plan.faults.iter().any(|fault| fault.action.loses_a_disk());
     if loses_a_disk && plan.cluster.node_count >= 3 {
@@ -42,7 +42,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     }
     if rng.fork("cells").chance(1, 12) {
         (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
-        plan.workload.target = Target::Cells;
+        plan.workload.target = WorkloadKind::Cells;
         (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
         plan.workload.operations_per_second = plan.workload.operations_per_second.min(60);
         plan.workload.mix = PerKind { read: 40, write: 60, delete: 5 };
@@ -56,17 +56,17 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
     if rng.chance(1, 2) {
         // Only Raft is under test: buggify makes log compaction, snapshot transfer and state comparison frequent.
-        (plan.workload.target, plan.cluster.buggify) = (Target::Settings, true);
+        (plan.workload.target, plan.cluster.buggify) = (WorkloadKind::Settings, true);
         (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
         plan.workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
         if rng.fork("late copies").chance(1, 3) {
             send_late_copies(plan);
         }
     } else if rng.chance(1, 2) {
-        plan.workload.target = Target::Keyspace;
+        plan.workload.target = WorkloadKind::Keyspace;
         if rng.fork("registers").chance(1, 2) {
             // Registers always use a majority, regardless of the level.
-            plan.workload.target = Target::Registers;
+            plan.workload.target = WorkloadKind::Registers;
             (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
             plan.workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
             if plan.workload.key_count < 8 {
@@ -74,11 +74,11 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
                 plan.workload.mix.delete = 0;
             }
         } else if rng.fork("defaults").chance(1, 2) {
-            plan.workload.target = Target::Defaults;
+            plan.workload.target = WorkloadKind::Defaults;
         }
     } else {
         // Adding an item reads and rewrites the whole cart.
-        plan.workload.target = Target::Carts;
+        plan.workload.target = WorkloadKind::Carts;
         (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
         plan.workload.operations_per_second = plan.workload.operations_per_second.min(60);
         // Some workloads also remove items.
@@ -86,7 +86,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         plan.workload.mix = PerKind { read: 40, write: 60 - delete, delete };
     }
     draw_metadata_faults(plan, rng);
-    let losses_of_power = if plan.workload.target == Target::Settings { 8 } else { 4 };
+    let losses_of_power = if plan.workload.target == WorkloadKind::Settings { 8 } else { 4 };
     for _ in 0..rng.below(losses_of_power) {
         let fault = power_loss_at_a_sync(plan, rng);
         plan.faults.push(fault);
@@ -94,7 +94,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
 }
 
 /// Production always runs a group. The few fixed rings are mostly for the disk faults that a group cannot survive.
-fn draw_for_rows(plan: &mut Plan, rng: &mut Rng) {
+fn draw_for_rows(plan: &mut Scenario, rng: &mut Rng) {
     let is_damaged = plan.faults.iter().any(|fault| damage(plan, &fault.action).is_some());
     if is_damaged || rng.chance(1, 25) {
         return;
@@ -106,28 +106,28 @@ fn draw_for_rows(plan: &mut Plan, rng: &mut Rng) {
 }
 
 /// Delays some messages until nodes retry, so that the same few settings change again before the first copy arrives.
-fn send_late_copies(plan: &mut Plan) {
+fn send_late_copies(plan: &mut Scenario) {
     plan.workload.key_count = plan.workload.key_count.min(3);
     plan.network.latency.p99_micros = 700_000;
     (plan.cluster.coordinator_timeout_micros, plan.workload.client_timeout_micros) = (2_000_000, 3_000_000);
 }
 
 /// Leaders fail, and data moves.
-fn draw_metadata_faults(plan: &mut Plan, rng: &mut Rng) {
+fn draw_metadata_faults(plan: &mut Scenario, rng: &mut Rng) {
     for _ in 0..rng.below(4) {
         let (_, fault, _) = one_of(rng, &MetadataFault::ALL);
         let every = TimeRange { least_micros: rng.within(700_000..2_000_000), most_micros: 3_000_000 };
         let lasts = TimeRange { least_micros: 100_000, most_micros: every.least_micros - 100_000 };
         let until_micros = plan.workload.duration_micros;
         let times = Times::Every { every, from_micros: 0, until_micros };
-        plan.faults.push(FaultPlan { times, lasts: Some(lasts), action: Action::Metadata(fault) });
+        plan.faults.push(FaultEntry { times, lasts: Some(lasts), action: Fault::Metadata(fault) });
     }
 }
 
 /// Clients write, patch and query documents.
-fn draw_documents(plan: &mut Plan) {
+fn draw_documents(plan: &mut Scenario) {
     (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
-    plan.workload.target = Target::Documents;
+    plan.workload.target = WorkloadKind::Documents;
     plan.workload.value_bytes_most = plan.workload.value_bytes_most.min(DOCUMENT_BYTES_MOST);
     (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
     plan.workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
@@ -138,23 +138,23 @@ fn draw_documents(plan: &mut Plan) {
 }
 
 /// Cuts a node's power at a WAL sync. Related syncs are so close together that a timed fault would rarely land between them.
-fn power_loss_at_a_sync(plan: &Plan, rng: &mut Rng) -> FaultPlan {
+fn power_loss_at_a_sync(plan: &Scenario, rng: &mut Rng) -> FaultEntry {
     let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
     let node = one_of(rng, &nodes);
     let what = Happening::Operation { node: Some(node), operation: FileOperation::Sync, file: Some(FileKind::Wal) };
     let trigger = Trigger { what, count: rng.within(1..100), after: None, from_micros: rng.below(LAST_BEGIN_MICROS) };
     let victims = Victims::One(NodeChoice::Named(node));
     let down = TimeRange { least_micros: 10_000, most_micros: 500_000 };
-    let action = Action::Crash { victims, power: Power::Lost, down, again: None };
-    FaultPlan { times: Times::When(trigger), lasts: None, action }
+    let action = Fault::Crash { victims, power: Power::Lost, down, again: None };
+    FaultEntry { times: Times::When(trigger), lasts: None, action }
 }
 
 /// Lets some clusters with a group acknowledge writes before they are synced.
-pub(super) fn relax_durability(plan: &mut Plan, rng: &mut Rng) {
+pub(super) fn relax_durability(plan: &mut Scenario, rng: &mut Rng) {
     // These workloads have checks of their own that allow no loss.
-    let is_strict = matches!(plan.workload.target, Target::Settings | Target::Documents);
+    let is_strict = matches!(plan.workload.target, WorkloadKind::Settings | WorkloadKind::Documents);
     // The fault budget cannot tell which node this fault will hit.
-    let crashes_leader = plan.faults.iter().any(|fault| fault.action == Action::Metadata(MetadataFault::CrashLeader));
+    let crashes_leader = plan.faults.iter().any(|fault| fault.action == Fault::Metadata(MetadataFault::CrashLeader));
     if plan.cluster.metadata && !is_strict && !crashes_leader && rng.chance(1, 5) {
         let interval = Durability::Interval { micros: one_of(rng, &[1_000, 10_000, 200_000]) };
         plan.cluster.durability = one_of(rng, &[interval, Durability::None]);
@@ -163,27 +163,27 @@ pub(super) fn relax_durability(plan: &mut Plan, rng: &mut Rng) {
 
 /// Whether a fault puts back a disk copy that the group must recognise as old: its node restarted or the metadata changed after the
 /// copy was taken, and no other fault began until the group had time to record that.
-pub(super) fn is_recognisably_old_copy(plan: &Plan, fault: &FaultPlan) -> bool {
-    let Action::RestoreBackup { node: node @ NodeChoice::Named(_), taken_micros, .. } = fault.action else {
+pub(super) fn is_recognisably_old_copy(plan: &Scenario, fault: &FaultEntry) -> bool {
+    let Fault::RestoreBackup { node: node @ NodeChoice::Named(_), taken_micros, .. } = fault.action else {
         return false;
     };
     let Some((first, others)) = plan.faults.split_first() else { return false };
     let Times::At { micros } = first.times else { return false };
     let recorded = match &first.action {
-        Action::Crash { victims, down, .. } if *victims == Victims::One(node) => {
+        Fault::Crash { victims, down, .. } if *victims == Victims::One(node) => {
             micros + down.most_micros + RECORDING_MICROS
         }
-        Action::Metadata(MetadataFault::NewEpoch) if first.lasts == Some(TimeRange::fixed(RECORDING_MICROS)) => {
+        Fault::Metadata(MetadataFault::NewEpoch) if first.lasts == Some(TimeRange::fixed(RECORDING_MICROS)) => {
             micros + RECORDING_MICROS
         }
         _ => return false,
     };
-    let is_later = |other: &FaultPlan| matches!(other.times, Times::At { micros } if micros > recorded);
+    let is_later = |other: &FaultEntry| matches!(other.times, Times::At { micros } if micros > recorded);
     plan.cluster.metadata && micros > taken_micros && others.iter().all(is_later)
 }
 
 /// Removes the faults that a Raft group cannot survive.
-pub(super) fn keep_to_what_a_group_bears(plan: &mut Plan) {
+pub(super) fn keep_to_what_a_group_bears(plan: &mut Scenario) {
     if !plan.cluster.metadata {
         return;
     }
@@ -199,9 +199,9 @@ pub(super) fn keep_to_what_a_group_bears(plan: &mut Plan) {
     let is_undisturbed = plan.faults.len() == 1 && plan.at_least.write > 0 && plan.cluster.node_count >= 5;
     let mut damaged = None;
     plan.faults.retain(|fault| {
-        let rots = matches!(fault.action, Action::BitRot { file: Some(FileKind::Table), .. });
+        let rots = matches!(fault.action, Fault::BitRot { file: Some(FileKind::Table), .. });
         let is_one_disk = (fault.action.loses_a_disk() || rots) && !matches!(fault.times, Times::Every { .. });
-        let is_lone_rollback = is_undisturbed && matches!(fault.action, Action::RestoreBackup { .. });
+        let is_lone_rollback = is_undisturbed && matches!(fault.action, Fault::RestoreBackup { .. });
         let is_repairable = is_one_disk || is_lone_rollback || is_recognisably_old_copy(&drawn, fault);
         if damage(&drawn, &fault.action).is_none() {
             return true;
@@ -228,7 +228,7 @@ mod tests {
             let text = format!(
                 "name: a\nabout: b\ncluster: {{ metadata: true }}\nfaults: [{faults}]\nexpect: {{ lost_writes: 0 }}\n"
             );
-            let mut plan = crate::scenario::parse("x.yaml", &text).expect("a plan");
+            let mut plan = crate::scenario::Scenario::parse("x.yaml", &text).expect("a plan");
             keep_to_what_a_group_bears(&mut plan);
             plan.faults.len()
         };

@@ -14,9 +14,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use engine::world::Rng;
 
-use super::{complete, draw, extras, faults, setting};
+use super::{background, complete, faults, generate, setting};
 use crate::fault::dice::one_of;
-use crate::scenario::{FaultPlan, Plan, Times};
+use crate::scenario::{FaultEntry, Scenario, Times};
 
 /// The name of mutated scenarios in results.
 pub const GROWN: &str = "grown";
@@ -36,18 +36,19 @@ pub struct Corpus {
 #[derive(Debug, Default)]
 struct State {
     /// Plans that reached new states, each with the number it reached.
-    kept: Vec<(u64, Plan)>,
+    kept: Vec<(u64, Scenario)>,
     /// Plans to add when this generation ends.
-    waiting: Vec<(u64, Plan)>,
+    waiting: Vec<(u64, Scenario)>,
     /// The number of runs reported.
     runs: u64,
     /// Failing plans by seed.
-    failing: BTreeMap<u64, Plan>,
+    failing: BTreeMap<u64, Scenario>,
 }
 
 impl Corpus {
-    /// The plan for a seed in this generation, or the retained plan if that seed failed.
-    pub fn plan(&self, seed: u64) -> Plan {
+    /// The scenario for a seed in this generation, or the retained one if that seed failed.
+    #[doc(hidden)]
+    pub fn scenario(&self, seed: u64) -> Scenario {
         let state = self.lock();
         state.failing.get(&seed).cloned().unwrap_or_else(|| state.plan(seed))
     }
@@ -82,10 +83,10 @@ impl Corpus {
 }
 
 impl State {
-    fn plan(&self, seed: u64) -> Plan {
+    fn plan(&self, seed: u64) -> Scenario {
         let mut rng = Rng::from_seed(seed).fork("corpus");
         if self.kept.is_empty() || rng.chance(1, 4) {
-            return draw(seed);
+            return generate(seed);
         }
         let mut any = || &self.kept[rng.below(self.kept.len() as u64) as usize];
         let (one, other, third) = (any(), any(), any());
@@ -95,7 +96,7 @@ impl State {
 }
 
 /// Applies one to three mutations to `parent`.
-fn vary(parent: &Plan, other: &Plan, seed: u64, rng: &mut Rng) -> Plan {
+fn vary(parent: &Scenario, other: &Scenario, seed: u64, rng: &mut Rng) -> Scenario {
     let mut plan = parent.clone();
     // The seed alone does not reproduce this plan; replay needs its file.
     (plan.name, plan.file) = (format!("corpus scenario at seed {seed}"), GROWN.to_string());
@@ -106,7 +107,7 @@ fn vary(parent: &Plan, other: &Plan, seed: u64, rng: &mut Rng) -> Plan {
     complete(plan)
 }
 
-fn change(plan: &mut Plan, other: &Plan, seed: u64, rng: &mut Rng) {
+fn change(plan: &mut Scenario, other: &Scenario, seed: u64, rng: &mut Rng) {
     let place = rng.below(plan.faults.len().max(1) as u64) as usize;
     match rng.below(8) {
         0 | 1 => plan.faults.push(faults::any(plan, rng)),
@@ -130,7 +131,7 @@ fn change(plan: &mut Plan, other: &Plan, seed: u64, rng: &mut Rng) {
                 plan.cluster.durability = drawn.cluster.durability;
             }
             plan.cluster.buggify = drawn.cluster.buggify;
-            extras::draw_sites(plan, &rng.fork("sites"));
+            background::draw_sites(plan, &rng.fork("sites"));
             plan.workload.mix = drawn.workload.mix;
             plan.workload.key_count = drawn.workload.key_count;
         }
@@ -138,7 +139,7 @@ fn change(plan: &mut Plan, other: &Plan, seed: u64, rng: &mut Rng) {
 }
 
 /// Moves a fault earlier or later, favouring small shifts.
-fn move_in_time(fault: &mut FaultPlan, rng: &mut Rng) {
+fn move_in_time(fault: &mut FaultEntry, rng: &mut Rng) {
     if let Times::At { micros } = &mut fault.times {
         let by = one_of(rng, &[1_000, 20_000, 300_000, 3_000_000]);
         *micros = rng.within(micros.saturating_sub(by).max(1)..*micros + by).min(faults::LAST_BEGIN_MICROS);
@@ -148,7 +149,6 @@ fn move_in_time(fault: &mut FaultPlan, rng: &mut Rng) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario;
 
     #[test]
     fn corpus_scenarios_are_valid_and_deterministic() {
@@ -156,17 +156,17 @@ mod tests {
             let corpus = Corpus::default();
             let mut plans = Vec::new();
             for seed in 0..3 * GENERATION {
-                plans.push(corpus.plan(seed));
+                plans.push(corpus.scenario(seed));
                 corpus.learn(seed, seed % 3, false);
             }
             plans
         };
         let plans = grow();
         for plan in &plans {
-            assert!(scenario::is_valid(plan), "{}", scenario::write(plan, &[]));
+            assert!(plan.is_valid(), "{}", plan.to_yaml(&[]));
         }
         assert_eq!(plans, grow());
-        let drawn = plans.iter().filter(|plan| **plan == draw(plan.seed)).count() as u64;
+        let drawn = plans.iter().filter(|plan| **plan == generate(plan.seed)).count() as u64;
         assert!((GENERATION..2 * GENERATION).contains(&drawn), "{drawn} of {} are newly generated", 3 * GENERATION);
     }
 
@@ -176,11 +176,11 @@ mod tests {
         for seed in 0..GENERATION + 5 {
             corpus.learn(seed, 1, false);
         }
-        let failing = corpus.plan(7_777);
+        let failing = corpus.scenario(7_777);
         corpus.learn(7_777, 0, true);
         for seed in 0..GENERATION {
             corpus.learn(seed, 1, false);
         }
-        assert_eq!(corpus.plan(7_777), failing);
+        assert_eq!(corpus.scenario(7_777), failing);
     }
 }

@@ -16,19 +16,20 @@
 
 use cluster::coordinator::Level;
 
+use super::RECOVERY_MICROS;
 use super::agreement::is_recognisably_old_copy;
 use crate::history::OperationKind;
 use crate::scenario::{
-    Action, Budget, Comparison, Coordinators, Durability, Expectation, KeyspaceKind, Operator, Plan, ReadBy, Unit,
+    Budget, Check, Comparison, Coordinators, Durability, Fault, KeyspaceKind, Metric, Operator, ReadBy, Scenario, Unit,
     near_node,
 };
 
 const NONE: Comparison = Comparison { operator: Operator::Equal, bound: 0, unit: Unit::Count };
 
 /// Whether every operation uses a local quorum of the same replicas.
-fn local_quorums_intersect(plan: &Plan) -> bool {
+fn local_quorums_intersect(plan: &Scenario) -> bool {
     let (cluster, workload) = (&plan.cluster, &plan.workload);
-    let centre = |client| workload.data_centre(near_node(client, cluster.node_count));
+    let centre = |client| plan.data_centre(near_node(client, cluster.node_count));
     OperationKind::ALL.iter().all(|kind| workload.consistency.of(*kind) == Level::LocalQuorum)
         && cluster.replication == cluster.node_count
         && workload.coordinators == Coordinators::Any
@@ -36,31 +37,38 @@ fn local_quorums_intersect(plan: &Plan) -> bool {
 }
 
 /// An old disk copy that the group recognises is rebuilt before it serves, so it costs no more than an empty disk.
-fn budget(plan: &Plan) -> Budget {
+fn budget(plan: &Scenario) -> Budget {
     let mut equivalent = plan.clone();
     for fault in equivalent.faults.iter_mut().filter(|fault| is_recognisably_old_copy(plan, fault)) {
-        if let Action::RestoreBackup { node, down, .. } = fault.action {
-            fault.action = Action::Wipe { node, down };
+        if let Fault::RestoreBackup { node, down, .. } = fault.action {
+            fault.action = Fault::Wipe { node, down };
         }
     }
-    Budget::of(&equivalent)
+    equivalent.budget()
 }
 
 /// Whether quorums of the data models' keyspaces stay fresh and lose nothing, wherever their partitions move.
-pub(super) fn keeps_models(plan: &Plan) -> bool {
+pub(super) fn keeps_models(plan: &Scenario) -> bool {
     let mut everywhere = plan.clone();
     everywhere.cluster.replication = plan.cluster.node_count;
     let Budget { damaged, forgetful, .. } = budget(&everywhere);
     plan.cluster.metadata && forgetful == 0 && damaged * 2 < usize::from(plan.model_replication())
 }
 
-/// A plan's expectations, in scenario file order.
-pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
+/// A plan's checks, in reporting order.
+pub(super) fn of(plan: &Scenario) -> Vec<Check> {
+    let mut checks = guarantees(plan);
+    checks.push(Check::RecoversWithin { micros: RECOVERY_MICROS });
+    checks
+}
+
+fn guarantees(plan: &Scenario) -> Vec<Check> {
     let kind = plan.workload.target.kind();
     if kind.is_none() {
         // Each setting goes through Raft, so levels and clocks do not matter.
-        let strict = [Expectation::LostWrites(NONE), Expectation::StaleReads(NONE), Expectation::Linearizable(true)];
-        let converged = (plan.cluster.node_count > 1).then_some(Expectation::Converged);
+        let strict =
+            [Check::Bound(Metric::LostWrites, NONE), Check::Bound(Metric::StaleReads, NONE), Check::Linearizable(true)];
+        let converged = (plan.cluster.node_count > 1).then_some(Check::Converged);
         return strict.into_iter().chain(converged).collect();
     }
     // These reads return sets, not single values.
@@ -79,18 +87,17 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     let remembers = plan.workload.remembers && plan.workload.read_by == ReadBy::Get;
     let are_cells = kind == Some(KeyspaceKind::Wide);
     let demands = [
-        (keeps, Expectation::LostWrites(NONE)),
-        ((fresh && in_step) || locally_fresh, Expectation::StaleReads(NONE)),
-        (fresh && in_step && deletes && !are_cells, Expectation::Resurrections(NONE)),
-        ((writes_back || (keeps && remembers)) && in_step && !are_sets, Expectation::MonotonicReads(NONE)),
-        (writes_back && in_step && are_cells, Expectation::MonotonicReads(NONE)),
-        (keeps && remembers && !are_sets, Expectation::ReadYourWrites(NONE)),
-        (writes_back && in_step && !are_sets, Expectation::Linearizable(true)),
+        (keeps, Check::Bound(Metric::LostWrites, NONE)),
+        ((fresh && in_step) || locally_fresh, Check::Bound(Metric::StaleReads, NONE)),
+        (fresh && in_step && deletes && !are_cells, Check::Bound(Metric::Resurrections, NONE)),
+        ((writes_back || (keeps && remembers)) && in_step && !are_sets, Check::Bound(Metric::MonotonicReads, NONE)),
+        (writes_back && in_step && are_cells, Check::Bound(Metric::MonotonicReads, NONE)),
+        (keeps && remembers && !are_sets, Check::Bound(Metric::ReadYourWrites, NONE)),
+        (writes_back && in_step && !are_sets, Check::Linearizable(true)),
         // The convergence check reads from two nodes.
-        (plan.cluster.node_count > 1, Expectation::Converged),
+        (plan.cluster.node_count > 1, Check::Converged),
     ];
-    let promised: Vec<Expectation> =
-        demands.into_iter().filter_map(|(holds, demand)| holds.then_some(demand)).collect();
+    let promised: Vec<Check> = demands.into_iter().filter_map(|(holds, demand)| holds.then_some(demand)).collect();
     // A scenario needs at least one expectation.
-    if promised.is_empty() { vec![Expectation::Converged] } else { promised }
+    if promised.is_empty() { vec![Check::Converged] } else { promised }
 }

@@ -13,7 +13,7 @@ use engine::world::Rng;
 use super::DURATION_MICROS;
 use crate::fault::dice::{Dice, one_of};
 use crate::fault::{self, Draw, Drawn, FIRST};
-use crate::scenario::{Budget, Event, FaultPlan, Happening, Member, Plan, Times, Trigger};
+use crate::scenario::{Event, FaultEntry, Happening, Member, Scenario, Times, Trigger};
 use crate::world::{FileKind, FileOperation};
 
 /// Fault counts to choose from: usually a few, so that each has time to play out; occasionally a storm of short, overlapping ones.
@@ -26,7 +26,7 @@ const LOST_DISKS_ONE_IN: u64 = 3;
 pub(super) const LAST_BEGIN_MICROS: u64 = DURATION_MICROS * 19 / 20;
 
 /// The faults of a plan that has none yet.
-pub(super) fn draw(plan: &Plan, rng: &mut Rng) -> Vec<FaultPlan> {
+pub(super) fn draw(plan: &Scenario, rng: &mut Rng) -> Vec<FaultEntry> {
     let mut kinds = kinds(|stream| match stream {
         FIRST => rng.chance(1, 12),
         own => rng.fork(own).chance(1, 12),
@@ -45,7 +45,7 @@ pub(super) fn draw(plan: &Plan, rng: &mut Rng) -> Vec<FaultPlan> {
     for _ in 0..count {
         let kind = one_of(rng, &kinds);
         let fault = fault(kind, plan, DURATION_MICROS / (count / 2).max(2), rng);
-        let goes_too_far = |plan: &Plan| !Budget::of(plan).keeps() || !Budget::of(plan).serves();
+        let goes_too_far = |plan: &Scenario| !plan.budget().keeps() || !plan.budget().serves();
         let went_too_far = goes_too_far(&drawn);
         drawn.faults.push(fault);
         if !went_too_far && goes_too_far(&drawn) && !rng.chance(1, 10) {
@@ -79,12 +79,12 @@ fn kinds(mut is_chosen: impl FnMut(&str) -> bool) -> Vec<Drawn> {
 }
 
 /// One more fault, of any kind.
-pub(super) fn any(plan: &Plan, rng: &mut Rng) -> FaultPlan {
+pub(super) fn any(plan: &Scenario, rng: &mut Rng) -> FaultEntry {
     let kind = one_of(rng, &kinds(|_| true));
     fault(kind, plan, DURATION_MICROS / (plan.faults.len() as u64 / 2).max(2), rng)
 }
 
-fn fault(kind: Drawn, plan: &Plan, longest_micros: u64, rng: &mut Rng) -> FaultPlan {
+fn fault(kind: Drawn, plan: &Scenario, longest_micros: u64, rng: &mut Rng) -> FaultEntry {
     let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
     let mut dice = Dice { nodes: &nodes, client_count: plan.workload.client_count, rng };
     let action = kind(&mut dice);
@@ -94,7 +94,7 @@ fn fault(kind: Drawn, plan: &Plan, longest_micros: u64, rng: &mut Rng) -> FaultP
         Times::At { .. } | Times::When(_) => longest_micros,
     };
     let lasts = action.declaration().lasts_as_said().then(|| dice.range(10_000, longest));
-    FaultPlan { times, lasts, action }
+    FaultEntry { times, lasts, action }
 }
 
 fn times(dice: &mut Dice<'_>) -> Times {

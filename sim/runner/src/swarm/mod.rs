@@ -6,7 +6,7 @@
 //!        ─▶ agreement the metadata Raft group, keyspace kind and metadata faults
 //!        ─▶ absence   occasionally, a node that misses deletes during a long outage
 //!        ─▶ themes    occasionally, timed combinations of faults that threaten durability
-//!        ─▶ extras    GC grace period, buggify sites, cold keyspaces, data models, backups
+//!        ─▶ background GC grace period, buggify sites, cold keyspaces, data models, backups
 //!        ─▶ expectations: what levels, damage and clocks guarantee ─▶ a plan that can be saved as a file
 //!   corpus   coverage-guided mutation of scenarios that reached new states
 //! ```
@@ -19,23 +19,23 @@
 
 mod absence;
 mod agreement;
+mod background;
+mod compat;
 mod corpus;
 mod expectations;
-mod extras;
 mod faults;
 mod setting;
 mod themes;
 
+pub use compat::{draw, is_generated};
 pub use corpus::{Corpus, GROWN};
 use engine::world::Rng;
 
 use crate::run::Feature;
-use crate::scenario::{self, PerKind, Plan, Recoveries};
+use crate::scenario::{PerKind, Recoveries, Scenario};
 
 /// The name of generated scenarios in results and, together with a seed, on the command line.
 pub const NAME: &str = "swarm";
-
-const NAME_PREFIX: &str = "generated from seed ";
 
 /// How long nodes may need after a fault: two elections, or the detection of a dead node.
 const RECOVERY_MICROS: u64 = 4_000_000;
@@ -43,8 +43,14 @@ const RECOVERY_MICROS: u64 = 4_000_000;
 /// How long clients send operations, in virtual time.
 const DURATION_MICROS: u64 = 10_000_000;
 
-/// Generates the scenario for a seed. The plan can be written as a scenario file.
-pub fn draw(seed: u64) -> Plan {
+impl Scenario {
+    /// Generates the scenario for a seed. It can be written as a scenario file.
+    pub fn generate(seed: u64) -> Self {
+        generate(seed)
+    }
+}
+
+fn generate(seed: u64) -> Scenario {
     let rng = Rng::from_seed(seed).fork(NAME);
     let mut plan = setting::draw(seed, &mut rng.fork("setting"));
     setting::enlarge(&mut plan.workload, &mut rng.fork("sizes"));
@@ -59,14 +65,8 @@ pub fn draw(seed: u64) -> Plan {
         plan.workload.duration_micros += 2 * RECOVERY_MICROS;
     }
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
-    extras::draw(&mut plan, &rng.fork("extras"));
+    background::draw(&mut plan, &rng.fork("extras"));
     complete(plan)
-}
-
-/// Whether a plan was generated, possibly saved and loaded since. Such a plan has no specific purpose, so it passes even if one of its
-/// faults has no effect.
-pub fn is_generated(plan: &Plan) -> bool {
-    plan.name.starts_with(NAME_PREFIX)
 }
 
 /// Why no generated run combines a fault with a feature; `None` if some do.
@@ -79,15 +79,14 @@ pub fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
 }
 
 /// Derives a plan's expectations and removes conflicting faults.
-fn complete(mut plan: Plan) -> Plan {
+fn complete(mut plan: Scenario) -> Scenario {
     agreement::keep_to_what_a_group_bears(&mut plan);
     if !expectations::keeps_models(&plan) {
-        plan.change_extras(|extras| extras.models.clear());
+        plan.models.clear();
     }
-    plan.change_extras(|extras| extras.recovers_within_micros = Some(RECOVERY_MICROS));
     plan.expect = expectations::of(&plan);
-    if !scenario::is_valid(&plan) {
-        plan.faults = scenario::possible_faults(&plan);
+    if !plan.is_valid() {
+        plan.faults = plan.possible_faults();
         plan.expect = expectations::of(&plan);
     }
     plan
@@ -95,7 +94,7 @@ fn complete(mut plan: Plan) -> Plan {
 
 /// The name, description and file name of a generated plan.
 fn named(seed: u64) -> (String, String, String) {
-    let name = format!("{NAME_PREFIX}{seed}");
+    let name = format!("generated from seed {seed}");
     let about = "Cluster, workload and faults are generated from the seed; expectations follow from the consistency \
         levels, disk damage and clocks.";
     (name, about.to_string(), NAME.to_string())
@@ -111,21 +110,22 @@ mod tests {
     use std::sync::LazyLock;
 
     use super::*;
-    use crate::fault::{self, fault_text};
+    use crate::{fault, scenario};
 
     #[test]
     fn every_seed_draws_a_scenario_that_a_file_could_have() {
         for seed in 0..400 {
-            let plan = draw(seed);
-            assert!(scenario::is_valid(&plan), "seed {seed}:\n{}", scenario::write(&plan, &[]));
-            assert_eq!(plan, draw(seed), "the same seed generates the same plan");
+            let plan = generate(seed);
+            assert!(plan.is_valid(), "seed {seed}:\n{}", plan.to_yaml(&[]));
+            assert_eq!(plan, generate(seed), "the same seed generates the same plan");
         }
     }
 
     #[test]
     fn every_kind_of_fault_is_drawn_sooner_or_later() {
-        let of = |seed| draw(seed).faults;
-        let drawn: BTreeSet<String> = (0..3_000).flat_map(of).map(|fault| kind(&fault_text(&fault))).collect();
+        let of = |seed| generate(seed).faults;
+        let drawn: BTreeSet<String> =
+            (0..3_000).flat_map(of).map(|fault| fault.action.declaration().key.to_string()).collect();
         let declared: BTreeSet<String> = fault::all().map(|declared| declared.key.to_string()).collect();
         assert_eq!(
             drawn, declared,
@@ -135,8 +135,8 @@ mod tests {
 
     /// Asserts that at least `least` of 2,000 plans have a property.
     #[track_caller]
-    fn assert_drawn(least: usize, has: impl Fn(&Plan) -> bool) {
-        static PLANS: LazyLock<Vec<Plan>> = LazyLock::new(|| (1..=2_000).map(draw).collect());
+    fn assert_drawn(least: usize, has: impl Fn(&Scenario) -> bool) {
+        static PLANS: LazyLock<Vec<Scenario>> = LazyLock::new(|| (1..=2_000).map(generate).collect());
         let count = PLANS.iter().filter(|plan| has(plan)).count();
         assert!(count >= least, "{count} plans, expected at least {least}");
     }
@@ -146,14 +146,14 @@ mod tests {
         assert_drawn(600, |plan| plan.workload.key_count >= 128);
     }
 
-    fn count(plan: &Plan, key: &str) -> usize {
+    fn count(plan: &Scenario, key: &str) -> usize {
         plan.faults.iter().filter(|fault| fault.action.declaration().key == key).count()
     }
 
     #[test]
     fn data_moves_during_absences_at_levels_below_a_majority() {
         assert_drawn(100, |plan| {
-            let budget = scenario::Budget::of(plan);
+            let budget = plan.budget();
             budget.write * 2 <= budget.copies && count(plan, "partition") > 0 && count(plan, "metadata") > 0
         });
     }
@@ -161,7 +161,7 @@ mod tests {
     #[test]
     fn some_clusters_have_two_data_centres_of_three() {
         assert_drawn(50, |plan| {
-            let size = |name| plan.cluster.nodes().filter(|node| plan.workload.data_centre(*node) == name).count();
+            let size = |name| plan.cluster.nodes().filter(|node| plan.data_centre(*node) == name).count();
             (size("eu"), size("us")) == (3, 3)
         });
     }
@@ -179,36 +179,32 @@ mod tests {
     #[test]
     fn most_runs_delete_keys_with_a_grace_period_that_ends_within_them() {
         assert_drawn(1_000, |plan| {
-            plan.workload.mix.delete > 0 && plan.extras().gc_grace_micros == Some(scenario::SHORT_GC_GRACE_MICROS)
+            plan.workload.mix.delete > 0 && plan.gc_grace_micros == Some(scenario::SHORT_GC_GRACE_MICROS)
         });
     }
 
     #[test]
     fn no_choice_beside_the_workload_is_left_to_the_seed_of_the_run() {
         assert_drawn(2_000, |plan| {
-            let extras = plan.extras();
-            let has_sites = extras.buggify_sites.is_some() == plan.cluster.buggify;
-            has_sites && extras.gc_grace_micros.is_some() && extras.operator.backups.is_some()
+            let has_sites = plan.buggify_sites.is_some() == plan.cluster.buggify;
+            has_sites && plan.gc_grace_micros.is_some() && plan.operator.backups.is_some()
         });
     }
 
     #[test]
     fn many_clusters_have_keyspaces_with_different_replication_factors() {
-        assert_drawn(600, |plan| {
-            plan.extras().keyspaces.iter().any(|cold| cold.replication != plan.cluster.replication)
-        });
+        assert_drawn(600, |plan| plan.keyspaces.iter().any(|cold| cold.replication != plan.cluster.replication));
     }
 
     #[test]
     fn every_kind_of_keyspace_is_backed_up_while_data_moves() {
         for (_, kind) in scenario::KeyspaceKind::ALL {
             assert_drawn(15, |plan| {
-                let moves = |fault: &scenario::FaultPlan| {
-                    fault.action == scenario::Action::Metadata(scenario::MetadataFault::Rebalance)
+                let moves = |fault: &scenario::FaultEntry| {
+                    fault.action == scenario::Fault::Metadata(scenario::MetadataFault::Rebalance)
                 };
-                let extras = plan.extras();
-                let has_kind = extras.keyspaces.iter().any(|cold| cold.kind == kind);
-                has_kind && extras.operator.backups == Some(true) && plan.faults.iter().any(moves)
+                let has_kind = plan.keyspaces.iter().any(|cold| cold.kind == kind);
+                has_kind && plan.operator.backups == Some(true) && plan.faults.iter().any(moves)
             });
         }
     }
@@ -216,8 +212,8 @@ mod tests {
     #[test]
     fn every_data_model_meets_lost_disks_and_wrong_clocks() {
         for (_, model) in scenario::DataModel::ALL {
-            assert_drawn(30, |plan| plan.extras().models.contains(&model) && count(plan, "wipe") > 0);
-            assert_drawn(30, |plan| plan.extras().models.contains(&model) && !plan.clocks_in_step());
+            assert_drawn(30, |plan| plan.models.contains(&model) && count(plan, "wipe") > 0);
+            assert_drawn(30, |plan| plan.models.contains(&model) && !plan.clocks_in_step());
         }
     }
 
@@ -239,20 +235,5 @@ mod tests {
     #[test]
     fn some_groups_lose_several_disks() {
         assert_drawn(40, |plan| plan.cluster.metadata && count(plan, "wipe") > 1);
-    }
-
-    /// A fault's action key in a scenario file: the last top-level key.
-    fn kind(text: &str) -> String {
-        let (mut depth, mut last) = (0, 0);
-        for (place, letter) in text.char_indices() {
-            match letter {
-                '{' | '[' => depth += 1,
-                '}' | ']' => depth -= 1,
-                ',' if depth == 1 => last = place + 1,
-                _ => {}
-            }
-        }
-        let (key, _) = text[last..].split_once(':').expect("a key and its value");
-        key.trim().to_string()
     }
 }

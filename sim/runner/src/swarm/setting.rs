@@ -3,7 +3,7 @@
 //! Typical values are the most likely, with occasional extremes: one node, one key, one-page tables, a link that duplicates one
 //! frame in twenty. A setting that never varies hides the bugs that depend on it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::coordinator::Level;
 use cluster::limits::MAX_VALUE_BYTES;
@@ -13,20 +13,27 @@ use engine::world::Rng;
 use super::{DURATION_MICROS, NOTHING_ASKED, named};
 use crate::fault::dice::{latency, one_of};
 use crate::scenario::{
-    ClockPlan, ClusterPlan, Compaction, Coordinators, DiskPlan, Durability, KeyDistribution, NetworkPlan, PerKind,
-    Plan, ReadBy, Survival, Target, WorkloadPlan,
+    ClockPlan, ClusterPlan, Compaction, Coordinators, DiskPlan, Durability, KeyDistribution, NetworkPlan, OperatorPlan,
+    PerKind, ReadBy, Scenario, Survival, WorkloadKind, WorkloadSettings,
 };
 
 /// A plan without faults or expectations.
-pub(super) fn draw(seed: u64, rng: &mut Rng) -> Plan {
+pub(super) fn draw(seed: u64, rng: &mut Rng) -> Scenario {
     let cluster = cluster(rng);
     let (name, about, file) = named(seed);
     let (at_least, at_least_recoveries) = NOTHING_ASKED;
-    Plan {
+    Scenario {
         name,
         about,
         file,
         seed,
+        is_generated: true,
+        zones: BTreeMap::new(),
+        gc_grace_micros: None,
+        buggify_sites: None,
+        keyspaces: Vec::new(),
+        models: BTreeSet::new(),
+        operator: OperatorPlan::default(),
         network: network(rng),
         disk: disk(&cluster, rng),
         clocks: clocks(&cluster, rng),
@@ -94,7 +101,7 @@ fn clocks(cluster: &ClusterPlan, rng: &mut Rng) -> Vec<ClockPlan> {
     wrong.into_iter().map(clock).collect()
 }
 
-fn workload(cluster: &ClusterPlan, rng: &mut Rng) -> WorkloadPlan {
+fn workload(cluster: &ClusterPlan, rng: &mut Rng) -> WorkloadSettings {
     let distribution = match rng.below(3) {
         0 => KeyDistribution::Uniform,
         _ => KeyDistribution::Zipf { exponent_thousandths: one_of(rng, &[500, 990, 990, 1_500]) },
@@ -106,7 +113,7 @@ fn workload(cluster: &ClusterPlan, rng: &mut Rng) -> WorkloadPlan {
     let patience = one_of(rng, &[100_000, 1_000_000, 1_000_000]);
     // A scan pages through all partitions, so scan workloads use few partitions and a low rate.
     let scans = cluster.partition_count <= 16 && rng.chance(1, 3);
-    WorkloadPlan {
+    WorkloadSettings {
         client_count: rng.within(1..13) as u32,
         duration_micros: DURATION_MICROS,
         operations_per_second: if scans { 50 } else { one_of(rng, &[50, 100, 100, 200]) },
@@ -123,17 +130,16 @@ fn workload(cluster: &ClusterPlan, rng: &mut Rng) -> WorkloadPlan {
         value_bytes_most,
         compressible: true,
         coordinators: one_of(rng, &[Coordinators::Any, Coordinators::Any, Coordinators::Owners, outsiders]),
-        target: Target::Rows,
+        target: WorkloadKind::Rows,
         read_by: if scans { ReadBy::Scan } else { ReadBy::Get },
         read_all_one_in: one_of(rng, &[0, 0, 0, 2, 4]),
         remembers: rng.chance(1, 3),
-        zones: BTreeMap::new(),
         operations: Vec::new(),
     }
 }
 
 /// Allows maximum-size values in one scenario in a hundred. Their run time is mostly spent copying.
-pub(super) fn enlarge(workload: &mut WorkloadPlan, rng: &mut Rng) {
+pub(super) fn enlarge(workload: &mut WorkloadSettings, rng: &mut Rng) {
     if rng.chance(1, 100) {
         workload.value_bytes_most = MAX_VALUE_BYTES as u32;
         workload.operations_per_second = 5;
@@ -141,26 +147,26 @@ pub(super) fn enlarge(workload: &mut WorkloadPlan, rng: &mut Rng) {
 }
 
 /// Gives half of the workloads a long tail of keys that are written about once, so that no later write hides a loss.
-pub(super) fn add_cold_keys(workload: &mut WorkloadPlan, rng: &mut Rng) {
+pub(super) fn add_cold_keys(workload: &mut WorkloadSettings, rng: &mut Rng) {
     // Scans would take too long.
-    if workload.read_by == ReadBy::Get && workload.target != Target::Settings && rng.chance(1, 2) {
+    if workload.read_by == ReadBy::Get && workload.target != WorkloadKind::Settings && rng.chance(1, 2) {
         workload.key_count = 128;
         workload.distribution = KeyDistribution::Zipf { exponent_thousandths: 1_200 };
     }
 }
 
 /// Assigns zones in some clusters with a metadata group, and switches some of those workloads to `local_quorum`.
-pub(super) fn spread(plan: &mut Plan, rng: &mut Rng) {
+pub(super) fn spread(plan: &mut Scenario, rng: &mut Rng) {
     if !plan.cluster.metadata || !rng.chance(1, 3) {
         return;
     }
     for node in plan.cluster.nodes() {
         let zone = one_of(rng, &["eu/a", "eu/b", "us/a", "us/b", ""]);
         if !zone.is_empty() {
-            plan.workload.zones.insert(node, zone.to_string());
+            plan.zones.insert(node, zone.to_string());
         }
     }
-    if plan.workload.target != Target::Settings && rng.chance(1, 2) {
+    if plan.workload.target != WorkloadKind::Settings && rng.chance(1, 2) {
         let level = Level::LocalQuorum;
         plan.workload.consistency = PerKind { read: level, write: level, delete: level };
     }

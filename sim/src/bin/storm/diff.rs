@@ -11,8 +11,8 @@ use std::thread;
 use clap::Args;
 use serde_json::json;
 use sim::campaign::diff::{Difference, Parting, compare, is_event};
-use sim::run::{Progress, run_recording};
-use sim::scenario::Plan;
+use sim::run::Progress;
+use sim::scenario::Scenario;
 use sim::world::{EventSink, Recording};
 
 use crate::{Failed, named, print};
@@ -75,13 +75,13 @@ fn events(file: &Path, seed: Option<u64>) -> Result<Lines, Failed> {
 }
 
 /// Streams the events of a run from a separate thread.
-fn run_events(plan: Plan, seed: u64) -> impl Iterator<Item = Result<String, Failed>> {
+fn run_events(plan: Scenario, seed: u64) -> impl Iterator<Item = Result<String, Failed>> {
     let (sender, events) = sync_channel::<Option<String>>(AHEAD_MAX);
     thread::spawn(move || {
         let told = sender.clone();
         // The receiver is gone once the comparison has ended; later events are dropped.
         let each: EventSink = Box::new(move |event| drop(told.send(Some(event.to_string()))));
-        run_recording(&plan, seed, &Progress::default(), Recording { last: 0, each: Some(each) });
+        plan.run_recording(seed, &Progress::default(), Recording { last: 0, each: Some(each) });
         drop(sender.send(None));
     });
     until_the_end(events).map(Ok)

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use sim::scenario::{self, Plan};
+use sim::scenario::Scenario;
 use sim::swarm;
 
 use crate::Failed;
@@ -14,13 +14,13 @@ pub(crate) fn is_swarm(scenario: &Path) -> bool {
 }
 
 /// The named scenario and its seed: the given one, or else the scenario's own.
-pub(crate) fn plan(scenario: &Path, seed: Option<u64>) -> Result<(Plan, u64), Failed> {
+pub(crate) fn plan(scenario: &Path, seed: Option<u64>) -> Result<(Scenario, u64), Failed> {
     if is_swarm(scenario) {
         let seed =
             seed.ok_or_else(|| Failed::usage("swarm needs a seed to generate a scenario: pass one, as in --seed 17"))?;
-        return Ok((swarm::draw(seed), seed));
+        return Ok((Scenario::generate(seed), seed));
     }
-    let plan = scenario::find(scenario).map_err(Failed::usage)?;
+    let plan = Scenario::find(scenario).map_err(Failed::usage)?;
     let seed = seed.unwrap_or(plan.seed);
     Ok((plan, seed))
 }

@@ -15,9 +15,9 @@ use reports::facts::Verdict;
 use reports::{RunDetail, Style};
 use serde_json::json;
 use sim::history::write_json_lines;
-use sim::real;
-use sim::run::{Choice, Progress, Run, run_in_detail, run_recording};
-use sim::scenario::{self, Plan};
+use sim::real::{self, RealScenario};
+use sim::run::{Choice, Progress, Run};
+use sim::scenario::Scenario;
 use sim::world::{Event, EventSink, Recording};
 
 use crate::arguments;
@@ -29,7 +29,7 @@ const PATIENCE: Duration = Duration::from_millis(1_000);
 pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Failed> {
     let (plan, seed) = named::plan(&arguments.scenario, arguments.seed)?;
     if arguments.print {
-        print(scenario::write(&plan, &[]).trim_end());
+        print(plan.to_yaml(&[]).trim_end());
         return Ok(ExitCode::SUCCESS);
     }
     arguments.out.as_deref().map_or(Ok(()), results::folder)?;
@@ -55,8 +55,8 @@ pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Fa
 }
 
 /// As in a campaign, a generated scenario passes even if it is vacuous.
-pub(crate) fn exit_code_of(plan: &Plan, verdict: Verdict) -> ExitCode {
-    let passes = verdict == Verdict::Vacuous && sim::swarm::is_generated(plan);
+pub(crate) fn exit_code_of(plan: &Scenario, verdict: Verdict) -> ExitCode {
+    let passes = verdict == Verdict::Vacuous && plan.is_generated;
     ExitCode::from(if passes { 0 } else { exit_code(verdict) })
 }
 
@@ -73,7 +73,7 @@ pub(crate) struct Shown {
 
 /// Runs the scenario on a separate thread while this one shows progress. The detail is empty unless `choice` is given.
 pub(crate) fn with_progress(
-    plan: &Plan,
+    plan: &Scenario,
     seed: u64,
     choice: Option<Choice>,
     shown: Shown,
@@ -84,8 +84,8 @@ pub(crate) fn with_progress(
     let each = shown.each.then(|| printing(printed.clone(), shown.json));
     let recording = Recording { last: shown.last, each };
     let run = thread::spawn(move || match choice {
-        Some(choice) => run_in_detail(&inside, seed, &watched, recording, choice),
-        None => (run_recording(&inside, seed, &watched, recording), RunDetail::default()),
+        Some(choice) => inside.run_in_detail(seed, &watched, recording, choice),
+        None => (inside.run_recording(seed, &watched, recording), RunDetail::default()),
     });
     if !shown.json && !shown.each {
         show_progress(plan, &progress, "virtual", || run.is_finished());
@@ -97,8 +97,9 @@ pub(crate) fn with_progress(
 }
 
 /// Runs the scenario with real node processes, after listing the parts that are omitted or substituted.
-fn with_real_nodes(plan: &Plan, seed: u64, program: Option<&Path>, json: bool) -> Result<(Run, RunDetail), Failed> {
-    let feasible = real::feasible(plan).map_err(|reason| Failed::usage(format!("cannot run with --real: {reason}")))?;
+fn with_real_nodes(plan: &Scenario, seed: u64, program: Option<&Path>, json: bool) -> Result<(Run, RunDetail), Failed> {
+    let feasible =
+        RealScenario::of(plan).map_err(|reason| Failed::usage(format!("cannot run with --real: {reason}")))?;
     let program = real::program(program).map_err(Failed::environment)?;
     if !json {
         feasible.left_out.iter().for_each(|part| eprintln!("omitted:  {part}"));
@@ -106,7 +107,7 @@ fn with_real_nodes(plan: &Plan, seed: u64, program: Option<&Path>, json: bool) -
     }
     let progress = Progress::default();
     let inside = progress.clone();
-    let run = thread::spawn(move || real::run(&feasible, seed, &program, &inside));
+    let run = thread::spawn(move || real::run_scenario(&feasible, seed, &program, &inside));
     if !json {
         show_progress(plan, &progress, "real time, then final reads", || run.is_finished());
     }
@@ -117,7 +118,7 @@ fn with_real_nodes(plan: &Plan, seed: u64, program: Option<&Path>, json: bool) -
 }
 
 /// Shows a run's progress on a terminal until it ends.
-fn show_progress(plan: &Plan, progress: &Progress, time: &str, is_over: impl Fn() -> bool) {
+fn show_progress(plan: &Scenario, progress: &Progress, time: &str, is_over: impl Fn() -> bool) {
     if !std::io::stderr().is_terminal() {
         return;
     }

@@ -10,10 +10,10 @@ use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
 use reports::RunFacts;
 use serde_json::json;
-use sim::campaign::Signature;
-use sim::campaign::shrink::{Bounds, NotShrunk, Shrunk, Size, Standing, Trial, shrink as shrink_plan};
+use sim::campaign::shrink::{Bounds, Minimized, Size, Standing, Trial, Unshrinkable, minimize};
+use sim::campaign::{Judgement, Signature};
 use sim::run;
-use sim::scenario::{self, Plan, time_text};
+use sim::scenario::{Plan, time_text};
 
 use crate::fuzz::jobs;
 use crate::{Failed, named, print, results};
@@ -64,38 +64,29 @@ pub(crate) fn shrink(arguments: &Shrink, json: bool) -> Result<ExitCode, Failed>
     let deadline = started.checked_add(arguments.time);
     let bounds = Bounds { runs: arguments.runs, deadline, jobs: jobs(arguments.jobs) };
     let bar = bar(!json && std::io::stderr().is_terminal());
-    let shrunk = shrink_plan(&plan, seed, &bounds, &trial, &mut |standing| bar.set_message(message(standing)));
+    let shrunk = minimize(&plan, seed, &bounds, &Trial::by_running, &mut |standing| bar.set_message(message(standing)));
     bar.finish_and_clear();
     let shrunk = shrunk.map_err(|error| failed(&arguments.failure, &error))?;
     let told = comments(&arguments.failure, seed, &shrunk);
-    std::fs::write(&out, scenario::write(&shrunk.plan, &told))
+    std::fs::write(&out, shrunk.scenario.to_yaml(&told))
         .map_err(|error| Failed::environment(format!("{}: {error}", out.display())))?;
     let fails = fails_in_another_process(&out, &shrunk.signature)?;
     show(&shrunk, &out, started.elapsed(), fails, json);
     Ok(ExitCode::from(if fails { 0 } else { 1 }))
 }
 
-fn failed(file: &Path, error: &NotShrunk) -> Failed {
-    let code = match error {
-        NotShrunk::Holds { .. } => 2,
-        NotShrunk::NoFailure { words, .. } => {
-            if *words == "undecided" {
-                4
-            } else {
-                2
-            }
-        }
-    };
-    Failed { code, message: format!("{}: {error}", file.display()) }
+fn failed(file: &Path, error: &Unshrinkable) -> Failed {
+    let code = if error.judgement == Judgement::Undecided { 4 } else { 2 };
+    Failed { code, message: format!("{}: {}", file.display(), error.reason) }
 }
 
-fn comments(file: &Path, seed: u64, shrunk: &Shrunk) -> Vec<String> {
+fn comments(file: &Path, seed: u64, shrunk: &Minimized) -> Vec<String> {
     let mut told = vec![
         format!("Shrunk by `storm shrink` from {}, seed {seed}.", file.display()),
         format!("It fails with: {}", shrunk.signature),
         "Replay it with: storm run THIS-FILE".to_string(),
     ];
-    told.extend(shrunk.told());
+    told.extend(shrunk.comments());
     told
 }
 
@@ -159,8 +150,8 @@ pub(crate) fn told(before: &Size, after: &Size) -> String {
     )
 }
 
-fn show(shrunk: &Shrunk, out: &Path, took: Duration, fails: bool, json: bool) {
-    let Shrunk { plan, signature, signature_before, before, after, runs, bounded } = shrunk;
+fn show(shrunk: &Minimized, out: &Path, took: Duration, fails: bool, json: bool) {
+    let Minimized { scenario, signature, signature_before, before, after, runs, bounded } = shrunk;
     if json {
         let size = |size: &Size| {
             let Size { faults, operations, nodes, clients, keys, duration_micros } = size;
@@ -170,7 +161,7 @@ fn show(shrunk: &Shrunk, out: &Path, took: Duration, fails: bool, json: bool) {
             })
         };
         let told = json!({
-            "file": out.display().to_string(), "seed": plan.seed, "signature": signature.to_string(),
+            "file": out.display().to_string(), "seed": scenario.seed, "signature": signature.to_string(),
             "signature_before": signature_before.to_string(), "before": size(before), "after": size(after), "runs": runs,
             "seconds": took.as_secs_f64(), "bounded": bounded, "fails_in_another_process": fails,
         });

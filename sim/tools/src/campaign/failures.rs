@@ -97,31 +97,3 @@ fn told(campaign: &Campaign<'_>, signature: &Signature, cause: &Cause, program: 
         "Replay it with: storm run THIS-FILE".to_string(),
     ]
 }
-
-impl Shrunk {
-    /// A summary of the shrinking, for the header comment of the scenario file.
-    pub fn told(&self) -> Vec<String> {
-        let (before, after) = (&self.before, &self.after);
-        let mut lines = vec![format!(
-            "Shrunk in {} runs: faults {} -> {}, operations {} -> {}, nodes {} -> {}, clients {} -> {}, keys {} -> {}.",
-            self.runs,
-            before.faults,
-            after.faults,
-            before.operations,
-            after.operations,
-            before.nodes,
-            after.nodes,
-            before.clients,
-            after.clients,
-            before.keys,
-            after.keys
-        )];
-        if self.signature != self.signature_before {
-            lines.push(format!(
-                "Only one symptom was kept: {}. Original failure: {}.",
-                self.signature, self.signature_before
-            ));
-        }
-        lines
-    }
-}

@@ -5,7 +5,7 @@
 use reports::RunFacts;
 use reports::facts::{ExpectationFact, Held, Verdict};
 
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 
 /// Run facts in which only the expectations matter. The run fails if there are any.
 pub(crate) fn facts(expectations: Vec<ExpectationFact>) -> RunFacts {
@@ -45,8 +45,8 @@ pub(crate) fn unmet(name: &str, demanded: &str, note: &str) -> ExpectationFact {
     }
 }
 
-/// A plan with these lines beside the required ones.
-pub(crate) fn plan(file: &str, lines: &str) -> Plan {
+/// A scenario with these lines beside the required ones.
+pub(crate) fn plan(file: &str, lines: &str) -> Scenario {
     let text = format!("name: made up\nabout: For tests.\nexpect: {{ lost_writes: 0, converged: true }}\n{lines}");
-    crate::scenario::parse(file, &text).unwrap_or_else(|error| panic!("{error}"))
+    Scenario::parse(file, &text).unwrap_or_else(|error| panic!("{error}"))
 }

@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use super::signature::Signature;
 use super::work::Item;
 use super::{coverage, matrix};
-use crate::run::{Run, run_with_overlaps};
-use crate::scenario::Plan;
+use crate::run::Run;
+use crate::scenario::{Plan, Scenario};
 
 /// The verdict for one run of a campaign.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,7 +101,7 @@ impl Ran {
 
     /// Runs a plan. Unlike [`Ran::of`], this also records which faults overlapped which features.
     pub fn by_running(plan: &Plan, seed: u64) -> Self {
-        let (run, overlaps) = run_with_overlaps(plan, seed);
+        let (run, overlaps) = Scenario::from(plan).run_with_overlaps(seed);
         let mut ran = Self::of(&run);
         ran.states.extend(matrix::states(&overlaps));
         ran

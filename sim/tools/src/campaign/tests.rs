@@ -3,9 +3,12 @@
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::fixtures::plan;
 use super::shrink::{Evidence, Trial};
 use super::*;
+
+fn plan(file: &str, lines: &str) -> Plan {
+    super::fixtures::plan(file, lines).to_plan()
+}
 
 /// Two scenarios.
 fn source() -> Source {

@@ -17,7 +17,7 @@ use std::ops::Range;
 use cluster::coordinator::{Level, majority};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use crate::scenario::{self, Plan, ScenarioError, time_text};
+use crate::scenario::{Scenario, ScenarioError, time_text};
 
 /// The cluster sizes surveyed.
 pub const SIZES: [u16; 2] = [3, 5];
@@ -242,9 +242,9 @@ impl Cell {
         text
     }
 
-    /// The plan parsed from the cell's scenario text. An error indicates a bug in that text.
-    pub fn plan(&self, settings: &Settings, run: u64) -> Result<Plan, ScenarioError> {
-        scenario::parse(&format!("{self}.yaml"), &self.text(settings, run))
+    /// The scenario parsed from the cell's scenario text. An error indicates a bug in that text.
+    pub(super) fn scenario(&self, settings: &Settings, run: u64) -> Result<Scenario, ScenarioError> {
+        Scenario::parse(&format!("{self}.yaml"), &self.text(settings, run))
     }
 
     /// Skews one or two pairs of clocks in opposite directions, leaving the last node accurate. No node exceeds the maximum offset

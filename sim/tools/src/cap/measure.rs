@@ -14,8 +14,8 @@ use reports::cap::{AGE_CLASSES, CapRun, age_class};
 use super::cell::{Cell, Settings};
 use crate::check::{AnomalyKind, Findings, Index, Phase, lost_writes, stale_reads};
 use crate::history::{History, Operation, OperationKind};
-use crate::run::{Seen, run_unjudged, workloads};
-use crate::scenario::Plan;
+use crate::run::{Observations, workloads};
+use crate::scenario::Scenario;
 
 /// Margin at both ends of the fault, longer than the slowest message plus the slowest sync. Without it, when only responses are
 /// lost, a request that takes 15 ms could be answered successfully after the fault ends.
@@ -29,16 +29,17 @@ const PATIENCE_MICROS: u64 = 1_000_000;
 /// # Panics
 /// If the cell's scenario text is invalid, which is a bug.
 pub fn measure(cell: &Cell, settings: &Settings, run: u64) -> CapRun {
-    let plan = cell.plan(settings, run).unwrap_or_else(|error| panic!("cell {cell} is not a valid scenario: {error}"));
+    let plan =
+        cell.scenario(settings, run).unwrap_or_else(|error| panic!("cell {cell} is not a valid scenario: {error}"));
     measure_plan(cell, settings, cell.seed(settings, run), &plan)
 }
 
 /// Runs a plan that was made of a cell.
-pub(super) fn measure_plan(cell: &Cell, settings: &Settings, seed: u64, plan: &Plan) -> CapRun {
-    of_seen(cell, settings, seed, &run_unjudged(plan, seed), plan)
+pub(super) fn measure_plan(cell: &Cell, settings: &Settings, seed: u64, plan: &Scenario) -> CapRun {
+    of_observations(cell, settings, seed, &plan.observe(seed), plan)
 }
 
-fn of_seen(cell: &Cell, settings: &Settings, seed: u64, seen: &Seen, plan: &Plan) -> CapRun {
+fn of_observations(cell: &Cell, settings: &Settings, seed: u64, seen: &Observations, plan: &Scenario) -> CapRun {
     let fault = settings.fault_micros();
     let waits_micros = if plan.workload.target.uses_consensus() { PATIENCE_MICROS } else { 0 };
     let (from_micros, until_micros) = (fault.start + MARGIN_MICROS, fault.end - MARGIN_MICROS - waits_micros);
@@ -178,7 +179,7 @@ mod tests {
     /// Session, node, written value or what a read returned, from, until (in milliseconds), whether it was ok.
     type Drafted<'a> = (u32, &'a str, Result<&'a str, Option<&'a str>>, u64, u64, bool);
 
-    fn seen(operations: &[Drafted<'_>]) -> Seen {
+    fn seen(operations: &[Drafted<'_>]) -> Observations {
         let mut recorder = Recorder::new();
         for (session, node, effect, from, until, ok) in operations {
             let id = recorder.invoke(Invocation {
@@ -194,7 +195,7 @@ mod tests {
             let outcome = if *ok { Outcome::Ok { value } } else { Outcome::Unknown { reason: "late".to_string() } };
             recorder.complete(id, until * 1_000, outcome);
         }
-        Seen {
+        Observations {
             history: recorder.finish(),
             rewrites: Default::default(),
             final_values: [("k".to_string(), Some("v2".to_string()))].into(),
@@ -206,7 +207,7 @@ mod tests {
 
     #[test]
     fn operations_count_by_node_and_only_while_the_fault_is_in_force() {
-        let run = of_seen(
+        let run = of_observations(
             &CELL,
             &SETTINGS,
             7,
@@ -218,7 +219,7 @@ mod tests {
                 (3, "n1", Err(None), 3_050, 4_050, false),
                 (2, "n2", Err(Some("v2")), 5_905, 5_909, true),
             ]),
-            &CELL.plan(&SETTINGS, 0).unwrap(),
+            &CELL.scenario(&SETTINGS, 0).unwrap(),
         );
         assert_eq!((run.reads, run.writes), (vec![(0, 1), (0, 0), (2, 2)], vec![(1, 1), (0, 0), (0, 0)]));
         assert_eq!((run.examined, run.stale, run.examined_whole, run.stale_whole), (2, 1, 3, 1));

@@ -11,6 +11,7 @@
 //! The reports crate computes the ratios, confidence intervals and charts.
 
 mod cell;
+mod compat;
 mod facts;
 mod measure;
 mod survey;

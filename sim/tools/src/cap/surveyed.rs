@@ -16,7 +16,7 @@ use reports::cap::CapRun;
 
 use super::cell::{Cell, Fault, SIZES, Settings, cells};
 use super::measure::{measure, measure_plan};
-use crate::scenario;
+use crate::scenario::Scenario;
 
 /// A cell of the report, by type of key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -116,7 +116,7 @@ impl Surveyed {
         if let Self::Newest(cell) = self {
             return measure(cell, settings, run);
         }
-        let plan = scenario::parse(&format!("{self}.yaml"), &self.text(settings, run));
+        let plan = Scenario::parse(&format!("{self}.yaml"), &self.text(settings, run));
         let plan = plan.unwrap_or_else(|error| panic!("cell {self} is not a valid scenario: {error}"));
         measure_plan(self.cell(), settings, self.cell().seed(settings, run), &plan)
     }
@@ -125,7 +125,7 @@ impl Surveyed {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::Target;
+    use crate::scenario::WorkloadKind;
 
     #[test]
     fn whatever_is_surveyed_is_a_scenario_of_its_own_kind() {
@@ -134,11 +134,11 @@ mod tests {
         assert_eq!(all.len(), 162 + 54);
         for one in all.iter().filter(|one| one.word().is_some()) {
             let plan =
-                scenario::parse("cell.yaml", &one.text(&settings, 0)).unwrap_or_else(|error| panic!("{one}: {error}"));
+                Scenario::parse("cell.yaml", &one.text(&settings, 0)).unwrap_or_else(|error| panic!("{one}: {error}"));
             let target = match one {
-                Surveyed::Group(_) => Target::Settings,
-                Surveyed::Registers(_) => Target::Registers,
-                _ => Target::Carts,
+                Surveyed::Group(_) => WorkloadKind::Settings,
+                Surveyed::Registers(_) => WorkloadKind::Registers,
+                _ => WorkloadKind::Carts,
             };
             assert_eq!((plan.workload.target, plan.cluster.metadata), (target, true), "{one}");
             assert!(plan.name.ends_with(&one.to_string()), "{}", plan.name);

@@ -20,20 +20,20 @@ use tokio::task::JoinSet;
 use super::clock::WorkloadClock;
 use super::links::{Change, Links, Way, across, around, between_nodes, median, ways};
 use super::nodes::{ANSWER, LOOK, Nodes};
-use crate::scenario::{Injection, MetadataFault, Plan, ScheduledFault, Victim, WayVerdict, after_crash};
+use crate::scenario::{MetadataFault, Occurrence, ResolvedFault, Scenario, Victim, WayVerdict, after_crash};
 
 /// Extra time allowed for operator commands issued at the end of a fault.
 const LATE_MICROS: u64 = 30_000_000;
 
 /// An injected fault with its actual start and end times.
-pub(super) type Done = (ScheduledFault, u64, u64);
+pub(super) type Done = (Occurrence, u64, u64);
 
 /// Spawns a task per scheduled fault. Each returns the injected fault or an error.
 pub(super) fn begin(
     nodes: &Arc<Nodes>,
     links: &Arc<Links>,
-    plan: &Arc<Plan>,
-    scheduled: Vec<ScheduledFault>,
+    plan: &Arc<Scenario>,
+    scheduled: Vec<Occurrence>,
     (clock, rng): (WorkloadClock, &Rng),
 ) -> JoinSet<io::Result<Option<Done>>> {
     let mut tasks = JoinSet::new();
@@ -55,23 +55,23 @@ pub(super) fn begin(
 struct Injector {
     nodes: Arc<Nodes>,
     links: Arc<Links>,
-    plan: Arc<Plan>,
+    plan: Arc<Scenario>,
     clock: WorkloadClock,
     rng: Rng,
 }
 
 impl Injector {
     /// Injects a fault, waits for its end and reverts it. Returns false if it had no available target.
-    async fn inject(&self, injection: &Injection, end: u64, copy: Option<&Path>) -> io::Result<bool> {
+    async fn inject(&self, injection: &ResolvedFault, end: u64, copy: Option<&Path>) -> io::Result<bool> {
         match injection {
-            Injection::Partition { groups } => self.change(across(groups), Change::Cut, end).await,
-            Injection::PartitionOneWay { from, to } => self.change(ways(from, to), Change::Cut, end).await,
-            Injection::Isolate { node } => self.change(around(*node, &self.plan), Change::Cut, end).await,
-            Injection::Bridge { ways: cut, .. } | Injection::MajoritiesRing { ways: cut } => {
+            ResolvedFault::Partition { groups } => self.change(across(groups), Change::Cut, end).await,
+            ResolvedFault::PartitionOneWay { from, to } => self.change(ways(from, to), Change::Cut, end).await,
+            ResolvedFault::Isolate { node } => self.change(around(*node, &self.plan), Change::Cut, end).await,
+            ResolvedFault::Bridge { ways: cut, .. } | ResolvedFault::MajoritiesRing { ways: cut } => {
                 let cut = cut.iter().flat_map(|(from, to)| ways(from, to)).collect();
                 self.change(cut, Change::Cut, end).await;
             }
-            Injection::Flapping { groups, cut, whole } => {
+            ResolvedFault::Flapping { groups, cut, whole } => {
                 let mut rng = self.rng.clone();
                 while self.clock.now_micros() < end {
                     let until = end.min(self.clock.now_micros() + cut.draw(&mut rng));
@@ -79,21 +79,21 @@ impl Injector {
                     self.clock.sleep_until(end.min(self.clock.now_micros() + whole.draw(&mut rng))).await;
                 }
             }
-            Injection::SlowLink { from, to, latency } => {
+            ResolvedFault::SlowLink { from, to, latency } => {
                 self.change(ways(from, to), Change::Delay(median(*latency)), end).await;
             }
-            Injection::Network { latency: Some(latency), .. } => {
+            ResolvedFault::Network { latency: Some(latency), .. } => {
                 self.change(between_nodes(&self.plan), Change::Delay(median(*latency)), end).await;
             }
-            Injection::Way { verdict: WayVerdict::Clog, from, to } => {
+            ResolvedFault::Way { verdict: WayVerdict::Clog, from, to } => {
                 self.change(ways(from, to), Change::Cut, end).await;
             }
-            Injection::Way { verdict: WayVerdict::Capacity { bytes_per_second }, from, to } => {
+            ResolvedFault::Way { verdict: WayVerdict::Capacity { bytes_per_second }, from, to } => {
                 self.change(ways(from, to), Change::BytesPerSecond(*bytes_per_second), end).await;
             }
-            Injection::Pause { node } => self.pause(*node, end).await,
-            Injection::Crash { victims, .. } => return self.crash(victims).await,
-            Injection::RollingRestart { turns, .. } => {
+            ResolvedFault::Pause { node } => self.pause(*node, end).await,
+            ResolvedFault::Crash { victims, .. } => return self.crash(victims).await,
+            ResolvedFault::RollingRestart { turns, .. } => {
                 let begun = self.clock.now_micros();
                 for turn in turns {
                     self.clock.sleep_until(begun + turn.after_micros).await;
@@ -101,9 +101,11 @@ impl Injector {
                     self.crash(&[victim]).await?;
                 }
             }
-            Injection::ReplaceDisk { node, down_micros, .. } => return self.replace(*node, copy, *down_micros).await,
-            Injection::Unmount { node } => return self.unmount(*node, end).await,
-            Injection::Metadata(fault) => return self.metadata(*fault, end).await,
+            ResolvedFault::ReplaceDisk { node, down_micros, .. } => {
+                return self.replace(*node, copy, *down_micros).await;
+            }
+            ResolvedFault::Unmount { node } => return self.unmount(*node, end).await,
+            ResolvedFault::Metadata(fault) => return self.metadata(*fault, end).await,
             other => unreachable!("`feasible` filters out {other}"),
         }
         Ok(true)
@@ -135,8 +137,8 @@ impl Injector {
 
     /// Takes the snapshot that a fault will later restore. The process is paused during the copy, so the snapshot resembles a crash
     /// that lost no data.
-    async fn take_copy(&self, injection: &Injection) -> io::Result<Option<PathBuf>> {
-        let Injection::ReplaceDisk { node, taken_micros: Some(taken), .. } = injection else { return Ok(None) };
+    async fn take_copy(&self, injection: &ResolvedFault) -> io::Result<Option<PathBuf>> {
+        let ResolvedFault::ReplaceDisk { node, taken_micros: Some(taken), .. } = injection else { return Ok(None) };
         self.clock.sleep_until(*taken).await;
         let copy = self.nodes.data(*node).with_extension("copy");
         self.nodes.pause(*node, true);

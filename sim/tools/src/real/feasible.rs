@@ -9,34 +9,29 @@
 
 use std::collections::BTreeMap;
 
-use crate::run::external::is_examined_outside;
 use crate::scenario::{
-    Action, Comparison, Expectation, Extras, Injection, Operator, OperatorPlan, Plan, Power, Recoveries,
-    ScheduledFault, Times, WayVerdict, schedule,
+    Check, Fault, Occurrence, OperatorPlan, Power, Recoveries, ResolvedFault, Scenario, Times, WayVerdict,
 };
 use crate::world::laboratory_rng;
 
 /// The part of a scenario that can run on real processes.
 #[derive(Debug, Clone)]
-pub struct Feasible {
+#[doc(hidden)]
+pub struct RealScenario {
     /// The scenario without its unsupported parts.
-    pub plan: Plan,
+    pub plan: Scenario,
     /// The omitted parts, each with the reason.
     pub left_out: Vec<String>,
     /// The approximated parts, each with its substitute.
     pub instead: Vec<String>,
     /// Maps a retained fault's original index to its index in `plan`.
-    places: BTreeMap<usize, usize>,
-    whole: Plan,
+    pub(super) places: BTreeMap<usize, usize>,
+    pub(super) whole: Scenario,
 }
 
 /// Splits a scenario into the parts that real processes support and those that they do not.
-///
-/// # Errors
-///
-/// The reason why the scenario would be meaningless with real processes.
-pub fn feasible(whole: &Plan) -> Result<Feasible, String> {
-    let mut plan = Plan { faults: Vec::new(), ..whole.clone() };
+fn split(whole: &Scenario) -> Result<RealScenario, String> {
+    let mut plan = Scenario { faults: Vec::new(), ..whole.clone() };
     // Real nodes always have a metadata group.
     plan.cluster.metadata = true;
     let (mut places, mut instead) = (BTreeMap::new(), Vec::new());
@@ -52,11 +47,11 @@ pub fn feasible(whole: &Plan) -> Result<Feasible, String> {
             continue;
         }
         match &mut fault.action {
-            Action::Crash { power, .. } | Action::RollingRestart { power, .. } if *power == Power::Lost => {
+            Fault::Crash { power, .. } | Fault::RollingRestart { power, .. } if *power == Power::Lost => {
                 *power = Power::Kept;
                 instead.push(format!("faults[{place}]: the process is killed, without a power loss"));
             }
-            Action::Network { loss_ppm, duplicate_ppm, .. } if loss_ppm.is_some() || duplicate_ppm.is_some() => {
+            Fault::Network { loss_ppm, duplicate_ppm, .. } if loss_ppm.is_some() || duplicate_ppm.is_some() => {
                 (*loss_ppm, *duplicate_ppm) = (None, None);
                 instead.push(format!(
                     "faults[{place}]: only the latency changes, since TCP does not drop or duplicate frames"
@@ -70,19 +65,19 @@ pub fn feasible(whole: &Plan) -> Result<Feasible, String> {
     if plan.faults.is_empty() && !left_out.is_empty() {
         return Err(format!("none of its faults can be injected into real processes: {}", left_out.join("; ")));
     }
-    let demand = plan.expect.iter().find(|expectation| demands_anomalies(expectation));
+    let demand = plan.expect.iter().find(|check| check.demands_anomalies());
     if let Some(demand) = demand.filter(|_| !left_out.is_empty() || !instead.is_empty()) {
         let missing: Vec<String> = left_out.into_iter().chain(instead).collect();
         return Err(format!("`{demand}` depends on unsupported parts of the scenario: {}", missing.join("; ")));
     }
-    if !plan.expect.iter().any(is_examined_outside) {
+    if plan.expect.iter().all(Check::needs_simulator) {
         return Err("only the simulator can check its expectations".to_string());
     }
-    Ok(Feasible { plan, left_out, instead, places, whole: whole.clone() })
+    Ok(RealScenario { plan, left_out, instead, places, whole: whole.clone() })
 }
 
 /// Removes the scenario-wide settings that real processes do not support.
-fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
+fn left_out_of_the_world(plan: &mut Scenario) -> Vec<String> {
     let mut left_out = Vec::new();
     if !plan.clocks.is_empty() {
         plan.clocks.clear();
@@ -101,17 +96,17 @@ fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
         plan.cluster.buggify = false;
         left_out.push("cluster.buggify: production binaries have no fault injection".to_string());
     }
-    let Extras { gc_grace_micros, buggify_sites: _, keyspaces, operator, models, recovers_within_micros } =
-        plan.extras();
-    let extras = [
-        (gc_grace_micros.is_some(), "cluster.gc_grace: real nodes keep their default"),
-        (!keyspaces.is_empty(), "keyspaces: only the simulator's durability ledger checks them"),
-        (!models.is_empty(), "models: only simulated runs compare with reference models"),
-        (recovers_within_micros.is_some(), "expect.recovers_within: only the simulator knows which nodes work"),
-        (operator != OperatorPlan::default(), "operator: only simulated runs have one"),
+    let is_recovery = |check: &Check| matches!(check, Check::RecoversWithin { .. });
+    let background = [
+        (plan.gc_grace_micros.is_some(), "cluster.gc_grace: real nodes keep their default"),
+        (!plan.keyspaces.is_empty(), "keyspaces: only the simulator's durability ledger checks them"),
+        (!plan.models.is_empty(), "models: only simulated runs compare with reference models"),
+        (plan.expect.iter().any(is_recovery), "expect.recovers_within: only the simulator knows which nodes work"),
+        (plan.operator != OperatorPlan::default(), "operator: only simulated runs have one"),
     ];
-    left_out.extend(extras.into_iter().filter(|(is_given, _)| *is_given).map(|(_, reason)| reason.to_string()));
-    plan.change_extras(|extras| *extras = Extras::default());
+    left_out.extend(background.into_iter().filter(|(is_given, _)| *is_given).map(|(_, reason)| reason.to_string()));
+    plan.clear_background();
+    plan.expect.retain(|check| !is_recovery(check));
     if plan.at_least_recoveries != Recoveries::default() {
         plan.at_least_recoveries = Recoveries::default();
         left_out.push("at_least: only the simulator counts recoveries".to_string());
@@ -120,75 +115,61 @@ fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
 }
 
 /// Why an action cannot be applied to real processes.
-fn obstacle(action: &Action) -> Option<&'static str> {
+#[allow(unreachable_patterns)] // A new fault is omitted unless it is listed.
+fn obstacle(action: &Fault) -> Option<&'static str> {
     match action {
-        Action::Partition { .. }
-        | Action::PartitionOneWay { .. }
-        | Action::Isolate { .. }
-        | Action::Bridge { .. }
-        | Action::MajoritiesRing
-        | Action::Flapping { .. }
-        | Action::SlowLink { .. }
-        | Action::Network { latency: Some(_), .. }
-        | Action::Way { verdict: WayVerdict::Clog | WayVerdict::Capacity { .. }, .. }
-        | Action::Pause { .. }
-        | Action::Crash { .. }
-        | Action::RollingRestart { .. }
-        | Action::Wipe { .. }
-        | Action::Unmount { .. }
-        | Action::RestoreBackup { .. }
-        | Action::Metadata(_) => None,
-        Action::Network { .. } => Some("TCP does not drop or duplicate frames"),
-        Action::Messages { .. } | Action::Way { .. } => Some("the proxy forwards bytes and does not parse messages"),
-        Action::Disk { .. }
-        | Action::FullDisk { .. }
-        | Action::ThrottledDisk { .. }
-        | Action::SlowDisk { .. }
-        | Action::StalledDisk { .. }
-        | Action::ReadOnlyDisk { .. }
-        | Action::BitRot { .. } => Some("no real disk can be made to fail or to fake a sync"),
-        Action::SlowNode { .. } => Some("no real node can be slowed by a factor"),
-        Action::ClockStep { .. }
-        | Action::ClockSkew { .. }
-        | Action::ClockDrift { .. }
-        | Action::ClockStrobe { .. }
-        | Action::Freeze { .. } => Some("all processes on a machine share one clock"),
+        Fault::Partition { .. }
+        | Fault::PartitionOneWay { .. }
+        | Fault::Isolate { .. }
+        | Fault::Bridge { .. }
+        | Fault::MajoritiesRing
+        | Fault::Flapping { .. }
+        | Fault::SlowLink { .. }
+        | Fault::Network { latency: Some(_), .. }
+        | Fault::Way { verdict: WayVerdict::Clog | WayVerdict::Capacity { .. }, .. }
+        | Fault::Pause { .. }
+        | Fault::Crash { .. }
+        | Fault::RollingRestart { .. }
+        | Fault::Wipe { .. }
+        | Fault::Unmount { .. }
+        | Fault::RestoreBackup { .. }
+        | Fault::Metadata(_) => None,
+        Fault::Network { .. } => Some("TCP does not drop or duplicate frames"),
+        Fault::Messages { .. } | Fault::Way { .. } => Some("the proxy forwards bytes and does not parse messages"),
+        Fault::Disk { .. }
+        | Fault::FullDisk { .. }
+        | Fault::ThrottledDisk { .. }
+        | Fault::SlowDisk { .. }
+        | Fault::StalledDisk { .. }
+        | Fault::ReadOnlyDisk { .. }
+        | Fault::BitRot { .. } => Some("no real disk can be made to fail or to fake a sync"),
+        Fault::SlowNode { .. } => Some("no real node can be slowed by a factor"),
+        Fault::ClockStep { .. }
+        | Fault::ClockSkew { .. }
+        | Fault::ClockDrift { .. }
+        | Fault::ClockStrobe { .. }
+        | Fault::Freeze { .. } => Some("all processes on a machine share one clock"),
+        _ => Some("only the simulator can inject it"),
     }
 }
 
-/// Whether a run without anomalies fails this expectation.
-fn demands_anomalies(expectation: &Expectation) -> bool {
-    let more_than_none = |is: &Comparison| match is.operator {
-        Operator::AtLeast | Operator::Equal => is.bound > 0,
-        Operator::MoreThan => true,
-        Operator::AtMost | Operator::LessThan => false,
-    };
-    match expectation {
-        Expectation::LostWrites(is)
-        | Expectation::StaleReads(is)
-        | Expectation::Resurrections(is)
-        | Expectation::MonotonicReads(is)
-        | Expectation::ReadYourWrites(is)
-        | Expectation::MonotonicWrites(is)
-        | Expectation::WritesFollowReads(is) => more_than_none(is),
-        Expectation::Linearizable(demanded) => !demanded,
-        _ => false,
+impl RealScenario {
+    /// The part of `whole` that real processes support, or why it would be meaningless with them.
+    pub fn of(whole: &Scenario) -> Result<Self, String> {
+        split(whole)
     }
-}
 
-impl Feasible {
     /// The fault schedule of a simulated run with this seed, without the unsupported faults.
-    pub(super) fn schedule(&self, seed: u64) -> Vec<ScheduledFault> {
-        let scheduled = schedule(&self.whole, &laboratory_rng(seed).fork(crate::run::FAULTS));
+    pub(super) fn schedule(&self, seed: u64) -> Vec<Occurrence> {
+        let scheduled = self.whole.schedule(&laboratory_rng(seed).fork(crate::run::FAULTS));
         let kept = scheduled.into_iter().filter_map(|fault| Some((*self.places.get(&fault.fault)?, fault)));
-        kept.map(|(place, fault)| ScheduledFault { fault: place, injection: killed(fault.injection), ..fault })
-            .collect()
+        kept.map(|(place, fault)| Occurrence { fault: place, injection: killed(fault.injection), ..fault }).collect()
     }
 }
 
 /// Replaces a power loss with a process kill.
-fn killed(mut injection: Injection) -> Injection {
-    if let Injection::Crash { power, .. } | Injection::RollingRestart { power, .. } = &mut injection {
+fn killed(mut injection: ResolvedFault) -> ResolvedFault {
+    if let ResolvedFault::Crash { power, .. } | ResolvedFault::RollingRestart { power, .. } = &mut injection {
         *power = Power::Kept;
     }
     injection
@@ -198,9 +179,9 @@ fn killed(mut injection: Injection) -> Injection {
 mod tests {
     use super::*;
 
-    fn of(lines: &str) -> Result<Feasible, String> {
+    fn of(lines: &str) -> Result<RealScenario, String> {
         let text = format!("name: x\nabout: y\n{lines}");
-        feasible(&crate::scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}")))
+        split(&Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}")))
     }
 
     #[test]
@@ -208,8 +189,8 @@ mod tests {
         let two = "expect: { lost_writes: 0 }\nfaults:\n  - { at: 1s, clock_step: { node: n1, by: 1s } }\n  - { every: 1s..2s, crash: { node: any } }\n";
         let found = of(two).unwrap();
         assert_eq!((found.plan.faults.len(), found.left_out.len(), found.instead.len()), (1, 1, 1));
-        let whole = crate::run::fault_schedule(&found.whole, 3);
-        let times = |faults: &[ScheduledFault], place| {
+        let whole = found.whole.fault_schedule(3);
+        let times = |faults: &[Occurrence], place| {
             faults.iter().filter(|fault| fault.fault == place).map(|fault| fault.at_micros).collect::<Vec<_>>()
         };
         assert_eq!(times(&found.schedule(3), 0), times(&whole, 1));

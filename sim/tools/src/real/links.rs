@@ -16,7 +16,7 @@ use cluster::world::real::{Link, Proxy};
 use cluster::world::{NodeId, Peer};
 
 use crate::run::sessions::client_id;
-use crate::scenario::{Latency, Member, Plan};
+use crate::scenario::{Latency, Member, Scenario};
 
 /// A directed link: (sender, receiver).
 pub(super) type Way = (Peer, Peer);
@@ -54,7 +54,7 @@ impl Links {
     }
 
     /// Applies the plan's latencies. By default, links between clients and nodes have none.
-    pub(super) fn begin_plan(&self, plan: &Plan) {
+    pub(super) fn begin_plan(&self, plan: &Scenario) {
         let mut state = self.lock();
         for (from, to) in between_nodes(plan) {
             state.own.insert((from, to), median(plan.network.latency));
@@ -125,7 +125,7 @@ pub(super) fn median(latency: Latency) -> Duration {
 }
 
 /// From each node to each other node.
-pub(super) fn between_nodes(plan: &Plan) -> Vec<Way> {
+pub(super) fn between_nodes(plan: &Scenario) -> Vec<Way> {
     let nodes: Vec<Member> = plan.cluster.nodes().map(Member::Node).collect();
     ways(&nodes, &nodes)
 }
@@ -146,7 +146,7 @@ pub(super) fn across(groups: &[Vec<Member>]) -> Vec<Way> {
 }
 
 /// Between a node and all other nodes, in both directions.
-pub(super) fn around(node: NodeId, plan: &Plan) -> Vec<Way> {
+pub(super) fn around(node: NodeId, plan: &Scenario) -> Vec<Way> {
     let others = plan.cluster.nodes().filter(|other| *other != node).map(Member::Node).collect();
     across(&[vec![Member::Node(node)], others])
 }

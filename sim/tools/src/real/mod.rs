@@ -10,6 +10,7 @@
 //! runs. Processes and directories are cleaned up however a run ends.
 
 mod clock;
+mod compat;
 mod faults;
 mod feasible;
 mod links;
@@ -27,12 +28,14 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::Instant;
 
 use self::clock::WorkloadClock;
-pub use self::feasible::{Feasible, feasible};
+pub use self::compat::{Feasible, feasible, run};
+#[doc(hidden)]
+pub use self::feasible::RealScenario;
 use self::links::Links;
 use self::nodes::Nodes;
 use crate::run::external::{self, SeenOutside};
 use crate::run::{Progress, Run, workloads};
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::laboratory_rng;
 
 /// The name of the node binary.
@@ -77,7 +80,13 @@ pub fn program(said: Option<&Path>) -> Result<PathBuf, Failure> {
 /// # Errors
 ///
 /// When the nodes do not start, or when the run is interrupted.
-pub fn run(feasible: &Feasible, seed: u64, program: &Path, progress: &Progress) -> Result<(Run, RunDetail), Failure> {
+#[doc(hidden)]
+pub fn run_scenario(
+    feasible: &RealScenario,
+    seed: u64,
+    program: &Path,
+    progress: &Progress,
+) -> Result<(Run, RunDetail), Failure> {
     let started = std::time::Instant::now();
     let runtime = tokio::runtime::Runtime::new().map_err(Failure::environment)?;
     let folder = tempfile::Builder::new().prefix("storm-real-").tempdir().map_err(Failure::environment)?;
@@ -109,7 +118,7 @@ async fn interrupted() -> &'static str {
 }
 
 async fn observe(
-    feasible: &Feasible,
+    feasible: &RealScenario,
     seed: u64,
     program: &Path,
     folder: &Path,
@@ -147,7 +156,7 @@ async fn observe(
 }
 
 /// Sends the metadata commands that run beside the clients.
-async fn send_commands(nodes: &Nodes, plan: &Plan, seed: u64, clock: WorkloadClock) {
+async fn send_commands(nodes: &Nodes, plan: &Scenario, seed: u64, clock: WorkloadClock) {
     let end = plan.workload.duration_micros;
     for (at_micros, change) in workloads::of(plan).timed_commands(plan, &laboratory_rng(seed)) {
         clock.sleep_until(at_micros).await;

@@ -28,7 +28,7 @@ use tokio::time::{Instant, sleep};
 use super::Failure;
 use super::links::Links;
 use crate::run::workloads;
-use crate::scenario::{Compaction, Durability, Plan};
+use crate::scenario::{Compaction, Durability, Scenario};
 
 /// Startup timeout for a new cluster.
 const START: Duration = Duration::from_secs(30);
@@ -70,7 +70,7 @@ impl Drop for Nodes {
 
 impl Nodes {
     /// Starts the plan's nodes in `folder` and bootstraps the cluster.
-    pub(super) async fn start(program: &Path, folder: &Path, plan: &Plan, links: &Links) -> Result<Self, Failure> {
+    pub(super) async fn start(program: &Path, folder: &Path, plan: &Scenario, links: &Links) -> Result<Self, Failure> {
         // Hold all listeners at once, so that no two nodes get the same port.
         let listeners: io::Result<Vec<_>> =
             plan.cluster.nodes().map(|node| Ok((node, std::net::TcpListener::bind("127.0.0.1:0")?))).collect();
@@ -155,7 +155,7 @@ impl Nodes {
         }
     }
 
-    async fn found(&self, plan: &Plan, deadline: Instant) -> Result<(), Failure> {
+    async fn found(&self, plan: &Scenario, deadline: Instant) -> Result<(), Failure> {
         let mut members = BTreeMap::new();
         for (node, door) in &self.doors {
             let status = loop {
@@ -170,7 +170,7 @@ impl Nodes {
                 }
                 sleep(LOOK).await;
             };
-            let zone = plan.workload.zones.get(node).cloned().unwrap_or_default();
+            let zone = plan.zones.get(node).cloned().unwrap_or_default();
             let (disk, speaks) = (status.disk, status.speaks);
             members.insert(*node, Member { address: door.clone(), disk, speaks, zone, ..Member::default() });
         }
@@ -198,7 +198,7 @@ impl Nodes {
         Ok(())
     }
 
-    async fn create_keyspace(&self, plan: &Plan, deadline: Instant) -> Result<(), Failure> {
+    async fn create_keyspace(&self, plan: &Scenario, deadline: Instant) -> Result<(), Failure> {
         let workload = workloads::of(plan);
         for change in workload.create_keyspace(plan).into_iter().chain(workload.first_commands()) {
             let told = format!("{change:?}");
@@ -300,7 +300,7 @@ impl Nodes {
 }
 
 /// The `node.yaml` of a node of this plan.
-fn configuration(plan: &Plan, node: NodeId, address: &str) -> String {
+fn configuration(plan: &Scenario, node: NodeId, address: &str) -> String {
     let cluster = &plan.cluster;
     let durability = match cluster.durability {
         Durability::Always => "always".to_string(),

@@ -26,7 +26,7 @@ use crate::run::Progress;
 use crate::run::arrivals::{ARRIVALS, Arrivals, Order};
 use crate::run::sessions::{client_id, refused_early};
 use crate::run::workloads::{self, Asked, Context};
-use crate::scenario::{Plan, near_node};
+use crate::scenario::{Scenario, near_node};
 use crate::world::laboratory_rng;
 
 /// What clients saw, by operation.
@@ -41,7 +41,7 @@ pub(super) struct Seen {
 
 /// What sessions and arrivals share.
 struct Shared {
-    plan: Arc<Plan>,
+    plan: Arc<Scenario>,
     nodes: Arc<Nodes>,
     clock: WorkloadClock,
     seen: Mutex<Seen>,
@@ -52,7 +52,7 @@ struct Shared {
 /// Sends operations until the workload's end, and waits for those in flight.
 pub(super) async fn run_workload(
     nodes: &Arc<Nodes>,
-    plan: &Arc<Plan>,
+    plan: &Arc<Scenario>,
     seed: u64,
     clock: WorkloadClock,
     progress: &Progress,
@@ -102,7 +102,7 @@ async fn send_drawn(shared: &Arc<Shared>, sessions: &mut Sessions, seed: u64, pr
     let plan = &shared.plan;
     let members: Vec<NodeId> = plan.cluster.nodes().collect();
     let placement = Placement::new(1, &members, usize::from(plan.cluster.replication), plan.cluster.partition_count)
-        .and_then(|placement| placement.in_zones(plan.workload.zones.clone()))
+        .and_then(|placement| placement.in_zones(plan.zones.clone()))
         .expect("validation rejects impossible placements");
     let mut arrivals = Arrivals::new(laboratory_rng(seed).fork(ARRIVALS), plan);
     while let Some(at_micros) = arrivals.next_micros() {

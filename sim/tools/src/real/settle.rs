@@ -23,7 +23,7 @@ use super::nodes::{ANSWER, LOOK, Nodes};
 use crate::check::convergence::{FinalRead, KeyAtRest};
 use crate::run::workloads::values::key_name;
 use crate::run::workloads::{self, Read, Versions};
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 
 /// Within this time after the workload the cluster must serve every key at `all`.
 const REST: Duration = Duration::from_secs(60);
@@ -43,7 +43,7 @@ pub(super) struct Rest {
 }
 
 /// Heals all faults, waits for convergence, and returns the final state.
-pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Plan>) -> Rest {
+pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Scenario>) -> Rest {
     let deadline = Instant::now() + REST;
     links.heal();
     let mut rest = Rest { failures: nodes.ended(), ..Rest::default() };
@@ -113,7 +113,7 @@ async fn wait_until_whole(nodes: &Nodes, node: NodeId, deadline: Instant) -> Opt
 }
 
 /// Retries a write through a node until it succeeds. On timeout, returns the last error.
-async fn write_through(nodes: &Nodes, node: NodeId, plan: &Plan, deadline: Instant) -> Option<String> {
+async fn write_through(nodes: &Nodes, node: NodeId, plan: &Scenario, deadline: Instant) -> Option<String> {
     let mut client = nodes.operator(node).in_keyspace(workloads::of(plan).keyspace()).without_session();
     let (key, value) = workloads::of(plan).probe(Bytes::from(format!("written at rest through {node}")));
     loop {
@@ -130,7 +130,7 @@ async fn write_through(nodes: &Nodes, node: NodeId, plan: &Plan, deadline: Insta
 /// Reads keys through every node at the same time.
 async fn read_through_all(
     nodes: &Arc<Nodes>,
-    plan: &Arc<Plan>,
+    plan: &Arc<Scenario>,
     keys: &BTreeSet<u32>,
     deadline: Instant,
 ) -> BTreeMap<u32, KeyAtRest> {
@@ -167,7 +167,7 @@ async fn read_through_all(
 async fn read(
     (client, node): (&mut Client<RealClusterWorld>, NodeId),
     key: u32,
-    plan: &Plan,
+    plan: &Scenario,
     deadline: Instant,
 ) -> (FinalRead, Versions) {
     let (name, began) = (key_name(key), Instant::now());

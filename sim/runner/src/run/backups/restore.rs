@@ -22,7 +22,7 @@ use crate::run::setup::config;
 use crate::run::workloads;
 use crate::run::workloads::values::key_name;
 use crate::run::{Injected, Observed, cold};
-use crate::scenario::Action;
+use crate::scenario::Fault;
 use crate::world::{NodeWorld, SimulatedTask, Survival};
 
 /// The backup directory, with one subdirectory per node.
@@ -81,12 +81,12 @@ impl Keeper {
     fn keep_undamaged(&mut self, injected: &[Injected]) -> bool {
         let damaging: Vec<&Injected> = injected.iter().filter(|fault| !fault.damaged.is_empty()).collect();
         let [wipe] = damaging[..] else { return damaging.is_empty() };
-        let cold = self.plan.extras().keyspaces.into_iter().map(|cold| cold.replication);
+        let cold = self.plan.keyspaces.iter().copied().map(|cold| cold.replication);
         let is_redundant = cold.chain([self.plan.cluster.replication]).all(|replication| replication >= 3);
         self.has_lost_backups = true;
         self.made.retain(|_, made| made.began_micros > wipe.at_micros);
         self.made.values_mut().for_each(|made| made.replicas_lost = 1);
-        let is_wipe = matches!(self.plan.faults[wipe.fault].action, Action::Wipe { .. });
+        let is_wipe = matches!(self.plan.faults[wipe.fault].action, Fault::Wipe { .. });
         is_wipe && is_redundant && self.plan.cluster.metadata
     }
 
@@ -122,13 +122,13 @@ impl Keeper {
             };
             let config = NodeConfig { data, ..config(&self.plan, node) };
             let membership = match self.plan.cluster.metadata {
-                true => Membership::Bootstrap(self.plan.workload.zones.clone()),
+                true => Membership::Bootstrap(self.plan.zones.clone()),
                 false => Membership::Fixed,
             };
             let machine = self.cluster.member(node).machine.clone();
             let restored = Machine::new(machine, config, membership, self.cluster.gc_grace);
             // The backup may record other addresses.
-            let address = self.plan.extras().operator.uses_addresses().then(|| restored.address());
+            let address = self.plan.operator.uses_addresses().then(|| restored.address());
             restored.lock().address = address;
             machines.insert(node, restored);
         }

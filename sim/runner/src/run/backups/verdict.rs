@@ -10,7 +10,7 @@ use crate::check::{AnomalyKind, Index, lost_writes};
 use crate::history::{History, Operation, Outcome};
 use crate::run::workloads;
 use crate::run::{Observed, budget};
-use crate::scenario::{Budget, Expectation, Plan};
+use crate::scenario::{Metric, Scenario};
 
 /// The reason given to operations that overlap the backup, which may or may not contain them.
 const LATER: &str = "it completed after the backup started";
@@ -59,7 +59,7 @@ fn lost_cold_writes(observed: &Observed) -> Vec<String> {
 }
 
 /// The verdict row for the restore; `None` if nothing was restored.
-pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<ExpectationFact> {
+pub(in crate::run) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationFact> {
     let Restored { numbers, made, values, cold, read_micros, failures } = &observed.restored;
     if numbers.is_empty() && failures.is_empty() {
         return None;
@@ -75,9 +75,9 @@ pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<Expectat
     let levels = plan.workload.consistency;
     let is_covered =
         [levels.write, levels.delete].into_iter().all(|level| made.covers(workloads::of(plan).keyspace(), level));
-    let budget = Budget::of_damage(plan, &budget::damaged(observed));
+    let budget = plan.budget_with(&budget::damaged(observed));
     // The damage does not show whether a rollback is detectable, but the plan's expectations do.
-    let counts_losses = plan.expect.iter().any(|expectation| matches!(expectation, Expectation::LostWrites(_)));
+    let counts_losses = plan.bounds(Metric::LostWrites);
     let keeps = (budget.keeps_in(plan) || (counts_losses && budget.keeps())) && in_step && is_covered;
     // A cell that outlives its deletion is reported as a stale read: that is a lost delete.
     let is_wrong = |kind: AnomalyKind| keeps || !matches!(kind, AnomalyKind::LostWrite | AnomalyKind::StaleRead);

@@ -14,7 +14,7 @@ use cluster::world::NodeId;
 use stormglass_harness::inject::{Injector, Machines as _};
 
 use super::Cluster;
-use crate::scenario::{Injection, MetadataFault, Power};
+use crate::scenario::{MetadataFault, Power, ResolvedFault};
 
 /// The timeout of one operator request.
 const TRY: Duration = Duration::from_millis(500);
@@ -52,13 +52,13 @@ impl MetadataInjector<'_> {
                 None => 0,
             },
             MetadataFault::IsolateLeader => match self.leader(end).await {
-                Some(node) => self.inject(&Injection::Isolate { node }, end).await.unwrap_or(0),
+                Some(node) => self.inject(&ResolvedFault::Isolate { node }, end).await.unwrap_or(0),
                 None => 0,
             },
             MetadataFault::StrandLeader => {
                 let Some(node) = self.leader(end).await else { return 0 };
                 let awake = self.now() + self.micros_until(end) * 3 / 4;
-                let injection = Injection::Isolate { node };
+                let injection = ResolvedFault::Isolate { node };
                 let (cut, paused) = tokio::join!(self.inject(&injection, end), self.pause(node, awake, false));
                 cut.unwrap_or(0) + paused
             }

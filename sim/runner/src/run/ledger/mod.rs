@@ -23,13 +23,13 @@ use super::Observed;
 use super::workloads::cells;
 use crate::check::ledger::{Balance, Cause, KeyState, Ledger, Model};
 use crate::check::lost_writes::FinalValues;
-use crate::scenario::{KeyspaceKind, Plan};
+use crate::scenario::{KeyspaceKind, Scenario};
 
 /// The name of the row in the verdict.
 pub(super) const NAME: &str = "durability";
 
 /// Runs the ledger over the workload's keyspace and the cold ones; `None` if the run stores no rows.
-pub(super) fn check(plan: &Plan, observed: &Observed, evidence: &Evidence, last: &FinalValues) -> Option<Balance> {
+pub(super) fn check(plan: &Scenario, observed: &Observed, evidence: &Evidence, last: &FinalValues) -> Option<Balance> {
     let model = plan.workload.target.kind().map(model_of);
     let own = model.map(|model| (model, None, &observed.history, last));
     let cold = observed.cold.iter().map(|cold| {

@@ -16,7 +16,7 @@ use cluster::world::NodeId;
 use crate::check::ledger::{Cause, Clocks};
 use crate::check::soundness::NodeAtRest;
 use crate::run::nodes::Cluster;
-use crate::scenario::{Durability, Injection, Plan};
+use crate::scenario::{Durability, ResolvedFault, Scenario};
 use crate::world::{DiskFault, DiskImage, FileKind, Laboratory, Skew};
 
 /// Nodes get this long to act on a change before their disks are imaged.
@@ -65,7 +65,7 @@ struct State {
 }
 
 impl Recorder {
-    pub(in crate::run) fn new(laboratory: &Laboratory, plan: &Plan) -> Self {
+    pub(in crate::run) fn new(laboratory: &Laboratory, plan: &Scenario) -> Self {
         Self {
             laboratory: laboratory.clone(),
             interval_micros: plan.workload.duration_micros / SNAPSHOTS_PER_RUN,
@@ -109,7 +109,7 @@ impl Recorder {
     }
 
     /// Notes a fault that is about to begin, if it corrupts a disk.
-    pub(in crate::run) fn before_fault(&self, cluster: &Cluster, injection: &Injection) {
+    pub(in crate::run) fn before_fault(&self, cluster: &Cluster, injection: &ResolvedFault) {
         let Some((node, cause)) = corruption(injection, self.syncs_every_write) else { return };
         if self.lock().corrupt.get(&node) < Some(&cause) {
             self.keep(self.snapshot(cluster));
@@ -194,10 +194,10 @@ impl Recorder {
 }
 
 /// The disk that a fault corrupts. Checksums reveal a damaged table, but a damaged log may pass for one with a torn tail.
-fn corruption(injection: &Injection, syncs_every_write: bool) -> Option<(NodeId, Cause)> {
+fn corruption(injection: &ResolvedFault, syncs_every_write: bool) -> Option<(NodeId, Cause)> {
     let (node, file) = match injection {
-        Injection::BitRot { node, file, .. } => (node, file),
-        Injection::Disk { node, fault, file, .. } => match fault {
+        ResolvedFault::BitRot { node, file, .. } => (node, file),
+        ResolvedFault::Disk { node, fault, file, .. } => match fault {
             DiskFault::ReadError | DiskFault::ShortRead | DiskFault::MisdirectedRead | DiskFault::AppendError => {
                 return None;
             }
@@ -210,7 +210,7 @@ fn corruption(injection: &Injection, syncs_every_write: bool) -> Option<(NodeId,
             | DiskFault::StaleBlock => (node, file),
         },
         // Its syncs fail too.
-        Injection::ReadOnlyDisk { node } if !syncs_every_write => (node, &None),
+        ResolvedFault::ReadOnlyDisk { node } if !syncs_every_write => (node, &None),
         _ => return None,
     };
     Some((*node, if *file == Some(FileKind::Table) { Cause::Detectable } else { Cause::Silent }))

@@ -20,7 +20,7 @@ use crate::check::ledger::{Model, Stored};
 use crate::run::cold;
 use crate::run::setup::{DATA, config};
 use crate::run::workloads::values::value_text;
-use crate::scenario::{Durability, Plan};
+use crate::scenario::{Durability, Scenario};
 use crate::world::{DiskImage, DiskSettings, Fate, SoloMachine, SoloWorld};
 
 const PREFIX_BYTES: usize = 6;
@@ -36,7 +36,7 @@ const SIBLING_TAGS: [u64; 3] = [4, 2, 5];
 
 /// Opens disk images. Caches the last result per node, because consecutive images are often identical.
 pub(super) struct Reader<'p> {
-    plan: &'p Plan,
+    plan: &'p Scenario,
     models: Models,
     last: BTreeMap<NodeId, (u128, Rc<Rows>)>,
 }
@@ -48,7 +48,7 @@ struct Models {
 }
 
 impl<'p> Reader<'p> {
-    pub(super) fn new(plan: &'p Plan, own: Option<Model>, cold: Vec<Model>) -> Self {
+    pub(super) fn new(plan: &'p Scenario, own: Option<Model>, cold: Vec<Model>) -> Self {
         Self { plan, models: Models { own, cold }, last: BTreeMap::new() }
     }
 

@@ -13,7 +13,7 @@ use engine::world::Rng;
 use super::columns::{Column, Filter};
 use super::session::{LEVEL, Session, TIMEOUT};
 use crate::fault::dice::one_of;
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 
 /// Some are prefixes of others, or contain the bytes that the key encoding escapes.
 const FAMILIES: [&str; 4] = ["f", "f1", "g", "h"];
@@ -48,7 +48,7 @@ fn some<T: Clone>(rng: &mut Rng, items: &[T]) -> Vec<T> {
 }
 
 impl Cells {
-    pub(super) fn draw(mut rng: Rng, plan: &Plan) -> Self {
+    pub(super) fn draw(mut rng: Rng, plan: &Scenario) -> Self {
         let family = |name: &str| (name.to_string(), limits(&mut rng, plan.keeps_true_time()));
         let families = FAMILIES.map(family);
         let splits = one_of(&mut rng, &[&[][..], &["m1"]]).iter().take(plan.cluster.partition_count as usize - 1);

@@ -25,7 +25,7 @@ use self::cells::Cells;
 use self::documents::Documents;
 use self::session::Session;
 use super::nodes::Cluster;
-use crate::scenario::{DataModel, Plan};
+use crate::scenario::{DataModel, Scenario};
 use crate::world::{Laboratory, SimulatedTask};
 
 /// The longest pause between two requests.
@@ -50,7 +50,7 @@ pub(super) fn keyspace_name(model: DataModel) -> String {
 
 impl Driver {
     /// The same for every call in a run.
-    fn draw(laboratory: &Laboratory, plan: &Plan, model: DataModel) -> Self {
+    fn draw(laboratory: &Laboratory, plan: &Scenario, model: DataModel) -> Self {
         let rng: Rng = laboratory.rng(&keyspace_name(model));
         match model {
             DataModel::Cells => Self::Cells(Box::new(Cells::draw(rng, plan))),
@@ -59,7 +59,7 @@ impl Driver {
     }
 }
 
-pub(super) fn create_keyspaces(laboratory: &Laboratory, plan: &Plan) -> Vec<Command> {
+pub(super) fn create_keyspaces(laboratory: &Laboratory, plan: &Scenario) -> Vec<Command> {
     let create = |model| {
         let (kind, conflict) = match Driver::draw(laboratory, plan, model) {
             Driver::Documents(documents) => documents.keyspace(),
@@ -68,14 +68,14 @@ pub(super) fn create_keyspaces(laboratory: &Laboratory, plan: &Plan) -> Vec<Comm
         let keyspace = Keyspace { replication: plan.model_replication().into(), conflict, ..Keyspace::default() };
         Command::CreateKeyspaceOfKind { name: keyspace_name(model), keyspace, kind }
     };
-    plan.extras().models.into_iter().map(create).collect()
+    plan.models.iter().copied().map(create).collect()
 }
 
 /// One task for each model.
 pub(super) struct Drivers(Vec<SimulatedTask<(Driver, Session)>>);
 
 /// Sends requests until the workload ends.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Drivers {
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Drivers {
     let spawn = |model| {
         let mut driver = Driver::draw(laboratory, plan, model);
         let mut session = Session::new(laboratory, cluster, plan, model, zero);
@@ -89,7 +89,7 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
             (driver, session)
         })
     };
-    Drivers(plan.extras().models.into_iter().map(spawn).collect())
+    Drivers(plan.models.iter().copied().map(spawn).collect())
 }
 
 impl Drivers {
@@ -111,8 +111,8 @@ impl Drivers {
 }
 
 /// The verdict row; `None` if the plan has no models.
-pub(super) fn judge(plan: &Plan, Findings { compared, wrong }: &Findings) -> Option<ExpectationFact> {
-    (!plan.extras().models.is_empty()).then(|| ExpectationFact {
+pub(super) fn judge(plan: &Scenario, Findings { compared, wrong }: &Findings) -> Option<ExpectationFact> {
+    (!plan.models.is_empty()).then(|| ExpectationFact {
         name: "reference models".to_string(),
         demanded: "equal".to_string(),
         observed: if wrong.is_empty() { "equal".to_string() } else { "different".to_string() },

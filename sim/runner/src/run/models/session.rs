@@ -15,7 +15,7 @@ use engine::world::Rng;
 
 use super::super::nodes::{Cluster, LOOK_MICROS};
 use super::{Findings, keyspace_name};
-use crate::scenario::{DataModel, Plan};
+use crate::scenario::{DataModel, Scenario};
 use crate::world::{ClientWorld, Laboratory};
 
 pub(super) const LEVEL: Level = Level::Quorum;
@@ -55,7 +55,13 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub(super) fn new(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, model: DataModel, zero: u64) -> Self {
+    pub(super) fn new(
+        laboratory: &Laboratory,
+        cluster: &Cluster,
+        plan: &Scenario,
+        model: DataModel,
+        zero: u64,
+    ) -> Self {
         let keyspace = keyspace_name(model);
         let client = |node: NodeId| {
             let world =

@@ -21,7 +21,7 @@ use crate::check::lost_writes::FinalValues;
 use crate::check::removals::{Rewrite, Rewrites};
 use crate::history::{History, OperationKind, Outcome};
 use crate::run::arrivals::Order;
-use crate::scenario::{Durability, Plan};
+use crate::scenario::{Durability, Scenario};
 
 /// One delete in this many clears the cart; the others remove one item.
 const CLEARED_ONE_IN: u64 = 4;
@@ -38,7 +38,7 @@ impl Workload for Carts {
     }
 
     /// A cart is read before it is written.
-    fn needs_only_recorded_level(&self, plan: &Plan) -> bool {
+    fn needs_only_recorded_level(&self, plan: &Scenario) -> bool {
         plan.workload.consistency.read == plan.workload.consistency.write
     }
 

@@ -24,7 +24,7 @@ use super::{Asked, AtRest, Boxed, Context, Operations, Workload, rows};
 use crate::run::arrivals::Order;
 use crate::run::members;
 use crate::run::nodes::{Cluster, LOOK_MICROS};
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
 const KEYSPACE: &str = "defaults";
@@ -47,7 +47,7 @@ impl Workload for Defaults {
         KEYSPACE
     }
 
-    fn create_keyspace(&self, plan: &Plan) -> Option<Command> {
+    fn create_keyspace(&self, plan: &Scenario) -> Option<Command> {
         Some(Command::CreateKeyspace { name: KEYSPACE.to_string(), keyspace: keyspace(plan) })
     }
 
@@ -55,7 +55,7 @@ impl Workload for Defaults {
         true
     }
 
-    fn needs_only_recorded_level(&self, _: &Plan) -> bool {
+    fn needs_only_recorded_level(&self, _: &Scenario) -> bool {
         false
     }
 
@@ -63,7 +63,7 @@ impl Workload for Defaults {
         &self,
         laboratory: &Laboratory,
         cluster: &Cluster,
-        plan: &Arc<Plan>,
+        plan: &Arc<Scenario>,
         zero: u64,
     ) -> Option<SimulatedTask<Vec<String>>> {
         let end = zero + plan.workload.duration_micros;
@@ -88,7 +88,7 @@ impl<W: ClusterWorld> Operations<W> for Defaults {
 }
 
 /// The initial keyspace settings, with the scenario's levels.
-fn keyspace(plan: &Plan) -> Keyspace {
+fn keyspace(plan: &Scenario) -> Keyspace {
     let (replication, levels) = (usize::from(plan.cluster.replication), plan.workload.consistency);
     // Deletes use the default write level.
     let asked = |level: &Level| level.required(replication).unwrap_or(replication);
@@ -112,7 +112,7 @@ fn at_least(level: &str, replication: usize, rng: &mut Rng) -> String {
 }
 
 /// Alters, creates and drops keyspaces until the workload ends. Returns the violations found.
-async fn change(laboratory: Laboratory, cluster: Cluster, plan: Arc<Plan>, end: u64) -> Vec<String> {
+async fn change(laboratory: Laboratory, cluster: Cluster, plan: Arc<Scenario>, end: u64) -> Vec<String> {
     let mut guests = Guests::new(&laboratory, &cluster, &plan, end);
     tokio::join!(
         alter(&laboratory, &cluster, &plan, end),
@@ -122,7 +122,7 @@ async fn change(laboratory: Laboratory, cluster: Cluster, plan: Arc<Plan>, end: 
     guests.wrong
 }
 
-async fn alter(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64) {
+async fn alter(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, end: u64) {
     let mut rng = laboratory.rng("levels");
     loop {
         laboratory.sleep_micros(rng.within(50_000..1_000_000)).await;
@@ -134,7 +134,7 @@ async fn alter(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64
     }
 }
 
-async fn alter_once(cluster: &Cluster, plan: &Plan, rng: &mut Rng) -> bool {
+async fn alter_once(cluster: &Cluster, plan: &Scenario, rng: &mut Rng) -> bool {
     let least = keyspace(plan);
     let [write, read] = [&least.write, &least.read].map(|level| at_least(level, least.replication, rng));
     let alter = Command::AlterKeyspace { name: KEYSPACE.to_string(), keyspace: Keyspace { write, read, ..least } };
@@ -155,7 +155,7 @@ struct Guests {
 }
 
 impl Guests {
-    fn new(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64) -> Self {
+    fn new(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, end: u64) -> Self {
         let settings = Keyspace { replication: usize::from(plan.cluster.replication), ..Keyspace::default() };
         let (laboratory, cluster, rng) = (laboratory.clone(), cluster.clone(), laboratory.rng("guests"));
         Self { laboratory, cluster, settings, end, rng, last: 1, clients: 0, wrong: Vec::new() }
@@ -243,7 +243,7 @@ fn is_refused(failure: &Failure) -> bool {
 }
 
 /// After quiescence, checks that every node learns of an altered keyspace and then of a new one. Returns the violations.
-async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Vec<String> {
+async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> Vec<String> {
     let end = laboratory.now_micros() + REST_MICROS;
     let mut guests = Guests { clients: 1 << 20, ..Guests::new(laboratory, cluster, plan, end) };
     let mut rng = laboratory.rng("levels at rest");
@@ -284,7 +284,11 @@ async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Vec
 }
 
 /// Checks that a node uses the keyspace's current defaults when the client specifies no level.
-async fn uses_present_levels(cluster: &Cluster, plan: &Plan, client: &mut Client<ClientWorld>) -> Result<(), String> {
+async fn uses_present_levels(
+    cluster: &Cluster,
+    plan: &Scenario,
+    client: &mut Client<ClientWorld>,
+) -> Result<(), String> {
     let document = format!("keyspace/{KEYSPACE}");
     let request = Request::Read { prefix: document.clone(), after: String::new(), stale: false };
     let Some(Ok(Answer::Documents { mut documents, .. })) = cluster.operate(request, TIMEOUT).await else {

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! The provided methods describe a keyspace with one value per key. Whatever follows from the kind of keyspace, such as the model of the
-//! durability ledger, is derived from `Target::kind`.
+//! durability ledger, is derived from `WorkloadKind::kind`.
 
 mod carts;
 pub(super) mod cells;
@@ -38,7 +38,7 @@ use crate::check::linearizable::Swap;
 use crate::check::lost_writes::FinalValues;
 use crate::check::removals::{Rewrite, Rewrites};
 use crate::history::{History, OperationKind, Outcome};
-use crate::scenario::{KeyspaceKind, Plan, Target};
+use crate::scenario::{KeyspaceKind, Scenario, WorkloadKind};
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
 /// The reason prefix for an operation that was wrongly rejected, such as a compare-and-set whose condition held.
@@ -50,35 +50,35 @@ pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 pub type Versions = BTreeMap<String, Option<String>>;
 
 /// A plan's workload.
-pub fn of(plan: &Plan) -> &'static dyn Workload {
+pub fn of(plan: &Scenario) -> &'static dyn Workload {
     of_target(plan.workload.target)
 }
 
-pub(super) fn of_target(target: Target) -> &'static dyn Workload {
+pub(super) fn of_target(target: WorkloadKind) -> &'static dyn Workload {
     operations_of::<ClientWorld>(target)
 }
 
 /// A plan's workload, for the clients of a world.
-pub fn operations<W: ClusterWorld>(plan: &Plan) -> &'static dyn Operations<W> {
+pub fn operations<W: ClusterWorld>(plan: &Scenario) -> &'static dyn Operations<W> {
     operations_of(plan.workload.target)
 }
 
-fn operations_of<W: ClusterWorld>(target: Target) -> &'static dyn Operations<W> {
+fn operations_of<W: ClusterWorld>(target: WorkloadKind) -> &'static dyn Operations<W> {
     match target {
-        Target::Rows => &rows::Rows(""),
-        Target::Keyspace => &rows::Rows("users"),
-        Target::Defaults => &defaults::Defaults,
-        Target::Carts => &carts::Carts,
-        Target::Cells => &cells::Cells,
-        Target::Registers => &registers::Registers,
-        Target::Documents => &documents::Documents,
-        Target::Settings => &settings::Settings,
+        WorkloadKind::Rows => &rows::Rows(""),
+        WorkloadKind::Keyspace => &rows::Rows("users"),
+        WorkloadKind::Defaults => &defaults::Defaults,
+        WorkloadKind::Carts => &carts::Carts,
+        WorkloadKind::Cells => &cells::Cells,
+        WorkloadKind::Registers => &registers::Registers,
+        WorkloadKind::Documents => &documents::Documents,
+        WorkloadKind::Settings => &settings::Settings,
     }
 }
 
 /// The workload that knows how to read a kind of keyspace.
 pub(super) fn operations_in<W: ClusterWorld>(kind: KeyspaceKind) -> &'static dyn Operations<W> {
-    let mut targets = Target::ALL.into_iter().map(|(_, target)| target);
+    let mut targets = WorkloadKind::ALL.iter().map(|(_, target)| *target);
     operations_of(targets.find(|target| target.kind() == Some(kind)).expect("every kind has a workload"))
 }
 
@@ -88,7 +88,7 @@ pub trait Workload: Sync {
     fn keyspace(&self) -> &'static str;
 
     /// The command that creates its keyspace, unless that is the default one.
-    fn create_keyspace(&self, plan: &Plan) -> Option<Command> {
+    fn create_keyspace(&self, plan: &Scenario) -> Option<Command> {
         let kind = plan.workload.target.kind().filter(|_| !self.keyspace().is_empty())?;
         Some(create_keyspace(plan, self.keyspace().to_string(), kind, plan.cluster.replication.into()))
     }
@@ -123,7 +123,7 @@ pub trait Workload: Sync {
     }
 
     /// Whether each operation needs only the replicas of the level that the history records for it.
-    fn needs_only_recorded_level(&self, _plan: &Plan) -> bool {
+    fn needs_only_recorded_level(&self, _plan: &Scenario) -> bool {
         true
     }
 
@@ -147,7 +147,7 @@ pub trait Workload: Sync {
         &self,
         _laboratory: &Laboratory,
         _cluster: &Cluster,
-        _plan: &Arc<Plan>,
+        _plan: &Arc<Scenario>,
         _zero: u64,
     ) -> Option<SimulatedTask<Vec<String>>> {
         None
@@ -159,7 +159,7 @@ pub trait Workload: Sync {
     }
 
     /// For real nodes, in place of `begin_changes`: commands, each with its time.
-    fn timed_commands(&self, _plan: &Plan, _rng: &Rng) -> Vec<(u64, Command)> {
+    fn timed_commands(&self, _plan: &Scenario, _rng: &Rng) -> Vec<(u64, Command)> {
         Vec::new()
     }
 
@@ -218,7 +218,7 @@ pub type Found = Result<(Option<String>, Versions), Failure>;
 /// The circumstances of an operation.
 #[derive(Clone, Copy)]
 pub struct Context<'a> {
-    pub plan: &'a Plan,
+    pub plan: &'a Scenario,
     pub session: u32,
     pub timeout: Duration,
     /// Reads any clock.
@@ -251,7 +251,7 @@ pub struct Read<'a> {
 pub struct AtRest<'a> {
     pub(super) laboratory: &'a Laboratory,
     pub(super) cluster: &'a Cluster,
-    pub(super) plan: &'a Plan,
+    pub(super) plan: &'a Scenario,
     /// Whether no node returns errors.
     pub(super) is_healthy: bool,
     /// Whether every key has enough readable replicas.
@@ -283,7 +283,7 @@ pub fn outcome(failure: Failure) -> Outcome {
 }
 
 /// The command that creates a keyspace of any kind.
-pub(super) fn create_keyspace(plan: &Plan, name: String, kind: KeyspaceKind, replication: usize) -> Command {
+pub(super) fn create_keyspace(plan: &Scenario, name: String, kind: KeyspaceKind, replication: usize) -> Command {
     let conflict = match kind {
         KeyspaceKind::Lww | KeyspaceKind::Wide => Conflict::Lww,
         KeyspaceKind::Siblings => Conflict::Siblings,

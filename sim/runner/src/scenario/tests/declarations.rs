@@ -8,21 +8,21 @@ use std::path::Path;
 use engine::world::Rng;
 
 use crate::fault::*;
-use crate::scenario::{Plan, library, parse, schedule};
+use crate::scenario::{Scenario, library};
 
 /// Faults that no library scenario uses. Do not add names: write a scenario instead.
 const SHOWN_BY_NO_SCENARIO: [&str; 9] =
     ["bridge", "slow_link", "corrupt", "clog", "half_open", "drip", "misdirected_write", "lost_write", "clock_drift"];
 
 /// A plan with the example of one declaration.
-fn example(declared: &Declaration) -> Plan {
+fn example(declared: &Declaration) -> Scenario {
     let Declaration { key, example, .. } = declared;
     let lasts = if declared.lasts_as_said() { "for: 1s, " } else { "" };
     let text = format!(
         "name: x\nabout: y\ncluster: {{ nodes: 5, metadata: true }}\nexpect: {{ lost_writes: 0 }}\n\
          faults: [{{ at: 2s, {lasts}{key}: {example} }}]\n"
     );
-    parse("x.yaml", &text)
+    Scenario::parse("x.yaml", &text)
         .unwrap_or_else(|error| panic!("the example of `{key}` in sim/harness/src/fault is invalid: {error}"))
 }
 
@@ -32,26 +32,21 @@ fn the_example_of_every_fault_reads_back_as_it_is_written() {
         let plan = example(declared);
         let [fault] = &plan.faults[..] else { panic!("expected one fault: {:?}", plan.faults) };
         assert_eq!(fault.action.declaration().key, declared.key, "`read` returns another declaration's action");
-        assert!(
-            crate::scenario::is_valid(&plan),
-            "`write` of `{}` does not round-trip: {}",
-            declared.key,
-            fault_text(fault)
-        );
+        assert!(plan.is_valid(), "`write` of `{}` does not round-trip: {}", declared.key, fault.to_yaml());
     }
 }
 
 #[test]
 fn the_example_of_every_fault_is_scheduled_and_described() {
     for declared in all() {
-        let scheduled = schedule(&example(declared), &Rng::from_seed(1));
+        let scheduled = example(declared).schedule(&Rng::from_seed(1));
         let [fault] = &scheduled[..] else {
             panic!("`{}` is never scheduled: resolve its action in sim/harness/src/schedule.rs", declared.key)
         };
-        let (name, targets) = fault.injection.told();
+        let (name, targets) = fault.injection.label();
         assert!(
             !name.is_empty() && !targets.is_empty(),
-            "`told` of `{}` returns name {name:?} and targets {targets:?}",
+            "`label` of `{}` returns name {name:?} and targets {targets:?}",
             declared.key
         );
         assert_eq!(fault.injection.is_of_the_network(), declared.is_of_the_network());
@@ -75,7 +70,9 @@ fn every_fault_is_shown_by_a_scenario() {
     let shown: BTreeSet<&str> = entries
         .into_iter()
         .flat_map(|entry| {
-            crate::scenario::load(Path::new(&entry.expect("the scenario is valid").file)).expect("a plan").faults
+            crate::scenario::Scenario::load(Path::new(&entry.expect("the scenario is valid").file))
+                .expect("a plan")
+                .faults
         })
         .map(|fault| fault.action.declaration().key)
         .collect();

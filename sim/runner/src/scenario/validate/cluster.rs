@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use super::super::plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Survival};
+use super::super::plan::{
+    ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Survival, data_centre,
+};
 use super::super::raw;
-use super::super::workload::WorkloadPlan;
 use super::Validator;
 use super::truth;
 use crate::yaml::{Contradiction, FieldPath, Flaw, Latency, Member, node_name, units, word};
@@ -98,12 +99,17 @@ impl Validator {
     }
 
     /// The links between nodes of different data centres.
-    fn between_data_centres(&mut self, raw: &raw::Network, path: &FieldPath, workload: &WorkloadPlan) -> Vec<LinkPlan> {
+    fn between_data_centres(
+        &mut self,
+        raw: &raw::Network,
+        path: &FieldPath,
+        zones: &BTreeMap<NodeId, String>,
+    ) -> Vec<LinkPlan> {
         let path = path.key("between_data_centres");
         let Some(latency) = self.latency(&raw.between_data_centres, &path) else { return Vec::new() };
         let mut centres: BTreeMap<&str, Vec<Member>> = BTreeMap::new();
         for node in (1..=self.node_count).map(NodeId) {
-            centres.entry(workload.data_centre(node)).or_default().push(Member::Node(node));
+            centres.entry(data_centre(zones, node)).or_default().push(Member::Node(node));
         }
         if centres.len() < 2 {
             let reason =
@@ -121,9 +127,9 @@ impl Validator {
         pairs.filter(|(from, to)| from.0 != to.0).map(|(from, to)| link((from.1, to.1))).collect()
     }
 
-    pub(super) fn network(&mut self, raw: &raw::Network, workload: &WorkloadPlan) -> NetworkPlan {
+    pub(super) fn network(&mut self, raw: &raw::Network, zones: &BTreeMap<NodeId, String>) -> NetworkPlan {
         let path = FieldPath::root().key("network");
-        let mut links = self.between_data_centres(raw, &path, workload);
+        let mut links = self.between_data_centres(raw, &path, zones);
         for (position, link) in raw.links.as_deref().unwrap_or_default().iter().enumerate() {
             links.push(self.link(link, &path.key("links").index(position)));
         }

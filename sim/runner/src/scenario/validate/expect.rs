@@ -3,104 +3,107 @@
 //! An expectation is useful only if a run could fail it, so always-true comparisons are rejected, as are expectations about
 //! operations that the mix never sends. The result is in reporting order.
 
-use super::super::expectation::{Comparison, Expectation, Selection, Unit};
+use serde::de::DeserializeOwned;
+
+use super::super::checks::{Check, Metric};
+use super::super::comparison::{Comparison, Selection, Unit};
 use super::super::raw;
-use super::super::workload::WorkloadPlan;
+use super::super::workload::WorkloadSettings;
 use super::Validator;
 use super::truth;
 use crate::history::OperationKind;
-use crate::yaml::{Contradiction, FieldPath, Flaw, MapOrList, Text, TextMapOrList, units};
+use crate::yaml::{self, Contradiction, FieldPath, Flaw, MapOrList, Node, Text, TextMapOrList, units};
 
 const IS_PURPOSE: &str = "the required bound, e.g. \">= 60%\" or \"<= 30ms\" (in quotes)";
 
+/// The entries under `expect`.
+type Entries<'e> = [&'e (String, Node)];
+
+/// The checks in some lines below `expect`, whether or not they suit the workload.
+pub(in super::super) fn checks_of(lines: &str, workload: &WorkloadSettings) -> Vec<Check> {
+    let mut validator = Validator::default();
+    validator.0.node_count = u16::MAX;
+    yaml::load::tree(lines).map_or_else(|_| Vec::new(), |tree| validator.expect(&tree, workload))
+}
+
 impl Validator {
-    pub(super) fn expect(&mut self, raw: &raw::Expect, workload: &WorkloadPlan) -> Vec<Expectation> {
+    pub(super) fn expect(&mut self, node: &Node, workload: &WorkloadSettings) -> Vec<Check> {
         let notes_before = self.notes.len();
+        let path = FieldPath::root().key("expect");
+        let entries = &yaml::entries(node, &path, &Check::keys(), &mut self.notes);
         let mut expect = Vec::new();
-        let linearizable = self.optional(&raw.linearizable, truth);
-        self.anomalies(raw, linearizable == Some(true), workload, &mut expect);
-        if let (Some(linearizable), Some(text)) = (linearizable, &raw.linearizable) {
-            if !linearizable && workload.mix.write == 0 && workload.mix.delete == 0 {
-                self.refuse(text.path.clone(), Contradiction::NothingToViolate);
+        let linearizable = self.entry(entries, "linearizable");
+        let linearizable = self.optional(&linearizable, truth);
+        if linearizable == Some(false) && workload.mix.write == 0 && workload.mix.delete == 0 {
+            self.refuse(path.key("linearizable"), Contradiction::NothingToViolate);
+        }
+        expect.extend(linearizable.map(Check::Linearizable));
+        for metric in Metric::ALL {
+            expect.extend(self.bound(entries, *metric, linearizable == Some(true), workload));
+        }
+        let converged = self.entry(entries, "converged");
+        match self.optional(&converged, truth) {
+            Some(true) => expect.push(Check::Converged),
+            Some(false) => self.refuse(path.key("converged"), Contradiction::ConvergedFalse),
+            None => {}
+        }
+        let availability = self.entry(entries, "availability");
+        self.availability(&availability, workload, &mut expect);
+        match self.entry(entries, "latency") {
+            None => {}
+            Some(MapOrList::Map(demand)) => self.latency_demand(&demand, &path.key("latency"), workload, &mut expect),
+            Some(MapOrList::List(demands)) => {
+                for (position, demand) in demands.iter().enumerate() {
+                    self.latency_demand(demand, &path.key("latency").index(position), workload, &mut expect);
+                }
             }
-            expect.push(Expectation::Linearizable(linearizable));
         }
-        match (self.optional(&raw.converged, truth), &raw.converged) {
-            (Some(true), _) => expect.push(Expectation::Converged),
-            (Some(false), Some(text)) => self.refuse(text.path.clone(), Contradiction::ConvergedFalse),
-            _ => {}
+        let recovers_within = self.entry(entries, "recovers_within");
+        expect.extend(self.optional(&recovers_within, units::time).map(|micros| Check::RecoversWithin { micros }));
+        if expect.is_empty() && self.notes.len() == notes_before {
+            self.refuse(path, Contradiction::NothingExpected);
         }
-        self.availability(&raw.availability, workload, &mut expect);
-        let latency = match &raw.latency {
-            None => &[][..],
-            Some(MapOrList::Map(demand)) => std::slice::from_ref(demand),
-            Some(MapOrList::List(demands)) => demands,
-        };
-        for (position, demand) in latency.iter().enumerate() {
-            let path = FieldPath::root().key("expect").key("latency");
-            let path = if matches!(raw.latency, Some(MapOrList::List(_))) { path.index(position) } else { path };
-            self.latency_demand(demand, &path, workload, &mut expect);
-        }
-        if let (Some(text), Some(is)) = (&raw.writes_held_back, self.comparison(&raw.writes_held_back, Unit::Share)) {
-            self.must_be_sent(OperationKind::Write, &text.path, workload);
-            expect.push(Expectation::WritesHeldBack(is));
-        }
-        expect.extend(self.comparison(&raw.memory, Unit::Size).map(Expectation::Memory));
-        expect.extend(self.comparison(&raw.unhealed, Unit::Count).map(Expectation::Unhealed));
-        expect.extend(self.comparison(&raw.missing_rows, Unit::Count).map(Expectation::MissingRows));
-        if expect.is_empty() && raw.recovers_within.is_none() && self.notes.len() == notes_before {
-            self.refuse(FieldPath::root().key("expect"), Contradiction::NothingExpected);
-        }
+        expect.sort_by_cached_key(Check::rank);
         expect
     }
 
-    /// The expectations that count anomalies.
-    fn anomalies(
+    /// The value of a key under `expect`; `None` if it is missing or null.
+    fn entry<T: DeserializeOwned>(&mut self, entries: &Entries<'_>, key: &str) -> Option<T> {
+        let (_, node) = entries.iter().find(|(name, node)| name == key && *node != Node::Null)?;
+        yaml::value(node, &FieldPath::root().key("expect").key(key), &mut self.notes)
+    }
+
+    fn bound(
         &mut self,
-        raw: &raw::Expect,
-        linearizable: bool,
-        workload: &WorkloadPlan,
-        expect: &mut Vec<Expectation>,
-    ) {
-        use Expectation::{
-            LostWrites, MonotonicReads, MonotonicWrites, ReadYourWrites, Resurrections, StaleReads, WritesFollowReads,
-        };
-        let deletes: &[OperationKind] = &[OperationKind::Write, OperationKind::Delete];
-        let reads: &[OperationKind] = &[OperationKind::Read, OperationKind::Write];
-        let demands = [
-            (&raw.lost_writes, "lost_writes", LostWrites as fn(Comparison) -> Expectation, &reads[1..]),
-            (&raw.stale_reads, "stale_reads", StaleReads, reads),
-            (&raw.resurrections, "resurrections", Resurrections, deletes),
-            (&raw.monotonic_reads, "monotonic_reads", MonotonicReads, reads),
-            (&raw.read_your_writes, "read_your_writes", ReadYourWrites, reads),
-            (&raw.monotonic_writes, "monotonic_writes", MonotonicWrites, reads),
-            (&raw.writes_follow_reads, "writes_follow_reads", WritesFollowReads, reads),
-        ];
-        for (text, key, expectation, kinds_needed) in demands {
-            let (Some(text), Some(is)) = (text, self.comparison(text, Unit::Count)) else { continue };
-            for kind in kinds_needed {
-                self.must_be_sent(*kind, &text.path, workload);
-            }
-            if linearizable && is.demands_some() {
-                let demand = format!("{key}: {is}");
-                self.refuse(text.path.clone(), Contradiction::AnomalyOfALinearizableRun { demand });
-            }
-            expect.push(expectation(is));
+        entries: &Entries<'_>,
+        metric: Metric,
+        is_linearizable: bool,
+        workload: &WorkloadSettings,
+    ) -> Option<Check> {
+        let declared = metric.declaration();
+        let text: Text = self.entry(entries, declared.key)?;
+        let check = Check::Bound(metric, self.comparison(&Some(text.clone()), declared.unit)?);
+        for kind in declared.needs {
+            self.must_be_sent(*kind, &text.path, workload);
         }
+        if is_linearizable && check.demands_anomalies() {
+            self.refuse(text.path, Contradiction::AnomalyOfALinearizableRun { demand: check.to_string() });
+        }
+        Some(check)
     }
 
     fn availability(
         &mut self,
         raw: &Option<TextMapOrList<raw::Availability>>,
-        workload: &WorkloadPlan,
-        expect: &mut Vec<Expectation>,
+        workload: &WorkloadSettings,
+        expect: &mut Vec<Check>,
     ) {
         let path = FieldPath::root().key("expect").key("availability");
         let (demands, indexed) = match raw {
             None => return,
             Some(TextMapOrList::Text(text)) => {
                 let is = self.comparison(&Some(text.clone()), Unit::Share);
-                expect.extend(is.map(|is| Expectation::Availability { of: Selection::default(), is }));
+                expect.extend(is.map(|is| Check::Availability { of: Selection::default(), is }));
                 return;
             }
             Some(TextMapOrList::Map(demand)) => (std::slice::from_ref(demand), false),
@@ -110,7 +113,7 @@ impl Validator {
             let path = if indexed { path.index(position) } else { path.clone() };
             let of = self.selection(&demand.kind, &demand.during, &demand.through, &path, workload);
             if let Some(is) = self.comparison_required(&demand.is, Unit::Share, &path) {
-                expect.push(Expectation::Availability { of, is });
+                expect.push(Check::Availability { of, is });
             }
         }
     }
@@ -119,8 +122,8 @@ impl Validator {
         &mut self,
         raw: &raw::LatencyDemand,
         path: &FieldPath,
-        workload: &WorkloadPlan,
-        expect: &mut Vec<Expectation>,
+        workload: &WorkloadSettings,
+        expect: &mut Vec<Check>,
     ) {
         if raw.kind.is_none() {
             let purpose = "read, write or delete; their latencies are measured separately";
@@ -134,7 +137,7 @@ impl Validator {
         let percentile = self.optional(&raw.percentile, units::percentile);
         let is = self.comparison_required(&raw.is, Unit::Time, path);
         if let (Some(percentile_ppm), Some(is)) = (percentile, is) {
-            expect.push(Expectation::Latency { of, percentile_ppm, is });
+            expect.push(Check::Latency { of, percentile_ppm, is });
         }
     }
 
@@ -144,7 +147,7 @@ impl Validator {
         during: &Option<Text>,
         through: &Option<Vec<Text>>,
         path: &FieldPath,
-        workload: &WorkloadPlan,
+        workload: &WorkloadSettings,
     ) -> Selection {
         let named = self.kind(kind);
         if let (Some(named), Some(text)) = (named, kind) {
@@ -164,7 +167,7 @@ impl Validator {
         Selection { kind: named, during: self.window(during), through: nodes }
     }
 
-    fn must_be_sent(&mut self, kind: OperationKind, path: &FieldPath, workload: &WorkloadPlan) {
+    fn must_be_sent(&mut self, kind: OperationKind, path: &FieldPath, workload: &WorkloadSettings) {
         if workload.mix.of(kind) == 0 {
             self.refuse(path.clone(), Contradiction::KindAbsent { kind: kind.name() });
         }

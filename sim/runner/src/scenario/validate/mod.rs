@@ -1,20 +1,21 @@
-//! Validates a raw scenario and converts it to a plan, collecting all errors.
+//! Validates a raw scenario and converts it to a `Scenario`, collecting all errors.
 //!
 //! Every reader returns a value: the file's, the default if it is absent, or a harmless placeholder if it is invalid, in which case
 //! an error is recorded. One error therefore hides no other, and a plan is returned only if there were none. This file has the entry
 //! point and shared readers; each submodule handles its own sections of the format.
 
+mod background;
 mod cluster;
 mod expect;
-mod extras;
 mod operations;
 mod workload;
 
-pub use operations::with_operations;
+pub(super) use expect::checks_of;
 
 use std::ops::{Deref, DerefMut};
 
-use super::plan::Plan;
+use super::compat::{has_generated_name, is_reserved_text};
+use super::plan::Scenario;
 use super::raw;
 use super::workload::Window;
 use crate::history::OperationKind;
@@ -27,12 +28,17 @@ const NAME_PURPOSE: &str = "the property or bug that the scenario demonstrates, 
 const ABOUT_PURPOSE: &str = "a description of the scenario, in a few sentences";
 const EXPECT_PURPOSE: &str = "the conditions for passing, e.g. `expect: { linearizable: true }`";
 
-/// Builds the plan, or returns all validation errors.
-pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
+/// Builds the scenario, or returns all validation errors.
+pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<Note>> {
     let mut checker = Validator::default();
     let root = FieldPath::root();
     let name = checker.required(&raw.name, &root, "name", NAME_PURPOSE);
     let about = checker.required(&raw.about, &root, "about", ABOUT_PURPOSE);
+    if is_reserved_text(&about) {
+        let text = about.escape_debug().to_string();
+        checker.refuse(root.key("about"), Flaw::NotUnderstood { text, expected: "text without control characters" });
+    }
+    let is_generated = checker.value(&raw.generated, has_generated_name(&name), truth);
     let seed = checker.value(&raw.seed, 1, |text| units::whole_number(text, 0, u64::MAX));
 
     let mut cluster = checker.cluster(&raw.cluster.clone().unwrap_or_default());
@@ -44,8 +50,8 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
     checker.duration_micros = workload.duration_micros;
     checker.list_operations(&raw_workload, &mut workload);
 
-    workload.zones = checker.zones(&raw.cluster.clone().unwrap_or_default());
-    let network = checker.network(&raw.network.clone().unwrap_or_default(), &workload);
+    let zones = checker.zones(&raw.cluster.clone().unwrap_or_default());
+    let network = checker.network(&raw.network.clone().unwrap_or_default(), &zones);
     let disk = checker.disk(&raw.disk.clone().unwrap_or_default());
     let clocks = checker.clocks(raw.clocks.as_deref().unwrap_or_default());
     let faults = checker.faults(raw.faults.as_deref().unwrap_or_default());
@@ -54,7 +60,11 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
         // With static membership, a wiped disk is indistinguishable from a new cluster.
         cluster.metadata |= faults.iter().any(|fault| fault.action.loses_a_disk());
     }
-    let extras = checker.extras(raw, &cluster);
+    let gc_grace_micros = raw.cluster.as_ref().and_then(|raw| checker.gc_grace(&raw.gc_grace, &cluster));
+    let buggify_sites = raw.buggify_sites.as_ref().map(|sites| checker.buggify_sites(sites, &cluster));
+    let keyspaces = checker.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), &cluster);
+    let operator = checker.operator(&raw.operator.clone().unwrap_or_default(), &cluster);
+    let models = checker.models(raw.models.as_deref().unwrap_or_default(), &cluster);
     let at_least = raw.at_least.clone().unwrap_or_default();
     let at_least_recoveries = checker.at_least_recoveries(&at_least);
     let at_least = checker.at_least(&at_least, &workload);
@@ -69,13 +79,19 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
     if !checker.notes.is_empty() {
         return Err(checker.0.notes);
     }
-    let file = file.to_string();
-    let mut plan = Plan {
+    Ok(Scenario {
         name,
         about,
-        file,
+        file: file.to_string(),
         seed,
+        is_generated,
         cluster,
+        zones,
+        gc_grace_micros,
+        buggify_sites,
+        keyspaces,
+        models,
+        operator,
         network,
         disk,
         clocks,
@@ -84,9 +100,7 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
         expect,
         at_least,
         at_least_recoveries,
-    };
-    plan.change_extras(|stored| *stored = extras);
-    Ok(plan)
+    })
 }
 
 /// A [`Checker`] that also reads the sections of this database's scenarios.

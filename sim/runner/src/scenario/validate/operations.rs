@@ -3,30 +3,32 @@
 //! Keys that only affect random workloads (rate, mix, key distribution, value sizes, coordinators) are rejected with it instead of
 //! being ignored. The mix is set to the count of each operation kind, so code that reads the mix still works.
 
-use super::super::plan::Plan;
+use super::super::plan::Scenario;
 use super::super::raw;
-use super::super::workload::{ListedOperation, PerKind, WorkloadPlan};
+use super::super::workload::{ListedOperation, PerKind, WorkloadSettings};
 use super::Validator;
 use super::workload::{VALUE_BYTES_LEAST, VALUE_BYTES_MOST};
 use crate::history::OperationKind;
 use crate::yaml::{Contradiction, FieldPath, Flaw, Member, Text, member_name, node_name, units};
 
-/// A copy of the plan that sends exactly `operations`, which must be non-empty and in time order.
-pub fn with_operations(plan: &Plan, operations: Vec<ListedOperation>) -> Plan {
-    let drawn = Validator::default().workload(&raw::Workload::default(), 1, 1);
-    let clients = operations.iter().map(|operation| operation.client + 1).max().unwrap_or(1);
-    let workload = WorkloadPlan {
-        client_count: plan.workload.client_count.max(clients),
-        operations_per_second: drawn.operations_per_second,
-        distribution: drawn.distribution,
-        mix: mix(&operations),
-        value_bytes_least: drawn.value_bytes_least,
-        value_bytes_most: drawn.value_bytes_most,
-        coordinators: drawn.coordinators,
-        operations,
-        ..plan.workload.clone()
-    };
-    Plan { workload, ..plan.clone() }
+impl Scenario {
+    /// A copy that sends exactly `operations`, which must be non-empty and in time order.
+    pub fn with_operations(&self, operations: Vec<ListedOperation>) -> Self {
+        let defaults = Validator::default().workload(&raw::Workload::default(), 1, 1);
+        let clients = operations.iter().map(|operation| operation.client + 1).max().unwrap_or(1);
+        let workload = WorkloadSettings {
+            client_count: self.workload.client_count.max(clients),
+            operations_per_second: defaults.operations_per_second,
+            distribution: defaults.distribution,
+            mix: mix(&operations),
+            value_bytes_least: defaults.value_bytes_least,
+            value_bytes_most: defaults.value_bytes_most,
+            coordinators: defaults.coordinators,
+            operations,
+            ..self.workload.clone()
+        };
+        Self { workload, ..self.clone() }
+    }
 }
 
 fn mix(operations: &[ListedOperation]) -> PerKind<u32> {
@@ -40,7 +42,7 @@ fn mix(operations: &[ListedOperation]) -> PerKind<u32> {
 
 impl Validator {
     /// Reads the operation list, if present, into the workload.
-    pub(super) fn list_operations(&mut self, raw: &raw::Workload, workload: &mut WorkloadPlan) {
+    pub(super) fn list_operations(&mut self, raw: &raw::Workload, workload: &mut WorkloadSettings) {
         let Some(listed) = &raw.operations else { return };
         let path = FieldPath::root().key("workload").key("operations");
         let keys = raw.keys.clone().unwrap_or_default();
@@ -79,7 +81,7 @@ impl Validator {
         &mut self,
         raw: &raw::Operation,
         path: &FieldPath,
-        workload: &WorkloadPlan,
+        workload: &WorkloadSettings,
     ) -> Option<ListedOperation> {
         for (field, key, purpose) in [
             (&raw.at, "at", "the send time, e.g. 5ms"),

@@ -3,11 +3,9 @@
 //! A workload that could not reach `at_least` even if every operation succeeded is rejected, because its verdict would be `vacuous`
 //! for every seed.
 
-use std::collections::BTreeMap;
-
 use super::super::plan::Recoveries;
 use super::super::raw;
-use super::super::workload::{Coordinators, KeyDistribution, PerKind, ReadBy, Target, WorkloadPlan};
+use super::super::workload::{Coordinators, KeyDistribution, PerKind, ReadBy, WorkloadKind, WorkloadSettings};
 use super::Validator;
 use super::truth;
 use crate::history::OperationKind;
@@ -31,7 +29,7 @@ const VALUE_BYTES_DEFAULT: (u64, u64) = (16, 100);
 const AT_LEAST_DEFAULT: u64 = 100;
 
 impl Validator {
-    pub(super) fn workload(&mut self, raw: &raw::Workload, replication: u16, node_count: u16) -> WorkloadPlan {
+    pub(super) fn workload(&mut self, raw: &raw::Workload, replication: u16, node_count: u16) -> WorkloadSettings {
         let path = FieldPath::root().key("workload");
         let (value_bytes_least, value_bytes_most) = self.value(&raw.value_bytes, VALUE_BYTES_DEFAULT, |text| {
             units::size_range(text, VALUE_BYTES_LEAST, VALUE_BYTES_MOST)
@@ -45,7 +43,7 @@ impl Validator {
         let (target, mix) = (self.target(&raw.target), self.mix(&raw.mix, &path.key("mix")));
         let read_by = [("get", ReadBy::Get), ("scan", ReadBy::Scan)];
         let keys = raw.keys.clone().unwrap_or_default();
-        WorkloadPlan {
+        WorkloadSettings {
             client_count: self
                 .measure(&raw.clients, CLIENTS_DEFAULT, CLIENTS_MAX, |text| units::whole_number(text, 1, CLIENTS_MAX))
                 as u32,
@@ -70,13 +68,12 @@ impl Validator {
             read_all_one_in: self.value(&raw.read_all_one_in, 0, |text| units::whole_number(text, 0, CLIENTS_MAX))
                 as u32,
             remembers: self.value(&raw.remembers, false, truth),
-            zones: BTreeMap::new(),
             operations: Vec::new(),
         }
     }
 
-    fn target(&mut self, raw: &Option<Text>) -> Target {
-        let target = self.value(raw, Target::Rows, |text| word(text, &Target::ALL));
+    fn target(&mut self, raw: &Option<Text>) -> WorkloadKind {
+        let target = self.value(raw, WorkloadKind::Rows, |text| word(text, WorkloadKind::ALL));
         if let (Some(text), true, false) = (raw, !target.is_default_keyspace(), self.has_metadata) {
             self.refuse(text.path.clone(), Contradiction::NoMetadataGroup);
         }
@@ -126,7 +123,7 @@ impl Validator {
         Recoveries { torn_tails: demand(&raw.torn_tails), interrupted: demand(&raw.interrupted_recoveries) }
     }
 
-    pub(super) fn at_least(&mut self, raw: &raw::AtLeast, workload: &WorkloadPlan) -> PerKind<u64> {
+    pub(super) fn at_least(&mut self, raw: &raw::AtLeast, workload: &WorkloadSettings) -> PerKind<u64> {
         let path = FieldPath::root().key("at_least");
         let mut demand = |text: &Option<Text>, kind: OperationKind| {
             let weight = workload.mix.of(kind);
@@ -158,7 +155,7 @@ fn weight_total(mix: &PerKind<u32>) -> u64 {
 }
 
 /// About how many operations with this weight in the mix a run sends.
-fn expected_operations(workload: &WorkloadPlan, weight: u32) -> u64 {
+fn expected_operations(workload: &WorkloadSettings, weight: u32) -> u64 {
     if !workload.operations.is_empty() {
         return u64::from(weight);
     }

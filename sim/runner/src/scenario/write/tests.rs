@@ -362,8 +362,8 @@ fn plan() -> impl Strategy<Value = Plan> {
 fn loads_equal(plan: &Plan, comments: &[String]) {
     let text = write(plan, comments);
     let tree = crate::yaml::load::tree(&text).unwrap_or_else(|flaw| panic!("{flaw:?}\n{text}"));
-    let loaded = super::super::plan_of(&plan.file, &tree).unwrap_or_else(|notes| panic!("{notes:?}\n{text}"));
-    assert_eq!(loaded, *plan, "{text}");
+    let loaded = Scenario::from_tree(&plan.file, &tree).unwrap_or_else(|notes| panic!("{notes:?}\n{text}"));
+    assert_eq!(loaded.to_plan(), *plan, "{text}");
     assert!(is_valid(plan));
 }
 

@@ -6,17 +6,17 @@ use engine::world::Rng;
 
 use super::parts::{SECOND, drop_hints, during, reset, shuffled};
 use crate::fault::dice::one_of;
-use crate::scenario::{Action, DataModel, Member, MessageVerdict, MetadataFault, Plan, Target};
+use crate::scenario::{DataModel, Fault, Member, MessageVerdict, MetadataFault, Scenario, WorkloadKind};
 use crate::world::{Hit, MessageKind};
 
-pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
-    let target = one_of(rng, &[Target::Rows, Target::Keyspace, Target::Carts, Target::Cells]);
+pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
+    let target = one_of(rng, &[WorkloadKind::Rows, WorkloadKind::Keyspace, WorkloadKind::Carts, WorkloadKind::Cells]);
     reset(plan, (one_of(rng, &[3, 3, 4]), 3), target);
-    plan.change_extras(|extras| extras.models.extend([DataModel::Cells]));
+    plan.models.extend([DataModel::Cells]);
     let (nodes, begins) = (shuffled(plan, rng), rng.within(SECOND..2 * SECOND));
     let drop = |message, from, to| {
         let (verdict, message, to) = (MessageVerdict::Drop, Some(message), vec![Member::Node(to)]);
-        during(begins, 8 * SECOND, Action::Messages { verdict, message, from, to, hit: Hit::All })
+        during(begins, 8 * SECOND, Fault::Messages { verdict, message, from, to, hit: Hit::All })
     };
     plan.faults.extend([
         drop(MessageKind::GroupAppend, Vec::new(), nodes[0]),
@@ -24,6 +24,6 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         drop_hints(),
     ]);
     if nodes.len() > 3 {
-        plan.faults.push(during(begins + SECOND, 5 * SECOND, Action::Metadata(MetadataFault::Drain)));
+        plan.faults.push(during(begins + SECOND, 5 * SECOND, Fault::Metadata(MetadataFault::Drain)));
     }
 }

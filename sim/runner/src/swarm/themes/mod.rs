@@ -22,10 +22,10 @@ mod wrong_clocks;
 use engine::world::Rng;
 
 use super::DURATION_MICROS;
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 
 /// Gives some plans a theme.
-pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
+pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     match rng.below(60) {
         // The plan already has a long outage from `absence`.
         _ if plan.workload.duration_micros != DURATION_MICROS => {}

@@ -14,7 +14,7 @@ use super::parts::{SECOND, at, during, reset, run_through_gc, shuffled};
 use crate::fault::dice::{Dice, one_of};
 use crate::fault::{self, Draw, Drawn};
 use crate::run::{CLONE, Feature, SWAP};
-use crate::scenario::{Action, DataModel, MetadataFault, NodeChoice, Plan, Power, Target, TimeRange, Victims};
+use crate::scenario::{DataModel, Fault, MetadataFault, NodeChoice, Power, Scenario, TimeRange, Victims, WorkloadKind};
 use crate::swarm::why_never;
 use crate::world::FileKind;
 
@@ -49,12 +49,12 @@ fn pair(seed: u64, rng: &mut Rng) -> (&'static str, Option<Drawn>, Feature) {
     (key, kind, one_of(rng, TURNS[(turn / count % TURNS.len() as u64) as usize]))
 }
 
-pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
+pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     let (key, kind, mut feature) = pair(plan.seed, rng);
     reset(plan, (one_of(rng, &[4, 5]), 3), one_of(rng, &TARGETS));
     plan.cluster.memtable_bytes = 4 << 10;
     if why_never(key, Feature::Election).is_some() {
-        (plan.cluster.metadata, plan.workload.target) = (false, Target::Rows);
+        (plan.cluster.metadata, plan.workload.target) = (false, WorkloadKind::Rows);
         feature = if feature.needs_group() { Feature::Backup } else { feature };
     }
     let (nodes, mut micros) = (shuffled(plan, rng), rng.within(3 * SECOND..6 * SECOND));
@@ -65,18 +65,20 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     let Some(kind) = kind else {
         provoke(plan, feature, (&nodes, micros));
         let is_clone = key == CLONE;
-        return plan.change_extras(|it| (it.operator.clone, it.operator.swaps_addresses) = (is_clone, !is_clone));
+        plan.operator.clone = is_clone;
+        plan.operator.swaps_addresses = !is_clone;
+        return;
     };
     let mut action = kind(&mut Dice { nodes: &nodes, client_count: plan.workload.client_count, rng });
     // A group tolerates one damaged disk at a time, so the damage goes to the node that is being rebuilt.
-    if let Action::BitRot { node, file, .. } = &mut action {
+    if let Fault::BitRot { node, file, .. } = &mut action {
         (*node, *file) = (NodeChoice::Named(nodes[0]), Some(FileKind::Table));
-    } else if let Action::RestoreBackup { node, .. } = &mut action {
+    } else if let Fault::RestoreBackup { node, .. } = &mut action {
         *node = NodeChoice::Named(nodes[0]);
         plan.faults.push(outdate(SECOND / 2, kill(nodes[0], SECOND / 10), rng));
     }
     let micros = provoke(plan, feature, (&nodes, micros));
-    if feature == Feature::TombstoneGc && matches!(action, Action::BitRot { .. } | Action::ClockStep { .. }) {
+    if feature == Feature::TombstoneGc && matches!(action, Fault::BitRot { .. } | Fault::ClockStep { .. }) {
         // A purge takes a moment too, so one strike would rarely meet it.
         plan.faults.extend((1..STRIKES).map(|strike| at(micros - strike * SECOND / 5, action.clone())).rev());
     }
@@ -87,29 +89,27 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
 }
 
 /// Without a power loss, which would make a lying sync a damage.
-fn kill(node: NodeId, down_micros: u64) -> Action {
+fn kill(node: NodeId, down_micros: u64) -> Fault {
     let victims = Victims::One(NodeChoice::Named(node));
-    Action::Crash { victims, power: Power::Kept, down: TimeRange::fixed(down_micros), again: None }
+    Fault::Crash { victims, power: Power::Kept, down: TimeRange::fixed(down_micros), again: None }
 }
 
 /// Makes a feature active, at `micros` if it can be timed, and returns when.
-fn provoke(plan: &mut Plan, feature: Feature, (nodes, micros): (&[NodeId], u64)) -> u64 {
+fn provoke(plan: &mut Scenario, feature: Feature, (nodes, micros): (&[NodeId], u64)) -> u64 {
     match feature {
-        Feature::Migration => plan.change_extras(|extras| _ = extras.models.insert(DataModel::Documents)),
-        Feature::Backup => plan.change_extras(|extras| extras.operator.backups = Some(true)),
-        Feature::Move => plan.faults.push(during(micros, 2 * SECOND, Action::Metadata(MetadataFault::Rebalance))),
-        Feature::Election => plan.faults.push(during(micros, SECOND, Action::Metadata(MetadataFault::TransferLeader))),
+        Feature::Migration => _ = plan.models.insert(DataModel::Documents),
+        Feature::Backup => plan.operator.backups = Some(true),
+        Feature::Move => plan.faults.push(during(micros, 2 * SECOND, Fault::Metadata(MetadataFault::Rebalance))),
+        Feature::Election => plan.faults.push(during(micros, SECOND, Fault::Metadata(MetadataFault::TransferLeader))),
         Feature::Rebuild => {
-            let wipe = Action::Wipe { node: NodeChoice::Named(nodes[0]), down: TimeRange::fixed(SECOND / 10) };
+            let wipe = Fault::Wipe { node: NodeChoice::Named(nodes[0]), down: TimeRange::fixed(SECOND / 10) };
             // The rebuild waits for the second node.
             plan.faults.extend([at(micros - SECOND, wipe), at(micros - SECOND, kill(nodes[1], 2 * SECOND))]);
         }
         _ => {
             run_through_gc(plan);
-            (plan.workload.target, plan.workload.duration_micros) = (Target::Rows, 20 * SECOND);
-            plan.change_extras(|extras| {
-                extras.buggify_sites = Some(["replicas are compared again at once".into()].into())
-            });
+            (plan.workload.target, plan.workload.duration_micros) = (WorkloadKind::Rows, 20 * SECOND);
+            plan.buggify_sites = Some(["replicas are compared again at once".into()].into());
             return 10 * SECOND + micros / 2;
         }
     }

@@ -9,15 +9,15 @@ use engine::world::Rng;
 
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    Action, Coordinators, Durability, FaultPlan, KeyDistribution, Member, MessageVerdict, NodeChoice, PerKind, Plan,
-    Power, ReadBy, SHORT_GC_GRACE_MICROS, Target, TimeRange, Times, Victims,
+    Coordinators, Durability, Fault, FaultEntry, KeyDistribution, Member, MessageVerdict, NodeChoice, PerKind, Power,
+    ReadBy, SHORT_GC_GRACE_MICROS, Scenario, TimeRange, Times, Victims, WorkloadKind,
 };
 use crate::world::{Hit, MessageKind};
 
 pub(super) const SECOND: u64 = 1_000_000;
 
 /// Replaces topology, workload and faults. Every node has a client, and all levels are `quorum`.
-pub(super) fn reset(plan: &mut Plan, (nodes, replication): (u16, u16), target: Target) {
+pub(super) fn reset(plan: &mut Scenario, (nodes, replication): (u16, u16), target: WorkloadKind) {
     let (cluster, workload) = (&mut plan.cluster, &mut plan.workload);
     (cluster.node_count, cluster.replication, cluster.partition_count) = (nodes, replication, 8);
     (cluster.metadata, cluster.durability) = (true, Durability::Always);
@@ -28,7 +28,7 @@ pub(super) fn reset(plan: &mut Plan, (nodes, replication): (u16, u16), target: T
     (workload.operations_per_second, workload.mix) = (60, PerKind { read: 35, write: 60, delete: 5 });
     workload.value_bytes_most = workload.value_bytes_most.min(1_000);
     workload.consistency = levels(Level::Quorum, Level::Quorum);
-    workload.zones.clear();
+    plan.zones.clear();
     // The timing of a theme assumes that a request takes well under a second.
     let latency = &mut plan.network.latency;
     (latency.median_micros, latency.p99_micros) = (latency.median_micros.min(5_000), latency.p99_micros.min(25_000));
@@ -38,8 +38,8 @@ pub(super) fn reset(plan: &mut Plan, (nodes, replication): (u16, u16), target: T
 }
 
 /// Makes a run long enough, and anti-entropy fast enough, for tombstones to be purged.
-pub(super) fn run_through_gc(plan: &mut Plan) {
-    plan.change_extras(|extras| extras.gc_grace_micros = Some(SHORT_GC_GRACE_MICROS));
+pub(super) fn run_through_gc(plan: &mut Scenario) {
+    plan.gc_grace_micros = Some(SHORT_GC_GRACE_MICROS);
     plan.cluster.buggify = true;
     plan.cluster.partition_count = u32::from(plan.cluster.node_count).next_power_of_two();
     (plan.network.latency.median_micros, plan.network.latency.p99_micros, plan.network.loss_ppm) = (200, 500, 0);
@@ -54,14 +54,14 @@ pub(super) fn levels(read: Level, write: Level) -> PerKind<Level> {
 }
 
 /// The nodes in random order.
-pub(super) fn shuffled(plan: &Plan, rng: &mut Rng) -> Vec<NodeId> {
+pub(super) fn shuffled(plan: &Scenario, rng: &mut Rng) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = plan.cluster.nodes().collect();
     rng.shuffle(&mut nodes);
     nodes
 }
 
 /// The nodes in random order, except that the replicas of one partition come first.
-pub(super) fn replicas_first(plan: &Plan, rng: &mut Rng) -> Vec<NodeId> {
+pub(super) fn replicas_first(plan: &Scenario, rng: &mut Rng) -> Vec<NodeId> {
     let (members, mut nodes) = (Vec::from_iter(plan.cluster.nodes()), shuffled(plan, rng));
     let placement = Placement::new(1, &members, usize::from(plan.cluster.replication), plan.cluster.partition_count);
     let placement = placement.expect("a theme's placement is valid");
@@ -70,27 +70,27 @@ pub(super) fn replicas_first(plan: &Plan, rng: &mut Rng) -> Vec<NodeId> {
     nodes
 }
 
-pub(super) fn at(micros: u64, action: Action) -> FaultPlan {
-    FaultPlan { times: Times::At { micros }, lasts: None, action }
+pub(super) fn at(micros: u64, action: Fault) -> FaultEntry {
+    FaultEntry { times: Times::At { micros }, lasts: None, action }
 }
 
-pub(super) fn during(micros: u64, lasts_micros: u64, action: Action) -> FaultPlan {
-    FaultPlan { lasts: Some(TimeRange::fixed(lasts_micros)), ..at(micros, action) }
+pub(super) fn during(micros: u64, lasts_micros: u64, action: Fault) -> FaultEntry {
+    FaultEntry { lasts: Some(TimeRange::fixed(lasts_micros)), ..at(micros, action) }
 }
 
-pub(super) fn crash(node: NodeId, down_micros: u64, rng: &mut Rng) -> Action {
+pub(super) fn crash(node: NodeId, down_micros: u64, rng: &mut Rng) -> Fault {
     let (victims, power) = (Victims::One(NodeChoice::Named(node)), one_of(rng, &[Power::Lost, Power::Kept]));
-    Action::Crash { victims, power, down: TimeRange::fixed(down_micros), again: None }
+    Fault::Crash { victims, power, down: TimeRange::fixed(down_micros), again: None }
 }
 
 /// No hint is delivered while the workload runs.
-pub(super) fn drop_hints() -> FaultPlan {
+pub(super) fn drop_hints() -> FaultEntry {
     let (verdict, message) = (MessageVerdict::Drop, Some(MessageKind::ReplicaHints));
-    at(1, Action::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit: Hit::All })
+    at(1, Fault::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit: Hit::All })
 }
 
 /// Cuts `some` off from the other nodes.
-pub(super) fn split(plan: &Plan, some: &[NodeId]) -> Action {
+pub(super) fn split(plan: &Scenario, some: &[NodeId]) -> Fault {
     let side = |is_in| plan.cluster.nodes().filter(|node| some.contains(node) == is_in).map(Member::Node).collect();
-    Action::Partition { groups: vec![side(true), side(false)] }
+    Fault::Partition { groups: vec![side(true), side(false)] }
 }

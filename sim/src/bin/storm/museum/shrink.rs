@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sim::run::fault_schedule;
+use sim::scenario::Scenario;
 use sim::swarm;
 
 use super::child;
@@ -59,7 +59,7 @@ impl fmt::Display for Shrunk {
 /// The first failing generated scenario with at least `FAULTS_LEAST` faults; `None` if none was found in time.
 pub(super) fn hardest_drawn(finders: &Finders) -> Result<Option<Failing>, Failed> {
     let (started, at_a_time) = (Instant::now(), thread::available_parallelism().map_or(1, usize::from));
-    let mut hard = DRAWN.filter(|seed| fault_schedule(&swarm::draw(*seed), *seed).len() >= FAULTS_LEAST);
+    let mut hard = DRAWN.filter(|seed| Scenario::generate(*seed).fault_schedule(*seed).len() >= FAULTS_LEAST);
     while started.elapsed() < DRAWING {
         let seeds: Vec<u64> = hard.by_ref().take(at_a_time).collect();
         if seeds.is_empty() {

@@ -9,33 +9,32 @@
 //! The shrinker can then remove one occurrence without shifting the others, and find out which ones matter. A multi-node crash
 //! becomes one crash per node, and each repeated crash becomes a separate fault.
 
-use crate::run::fault_schedule;
 use crate::scenario::{
-    Action, FaultPlan, Injection, NodeChoice, Plan, Power, ScheduledFault, TimeRange, Times, Victim, Victims,
+    Fault, FaultEntry, NodeChoice, Occurrence, Power, ResolvedFault, Scenario, TimeRange, Times, Victim, Victims,
 };
 
 /// Returns `plan` with its faults replaced by the occurrences that its seed schedules.
-pub fn concrete(plan: &Plan) -> Plan {
+pub(super) fn concrete(plan: &Scenario) -> Scenario {
     let end = plan.workload.duration_micros;
-    let mut faults: Vec<FaultPlan> =
-        fault_schedule(plan, plan.seed).iter().flat_map(|fault| occurrence(plan, fault)).collect();
+    let mut faults: Vec<FaultEntry> =
+        plan.fault_schedule(plan.seed).iter().flat_map(|fault| occurrence(plan, fault)).collect();
     faults.retain(|fault| at_micros(fault) < end);
     faults.sort_by_key(at_micros);
-    Plan { faults, ..plan.clone() }
+    Scenario { faults, ..plan.clone() }
 }
 
 /// Whether the faults are independent of the seed.
-pub(super) fn is_concrete(plan: &Plan) -> bool {
+pub(super) fn is_concrete(plan: &Scenario) -> bool {
     concrete(plan).faults == plan.faults
 }
 
-fn at_micros(fault: &FaultPlan) -> u64 {
+fn at_micros(fault: &FaultEntry) -> u64 {
     fault.times.from_micros()
 }
 
-fn occurrence(plan: &Plan, scheduled: &ScheduledFault) -> Vec<FaultPlan> {
+fn occurrence(plan: &Scenario, scheduled: &Occurrence) -> Vec<FaultEntry> {
     let planned = &plan.faults[scheduled.fault];
-    if let Injection::Crash { power, victims } = &scheduled.injection
+    if let ResolvedFault::Crash { power, victims } = &scheduled.injection
         && scheduled.when.is_none()
     {
         return victims.iter().flat_map(|victim| crashes(scheduled.at_micros, *power, victim)).collect();
@@ -47,22 +46,22 @@ fn occurrence(plan: &Plan, scheduled: &ScheduledFault) -> Vec<FaultPlan> {
     }
     // A triggered fault keeps its trigger.
     if scheduled.when.is_some() {
-        return vec![FaultPlan { action, ..planned.clone() }];
+        return vec![FaultEntry { action, ..planned.clone() }];
     }
-    if let (Injection::ReplaceDisk { down_micros, .. }, Some(down)) = (&scheduled.injection, action.down_mut()) {
+    if let (ResolvedFault::ReplaceDisk { down_micros, .. }, Some(down)) = (&scheduled.injection, action.down_mut()) {
         *down = TimeRange::fixed(*down_micros);
     }
     let lasts = scheduled.until_micros.map(|until| TimeRange::fixed(until - scheduled.at_micros));
     let lasts = if action.down_mut().is_some() { None } else { lasts };
-    vec![FaultPlan { times: Times::At { micros: scheduled.at_micros }, lasts, action }]
+    vec![FaultEntry { times: Times::At { micros: scheduled.at_micros }, lasts, action }]
 }
 
 /// The first crash of a node, and those after its restarts.
-fn crashes(at_micros: u64, power: Power, victim: &Victim) -> Vec<FaultPlan> {
-    let crash = |micros, down_micros| FaultPlan {
+fn crashes(at_micros: u64, power: Power, victim: &Victim) -> Vec<FaultEntry> {
+    let crash = |micros, down_micros| FaultEntry {
         times: Times::At { micros },
         lasts: None,
-        action: Action::Crash {
+        action: Fault::Crash {
             victims: Victims::One(NodeChoice::Named(victim.node)),
             power,
             down: TimeRange::fixed(down_micros),
@@ -98,11 +97,11 @@ mod tests {
         let plan = plan("x.yaml", lines);
         let made = concrete(&plan);
         assert!(!is_concrete(&plan) && is_concrete(&made));
-        assert!(crate::scenario::is_valid(&made), "{}", crate::scenario::write(&made, &[]));
-        let outages = |plan: &Plan, seed| -> BTreeSet<(u64, String)> {
-            let scheduled = fault_schedule(plan, seed);
+        assert!(made.is_valid(), "{}", made.to_yaml(&[]));
+        let outages = |plan: &Scenario, seed| -> BTreeSet<(u64, String)> {
+            let scheduled = plan.fault_schedule(seed);
             let strikes = scheduled.iter().flat_map(|fault| match &fault.injection {
-                Injection::Crash { victims, .. } => victims
+                ResolvedFault::Crash { victims, .. } => victims
                     .iter()
                     .flat_map(|victim| {
                         let mut at = fault.at_micros;
@@ -137,9 +136,9 @@ mod tests {
         let plan = plan("x.yaml", lines);
         let made = concrete(&plan);
         assert!(!is_concrete(&plan) && is_concrete(&made));
-        assert!(crate::scenario::is_valid(&made), "{}", crate::scenario::write(&made, &[]));
+        assert!(made.is_valid(), "{}", made.to_yaml(&[]));
         let waiting: Vec<_> = made.faults.iter().filter(|fault| matches!(fault.times, Times::When(_))).collect();
-        let [FaultPlan { times, action: Action::Crash { victims, .. }, .. }] = waiting[..] else {
+        let [FaultEntry { times, action: Fault::Crash { victims, .. }, .. }] = waiting[..] else {
             panic!("{waiting:?}")
         };
         assert_eq!(times.from_micros(), 1_000_000);

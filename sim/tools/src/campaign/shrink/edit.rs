@@ -9,13 +9,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::scenario::{
-    Action, Expectation, FaultPlan, ListedOperation, Member, Plan, TimeRange, Times, with_operations,
-};
+use crate::scenario::{Check, Fault, FaultEntry, ListedOperation, Member, Scenario, TimeRange, Times};
 use cluster::world::NodeId;
 
 /// Truncates operations, faults and windows at `duration_micros`. Returns `None` if no listed operation would remain.
-pub(super) fn with_duration(plan: &Plan, duration_micros: u64) -> Option<Plan> {
+pub(super) fn with_duration(plan: &Scenario, duration_micros: u64) -> Option<Scenario> {
     let mut plan = plan.clone();
     plan.workload.duration_micros = duration_micros;
     plan.faults.retain_mut(|fault| match &mut fault.times {
@@ -34,7 +32,7 @@ pub(super) fn with_duration(plan: &Plan, duration_micros: u64) -> Option<Plan> {
 }
 
 /// Shifts the whole plan earlier by `micros`, clamping times at zero.
-pub(super) fn sooner(plan: &Plan, micros: u64) -> Plan {
+pub(super) fn sooner(plan: &Scenario, micros: u64) -> Scenario {
     let mut plan = plan.clone();
     plan.workload.duration_micros = plan.workload.duration_micros.saturating_sub(micros);
     for fault in &mut plan.faults {
@@ -46,7 +44,7 @@ pub(super) fn sooner(plan: &Plan, micros: u64) -> Plan {
             }
             Times::When(trigger) => trigger.from_micros = trigger.from_micros.saturating_sub(micros),
         }
-        if let Action::RestoreBackup { taken_micros, .. } = &mut fault.action {
+        if let Fault::RestoreBackup { taken_micros, .. } = &mut fault.action {
             *taken_micros = taken_micros.saturating_sub(micros);
         }
     }
@@ -61,19 +59,19 @@ pub(super) fn sooner(plan: &Plan, micros: u64) -> Plan {
 }
 
 /// The time of the first fault or listed operation.
-pub(super) fn first_micros(plan: &Plan) -> u64 {
+pub(super) fn first_micros(plan: &Scenario) -> u64 {
     let faults = plan.faults.iter().map(|fault| fault.times.from_micros());
     faults.chain(plan.workload.operations.iter().map(|operation| operation.at_micros)).min().unwrap_or(0)
 }
 
 /// The number of distinct start times among the listed operations.
-pub(super) fn moments(plan: &Plan) -> usize {
+pub(super) fn moments(plan: &Scenario) -> usize {
     plan.workload.operations.iter().map(|operation| operation.at_micros).collect::<BTreeSet<_>>().len()
 }
 
 /// Rounds times to multiples of `unit_micros`. Start times and fault durations round down, but a duration never becomes zero.
 /// The workload duration rounds up.
-pub(super) fn rounded(plan: &Plan, unit_micros: u64) -> Plan {
+pub(super) fn rounded(plan: &Scenario, unit_micros: u64) -> Scenario {
     let mut plan = plan.clone();
     let down = |micros: &mut u64| *micros -= *micros % unit_micros;
     let range = |range: &mut TimeRange| {
@@ -95,16 +93,16 @@ pub(super) fn rounded(plan: &Plan, unit_micros: u64) -> Plan {
 
 /// Replaces the listed operations. Returns `None` if that would empty the list, because the workload would then generate
 /// random operations.
-pub(super) fn with_listed(plan: &Plan, operations: Vec<ListedOperation>) -> Option<Plan> {
+pub(super) fn with_listed(plan: &Scenario, operations: Vec<ListedOperation>) -> Option<Scenario> {
     match (operations.is_empty(), plan.workload.operations.is_empty()) {
         (true, true) => Some(plan.clone()),
         (true, false) => None,
-        (false, _) => Some(with_operations(plan, operations)),
+        (false, _) => Some(plan.with_operations(operations)),
     }
 }
 
 /// Keeps only the nodes in `left`, and renumbers them.
-pub(super) fn with_nodes(plan: &Plan, left: &[NodeId]) -> Plan {
+pub(super) fn with_nodes(plan: &Scenario, left: &[NodeId]) -> Scenario {
     let renamed = |node: NodeId| {
         let place = left.iter().position(|known| *known == node);
         place.map(|place| NodeId(place as u16 + 1))
@@ -112,25 +110,22 @@ pub(super) fn with_nodes(plan: &Plan, left: &[NodeId]) -> Plan {
     let mut plan = plan.clone();
     plan.cluster.node_count = left.len() as u16;
     plan.cluster.replication = plan.cluster.replication.min(plan.cluster.node_count);
-    plan.change_extras(|extras| {
-        extras
-            .keyspaces
-            .iter_mut()
-            .for_each(|keyspace| keyspace.replication = keyspace.replication.min(left.len() as u16));
-    });
+    for keyspace in &mut plan.keyspaces {
+        keyspace.replication = keyspace.replication.min(plan.cluster.node_count);
+    }
     with_members(&mut plan, &|member| match member {
         Member::Node(node) => renamed(node).map(Member::Node),
         Member::Client(_) => Some(member),
     });
     plan.disk.nodes.retain_mut(|(node, _)| renamed(*node).map(|new| *node = new).is_some());
     plan.clocks.retain_mut(|clock| renamed(clock.node).map(|new| clock.node = new).is_some());
-    let zones = std::mem::take(&mut plan.workload.zones);
-    plan.workload.zones = zones.into_iter().filter_map(|(node, zone)| Some((renamed(node)?, zone))).collect();
+    let zones = std::mem::take(&mut plan.zones);
+    plan.zones = zones.into_iter().filter_map(|(node, zone)| Some((renamed(node)?, zone))).collect();
     for operation in &mut plan.workload.operations {
         operation.through = operation.through.and_then(renamed);
     }
     for expectation in &mut plan.expect {
-        if let Expectation::Availability { of, .. } | Expectation::Latency { of, .. } = expectation {
+        if let Check::Availability { of, .. } | Check::Latency { of, .. } = expectation {
             of.through = of.through.iter().copied().filter_map(renamed).collect();
         }
     }
@@ -138,7 +133,7 @@ pub(super) fn with_nodes(plan: &Plan, left: &[NodeId]) -> Plan {
 }
 
 /// The plan with fewer clients; those that are left keep their numbers.
-pub(super) fn with_clients(plan: &Plan, client_count: u32) -> Plan {
+pub(super) fn with_clients(plan: &Scenario, client_count: u32) -> Scenario {
     let mut plan = plan.clone();
     plan.workload.client_count = client_count;
     with_members(&mut plan, &|member| match member {
@@ -149,14 +144,14 @@ pub(super) fn with_clients(plan: &Plan, client_count: u32) -> Plan {
 }
 
 /// Renames or removes the members that faults and links refer to.
-pub(super) fn with_members(plan: &mut Plan, renamed: &dyn Fn(Member) -> Option<Member>) {
+pub(super) fn with_members(plan: &mut Scenario, renamed: &dyn Fn(Member) -> Option<Member>) {
     let group = |members: &mut Vec<Member>| *members = members.iter().copied().filter_map(renamed).collect();
     plan.network.links.retain_mut(|link| {
         group(&mut link.from);
         group(&mut link.to);
         !link.from.is_empty() && !link.to.is_empty()
     });
-    plan.faults.retain_mut(|fault: &mut FaultPlan| {
+    plan.faults.retain_mut(|fault: &mut FaultEntry| {
         let is_triggered = match &mut fault.times {
             Times::When(trigger) => trigger.rename(renamed),
             Times::At { .. } | Times::Every { .. } => true,
@@ -166,9 +161,9 @@ pub(super) fn with_members(plan: &mut Plan, renamed: &dyn Fn(Member) -> Option<M
 }
 
 /// The time windows of all expectations.
-fn windows(plan: &mut Plan) -> impl Iterator<Item = &mut crate::scenario::Window> {
+fn windows(plan: &mut Scenario) -> impl Iterator<Item = &mut crate::scenario::Window> {
     plan.expect.iter_mut().filter_map(|expectation| match expectation {
-        Expectation::Availability { of, .. } | Expectation::Latency { of, .. } => of.during.as_mut(),
+        Check::Availability { of, .. } | Check::Latency { of, .. } => of.during.as_mut(),
         _ => None,
     })
 }
@@ -177,7 +172,6 @@ fn windows(plan: &mut Plan) -> impl Iterator<Item = &mut crate::scenario::Window
 mod tests {
     use super::*;
     use crate::campaign::fixtures::plan;
-    use crate::scenario::{is_valid, write};
 
     const LINES: &str = "cluster: { nodes: 5 }\nworkload: { duration: 20s, clients: 6 }\n\
         clocks: [{ node: n2, skew: 1s }, { node: n5, skew: 2s }]\nfaults:\n\
@@ -187,9 +181,9 @@ mod tests {
         \x20 - { at: 6s, for: 1s, isolate: { node: n2 } }\n\
         \x20 - { every: 2s..3s, from: 7s, until: 18s, for: 1s, isolate: { node: any } }\n";
 
-    fn faults(plan: &Plan) -> Vec<String> {
-        assert!(is_valid(plan), "{}", write(plan, &[]));
-        let text = write(plan, &[]);
+    fn faults(plan: &Scenario) -> Vec<String> {
+        assert!(plan.is_valid(), "{}", plan.to_yaml(&[]));
+        let text = plan.to_yaml(&[]);
         text.lines().filter_map(|line| line.strip_prefix("  - ")).map(str::to_string).collect()
     }
 
@@ -239,7 +233,7 @@ mod tests {
             value_bytes: 0,
             through: None,
         };
-        let listed = with_operations(&drawn, vec![operation]);
+        let listed = drawn.with_operations(vec![operation]);
         assert!(with_listed(&listed, Vec::new()).is_none() && with_duration(&listed, 9_000_000).is_none());
         assert_eq!(with_listed(&drawn, Vec::new()), Some(drawn));
     }

@@ -18,7 +18,7 @@ use reports::facts::Held;
 use super::listed::operations_of;
 use crate::history::History;
 use crate::run::Run;
-use crate::scenario::{ListedOperation, Plan};
+use crate::scenario::{ListedOperation, Scenario};
 
 /// How long before the first operation that is named a slice begins.
 const BEFORE_MICROS: [u64; 3] = [5_000, 100_000, u64::MAX];
@@ -36,7 +36,7 @@ pub struct Evidence {
 
 impl Evidence {
     /// The evidence from the first violation of an unmet expectation.
-    pub fn of(plan: &Plan, run: &Run) -> Self {
+    pub(super) fn of_run(plan: &Scenario, run: &Run) -> Self {
         let unmet = run.facts.expectations.iter().filter(|expectation| expectation.held == Held::No);
         let notes: Vec<&str> = unmet.map(|expectation| expectation.note.as_str()).collect();
         let is_told = |sentence: &str| notes.contains(&sentence);

@@ -5,7 +5,7 @@
 //!              ─▶ concrete  expand seed-dependent faults into explicit ones
 //!              ─▶ evidence  list the operations involved in the violation, and try many seeds
 //!              ─▶ passes    remove, rerun, keep if it still fails (ddmin, search)   until nothing changes
-//!              ─▶ Shrunk    a plan and seed: a scenario file that fails in any process
+//!              ─▶ Minimized a scenario and seed: a scenario file that fails in any process
 //! ```
 //!
 //! A candidate fails the same way if its signature is a subset of the current one: symptoms may disappear but never return. The
@@ -13,6 +13,7 @@
 //!
 //! Within its limits, the shrinker finds a local minimum, which may not be the smallest failing plan.
 
+mod compat;
 mod concrete;
 mod ddmin;
 mod edit;
@@ -30,10 +31,9 @@ use std::time::Instant;
 use super::outcome::{Judgement, Ran};
 use super::signature::Signature;
 use crate::run::Run;
-use crate::scenario::{Expectation, ListedOperation, PerKind, Plan, Recoveries, is_valid};
-pub use concrete::concrete;
+use crate::scenario::{Check, ListedOperation, Metric, PerKind, Recoveries, Scenario};
+pub use compat::{Shrunk, Tried, concrete, operations_of, shrink};
 pub use evidence::Evidence;
-pub use listed::operations_of;
 use search::{Means, Search};
 
 /// Limits on the search.
@@ -67,13 +67,18 @@ pub struct Trial {
 }
 
 impl Trial {
-    /// Extracts the result from a run of `plan`.
-    pub fn of(plan: &Plan, run: &Run) -> Self {
+    /// Runs a scenario with its own seed.
+    #[doc(hidden)]
+    pub fn by_running(scenario: &Scenario) -> Self {
+        Self::of_run(scenario, &scenario.run(scenario.seed))
+    }
+
+    fn of_run(plan: &Scenario, run: &Run) -> Self {
         Self {
             judgement: run.facts.verdict.into(),
             signature: Signature::of(&run.facts),
             operations: listed::operations_of(plan, &run.history),
-            evidence: Evidence::of(plan, run),
+            evidence: Evidence::of_run(plan, run),
         }
     }
 
@@ -90,12 +95,13 @@ impl Trial {
     }
 }
 
-/// Executes a plan with a seed.
-pub type Tried<'r> = &'r (dyn Fn(&Plan, u64) -> Trial + Sync);
+/// Runs a candidate with its own seed.
+#[doc(hidden)]
+pub type TrialRunner<'r> = &'r (dyn Fn(&Scenario) -> Trial + Sync);
 
 /// Executes a run, treating a panic in the checkers as a failure.
-fn guarded(tried: Tried<'_>, plan: &Plan) -> Trial {
-    catch_unwind(AssertUnwindSafe(|| tried(plan, plan.seed))).unwrap_or_else(|_| Trial::broken_off())
+fn guarded(tried: TrialRunner<'_>, plan: &Scenario) -> Trial {
+    catch_unwind(AssertUnwindSafe(|| tried(plan))).unwrap_or_else(|_| Trial::broken_off())
 }
 
 /// How large a failing scenario is.
@@ -116,9 +122,9 @@ pub struct Size {
 }
 
 impl Size {
-    fn of(plan: &Plan, operations: usize) -> Self {
+    fn of(plan: &Scenario, operations: usize) -> Self {
         Self {
-            faults: concrete(plan).faults.len(),
+            faults: concrete::concrete(plan).faults.len(),
             operations,
             nodes: plan.cluster.node_count,
             clients: plan.workload.client_count,
@@ -141,9 +147,10 @@ pub struct Standing {
 
 /// A smaller scenario that fails the same way.
 #[derive(Debug, Clone)]
-pub struct Shrunk {
-    /// The shrunk plan, with its failing seed.
-    pub plan: Plan,
+#[doc(hidden)]
+pub struct Minimized {
+    /// The shrunk scenario, with its failing seed.
+    pub scenario: Scenario,
     /// How it fails.
     pub signature: Signature,
     /// The original signature, which may have more symptoms.
@@ -156,6 +163,34 @@ pub struct Shrunk {
     pub runs: u64,
     /// Whether the search hit a limit, so further shrinking may be possible.
     pub bounded: bool,
+}
+
+impl Minimized {
+    /// A summary of the shrinking, for the header comment of the scenario file.
+    pub fn comments(&self) -> Vec<String> {
+        let (before, after) = (&self.before, &self.after);
+        let mut lines = vec![format!(
+            "Shrunk in {} runs: faults {} -> {}, operations {} -> {}, nodes {} -> {}, clients {} -> {}, keys {} -> {}.",
+            self.runs,
+            before.faults,
+            after.faults,
+            before.operations,
+            after.operations,
+            before.nodes,
+            after.nodes,
+            before.clients,
+            after.clients,
+            before.keys,
+            after.keys
+        )];
+        if self.signature != self.signature_before {
+            lines.push(format!(
+                "Only one symptom was kept: {}. Original failure: {}.",
+                self.signature, self.signature_before
+            ));
+        }
+        lines
+    }
 }
 
 /// Why there is nothing to shrink.
@@ -179,21 +214,33 @@ pub enum NotShrunk {
     },
 }
 
+/// A run that did not fail.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct Unshrinkable {
+    pub judgement: Judgement,
+    pub reason: NotShrunk,
+}
+
 /// Shrinks `plan`, which fails with `seed`, and reports progress to `watch`.
-pub fn shrink(
-    plan: &Plan,
+#[doc(hidden)]
+pub fn minimize(
+    plan: &Scenario,
     seed: u64,
     bounds: &Bounds,
-    tried: Tried<'_>,
+    tried: TrialRunner<'_>,
     watch: &mut dyn FnMut(&Standing),
-) -> Result<Shrunk, NotShrunk> {
-    let original = Plan { seed, ..plan.clone() };
+) -> Result<Minimized, Unshrinkable> {
+    let original = Scenario { seed, ..plan.clone() };
     let first = guarded(tried, &original);
     let signature_before = match (first.judgement, first.signature.clone()) {
         (Judgement::Fails, Some(signature)) => signature,
-        (Judgement::Holds, _) | (_, None) => return Err(NotShrunk::Holds { seed }),
+        (Judgement::Holds, _) | (_, None) => {
+            return Err(Unshrinkable { judgement: Judgement::Holds, reason: NotShrunk::Holds { seed } });
+        }
         (other, Some(signature)) => {
-            return Err(NotShrunk::NoFailure { seed, words: other.words(), signature: signature.to_string() });
+            let reason = NotShrunk::NoFailure { seed, words: other.words(), signature: signature.to_string() };
+            return Err(Unshrinkable { judgement: other, reason });
         }
     };
     let before = Size::of(&original, first.operations.len());
@@ -210,14 +257,14 @@ pub fn shrink(
             pass(&mut search);
         }
         // A change of seed alone is not progress.
-        let left = Plan { seed: round.seed, ..search.plan().clone() };
+        let left = Scenario { seed: round.seed, ..search.plan().clone() };
         if search.is_spent() || left == round {
             break;
         }
     }
     let after = Size::of(search.plan(), search.operations().len());
-    Ok(Shrunk {
-        plan: search.plan().clone(),
+    Ok(Minimized {
+        scenario: search.plan().clone(),
         signature: search.target().clone(),
         signature_before,
         before,
@@ -230,16 +277,23 @@ pub fn shrink(
 /// Reduces the plan to one failing expectation. Returns the plan, its trial, its signature and the number of runs used. Other
 /// expectations fail as a consequence or for another reason, and would only stop smaller plans from matching. If no single
 /// expectation reproduces the failure (the fault budget reports on omitted ones), all are kept.
-fn target(plan: &Plan, first: Trial, signature: &Signature, tried: Tried<'_>) -> (Plan, Trial, Signature, u64) {
+fn target(
+    plan: &Scenario,
+    first: Trial,
+    signature: &Signature,
+    tried: TrialRunner<'_>,
+) -> (Scenario, Trial, Signature, u64) {
     // Drop the minimum activity counts, which a smaller run would not reach.
-    let plain = Plan { at_least: PerKind::default(), at_least_recoveries: Recoveries::default(), ..plan.clone() };
-    let mut expectations = plan.expect.clone();
+    let plain = Scenario { at_least: PerKind::default(), at_least_recoveries: Recoveries::default(), ..plan.clone() };
+    // The probes of `recovers_within` are part of the run, so removing that check would change the run.
+    let (probes, mut expectations): (Vec<Check>, Vec<Check>) =
+        plan.expect.iter().cloned().partition(|check| matches!(check, Check::RecoversWithin { .. }));
     expectations.sort_by_key(rank);
-    let mut best: Option<(Plan, Trial, Signature)> = None;
+    let mut best: Option<(Scenario, Trial, Signature)> = None;
     let mut runs = 0;
     for expectation in expectations {
-        let candidate = Plan { expect: vec![expectation], ..plain.clone() };
-        if !is_valid(&candidate) {
+        let candidate = Scenario { expect: [&[expectation], &probes[..]].concat(), ..plain.clone() };
+        if !candidate.is_valid() {
             continue;
         }
         runs += 1;
@@ -255,15 +309,15 @@ fn target(plan: &Plan, first: Trial, signature: &Signature, tried: Tried<'_>) ->
 }
 
 /// Sort key that puts the most informative expectations first.
-fn rank(expectation: &Expectation) -> u8 {
+fn rank(expectation: &Check) -> u8 {
     match expectation {
-        Expectation::LostWrites(_) => 0,
-        Expectation::Converged => 1,
-        Expectation::ReadYourWrites(_) => 2,
-        Expectation::MonotonicReads(_) => 3,
-        Expectation::StaleReads(_) => 4,
-        Expectation::Availability { .. } => 6,
-        Expectation::Latency { .. } => 7,
+        Check::Bound(Metric::LostWrites, _) => 0,
+        Check::Converged => 1,
+        Check::Bound(Metric::ReadYourWrites, _) => 2,
+        Check::Bound(Metric::MonotonicReads, _) => 3,
+        Check::Bound(Metric::StaleReads, _) => 4,
+        Check::Availability { .. } => 6,
+        Check::Latency { .. } => 7,
         _ => 5,
     }
 }

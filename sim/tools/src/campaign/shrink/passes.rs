@@ -15,8 +15,7 @@ use super::listed::{with_dense_keys, with_fewer_clients};
 use super::search::Search;
 use super::triggers::triggers;
 use crate::scenario::{
-    ClusterPlan, Extras, GC_GRACE_MICROS, KeyDistribution, Latency, PerKind, Plan, Survival, TimeRange, Times,
-    with_operations,
+    ClusterPlan, GC_GRACE_MICROS, KeyDistribution, Latency, PerKind, Scenario, Survival, TimeRange, Times,
 };
 use cluster::world::NodeId;
 
@@ -33,7 +32,7 @@ pub(super) const PASSES: [Pass; 17] = [
     ("network", network),
     ("disk", disk),
     ("clocks", clocks),
-    ("keyspaces, operator and buggify sites", extras),
+    ("keyspaces, operator and buggify sites", background),
     ("knobs", knobs),
     ("nodes", nodes),
     ("clients", clients),
@@ -82,7 +81,7 @@ fn violation(search: &mut Search<'_>) {
             true => (SLICE_SEEDS / slice.len() as u64).clamp(SLICE_SEEDS_LEAST, SLICE_SEEDS_MOST),
             false => SEEDS_FEW,
         };
-        if search.one_of(&[with_operations(search.plan(), slice)], seeds).is_some() {
+        if search.one_of(&[search.plan().with_operations(slice)], seeds).is_some() {
             break;
         }
     }
@@ -92,7 +91,7 @@ fn violation(search: &mut Search<'_>) {
 fn expectations(search: &mut Search<'_>) {
     search.minimize(search.plan().expect.len(), SEEDS_FEW, &|base, kept| {
         let expect = kept.iter().map(|place| base.expect[*place].clone()).collect();
-        (!kept.is_empty()).then(|| Plan { expect, ..base.clone() })
+        (!kept.is_empty()).then(|| Scenario { expect, ..base.clone() })
     });
 }
 
@@ -108,7 +107,7 @@ fn faults(search: &mut Search<'_>) {
     });
     search.minimize(search.plan().faults.len(), SEEDS_FEW, &|base, kept| {
         let faults = kept.iter().map(|place| base.faults[*place].clone()).collect();
-        Some(Plan { faults, ..base.clone() })
+        Some(Scenario { faults, ..base.clone() })
     });
 }
 
@@ -122,7 +121,7 @@ fn duration(search: &mut Search<'_>) {
         let plan = search.plan();
         // Round up to whole milliseconds.
         let shorter = SIXTEENTHS.map(|part| (plan.workload.duration_micros * part / 16).next_multiple_of(1_000));
-        let candidates: Vec<Plan> = shorter
+        let candidates: Vec<Scenario> = shorter
             .into_iter()
             .filter(|micros| *micros < plan.workload.duration_micros)
             .filter_map(|micros| with_duration(plan, micros))
@@ -131,7 +130,7 @@ fn duration(search: &mut Search<'_>) {
     });
     let waits = first_micros(search.plan());
     let plan = search.plan();
-    let candidates: Vec<Plan> = [waits, waits * 3 / 4, waits / 2]
+    let candidates: Vec<Scenario> = [waits, waits * 3 / 4, waits / 2]
         .into_iter()
         .filter(|micros| *micros > 1_000)
         .map(|micros| sooner(plan, micros - micros % 1_000))
@@ -146,7 +145,7 @@ fn rate(search: &mut Search<'_>) {
     again_and_again(search, |search| {
         let plan = search.plan();
         let present = plan.workload.operations_per_second;
-        let candidates: Vec<Plan> = SIXTEENTHS
+        let candidates: Vec<Scenario> = SIXTEENTHS
             .into_iter()
             .map(|part| (present * part / 16).max(1))
             .filter(|rate| *rate < present)
@@ -165,7 +164,7 @@ fn steady(latency: &mut Latency) {
 }
 
 fn network(search: &mut Search<'_>) {
-    let calm = |plan: &mut Plan| {
+    let calm = |plan: &mut Scenario| {
         plan.network.loss_ppm = 0;
         plan.network.duplicate_ppm = 0;
         plan.network.links.clear();
@@ -193,54 +192,50 @@ fn disk(search: &mut Search<'_>) {
 fn clocks(search: &mut Search<'_>) {
     search.minimize(search.plan().clocks.len(), SEEDS_FEW, &|base, kept| {
         let clocks = kept.iter().map(|place| base.clocks[*place]).collect();
-        Some(Plan { clocks, ..base.clone() })
+        Some(Scenario { clocks, ..base.clone() })
     });
 }
 
 /// A plan with every setting at its default.
-fn defaults() -> Plan {
+fn defaults() -> Scenario {
     let text = "name: defaults\nabout: defaults\nexpect: { linearizable: true }\n";
-    crate::scenario::parse("defaults", text).expect("all required keys are present")
+    Scenario::parse("defaults", text).expect("all required keys are present")
 }
 
-fn extras(search: &mut Search<'_>) {
-    let without = |search: &mut Search<'_>, remove: &dyn Fn(&mut Extras)| {
-        search.change(SEEDS_FEW, &|plan| plan.change_extras(remove));
-    };
-    without(search, &|extras| extras.keyspaces.clear());
-    for model in search.plan().extras().models {
-        without(search, &|extras| _ = extras.models.remove(&model));
+fn background(search: &mut Search<'_>) {
+    search.change(SEEDS_FEW, &|plan| plan.keyspaces.clear());
+    for model in search.plan().models.clone() {
+        search.change(SEEDS_FEW, &|plan| _ = plan.models.remove(&model));
     }
-    without(search, &|extras| extras.operator.foreign_node = false);
-    without(search, &|extras| extras.operator.accepts_loss = false);
-    without(search, &|extras| extras.operator.reopens = false);
-    without(search, &|extras| extras.operator.clone = false);
-    without(search, &|extras| extras.operator.swaps_addresses = false);
-    without(search, &|extras| extras.operator.access = false);
-    without(search, &|extras| extras.recovers_within_micros = None);
-    without(search, &|extras| extras.operator.backups = extras.operator.backups.map(|_| false));
-    without(search, &|extras| extras.gc_grace_micros = extras.gc_grace_micros.map(|_| GC_GRACE_MICROS));
-    without(search, &|extras| extras.buggify_sites.iter_mut().for_each(|sites| sites.clear()));
-    for site in search.plan().extras().buggify_sites.unwrap_or_default() {
-        without(search, &|extras| extras.buggify_sites.iter_mut().for_each(|sites| _ = sites.remove(&site)));
+    search.change(SEEDS_FEW, &|plan| plan.operator.foreign_node = false);
+    search.change(SEEDS_FEW, &|plan| plan.operator.accepts_loss = false);
+    search.change(SEEDS_FEW, &|plan| plan.operator.reopens = false);
+    search.change(SEEDS_FEW, &|plan| plan.operator.clone = false);
+    search.change(SEEDS_FEW, &|plan| plan.operator.swaps_addresses = false);
+    search.change(SEEDS_FEW, &|plan| plan.operator.access = false);
+    search.change(SEEDS_FEW, &|plan| plan.operator.backups = plan.operator.backups.map(|_| false));
+    search.change(SEEDS_FEW, &|plan| plan.gc_grace_micros = plan.gc_grace_micros.map(|_| GC_GRACE_MICROS));
+    search.change(SEEDS_FEW, &|plan| plan.buggify_sites.iter_mut().for_each(|sites| sites.clear()));
+    for site in search.plan().buggify_sites.clone().unwrap_or_default() {
+        search.change(SEEDS_FEW, &|plan| plan.buggify_sites.iter_mut().for_each(|sites| _ = sites.remove(&site)));
     }
 }
 
 fn knobs(search: &mut Search<'_>) {
     let defaults = defaults();
-    let all = |plan: &mut Plan| {
+    let all = |plan: &mut Scenario| {
         let ClusterPlan { node_count, replication, .. } = plan.cluster;
         plan.cluster = ClusterPlan { node_count, replication, ..defaults.cluster.clone() };
         plan.workload.client_timeout_micros = defaults.workload.client_timeout_micros;
         plan.workload.consistency = defaults.workload.consistency;
-        plan.workload.zones.clear();
-        plan.change_extras(|extras| *extras = Extras::default());
+        plan.zones.clear();
+        plan.clear_background();
     };
     search.change(SEEDS_FEW, &all);
     let (cluster, workload) = (&defaults.cluster, &defaults.workload);
     search.change(SEEDS_MANY, &|plan| {
         plan.cluster.buggify = cluster.buggify;
-        plan.change_extras(|extras| extras.buggify_sites = None);
+        plan.buggify_sites = None;
     });
     search.change(SEEDS_FEW, &|plan| plan.cluster.durability = cluster.durability);
     search.change(SEEDS_FEW, &|plan| plan.cluster.partition_count = cluster.partition_count);
@@ -251,7 +246,7 @@ fn knobs(search: &mut Search<'_>) {
     search.change(SEEDS_FEW, &|plan| plan.cluster.max_clock_offset_micros = cluster.max_clock_offset_micros);
     search.change(SEEDS_FEW, &|plan| plan.cluster.coordinator_timeout_micros = cluster.coordinator_timeout_micros);
     search.change(SEEDS_FEW, &|plan| plan.workload.client_timeout_micros = workload.client_timeout_micros);
-    search.change(SEEDS_FEW, &|plan| plan.workload.zones.clear());
+    search.change(SEEDS_FEW, &|plan| plan.zones.clear());
     search.change(SEEDS_FEW, &|plan| plan.workload.read_by = workload.read_by);
     search.change(SEEDS_FEW, &|plan| plan.workload.read_all_one_in = 0);
     search.change(SEEDS_FEW, &|plan| plan.workload.compressible = workload.compressible);
@@ -269,12 +264,12 @@ fn knobs(search: &mut Search<'_>) {
 fn nodes(search: &mut Search<'_>) {
     let plan = search.plan();
     let all: Vec<NodeId> = plan.cluster.nodes().collect();
-    let candidates: Vec<Plan> = (1..all.len()).map(|count| with_nodes(plan, &all[..count])).collect();
+    let candidates: Vec<Scenario> = (1..all.len()).map(|count| with_nodes(plan, &all[..count])).collect();
     search.one_of(&candidates, SEEDS_MANY);
     again_and_again(search, |search| {
         let plan = search.plan();
         let without = |gone| plan.cluster.nodes().filter(move |node| *node != gone).collect::<Vec<_>>();
-        let candidates: Vec<Plan> = match plan.cluster.node_count {
+        let candidates: Vec<Scenario> = match plan.cluster.node_count {
             1 => Vec::new(),
             _ => plan.cluster.nodes().map(|gone| with_nodes(plan, &without(gone))).collect(),
         };
@@ -286,7 +281,7 @@ fn nodes(search: &mut Search<'_>) {
 fn clients(search: &mut Search<'_>) {
     let plan = search.plan();
     let workload = &plan.workload;
-    let candidates: Vec<Plan> = if workload.operations.is_empty() {
+    let candidates: Vec<Scenario> = if workload.operations.is_empty() {
         let fewer = [1, 2, 3, 4, workload.client_count / 2];
         let fewer = fewer.into_iter().filter(|count| (1..workload.client_count).contains(count));
         fewer.map(|count| with_clients(plan, count)).collect()
@@ -294,7 +289,7 @@ fn clients(search: &mut Search<'_>) {
         let merged = [true, false].map(|merged| {
             let operations = with_fewer_clients(&workload.operations, plan.cluster.node_count, merged);
             let clients = operations.iter().map(|operation| operation.client + 1).max().unwrap_or(1);
-            with_clients(&with_operations(plan, operations), clients)
+            with_clients(&plan.with_operations(operations), clients)
         });
         merged.into_iter().filter(|candidate| candidate != plan).collect()
     };
@@ -304,19 +299,19 @@ fn clients(search: &mut Search<'_>) {
 fn keys(search: &mut Search<'_>) {
     let plan = search.plan();
     let workload = &plan.workload;
-    let with_count = |plan: &Plan, count| {
+    let with_count = |plan: &Scenario, count| {
         let mut plan = plan.clone();
         plan.workload.key_count = count;
         plan
     };
-    let candidates: Vec<Plan> = if workload.operations.is_empty() {
+    let candidates: Vec<Scenario> = if workload.operations.is_empty() {
         let fewer = [1, 2, 4, workload.key_count / 2];
         let fewer = fewer.into_iter().filter(|count| (1..workload.key_count).contains(count));
         fewer.map(|count| with_count(plan, count)).collect()
     } else {
         let highest = workload.operations.iter().map(|operation| operation.key + 1).max().unwrap_or(1);
         let (operations, count) = with_dense_keys(&workload.operations);
-        let renamed = with_count(&with_operations(plan, operations), count);
+        let renamed = with_count(&plan.with_operations(operations), count);
         // Renumbered keys hash to other ring positions. If that matters, only keys above those in use can be removed.
         let kept = with_count(plan, highest);
         [renamed, kept].into_iter().filter(|candidate| candidate != plan).collect()
@@ -330,7 +325,7 @@ fn operations(search: &mut Search<'_>) {
         if sent.is_empty() || sent.len() > LISTED_MAX {
             return;
         }
-        let listed = with_operations(search.plan(), sent);
+        let listed = search.plan().with_operations(sent);
         if search.one_of(&[listed], SEEDS_MANY).is_none() {
             return;
         }
@@ -359,7 +354,7 @@ fn lengths(search: &mut Search<'_>) {
                 fault.action.down_mut().into_iter().for_each(shorten);
                 plan
             };
-            let candidates: Vec<Plan> = SIXTEENTHS.map(shorter).into_iter().filter(|other| other != plan).collect();
+            let candidates: Vec<Scenario> = SIXTEENTHS.map(shorter).into_iter().filter(|other| other != plan).collect();
             search.one_of(&candidates, 1).is_some()
         });
     }
@@ -368,7 +363,7 @@ fn lengths(search: &mut Search<'_>) {
 /// Rounds times as coarsely as possible while keeping distinct operation times distinct.
 fn times(search: &mut Search<'_>) {
     let plan = search.plan();
-    let candidates: Vec<Plan> = [1_000_000, 100_000, 10_000, 1_000]
+    let candidates: Vec<Scenario> = [1_000_000, 100_000, 10_000, 1_000]
         .map(|unit| rounded(plan, unit))
         .into_iter()
         .filter(|candidate| candidate != plan && moments(candidate) == moments(plan))

@@ -13,10 +13,10 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use super::ddmin::ddmin;
-use super::{Bounds, Evidence, Size, Standing, Trial, Tried, guarded};
+use super::{Bounds, Evidence, Size, Standing, Trial, TrialRunner, guarded};
 use crate::campaign::Signature;
 use crate::campaign::drive::drive;
-use crate::scenario::{ListedOperation, Plan, is_valid, write};
+use crate::scenario::{ListedOperation, Scenario};
 
 /// Maximum number of listed operations in a short run.
 const SHORT_MOST: usize = 24;
@@ -25,12 +25,12 @@ const SEEDS_OF_SHORT: u64 = 8;
 
 /// The smallest failing plan so far, and the remaining budget.
 pub(super) struct Search<'s> {
-    tried: Tried<'s>,
+    tried: TrialRunner<'s>,
     bounds: &'s Bounds,
     watch: &'s mut dyn FnMut(&Standing),
     /// The current signature. A candidate's signature must be a subset of it.
     target: Signature,
-    plan: Plan,
+    plan: Scenario,
     /// Its run.
     trial: Trial,
     /// Runs so far.
@@ -43,7 +43,7 @@ pub(super) struct Search<'s> {
 
 /// The inputs of a search.
 pub(super) struct Means<'s> {
-    pub(super) tried: Tried<'s>,
+    pub(super) tried: TrialRunner<'s>,
     pub(super) bounds: &'s Bounds,
     pub(super) watch: &'s mut dyn FnMut(&Standing),
     /// Runs used before the search started.
@@ -59,14 +59,14 @@ struct Look {
 
 impl<'s> Search<'s> {
     /// Starts a search from `plan`, which has the failing seed and produced `trial`.
-    pub(super) fn new(plan: Plan, target: Signature, trial: Trial, means: Means<'s>) -> Self {
+    pub(super) fn new(plan: Scenario, target: Signature, trial: Trial, means: Means<'s>) -> Self {
         let Means { tried, bounds, watch, runs } = means;
         let pass = "everything";
         Self { tried, bounds, watch, target, plan, trial, runs, in_vain: BTreeSet::new(), pass }
     }
 
     /// The failing plan.
-    pub(super) fn plan(&self) -> &Plan {
+    pub(super) fn plan(&self) -> &Scenario {
         &self.plan
     }
 
@@ -100,14 +100,14 @@ impl<'s> Search<'s> {
     }
 
     /// Tries an edit with the failing seed and `others` extra seeds.
-    pub(super) fn change(&mut self, others: u64, change: &dyn Fn(&mut Plan)) -> bool {
+    pub(super) fn change(&mut self, others: u64, change: &dyn Fn(&mut Scenario)) -> bool {
         let mut candidate = self.plan.clone();
         change(&mut candidate);
         candidate != self.plan && self.one_of(&[candidate], others).is_some()
     }
 
     /// Adopts the first candidate that fails and returns its index.
-    pub(super) fn one_of(&mut self, candidates: &[Plan], others: u64) -> Option<usize> {
+    pub(super) fn one_of(&mut self, candidates: &[Scenario], others: u64) -> Option<usize> {
         self.first_of(candidates.len(), others, &|place| Some(candidates[place].clone()))
     }
 
@@ -117,14 +117,14 @@ impl<'s> Search<'s> {
         &mut self,
         count: usize,
         others: u64,
-        build: &(dyn Fn(&Plan, &[usize]) -> Option<Plan> + Sync),
+        build: &(dyn Fn(&Scenario, &[usize]) -> Option<Scenario> + Sync),
     ) {
         let base = self.plan.clone();
         ddmin(count, &mut |kept| self.first_of(kept.len(), others, &|place| build(&base, &kept[place])));
     }
 
     /// Returns the indexes of the candidates that fail the same way with their own seeds, without adopting any.
-    pub(super) fn failing(&mut self, candidates: &[Plan]) -> Vec<usize> {
+    pub(super) fn failing(&mut self, candidates: &[Scenario]) -> Vec<usize> {
         let (tried, bounds, target) = (self.tried, self.bounds, &self.target);
         let budget = usize::try_from(bounds.runs.saturating_sub(self.runs)).unwrap_or(usize::MAX);
         let (mut failing, mut ran) = (Vec::new(), 0);
@@ -140,7 +140,12 @@ impl<'s> Search<'s> {
         failing
     }
 
-    fn first_of(&mut self, count: usize, others: u64, build: &(dyn Fn(usize) -> Option<Plan> + Sync)) -> Option<usize> {
+    fn first_of(
+        &mut self,
+        count: usize,
+        others: u64,
+        build: &(dyn Fn(usize) -> Option<Scenario> + Sync),
+    ) -> Option<usize> {
         let seeds = self.seeds(others);
         let trials = (0..seeds.len()).flat_map(|seed| (0..count).map(move |place| (place, seed)));
         let budget = self.bounds.runs.saturating_sub(self.runs);
@@ -148,7 +153,7 @@ impl<'s> Search<'s> {
         let (mut found, mut looked_at) = (None, Vec::new());
         let (tried, bounds, target, in_vain) = (self.tried, self.bounds, &self.target, &self.in_vain);
         let look = |(place, seed): (usize, usize)| {
-            look(build(place).map(|plan| Plan { seed: seeds[seed], ..plan }), tried, in_vain)
+            look(build(place).map(|plan| Scenario { seed: seeds[seed], ..plan }), tried, in_vain)
         };
         drive(trials.into_iter(), bounds.jobs, &|| bounds.has_time(), &look, |(place, seed), look| {
             let ran = look.trial.is_some();
@@ -167,7 +172,7 @@ impl<'s> Search<'s> {
             }
         }
         let (place, seed, trial) = found?;
-        self.plan = Plan { seed, ..build(place)? };
+        self.plan = Scenario { seed, ..build(place)? };
         self.target = trial.signature.clone().expect("a failing run has a signature");
         self.trial = trial;
         self.tell();
@@ -193,9 +198,9 @@ impl<'s> Search<'s> {
 }
 
 /// Runs a candidate with its seed, unless it is invalid or was already tried.
-fn look(candidate: Option<Plan>, tried: Tried<'_>, in_vain: &BTreeSet<u64>) -> Look {
+fn look(candidate: Option<Scenario>, tried: TrialRunner<'_>, in_vain: &BTreeSet<u64>) -> Look {
     let Some(candidate) = candidate else { return Look { key: 0, trial: None } };
-    let key = xxhash_rust::xxh3::xxh3_64(write(&candidate, &[]).as_bytes());
-    let worth_it = !in_vain.contains(&key) && is_valid(&candidate);
+    let key = xxhash_rust::xxh3::xxh3_64(candidate.to_yaml(&[]).as_bytes());
+    let worth_it = !in_vain.contains(&key) && candidate.is_valid();
     Look { key, trial: worth_it.then(|| guarded(tried, &candidate)) }
 }

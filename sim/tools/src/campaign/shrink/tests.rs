@@ -6,10 +6,9 @@ use std::collections::BTreeSet;
 use cluster::world::NodeId;
 
 use super::*;
-use crate::campaign::fixtures::plan;
 use crate::history::OperationKind;
 use crate::run::fault_schedule;
-use crate::scenario::{FaultPlan, Happening, Injection, Times, Trigger, with_operations, write};
+use crate::scenario::{Expectation, FaultPlan, Happening, Injection, Plan, Times, Trigger, with_operations, write};
 use crate::world::FileOperation;
 
 const LINES: &str = "cluster: { nodes: 5, durability: interval 10ms }\n\
@@ -22,6 +21,10 @@ const LINES: &str = "cluster: { nodes: 5, durability: interval 10ms }\n\
     \x20 - { every: 2s..5s, until: 35s, crash: { node: any, down: 100ms..900ms } }\n\
     \x20 - { at: 12s, for: 8s, partition: [[n1, n2], [n3, n4, n5]] }\n\
     \x20 - { at: 14s, for: 2s, slow_disk: { node: n2, by: 50 } }\n";
+
+fn plan(file: &str, lines: &str) -> Plan {
+    crate::campaign::fixtures::plan(file, lines).to_plan()
+}
 
 fn bounds(jobs: usize) -> Bounds {
     Bounds { runs: 20_000, deadline: None, jobs }

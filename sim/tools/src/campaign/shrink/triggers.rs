@@ -12,7 +12,7 @@
 use cluster::world::NodeId;
 
 use super::search::Search;
-use crate::scenario::{Happening, Member, NodeChoice, Plan, Times, Trigger};
+use crate::scenario::{Happening, Member, NodeChoice, Scenario, Times, Trigger};
 use crate::world::{FileKind, FileOperation, MessageKind};
 
 /// The pass is skipped for runs with more operations, where event counts are hard to follow.
@@ -42,12 +42,12 @@ pub(super) fn triggers(search: &mut Search<'_>) {
             Some(NodeChoice::Named(node)) => Some(*node),
             _ => None,
         };
-        let waiting: Vec<Plan> =
+        let waiting: Vec<Scenario> =
             events(node).into_iter().map(|event| with_times(&plan, place, Times::When(event))).collect();
         let striking = search.failing(&waiting);
-        let mut best: Option<(usize, Plan)> = None;
+        let mut best: Option<(usize, Scenario)> = None;
         for candidate in striking.into_iter().map(|place| &waiting[place]).chain([&plan]) {
-            let seeds: Vec<Plan> = (1..=SEEDS).map(|seed| Plan { seed, ..candidate.clone() }).collect();
+            let seeds: Vec<Scenario> = (1..=SEEDS).map(|seed| Scenario { seed, ..candidate.clone() }).collect();
             let steadiness = search.failing(&seeds).len();
             if best.as_ref().is_none_or(|(most, _)| steadiness > *most) {
                 best = Some((steadiness, candidate.clone()));
@@ -58,7 +58,7 @@ pub(super) fn triggers(search: &mut Search<'_>) {
     }
 }
 
-fn with_times(plan: &Plan, place: usize, times: Times) -> Plan {
+fn with_times(plan: &Scenario, place: usize, times: Times) -> Scenario {
     let mut plan = plan.clone();
     plan.faults[place].times = times;
     plan

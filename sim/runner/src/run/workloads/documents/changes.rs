@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::{BY_GROUP, BY_ITEM, BY_KEY, KEYSPACE, lists, patches};
 use crate::run::nodes::{Cluster, LOOK_MICROS};
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::Laboratory;
 
 /// The lifetime of the `by-group` index in runs that recreate it.
@@ -90,7 +90,7 @@ fn from_none(duration: u64, steps: Vec<(u64, Command)>) -> Vec<(u64, Command)> {
 pub(super) async fn change_all(
     laboratory: Laboratory,
     cluster: Cluster,
-    plan: std::sync::Arc<Plan>,
+    plan: std::sync::Arc<Scenario>,
     zero: u64,
 ) -> Vec<String> {
     let duration = plan.workload.duration_micros;

@@ -36,7 +36,7 @@ use crate::check::linearizable::Swap;
 use crate::history::{OperationKind, Outcome};
 use crate::run::arrivals::Order;
 use crate::run::nodes::Cluster;
-use crate::scenario::Plan;
+use crate::scenario::Scenario;
 use crate::world::{Laboratory, SimulatedTask};
 
 const KEYSPACE: &str = "documents";
@@ -84,7 +84,7 @@ impl Workload for Documents {
         &self,
         laboratory: &Laboratory,
         cluster: &Cluster,
-        plan: &Arc<Plan>,
+        plan: &Arc<Scenario>,
         zero: u64,
     ) -> Option<SimulatedTask<Vec<String>>> {
         Some(laboratory.spawn(changes::change_all(laboratory.clone(), cluster.clone(), plan.clone(), zero)))
@@ -94,7 +94,7 @@ impl Workload for Documents {
         vec![changes::index_by_key()]
     }
 
-    fn timed_commands(&self, plan: &Plan, rng: &Rng) -> Vec<(u64, Command)> {
+    fn timed_commands(&self, plan: &Scenario, rng: &Rng) -> Vec<(u64, Command)> {
         let drawn = |what| rng.fork(what).chance(1, 2);
         changes::changes(plan.workload.duration_micros, drawn("indexes"), drawn("migrations"))
     }

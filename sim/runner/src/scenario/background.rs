@@ -1,37 +1,14 @@
-//! Scenario keys that have no field in [`Plan`]: GC grace period, buggify sites, cold keyspaces, data models, and the operator.
+//! What happens beside the workload: tombstone GC, cold keyspaces, data models and the operator.
 //!
-//! `Plan` and all its parts are exhaustive public types, so they cannot gain a field, and campaigns and the shrinker pass plans by value.
-//! These keys therefore travel as a trailer of `Plan::about`. Only this file knows that. A scenario without them has no trailer.
-
-use std::collections::BTreeSet;
+//! The types are serializable because `compat` carries them in a released plan.
 
 use serde::{Deserialize, Serialize};
-
-use super::plan::Plan;
-
-/// Separates the description from the trailer. Validation refuses a description that contains it.
-pub(super) const SEPARATOR: &str = "\n\u{1e}extras: ";
 
 /// A grace period with which tombstones are purged within a run, and which still outlasts its requests.
 pub(crate) const SHORT_GC_GRACE_MICROS: u64 = 4_000_000;
 
 /// The production GC grace period.
 pub const GC_GRACE_MICROS: u64 = 3_600_000_000;
-
-/// The keys stored in the trailer. `None` leaves a choice to the seed.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
-pub struct Extras {
-    pub gc_grace_micros: Option<u64>,
-    pub buggify_sites: Option<BTreeSet<String>>,
-    pub keyspaces: Vec<ColdKeyspace>,
-    pub operator: OperatorPlan,
-    #[serde(default)]
-    pub models: BTreeSet<DataModel>,
-    /// The expectation `recovers_within`.
-    #[serde(default)]
-    pub recovers_within_micros: Option<u64>,
-}
 
 /// A keyspace whose shapes and requests are drawn from the seed, and whose replies are compared with a reference model.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -116,59 +93,32 @@ impl OperatorPlan {
     }
 }
 
-impl Plan {
-    /// The text of the scenario's `about` key.
-    pub fn description(&self) -> &str {
-        self.about.split_once(SEPARATOR).map_or(&self.about, |(description, _)| description)
-    }
-
-    /// The replication factor of the data models' keyspaces.
-    pub(crate) fn model_replication(&self) -> u16 {
-        self.cluster.node_count.min(3)
-    }
-
-    #[doc(hidden)]
-    pub fn extras(&self) -> Extras {
-        self.about.split_once(SEPARATOR).and_then(|(_, json)| serde_json::from_str(json).ok()).unwrap_or_default()
-    }
-
-    #[doc(hidden)]
-    pub fn change_extras(&mut self, change: impl FnOnce(&mut Extras)) {
-        let mut extras = self.extras();
-        change(&mut extras);
-        self.about.truncate(self.description().len());
-        if extras != Extras::default() {
-            self.about.extend([SEPARATOR, &serde_json::to_string(&extras).expect("extras serialize to JSON")]);
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use super::super::{is_valid, parse};
+    use super::super::Scenario;
     use super::*;
 
-    fn plan(lines: &str) -> Result<Plan, String> {
+    fn parse(lines: &str) -> Result<Scenario, String> {
         let text = format!("name: a\nabout: b\nexpect: {{ lost_writes: 0 }}\n{lines}");
-        parse("x.yaml", &text).map_err(|error| error.to_string())
+        Scenario::parse("x.yaml", &text).map_err(|error| error.to_string())
     }
 
     #[test]
-    fn the_keys_are_read_and_written_and_leave_other_plans_alone() {
-        let mut full = plan(
+    fn the_keys_are_read_and_written() {
+        let scenario = parse(
             "cluster: { metadata: true, buggify: true, gc_grace: 5s }\nbuggify_sites: [a replica answers late]\n\
              keyspaces: [{ kind: wide }, { kind: lww, replication: 1 }]\noperator: { backups: true, accepts_loss: true }\n\
              models: [cells, keys]",
         )
         .unwrap();
-        let Extras { gc_grace_micros, buggify_sites, keyspaces, operator, models, .. } = full.extras();
-        assert_eq!(models, [DataModel::Keys, DataModel::Cells].into());
-        assert_eq!((gc_grace_micros, buggify_sites.unwrap().len()), (Some(5_000_000), 1));
-        assert_eq!(keyspaces.iter().map(|keyspace| keyspace.replication).collect::<Vec<_>>(), [3, 1]);
-        assert_eq!(operator, OperatorPlan { backups: Some(true), accepts_loss: true, ..OperatorPlan::default() });
-        assert!(is_valid(&full) && full.description() == "b");
-        full.change_extras(|extras| *extras = Extras::default());
-        assert_eq!((full.about.as_str(), plan("").unwrap().about.as_str()), ("b", "b"));
+        assert!(scenario.is_valid());
+        assert_eq!(scenario.models, [DataModel::Keys, DataModel::Cells].into());
+        assert_eq!((scenario.gc_grace_micros, scenario.buggify_sites.unwrap().len()), (Some(5_000_000), 1));
+        assert_eq!(scenario.keyspaces.iter().map(|keyspace| keyspace.replication).collect::<Vec<_>>(), [3, 1]);
+        assert_eq!(
+            scenario.operator,
+            OperatorPlan { backups: Some(true), accepts_loss: true, ..OperatorPlan::default() }
+        );
     }
 
     #[test]
@@ -189,7 +139,7 @@ mod tests {
             ),
             ("operator: { accepts_loss: true }", "metadata group"),
         ] {
-            let error = plan(lines).unwrap_err();
+            let error = parse(lines).unwrap_err();
             assert!(error.contains(reason), "{lines}: {error}");
         }
     }

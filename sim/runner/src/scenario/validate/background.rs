@@ -1,10 +1,10 @@
-//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces`, `models`, `operator` and `expect.recovers_within`.
+//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces`, `models` and `operator`.
 //!
 //! A key that could have no effect in its scenario is refused.
 
 use std::collections::BTreeSet;
 
-use super::super::extras::{ColdKeyspace, DataModel, Extras, KeyspaceKind, OperatorPlan, SEPARATOR};
+use super::super::background::{ColdKeyspace, DataModel, KeyspaceKind, OperatorPlan};
 use super::super::plan::ClusterPlan;
 use super::super::raw;
 use super::Validator;
@@ -16,35 +16,14 @@ use crate::yaml::{Contradiction, FieldPath, Flaw, Text, units, word};
 const KEYSPACES_MAX: usize = 16;
 
 impl Validator {
-    pub(super) fn extras(&mut self, raw: &raw::Scenario, cluster: &ClusterPlan) -> Extras {
-        if let Some(about) = raw.about.as_ref().filter(|about| about.text.contains(SEPARATOR)) {
-            let expected = "text without control characters";
-            self.refuse(
-                about.path.clone(),
-                Flaw::NotUnderstood { text: about.text.escape_debug().to_string(), expected },
-            );
-        }
-        Extras {
-            gc_grace_micros: raw.cluster.as_ref().and_then(|raw| self.gc_grace(&raw.gc_grace, cluster)),
-            buggify_sites: raw.buggify_sites.as_ref().map(|sites| self.buggify_sites(sites, cluster)),
-            keyspaces: self.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), cluster),
-            operator: self.operator(&raw.operator.clone().unwrap_or_default(), cluster),
-            models: self.models(raw.models.as_deref().unwrap_or_default(), cluster),
-            recovers_within_micros: raw
-                .expect
-                .as_ref()
-                .and_then(|raw| self.optional(&raw.recovers_within, units::time)),
-        }
-    }
-
-    fn models(&mut self, names: &[Text], cluster: &ClusterPlan) -> BTreeSet<DataModel> {
+    pub(super) fn models(&mut self, names: &[Text], cluster: &ClusterPlan) -> BTreeSet<DataModel> {
         if !names.is_empty() && !cluster.metadata {
             self.refuse(FieldPath::root().key("models"), Contradiction::NoMetadataGroup);
         }
         names.iter().filter_map(|name| self.optional(&Some(name.clone()), |text| word(text, &DataModel::ALL))).collect()
     }
 
-    fn gc_grace(&mut self, text: &Option<Text>, cluster: &ClusterPlan) -> Option<u64> {
+    pub(super) fn gc_grace(&mut self, text: &Option<Text>, cluster: &ClusterPlan) -> Option<u64> {
         self.optional(text, |text| match units::time(text)? {
             micros if micros / 4 >= cluster.coordinator_timeout_micros => Ok(micros),
             _ => Err(Flaw::NotUnderstood {
@@ -54,7 +33,7 @@ impl Validator {
         })
     }
 
-    fn buggify_sites(&mut self, sites: &[Text], cluster: &ClusterPlan) -> BTreeSet<String> {
+    pub(super) fn buggify_sites(&mut self, sites: &[Text], cluster: &ClusterPlan) -> BTreeSet<String> {
         if !cluster.buggify {
             let (key, reason) = ("buggify_sites", "no site is active without `cluster: { buggify: true }`");
             self.refuse(FieldPath::root().key(key), Contradiction::MeansNothing { key, reason });
@@ -64,7 +43,7 @@ impl Validator {
         sites.map(String::from).collect()
     }
 
-    fn cold_keyspaces(&mut self, raw: &[raw::Keyspace], cluster: &ClusterPlan) -> Vec<ColdKeyspace> {
+    pub(super) fn cold_keyspaces(&mut self, raw: &[raw::Keyspace], cluster: &ClusterPlan) -> Vec<ColdKeyspace> {
         let path = FieldPath::root().key("keyspaces");
         if !raw.is_empty() && !cluster.metadata {
             self.refuse(path.clone(), Contradiction::NoMetadataGroup);
@@ -90,7 +69,7 @@ impl Validator {
         raw.iter().enumerate().map(keyspace).collect()
     }
 
-    fn operator(&mut self, raw: &raw::Operator, cluster: &ClusterPlan) -> OperatorPlan {
+    pub(super) fn operator(&mut self, raw: &raw::Operator, cluster: &ClusterPlan) -> OperatorPlan {
         let operator = OperatorPlan {
             backups: self.optional(&raw.backups, truth),
             foreign_node: self.value(&raw.foreign_node, false, truth),

@@ -5,47 +5,45 @@
 use engine::world::Rng;
 
 use crate::fault::dice::one_of;
-use crate::scenario::{Action, ColdKeyspace, DataModel, GC_GRACE_MICROS, KeyspaceKind, Plan, SHORT_GC_GRACE_MICROS};
+use crate::scenario::{ColdKeyspace, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario};
 use crate::world::BUGGIFY_SITES;
 
-pub(super) fn draw(plan: &mut Plan, rng: &Rng) {
+pub(super) fn draw(plan: &mut Scenario, rng: &Rng) {
     let purges = plan.cluster.coordinator_timeout_micros * 4 <= SHORT_GC_GRACE_MICROS && rng.fork("gc").chance(3, 4);
     let keyspaces = cold_keyspaces(plan, &mut rng.fork("keyspaces"));
     let mut backups = rng.fork("backups");
     let has_group = plan.cluster.metadata;
     // Time during which a machine is suspended does not count towards the revocation timeout.
-    let freezes = plan.faults.iter().any(|fault| matches!(fault.action, Action::Freeze { .. }));
-    plan.change_extras(|extras| {
-        extras.gc_grace_micros.get_or_insert(if purges { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS });
-        extras.keyspaces.extend(keyspaces);
-        extras.models.extend(DataModel::ALL.iter().filter(|(name, _)| rng.fork(name).chance(1, 2)).map(|(_, it)| it));
-        extras.operator.reopens = true;
-        extras.operator.access = has_group && !freezes && rng.fork("access").chance(1, 6);
-        let backs_up = *extras.operator.backups.get_or_insert(backups.chance(1, 3));
-        extras.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
-    });
-    let of_theme = plan.extras().buggify_sites.unwrap_or_default();
+    let freezes = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Freeze { .. }));
+    plan.gc_grace_micros.get_or_insert(if purges { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS });
+    plan.keyspaces.extend(keyspaces);
+    plan.models.extend(DataModel::ALL.iter().filter(|(name, _)| rng.fork(name).chance(1, 2)).map(|(_, model)| model));
+    plan.operator.reopens = true;
+    plan.operator.access = has_group && !freezes && rng.fork("access").chance(1, 6);
+    let backs_up = *plan.operator.backups.get_or_insert(backups.chance(1, 3));
+    plan.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
+    let of_theme = plan.buggify_sites.take().unwrap_or_default();
     draw_sites(plan, &rng.fork("sites"));
-    plan.change_extras(|extras| extras.buggify_sites.iter_mut().for_each(|sites| sites.extend(of_theme.clone())));
+    if let Some(sites) = &mut plan.buggify_sites {
+        sites.extend(of_theme);
+    }
     let loses_disks = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
-    plan.change_extras(|extras| {
-        extras.operator.accepts_loss |= has_group && loses_disks && rng.fork("loss").chance(3, 4)
-    });
+    plan.operator.accepts_loss |= has_group && loses_disks && rng.fork("loss").chance(3, 4);
 }
 
 /// Activates one site in four, so that sites do not mask each other.
-pub(super) fn draw_sites(plan: &mut Plan, rng: &Rng) {
+pub(super) fn draw_sites(plan: &mut Scenario, rng: &Rng) {
     let sites = BUGGIFY_SITES.iter().filter(|site| rng.fork(site).chance(1, 4)).map(ToString::to_string);
     let sites = plan.cluster.buggify.then(|| sites.collect());
-    plan.change_extras(|extras| extras.buggify_sites = sites);
+    plan.buggify_sites = sites;
 }
 
-fn cold_keyspaces(plan: &Plan, rng: &mut Rng) -> Vec<ColdKeyspace> {
+fn cold_keyspaces(plan: &Scenario, rng: &mut Rng) -> Vec<ColdKeyspace> {
     if !plan.cluster.metadata {
         return Vec::new();
     }
     // The only replica of a corrupt block waits for `scrub --accept-loss`, which the simulated operator runs only to unblock a rebuild.
-    let rots = plan.faults.iter().any(|fault| matches!(fault.action, Action::BitRot { .. }));
+    let rots = plan.faults.iter().any(|fault| matches!(fault.action, Fault::BitRot { .. }));
     let factors: &[u16] = if rots { &[2, 3, 3, 5] } else { &[1, 1, 2, 3, 3, 5] };
     let count = one_of(rng, &[0, 0, 1, 1, 2, 3]);
     let keyspace = |_| ColdKeyspace {

@@ -1,4 +1,4 @@
-//! A scenario's expectations, one per verdict line. Comparisons use integer arithmetic only.
+//! The bounds that checks compare with, and the operations that they select. Comparisons use integer arithmetic only.
 //!
 //! ```text
 //!   lost_writes: 0                     exactly that many
@@ -172,79 +172,6 @@ impl fmt::Display for Selection {
     }
 }
 
-/// One line of the verdict.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Expectation {
-    /// Acknowledged writes and deletes that are missing after healing.
-    LostWrites(Comparison),
-    /// Reads that returned a value older than a write acknowledged before they began.
-    StaleReads(Comparison),
-    /// Deleted values that reappeared, in a read or in the final state.
-    Resurrections(Comparison),
-    /// Reads of a session that returned something older than the same session had read.
-    MonotonicReads(Comparison),
-    /// Reads of a session that returned something older than the same session had written.
-    ReadYourWrites(Comparison),
-    /// Reads of a session that had seen a write, and returned something older than its writer had written before.
-    MonotonicWrites(Comparison),
-    /// Reads of a session that had seen a write, and returned something older than its writer had read before.
-    WritesFollowReads(Comparison),
-    /// Whether each key's history is linearizable as a register.
-    Linearizable(bool),
-    /// All replicas of every key hold equal rows after healing.
-    Converged,
-    /// The share of selected operations that succeeded.
-    Availability {
-        /// Which operations.
-        of: Selection,
-        /// The required share.
-        is: Comparison,
-    },
-    /// The latency of the selected operations that succeeded.
-    Latency {
-        /// Which operations; always of one kind.
-        of: Selection,
-        /// The percentile in parts per million: 990,000 is p99, and 1,000,000 is the maximum.
-        percentile_ppm: u32,
-        /// The latency bound.
-        is: Comparison,
-    },
-    /// The share of writes stalled because flushes or compactions were behind.
-    WritesHeldBack(Comparison),
-    /// Peak memory of any node: memtables, cached blocks and rows of in-flight requests.
-    Memory(Comparison),
-    /// Keys whose replicas still differ after healing and anti-entropy repair.
-    Unhealed(Comparison),
-    /// Rows that anti-entropy repair had to send because nothing else, such as hinted handoff, had delivered them.
-    MissingRows(Comparison),
-}
-
-impl fmt::Display for Expectation {
-    /// Formats in scenario file terms: `stale_reads: >= 1`, `availability through n1 during 6s..14s: <= 0%`.
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::LostWrites(is) => write!(formatter, "lost_writes: {is}"),
-            Self::StaleReads(is) => write!(formatter, "stale_reads: {is}"),
-            Self::Resurrections(is) => write!(formatter, "resurrections: {is}"),
-            Self::MonotonicReads(is) => write!(formatter, "monotonic_reads: {is}"),
-            Self::ReadYourWrites(is) => write!(formatter, "read_your_writes: {is}"),
-            Self::MonotonicWrites(is) => write!(formatter, "monotonic_writes: {is}"),
-            Self::WritesFollowReads(is) => write!(formatter, "writes_follow_reads: {is}"),
-            Self::Linearizable(is) => write!(formatter, "linearizable: {is}"),
-            Self::Converged => write!(formatter, "converged: true"),
-            Self::Availability { of, is } => write!(formatter, "availability{of}: {is}"),
-            Self::Latency { of, percentile_ppm, is } => match *percentile_ppm {
-                WHOLE_PPM => write!(formatter, "latency max{of}: {is}"),
-                ppm => write!(formatter, "latency p{}{of}: {is}", units::decimal_text(u64::from(ppm), 10_000)),
-            },
-            Self::WritesHeldBack(is) => write!(formatter, "writes_held_back: {is}"),
-            Self::Memory(is) => write!(formatter, "memory: {is}"),
-            Self::Unhealed(is) => write!(formatter, "unhealed: {is}"),
-            Self::MissingRows(is) => write!(formatter, "missing_rows: {is}"),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -307,15 +234,5 @@ mod tests {
         assert_eq!(count(">= 1").trivial(), None);
         assert_eq!(Comparison::parse("<= 100%", Unit::Share).map(Comparison::trivial), Ok(Some(true)));
         assert_eq!(Comparison::parse("> 100%", Unit::Share).map(Comparison::trivial), Ok(Some(false)));
-    }
-
-    #[test]
-    fn an_expectation_says_what_it_selects() {
-        let window = Window { from_micros: 6_000_000, until_micros: 14_000_000 };
-        let of =
-            Selection { kind: Some(OperationKind::Read), during: Some(window), through: vec![NodeId(1), NodeId(2)] };
-        let is = Comparison::parse("<= 30ms", Unit::Time).expect("a comparison");
-        let latency = Expectation::Latency { of, percentile_ppm: 999_000, is };
-        assert_eq!(latency.to_string(), "latency p99.9 of reads through n1 or n2 during 6s..14s: <= 30ms");
     }
 }
