@@ -248,3 +248,34 @@ fn the_tasks_of_a_slurm_array_cover_all_shards() {
         .collect();
     are_the_whole(&shards);
 }
+
+/// The last line of a command's JSON output, without its duration.
+fn totals(arguments: &[&str]) -> serde_json::Value {
+    let output = Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).arg("--json").output().unwrap();
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(output.status.code(), Some(0), "{arguments:?}: {printed}");
+    let mut totals: serde_json::Value = serde_json::from_str(printed.lines().last().unwrap()).unwrap();
+    totals.as_object_mut().unwrap().remove("seconds");
+    totals
+}
+
+#[test]
+fn consensus_and_transactions_shard_resume_and_write_junit() {
+    for command in ["consensus", "transactions"] {
+        let folder = tempfile::tempdir().unwrap();
+        let arguments = [command, "--seeds", "1..8", "--shard", "2/2", "--out", folder.path().to_str().unwrap()];
+        let whole = totals(&arguments);
+        assert_eq!(whole["seeds"], 4, "{command}");
+        let results = folder.path().join("results.jsonl");
+        let lines = std::fs::read_to_string(&results).unwrap();
+        std::fs::write(&results, &lines[..lines.len() / 2]).unwrap();
+        assert_eq!(totals(&arguments), whole, "{command}");
+        let junit = std::fs::read_to_string(folder.path().join("junit.xml")).unwrap();
+        assert_eq!(junit.matches("<testcase ").count(), 4, "{junit}");
+    }
+}
+
+#[test]
+fn a_shard_of_crash_states_has_only_its_seeds() {
+    assert_eq!(totals(&["crashes", "--only", "faults", "--seeds", "4", "--shard", "1/4"])["seeds"], 1);
+}

@@ -9,7 +9,7 @@
 //! ```text
 //!   system, host   what you implement, and what a node is given
 //!   scenario       a cluster, a workload and faults, in YAML            generate   seed ─▶ scenario
-//!   simulation     runs, checks, reports, campaigns, shrinking and the command line
+//!   simulation     runs, checks, reports and the command line           campaign   many seeds, of anything
 //!
 //!   fault          each fault type, declared once                       yaml, file, errors   values with units, and their errors
 //!   schedule       faults ─▶ times and nodes                            inject, panics       carries them out; catches panics
@@ -17,6 +17,8 @@
 //!
 //! The lower group is shared with the scenarios of the Stormglass database. What is hidden from this documentation is not a stable API.
 
+pub mod campaign;
+mod compat;
 pub mod errors;
 pub mod fault;
 #[doc(hidden)]
@@ -40,7 +42,8 @@ pub use reports::facts::{RunFacts, Verdict};
 pub use stormglass_runtime::{self as runtime, BlockingFile, Listener, Stream};
 pub use stormglass_world::{self as world, NodeId, Rng};
 
+pub use self::compat::Campaign;
 pub use self::host::Host;
 pub use self::scenario::Scenario;
-pub use self::simulation::{Campaign, Cause, Limits, Run, Simulation};
+pub use self::simulation::{CampaignResults, Cause, Limits, Run, Simulation};
 pub use self::system::{Error, FAULTS, Model, Operation, Reply, Request, System, Workload};

@@ -89,7 +89,7 @@ pub enum Model {
 }
 
 /// One operation of a client.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Operation {
     /// The object, from 0.
@@ -101,7 +101,7 @@ pub struct Operation {
 }
 
 /// What a client asks for. No value is written, added to a set or enqueued twice.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Request {
     /// Returns the object's contents.
@@ -124,7 +124,7 @@ pub enum Request {
 }
 
 /// The result of an operation; see [`Model`].
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Reply {
     /// The change was applied.
@@ -136,7 +136,7 @@ pub enum Reply {
 }
 
 /// A failure. `?` converts any other error to one whose outcome is unknown, which is always safe.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Error {
     pub(crate) message: String,
     pub(crate) may_have_applied: bool,

@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_harness::{
-    BlockingFile, Error, Host, Limits, Model, Operation, Reply, Request, Simulation, System, Verdict, Workload,
+    BlockingFile, CampaignResults, Error, Host, Limits, Model, Operation, Reply, Request, Simulation, System, Verdict,
+    Workload,
 };
 
 const CORRECT: u8 = 0;
@@ -148,7 +149,6 @@ fn generated_scenarios_accuse_no_correct_system() {
 
 #[test]
 fn a_failure_is_shrunk_to_one_fault_and_its_saved_scenario_replays() {
-    type Careless = Simulation<Lists<NEVER_SYNCS>, As<0>>;
     let campaign = Careless::fuzz(&Limits::seeds(1..=10));
     assert_eq!(Vec::from_iter(campaign.causes.iter().map(|cause| &cause.signature)), ["not linearizable"]);
     let (run, folder) =
@@ -193,4 +193,52 @@ fn a_pause_or_slowdown_of_the_only_node_hits_its_clients() {
         "faults: [{ at: 1s, for: 1s, pause: { node: n1 } }, { at: 3s, for: 1s, slow_node: { node: n1, by: 5 } }]";
     let run = Correct::run(&Correct::parse(&format!("workload: {{ duration: 5s }}\n{faults}")).unwrap());
     assert_eq!(Vec::from_iter(run.facts().faults.iter().map(|fault| fault.met > 0)), [true, true]);
+}
+
+type Careless = Simulation<Lists<NEVER_SYNCS>, As<0>>;
+
+/// What a campaign found, without timings.
+fn findings(results: &CampaignResults) -> String {
+    let causes: Vec<_> = results
+        .causes
+        .iter()
+        .map(|cause| (&cause.signature, cause.runs, cause.scenario.seed, &cause.sentence))
+        .collect();
+    format!("{} {} {:?} {causes:?}", results.runs, results.vacuous, results.hits)
+}
+
+#[test]
+fn an_interrupted_campaign_resumes_with_the_same_results_and_writes_junit() {
+    let folder = tempfile::tempdir().unwrap();
+    let limits = Limits::seeds(1..=10);
+    let whole = Careless::fuzz_in(folder.path(), &limits).unwrap();
+    let lines = std::fs::read_to_string(folder.path().join("results.jsonl")).unwrap();
+    let seven_lines: usize = lines.split_inclusive('\n').take(7).map(str::len).sum();
+    std::fs::write(folder.path().join("results.jsonl"), &lines[..seven_lines + 20]).unwrap();
+    let resumed = Careless::fuzz_in(folder.path(), &limits).unwrap();
+    assert_eq!((whole.resumed, resumed.resumed), (0, 7));
+    assert_eq!(findings(&resumed), findings(&whole));
+
+    let junit = std::fs::read_to_string(folder.path().join("junit.xml")).unwrap();
+    let junit = roxmltree::Document::parse(&junit).unwrap();
+    let tagged = |name| junit.descendants().filter(move |node| node.has_tag_name(name));
+    assert_eq!((tagged("testcase").count(), tagged("failure").count() as u64), (10, whole.causes[0].runs));
+    let replay = format!("run --seed {}", whole.causes[0].scenario.seed);
+    assert!(tagged("failure").next().unwrap().text().unwrap().ends_with(&replay));
+
+    let error = Careless::fuzz_in(folder.path(), &Limits::seeds(1..=11)).unwrap_err();
+    assert!(error.is_usage() && error.to_string().contains("seeds 1..10 in the directory"), "{error}");
+}
+
+#[test]
+fn shards_add_up_to_the_whole_campaign() {
+    let shard = |text: &str| {
+        let mut limits = Limits::seeds(1..=10);
+        limits.shard = text.parse().unwrap();
+        let results = Careless::fuzz(&limits);
+        (results.runs, results.causes.iter().map(|cause| cause.runs).sum::<u64>())
+    };
+    let [whole, first, second] = ["1/1", "1/2", "2/2"].map(shard);
+    assert_eq!((first.0, second.0, first.1 + second.1), (5, 5, whole.1));
+    assert!(whole.1 > 0);
 }

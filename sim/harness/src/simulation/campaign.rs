@@ -1,20 +1,30 @@
-//! Runs many seeds on all cores, and groups the failures by cause.
+//! A user's system as a campaign of the shared driver, and that campaign's results.
 //!
 //! Failures, and one run in twenty, are repeated. A different trace means that the system has a source of randomness or time of its own.
 
 use std::collections::BTreeMap;
+use std::hash::{Hash as _, Hasher as _};
 use std::ops::RangeInclusive;
+use std::path::Path;
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use reports::facts::Verdict;
+use serde::{Deserialize, Serialize};
 
-use super::{Run, locked};
+use super::command_line::replay_command;
+use super::{Run, locked, shrink};
+use crate::campaign::{
+    Campaign, CaseResult, Driver, Folder, FolderError, Item, Judgement, Outcome, Record, Shard, Signature, Stop,
+    Summary, build_id,
+};
+use crate::fault;
 use crate::scenario::Scenario;
 
 const REPEATED_ONE_IN: u64 = 20;
 
-pub(super) const NOT_DETERMINISTIC: &str = "not deterministic";
+const NONDETERMINISM: &str = "two runs of this seed differ: the system uses a clock, randomness, threads or a hash order that the \
+    simulator does not control; the feature `madsim` seeds clocks and hash orders";
 
 /// How much a campaign runs.
 #[derive(Debug, Clone)]
@@ -28,26 +38,26 @@ pub struct Limits {
     pub jobs: usize,
     /// Whether every run is repeated. Default: no.
     pub repeats_all: bool,
+    /// The part of the seeds to run. Default: all.
+    pub shard: Shard,
 }
 
 impl Limits {
     /// All of these seeds.
     pub fn seeds(seeds: RangeInclusive<u64>) -> Self {
-        Self {
-            seeds,
-            time: None,
-            jobs: std::thread::available_parallelism().map_or(1, usize::from),
-            repeats_all: false,
-        }
+        let Driver { seeds, shard, jobs, .. } = Driver::new(seeds);
+        Self { seeds, time: None, jobs, repeats_all: false, shard }
     }
 }
 
 /// The results of many runs.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
-pub struct Campaign {
+pub struct CampaignResults {
     /// The number of runs.
     pub runs: u64,
+    /// Those that an earlier process had stored.
+    pub resumed: u64,
     /// Runs in which too little happened to prove anything.
     pub vacuous: u64,
     /// Runs whose history was too hard to check.
@@ -72,9 +82,11 @@ pub struct Cause {
     pub scenario: Scenario,
     /// What went wrong in it.
     pub sentence: String,
+    /// Whether the cause is that two runs of one seed differ.
+    pub is_nondeterminism: bool,
 }
 
-impl Campaign {
+impl CampaignResults {
     /// Fails if any run did. Otherwise it holds if at least one run did.
     pub fn verdict(&self) -> Verdict {
         match () {
@@ -86,48 +98,152 @@ impl Campaign {
     }
 }
 
-/// `progress` is given the numbers of runs and of causes so far.
-pub(super) fn fuzz(
-    limits: &Limits,
-    scenario_of: &(dyn Fn(u64) -> Scenario + Sync),
-    run: &(dyn Fn(&Scenario) -> Run + Sync),
-    progress: &(dyn Fn(u64, usize) + Sync),
-) -> Campaign {
-    let (began, seeds) = (Instant::now(), Mutex::new(limits.seeds.clone()));
-    let found = Mutex::new((Campaign::default(), BTreeMap::<String, Cause>::new()));
-    let next = || locked(&seeds).next().filter(|_| limits.time.is_none_or(|time| began.elapsed() < time));
-    let work = || {
-        while let Some(seed) = next() {
-            let scenario = scenario_of(seed);
-            let first = run(&scenario);
-            let is_repeated = limits.repeats_all || seed % REPEATED_ONE_IN == 1 || first.verdict() == Verdict::Fails;
-            let mut failures = Vec::from_iter(first.failure());
-            if is_repeated && !first.is_same_as(&run(&scenario)) {
-                let sentence = "two runs of this seed differ: the system uses a clock, randomness, threads or a hash order \
-                                that the simulator does not control; the feature `madsim` seeds clocks and hash orders";
-                failures.push((NOT_DETERMINISTIC.to_string(), sentence.to_string()));
-            }
-            let (campaign, causes) = &mut *locked(&found);
-            campaign.runs += 1;
-            campaign.vacuous += u64::from(first.verdict() == Verdict::Vacuous);
-            if first.verdict() == Verdict::Undecided {
-                campaign.undecided += 1;
-                campaign.first_undecided = Some(campaign.first_undecided.map_or(seed, |first| first.min(seed)));
-            }
-            for (place, fault) in &first.executed.record.faults {
-                *campaign.hits.entry(scenario.faults[*place].action.declaration().key).or_default() += fault.met;
-            }
-            for (signature, sentence) in failures {
-                let new = Cause { signature: signature.clone(), runs: 0, scenario: scenario.clone(), sentence };
-                let cause = causes.entry(signature).or_insert_with(|| new.clone());
-                *cause = Cause { runs: cause.runs + 1, ..if seed < cause.scenario.seed { new } else { cause.clone() } };
-            }
-            progress(campaign.runs, causes.len());
+/// The campaign of one system. It is not generic, so a user's program compiles little of it.
+pub(super) struct SystemCampaign<'s> {
+    generate: fn(u64) -> Scenario,
+    run: fn(&Scenario) -> Run,
+    /// The smallest cluster that the system supports.
+    nodes_least: u16,
+    /// The scenario of every seed, and its path. Without one, each seed generates its own.
+    pub(super) file: Option<(&'s Path, Scenario)>,
+    repeats_all: bool,
+    /// The results so far, and the failures by cause.
+    totals: Mutex<(CampaignResults, Summary)>,
+}
+
+/// What a line of `results.jsonl` adds. It describes the first run, also if a second one differed.
+#[derive(Serialize, Deserialize)]
+struct Details {
+    first_verdict: Verdict,
+    first_failure: Option<String>,
+    hits: BTreeMap<String, u64>,
+}
+
+impl SystemCampaign<'_> {
+    pub(super) fn new(generate: fn(u64) -> Scenario, run: fn(&Scenario) -> Run, nodes_least: u16) -> Self {
+        Self { generate, run, nodes_least, file: None, repeats_all: false, totals: Mutex::default() }
+    }
+
+    /// Runs it, in `directory` if there is one.
+    pub(super) fn fuzz(
+        mut self,
+        limits: &Limits,
+        directory: Option<&Path>,
+        watch: &mut dyn FnMut(&Summary),
+    ) -> Result<CampaignResults, FolderError> {
+        self.repeats_all = limits.repeats_all;
+        let mut driver = Driver::new(limits.seeds.clone());
+        driver.shard = limits.shard;
+        driver.jobs = limits.jobs;
+        driver.stop = Stop::after(limits.time);
+        let mut folder = directory.map(|path| Folder::open(path, &driver.identity(&self, build_id()))).transpose()?;
+        let mut resumed = None;
+        let summary = driver.run(&self, folder.as_mut(), &mut |summary| {
+            resumed.get_or_insert(summary.runs);
+            watch(summary);
+        })?;
+        let (mut results, failures) = std::mem::take(&mut *locked(&self.totals));
+        results.runs = summary.runs;
+        results.resumed = resumed.unwrap_or(0);
+        for (signature, cause) in failures.causes {
+            let is_nondeterminism = cause.judgement == Judgement::NotDeterministic;
+            let sentence =
+                if is_nondeterminism { NONDETERMINISM } else { cause.unmet.last().map_or("", String::as_str) };
+            results.causes.push(Cause {
+                signature: signature.to_string(),
+                runs: cause.count,
+                scenario: self.generate(cause.first[0]),
+                sentence: sentence.to_string(),
+                is_nondeterminism,
+            });
         }
-    };
-    std::thread::scope(|scope| (0..limits.jobs.max(1)).for_each(|_| drop(scope.spawn(work))));
-    let (mut campaign, causes) = std::mem::take(&mut *locked(&found));
-    campaign.causes = causes.into_values().collect();
-    campaign.causes.sort_by_key(|cause| cause.scenario.seed);
-    campaign
+        results.causes.sort_by_key(|cause| cause.scenario.seed);
+        Ok(results)
+    }
+}
+
+impl Campaign for SystemCampaign<'_> {
+    type Case = Scenario;
+
+    fn name(&self) -> String {
+        "fuzz".to_string()
+    }
+
+    fn scenarios(&self) -> Vec<String> {
+        vec![self.file.as_ref().map_or("generated".to_string(), |(path, _)| path.display().to_string())]
+    }
+
+    fn settings(&self) -> String {
+        let text = self.file.as_ref().map(|(_, scenario)| scenario.to_yaml());
+        format!("{} repeats all: {}", text.unwrap_or_default(), self.repeats_all)
+    }
+
+    fn generate(&self, Item { seed, .. }: Item) -> Scenario {
+        self.file.as_ref().map_or_else(|| (self.generate)(seed), |(_, scenario)| Scenario { seed, ..scenario.clone() })
+    }
+
+    fn run(&self, scenario: &Scenario) -> CaseResult {
+        let run = (self.run)(scenario);
+        let failure = run.failure();
+        let mut result = match &failure {
+            Some((signature, sentence)) => CaseResult::fails(signature, sentence),
+            None => CaseResult::holds(),
+        };
+        result.verdict = run.verdict().into();
+        if run.verdict() == Verdict::Undecided {
+            result.signature = Signature::of(&run.facts);
+        }
+        result.trace.clone_from(&run.facts.trace);
+        // A run that panicked has no trace, so the outcomes are compared too.
+        let mut hasher = xxhash_rust::xxh3::Xxh3Default::new();
+        run.executed.record.calls.hash(&mut hasher);
+        result.digest = hasher.finish();
+        result.virtual_micros = run.facts.virtual_micros;
+        result.cpu_micros = run.executed.sealed.cpu_micros;
+        let mut hits = BTreeMap::new();
+        for (place, fault) in &run.executed.record.faults {
+            *hits.entry(scenario.faults[*place].action.declaration().key.to_string()).or_default() += fault.met;
+        }
+        result.with_details(&Details {
+            first_verdict: run.verdict(),
+            first_failure: failure.map(|(signature, _)| signature),
+            hits,
+        })
+    }
+
+    fn smaller(&self, scenario: &Scenario) -> Vec<Scenario> {
+        shrink::candidates(&(self.run)(scenario), self.nodes_least)
+    }
+
+    fn replay(&self, _: &str, seed: u64) -> String {
+        format!("{} --seed {seed}", replay_command(self.file.as_ref().map(|(path, _)| *path)))
+    }
+
+    fn repeats(&self, item: Item, result: &CaseResult) -> bool {
+        self.repeats_all || item.seed % REPEATED_ONE_IN == 1 || result.verdict == Judgement::Fails
+    }
+
+    fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
+        let Details { first_verdict, first_failure, hits } = record.details()?;
+        let (results, failures) = &mut *locked(&self.totals);
+        results.vacuous += u64::from(first_verdict == Verdict::Vacuous);
+        if first_verdict == Verdict::Undecided {
+            results.undecided += 1;
+            results.first_undecided.get_or_insert(item.seed);
+        }
+        for (key, count) in hits {
+            let declared = fault::all().find(|declared| declared.key == key).ok_or(format!("unknown fault `{key}`"))?;
+            let total = results.hits.entry(declared.key).or_default();
+            *total = total.saturating_add(count);
+        }
+        // A run can both fail and differ from its repetition, which are two causes.
+        if let Some(signature) = first_failure {
+            let signature = Some(Signature::single(signature));
+            failures.add(item, &Outcome { verdict: Judgement::Fails, signature, ..record.outcome.clone() });
+        }
+        if record.outcome.verdict == Judgement::NotDeterministic {
+            failures.add(item, &record.outcome);
+        }
+        Ok(())
+    }
 }

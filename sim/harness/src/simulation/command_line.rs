@@ -12,8 +12,9 @@ use clap::{Args, Parser, Subcommand};
 use reports::facts::Verdict;
 use serde_json::{Value, json};
 
-use super::campaign::{self, Campaign, Cause, Limits, NOT_DETERMINISTIC};
+use super::campaign::{CampaignResults, Cause, Limits};
 use super::{Run, Simulation};
+use crate::campaign::{Shard, Summary};
 use crate::scenario::Scenario;
 use crate::system::{System, Workload};
 
@@ -53,7 +54,7 @@ enum Command {
         print: bool,
     },
     /// Run many seeds on all cores, and shrink the failures.
-    #[command(after_help = "Example:\n  cargo run --release -- fuzz --seeds 1..5000")]
+    #[command(after_help = "Example:\n  cargo run --release -- fuzz --seeds 1..5000 --results out/results")]
     Fuzz {
         #[command(flatten)]
         many: Many,
@@ -62,6 +63,9 @@ enum Command {
         /// Save failures as they are.
         #[arg(long, conflicts_with = "shrink_time")]
         no_shrink: bool,
+        /// Write results.jsonl and junit.xml to this directory, and resume from the results that are there.
+        #[arg(long, value_name = "DIR")]
+        results: Option<PathBuf>,
     },
     /// Reduce a failing scenario to a small one.
     #[command(after_help = "Example:\n  cargo run --release -- shrink --seed 7")]
@@ -100,6 +104,9 @@ struct Many {
     /// Parallel runs [default: one per CPU].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
     jobs: Option<u16>,
+    /// Run only shard I of N.
+    #[arg(long, value_name = "I/N", default_value_t = Shard::WHOLE)]
+    shard: Shard,
 }
 
 #[derive(Debug, Args)]
@@ -115,6 +122,13 @@ struct Shrinking {
 fn seeds(text: &str) -> Result<RangeInclusive<u64>, String> {
     let range = text.split_once("..").and_then(|(first, last)| Some(first.parse().ok()?..=last.parse().ok()?));
     range.filter(|range| !range.is_empty()).ok_or_else(|| "expected a range such as 1..100".to_string())
+}
+
+/// Where `fuzz` writes, and how long it shrinks each cause.
+struct Saving<'s> {
+    failures: &'s Path,
+    shrink_time: Duration,
+    results: Option<&'s Path>,
 }
 
 /// An exit code and its message.
@@ -133,11 +147,12 @@ impl Output {
     }
 }
 
-/// The command that replays a saved scenario.
-pub(super) fn replay_command(file: &Path) -> String {
+/// The command that runs a saved scenario, or else a generated one.
+pub(super) fn replay_command(file: Option<&Path>) -> String {
     let program = std::env::args_os().next().filter(|_| std::env::var_os("CARGO_MANIFEST_DIR").is_none());
     let program = program.map_or("cargo run --release --".into(), |it| reports::shell_word(&it.to_string_lossy()));
-    format!("{program} run {}", reports::shell_word(&file.to_string_lossy()))
+    let file = file.map(|file| format!(" {}", reports::shell_word(&file.to_string_lossy())));
+    format!("{program} run{}", file.unwrap_or_default())
 }
 
 /// Overwrites the line of progress, on a terminal.
@@ -149,7 +164,8 @@ fn show_progress(text: &str) {
 
 fn save(run: &Run, directory: &Path) -> Result<String, Failed> {
     run.save(directory).map_err(|error| (ENVIRONMENT, format!("cannot write to {}: {error}", directory.display())))?;
-    let (page, replay) = (directory.join("report.html"), replay_command(&directory.join("scenario.yaml")));
+    let page = directory.join("report.html");
+    let replay = replay_command(Some(&directory.join("scenario.yaml")));
     Ok(format!("timeline: {}\nreplay:   {replay}\n", page.display()))
 }
 
@@ -191,11 +207,14 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
                 let saved = save(&run, &shrinking.out.join(format!("seed-{}", scenario.seed)))?;
                 Ok(Output::of(&run, &format!("\n{}\n{saved}", run.scenario().to_yaml())))
             }
-            Command::Fuzz { many, shrinking, no_shrink } => {
+            Command::Fuzz { many, shrinking, no_shrink, results } => {
                 let time = if no_shrink { Duration::ZERO } else { shrinking.shrink_time };
-                Self::summarize(&many, false, Some((&shrinking.out, time)))
+                Self::summarize(
+                    &many,
+                    Some(&Saving { failures: &shrinking.out, shrink_time: time, results: results.as_deref() }),
+                )
             }
-            Command::Determinism(many) => Self::summarize(&many, true, None),
+            Command::Determinism(many) => Self::summarize(&many, None),
         }
     }
 
@@ -211,31 +230,42 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         })
     }
 
-    fn campaign(many: &Many, repeats_all: bool) -> Result<Campaign, Failed> {
-        let file = Self::load(many.file.as_deref())?;
-        let scenario_of = |seed| file.clone().map_or_else(|| Self::generate(seed), |file| Scenario { seed, ..file });
+    fn run_campaign(many: &Many, repeats_all: bool, results: Option<&Path>) -> Result<CampaignResults, Failed> {
+        let mut campaign = Self::campaign();
+        campaign.file = many.file.as_deref().zip(Self::load(many.file.as_deref())?);
         let usual = Limits::seeds(many.seeds.clone().unwrap_or(1..=if many.time.is_some() { u64::MAX } else { 1_000 }));
-        let limits = Limits { time: many.time, jobs: many.jobs.map_or(usual.jobs, usize::from), repeats_all, ..usual };
-        let progress = |runs, causes| show_progress(&format!("{runs} runs; causes of failure: {causes}"));
-        Ok(campaign::fuzz(&limits, &scenario_of, &Self::run_quickly, &progress))
+        let jobs = many.jobs.map_or(usual.jobs, usize::from);
+        let limits = Limits { time: many.time, jobs, repeats_all, shard: many.shard, ..usual };
+        let mut watch =
+            |summary: &Summary| show_progress(&format!("{} runs, {} failed", summary.runs, summary.failures()));
+        let fuzzed = campaign.fuzz(&limits, results, &mut watch);
+        fuzzed.map_err(|error| (if error.is_usage() { INVALID } else { ENVIRONMENT }, error.to_string()))
     }
 
-    /// Runs a campaign. `saving` has the directory for failures, and the time for shrinking each.
-    fn summarize(many: &Many, only_determinism: bool, saving: Option<(&Path, Duration)>) -> Result<Output, Failed> {
+    /// Runs a campaign. Without `saving`, it checks only determinism.
+    fn summarize(many: &Many, saving: Option<&Saving<'_>>) -> Result<Output, Failed> {
         let began = Instant::now();
-        let mut campaign = Self::campaign(many, only_determinism)?;
-        if only_determinism {
-            campaign.causes.retain(|cause| cause.signature == NOT_DETERMINISTIC);
-            (campaign.vacuous, campaign.undecided, campaign.first_undecided) = (0, 0, None);
+        let mut campaign = Self::run_campaign(many, saving.is_none(), saving.and_then(|saving| saving.results))?;
+        if saving.is_none() {
+            campaign.causes.retain(|cause| cause.is_nondeterminism);
+            campaign = CampaignResults { vacuous: 0, undecided: 0, first_undecided: None, ..campaign };
         }
-        let (seconds, mut text, mut causes) = (began.elapsed().as_secs_f64(), String::new(), Vec::new());
-        for (place, Cause { signature, runs, scenario, sentence }) in campaign.causes.iter().enumerate() {
-            let (seed, mut directory) = (scenario.seed, None);
-            let (mut sentence, mut saved) = (sentence.clone(), String::new());
-            if let Some((out, time)) = saving.filter(|_| signature != NOT_DETERMINISTIC) {
+        let seconds = began.elapsed().as_secs_f64();
+        let mut text = String::new();
+        let mut causes = Vec::new();
+        for (place, Cause { signature, runs, scenario, sentence, is_nondeterminism }) in
+            campaign.causes.iter().enumerate()
+        {
+            let seed = scenario.seed;
+            let mut directory = None;
+            let mut sentence = sentence.clone();
+            let mut saved = String::new();
+            if let Some(Saving { failures: out, shrink_time, .. }) = saving.filter(|_| !is_nondeterminism) {
                 show_progress(&format!("shrinking seed {seed}"));
-                let run = Self::shrink(scenario, if place < SHRUNK_MAX { time } else { Duration::ZERO });
-                let (faults, operations) = (run.scenario().faults.len(), run.executed.record.calls.len());
+                let time = if place < SHRUNK_MAX { *shrink_time } else { Duration::ZERO };
+                let run = Self::shrink_with_jobs(scenario, time, many.jobs.map(usize::from));
+                let faults = run.scenario().faults.len();
+                let operations = run.executed.record.calls.len();
                 let paths = save(&run, directory.insert(out.join(format!("seed-{seed}"))))?;
                 saved = format!("saved:    faults: {faults}, operations: {operations}\n{paths}");
                 // It must agree with the page.
@@ -247,7 +277,8 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
                 json!({ "signature": signature, "runs": runs, "seed": seed, "sentence": sentence, "saved": directory }),
             );
         }
-        let (verdict, Campaign { runs, vacuous, undecided, .. }) = (campaign.verdict(), &campaign);
+        let verdict = campaign.verdict();
+        let CampaignResults { runs, resumed, vacuous, undecided, .. } = &campaign;
         let failed: u64 = campaign.causes.iter().map(|cause| cause.runs).sum();
         let missed: Vec<&str> = campaign.hits.iter().filter(|(_, hits)| **hits == 0).map(|(key, _)| *key).collect();
         if !missed.is_empty() {
@@ -255,12 +286,13 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         }
         text.extend(campaign.first_undecided.map(|seed| format!("the first undecided run has seed {seed}\n")));
         let word = verdict.word().to_uppercase();
+        let earlier = if *resumed == 0 { String::new() } else { format!(" ({resumed} of them resumed)") };
         text += &format!(
-            "{word}  {runs} runs in {seconds:.1} s: {failed} failed, {vacuous} vacuous, {undecided} undecided\n"
+            "{word}  {runs} runs{earlier} in {seconds:.1} s: {failed} failed, {vacuous} vacuous, {undecided} undecided\n"
         );
         let json = json!({
             "verdict": verdict, "runs": runs, "vacuous": vacuous, "undecided": undecided, "seconds": seconds, "causes": causes,
-            "first_undecided": campaign.first_undecided, "hits": campaign.hits,
+            "first_undecided": campaign.first_undecided, "hits": campaign.hits, "resumed": resumed,
         });
         Ok(Output { verdict, json, text })
     }

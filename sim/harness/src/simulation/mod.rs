@@ -23,8 +23,10 @@ use std::{fs, io};
 
 use reports::facts::{RunFacts, Verdict};
 
-pub use self::campaign::{Campaign, Cause, Limits};
+use self::campaign::SystemCampaign;
+pub use self::campaign::{CampaignResults, Cause, Limits};
 use self::execute::{Executed, execute};
+use crate::campaign::{Bounds, Driver, FolderError};
 use crate::errors::ScenarioError;
 use crate::generate::{generate, generator};
 use crate::scenario::{NODES_MAX, Scenario};
@@ -83,14 +85,33 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         Run { scenario: scenario.clone(), facts, executed }
     }
 
+    fn campaign<'s>() -> SystemCampaign<'s> {
+        SystemCampaign::new(Self::generate, Self::run_quickly, *S::NODES.start())
+    }
+
     /// Runs the scenario that each seed generates.
-    pub fn fuzz(limits: &Limits) -> Campaign {
-        campaign::fuzz(limits, &Self::generate, &Self::run_quickly, &|_, _| {})
+    pub fn fuzz(limits: &Limits) -> CampaignResults {
+        Self::campaign().fuzz(limits, None, &mut |_| ()).expect("only a directory can fail")
+    }
+
+    /// Like [`Self::fuzz`], but resumes from the results in `directory`, adds the new ones, and writes `junit.xml` there.
+    ///
+    /// # Errors
+    ///
+    /// The directory cannot be written, is in use, or belongs to other seeds, another shard or another build.
+    pub fn fuzz_in(directory: &Path, limits: &Limits) -> Result<CampaignResults, FolderError> {
+        Self::campaign().fuzz(limits, Some(directory), &mut |_| ())
     }
 
     /// The run of the smallest scenario found within `time` that fails as this one does. If it does not fail, its own run.
     pub fn shrink(scenario: &Scenario, time: Duration) -> Run {
-        Self::run(shrink::shrink(Self::run_quickly(scenario), *S::NODES.start(), time, &Self::run_quickly).scenario())
+        Self::shrink_with_jobs(scenario, time, None)
+    }
+
+    fn shrink_with_jobs(scenario: &Scenario, time: Duration, jobs: Option<usize>) -> Run {
+        let jobs = jobs.unwrap_or_else(Driver::default_jobs);
+        let bounds = Bounds { runs: u64::MAX, deadline: Instant::now().checked_add(time), jobs };
+        Self::run(&crate::campaign::shrink(&Self::campaign(), scenario.clone(), &bounds))
     }
 
     /// A test: runs the scenario that each seed generates.
@@ -140,7 +161,7 @@ impl Run {
     /// Writes `report.html`, `report.json`, `history.jsonl` and `scenario.yaml` to a directory, which is created if need be.
     pub fn save(&self, directory: &Path) -> io::Result<()> {
         let detail = report::detail(&self.scenario, &self.facts, &self.executed);
-        let replay = command_line::replay_command(&directory.join("scenario.yaml"));
+        let replay = command_line::replay_command(Some(&directory.join("scenario.yaml")));
         let page = reports::run_page_with_replay(&self.facts, &detail, &replay).map_err(io::Error::other)?;
         fs::create_dir_all(directory)?;
         fs::write(directory.join("report.html"), page)?;
@@ -152,10 +173,5 @@ impl Run {
     /// The signature and the sentence of its first anomaly.
     fn failure(&self) -> Option<(String, String)> {
         self.facts.anomalies.first().map(|anomaly| (judge::signature(anomaly), anomaly.sentence.clone()))
-    }
-
-    /// A run that panicked has no trace, so the outcomes are compared too.
-    fn is_same_as(&self, other: &Self) -> bool {
-        self.facts.trace == other.facts.trace && self.executed.record.calls == other.executed.record.calls
     }
 }

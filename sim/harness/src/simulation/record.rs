@@ -9,7 +9,7 @@ use stormglass_world::NodeId;
 use crate::system::{Error, Operation, Reply, Request};
 
 /// One operation, as its client saw it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Hash)]
 pub(super) struct Call {
     pub(super) client: u32,
     /// A client becomes a new process after an unknown outcome, because that operation may still be running.

@@ -1,37 +1,33 @@
-//! Shrinks a failing scenario: fewer faults, a shorter run, fewer nodes, clients and keys, and a calmer network.
+//! The smaller forms of a failing scenario: fewer faults, a shorter run, fewer nodes, clients and keys, and a calmer network.
 //!
-//! Any change reshuffles the run, so each smaller scenario is tried with several seeds. It is kept if one fails with the same signature.
+//! Any change reshuffles the run, so each smaller scenario is proposed with several seeds.
 
-use std::time::{Duration, Instant};
+use std::ops::Range;
 
 use super::Run;
 use crate::fault::{Fault, FaultEntry, Times};
 use crate::scenario::Scenario;
 
-/// The seeds tried for each candidate in successive rounds. Cheap rounds come first, and make the later ones cheaper.
-const SEEDS: [u64; 3] = [1, 8, 64];
+/// What is added to the seed, in successive rounds over all edits. Cheap rounds come first, and make the later ones cheaper.
+const SEED_OFFSETS: [Range<u64>; 3] = [0..1, 1..8, 8..64];
 
-/// Returns the smallest failing run that it finds within `time`.
-pub(super) fn shrink(mut best: Run, nodes_least: u16, time: Duration, run: &dyn Fn(&Scenario) -> Run) -> Run {
-    let signature_of = |run: &Run| run.failure().map(|(signature, _)| signature);
-    let (began, signature) = (Instant::now(), signature_of(&best));
-    for seeds in SEEDS.into_iter().filter(|_| signature.is_some()) {
-        let failing = |candidate: Scenario| {
-            let seeds = (0..seeds).take_while(|_| began.elapsed() < time).map(|step| candidate.seed.wrapping_add(step));
-            seeds.map(|seed| run(&Scenario { seed, ..candidate.clone() })).find(|run| signature_of(run) == signature)
-        };
-        while let Some(smaller) =
-            candidates(&best, nodes_least).into_iter().filter(Scenario::is_valid).find_map(failing)
-        {
-            best = smaller;
+/// Valid scenarios that are smaller than that of a failed run, the most promising first.
+pub(super) fn candidates(run: &Run, nodes_least: u16) -> Vec<Scenario> {
+    let mut edited = edits(run, nodes_least);
+    edited.retain(Scenario::is_valid);
+    let mut candidates = Vec::new();
+    for offsets in SEED_OFFSETS {
+        for scenario in &edited {
+            let reseeded = |offset| Scenario { seed: scenario.seed.wrapping_add(offset), ..scenario.clone() };
+            candidates.extend(offsets.clone().map(reseeded));
         }
     }
-    best
+    candidates
 }
 
-/// Smaller scenarios, the most promising first.
-fn candidates(run: &Run, nodes_least: u16) -> Vec<Scenario> {
-    let (scenario, mut candidates) = (run.scenario(), Vec::new());
+fn edits(run: &Run, nodes_least: u16) -> Vec<Scenario> {
+    let scenario = run.scenario();
+    let mut candidates = Vec::new();
     let mut add = |change: &dyn Fn(&mut Scenario)| {
         let mut candidate = scenario.clone();
         change(&mut candidate);

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use sim::campaign::Shard;
 
 /// Deterministic simulation testing for Stormglass: runs the real database code with faults chosen by a seed.
 #[derive(Debug, Parser)]
@@ -123,6 +124,9 @@ pub(crate) struct Crashes {
     /// Seeds to run in parallel [default: one per CPU].
     #[arg(long, value_name = "N")]
     pub(crate) jobs: Option<usize>,
+    /// Run only shard I of N of the seeds.
+    #[arg(long, value_name = "I/N", default_value_t = Shard::WHOLE, conflicts_with_all = ["state", "trial"])]
+    pub(crate) shard: Shard,
     /// Stop after N crash states.
     #[arg(long, value_name = "N")]
     pub(crate) states: Option<u64>,

@@ -2,20 +2,21 @@
 //! group can reach.
 
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sim::consensus::{Scope, Walked, explore, walk};
+use stormglass_harness::campaign::{Campaign, CaseResult, Item, Record};
 
 use crate::arguments::parse_seeds;
+use crate::campaign::{self, Storage};
 use crate::{Failed, print, progress};
 
 /// The campaign stops after this many failing seeds.
-const TOLD_MAX: usize = 5;
+const FAILURES_MAX: u64 = 5;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -37,68 +38,99 @@ pub(crate) struct Consensus {
     /// Seeds to run in parallel [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
+    #[command(flatten)]
+    storage: Storage,
     /// Explore every reachable state of a small group instead.
-    #[arg(long, conflicts_with_all = ["seeds", "time", "jobs"])]
+    #[arg(long, conflicts_with_all = ["seeds", "time", "jobs", "shard", "out"])]
     explore: bool,
 }
 
 pub(crate) fn consensus(arguments: &Consensus, json: bool) -> Result<ExitCode, Failed> {
-    Ok(if arguments.explore { explore_all(json) } else { live(arguments, json) })
+    if arguments.explore { Ok(explore_all(json)) } else { run_executions(arguments, json) }
 }
 
-/// The combined results of all jobs.
+/// What an execution that holds has done, or the sum over many.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct Counts {
+    committed: u64,
+    reads: u64,
+    changes: u64,
+}
+
 #[derive(Default)]
-struct Seen {
-    seeds: u64,
-    all: Walked,
-    broken: Vec<(u64, String)>,
+struct Totals {
+    counts: Counts,
+    /// The failing seeds, each with the violated property.
+    failures: Vec<(u64, String)>,
 }
 
-fn live(arguments: &Consensus, json: bool) -> ExitCode {
-    let started = Instant::now();
-    let (first, last) = if arguments.time.is_some() { (arguments.seeds.0, u64::MAX) } else { arguments.seeds };
-    let jobs = arguments.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1);
-    let (next, seen) = (AtomicU64::new(first), Mutex::new(Seen::default()));
-    let bar = progress::bar(
-        json,
-        (last < u64::MAX).then(|| last - first + 1),
-        "{wide_bar} {pos} executions, {per_sec}, {elapsed}",
-    );
-    let has_time = || arguments.time.is_none_or(|time| started.elapsed() < time);
-    let work = || {
-        while has_time() {
-            let seed = next.fetch_add(1, Ordering::Relaxed);
-            if seed > last {
-                return;
+/// One randomized execution for each seed.
+#[derive(Default)]
+struct Executions(Mutex<Totals>);
+
+impl Campaign for Executions {
+    type Case = u64;
+
+    fn name(&self) -> String {
+        "storm consensus".to_string()
+    }
+
+    fn generate(&self, item: Item) -> u64 {
+        item.seed
+    }
+
+    fn run(&self, seed: &u64) -> CaseResult {
+        match walk(*seed) {
+            Ok(Walked { committed, reads, changes }) => {
+                CaseResult::holds().with_details(&Counts { committed, reads, changes })
             }
-            let walked = walk(seed);
-            let mut seen = seen.lock().unwrap_or_else(PoisonError::into_inner);
-            seen.seeds += 1;
-            bar.inc(1);
-            match walked {
-                Ok(Walked { committed, reads, changes }) => {
-                    seen.all.committed += committed;
-                    seen.all.reads += reads;
-                    seen.all.changes += changes;
-                }
-                Err(broken) => seen.broken.push((seed, broken)),
-            }
-            if seen.broken.len() >= TOLD_MAX {
-                return;
-            }
+            Err(violation) => CaseResult::fails("a property of Raft is violated", violation),
         }
-    };
-    thread::scope(|scope| (0..jobs).for_each(|_| drop(scope.spawn(work))));
-    bar.finish_and_clear();
-    let mut seen = seen.into_inner().unwrap_or_else(PoisonError::into_inner);
-    seen.broken.sort();
-    show(&seen, started.elapsed(), json);
-    ExitCode::from(u8::from(!seen.broken.is_empty()))
+    }
+
+    fn replay(&self, _: &str, seed: u64) -> String {
+        replay(&seed)
+    }
+
+    fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
+        let Counts { committed, reads, changes } = record.details()?;
+        let mut totals = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        totals.counts.committed += committed;
+        totals.counts.reads += reads;
+        totals.counts.changes += changes;
+        totals.failures.extend(record.outcome.unmet.iter().map(|violation| (item.seed, violation.clone())));
+        Ok(())
+    }
 }
 
-fn show(seen: &Seen, took: Duration, json: bool) {
-    let Seen { seeds, all: Walked { committed, reads, changes }, broken } = seen;
-    let replay = |seed: &u64| format!("storm consensus --seeds {seed}..{seed}");
+fn replay(seed: &u64) -> String {
+    format!("storm consensus --seeds {seed}..{seed}")
+}
+
+fn run_executions(arguments: &Consensus, json: bool) -> Result<ExitCode, Failed> {
+    let started = Instant::now();
+    let last = if arguments.time.is_some() { u64::MAX } else { arguments.seeds.1 };
+    let mut driver =
+        campaign::driver(arguments.seeds.0..=last, arguments.storage.shard, arguments.jobs, arguments.time);
+    driver.failures_max = Some(FAILURES_MAX);
+    let executions = Executions::default();
+    let length = (last < u64::MAX).then(|| driver.work(&executions).count());
+    let bar = progress::bar(json, length, "{wide_bar} {pos} executions, {per_sec}, {elapsed}");
+    let out = arguments.storage.out.as_deref();
+    let mut resumed = None;
+    let (summary, _) = campaign::run(&driver, &executions, out, &mut |summary| {
+        resumed.get_or_insert(summary.runs);
+        bar.set_position(summary.runs);
+    })?;
+    bar.finish_and_clear();
+    let totals = executions.0.into_inner().unwrap_or_else(PoisonError::into_inner);
+    show(&totals, (summary.runs, resumed.unwrap_or(0)), started.elapsed(), json);
+    Ok(ExitCode::from(summary.exit_code()))
+}
+
+fn show(totals: &Totals, (seeds, resumed): (u64, u64), took: Duration, json: bool) {
+    let Totals { counts: Counts { committed, reads, changes }, failures: broken } = totals;
     if json {
         let failures = broken.iter().map(|(seed, what)| json!({ "seed": seed, "what": what, "replay": replay(seed) }));
         let failures: Vec<_> = failures.collect();
@@ -110,8 +142,14 @@ fn show(seen: &Seen, took: Duration, json: bool) {
         print(&format!("seed {seed}: {what}\n    replay: {}", replay(seed)));
     }
     print(&format!("{committed} entries committed, {reads} reads served, {changes} membership changes"));
-    let (seconds, failed) = (took.as_secs_f64(), broken.len());
-    print(&format!("{seeds} executions in {seconds:.1} s: {:.0}/s, {failed} failed", *seeds as f64 / seconds));
+    let seconds = took.as_secs_f64();
+    let new = seeds - resumed;
+    let earlier = campaign::earlier(resumed);
+    print(&format!(
+        "{new} executions in {seconds:.1} s{earlier}: {:.0}/s, {} failed",
+        new as f64 / seconds,
+        broken.len()
+    ));
 }
 
 fn explore_all(json: bool) -> ExitCode {

@@ -4,20 +4,19 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use indicatif::ProgressBar;
 use serde_json::json;
 use sim::crash::{self, Ending, Exploration, FileKind, Hashes, Phase, Settings, State, Trial, Violation};
+use stormglass_harness::campaign::{Campaign, CaseResult, Item, Stop};
 
 use crate::arguments::{self, Only};
-use crate::{Failed, print, progress};
+use crate::{Failed, campaign, print, progress};
 
 /// The most violations printed.
-const TOLD_MAX: usize = 5;
+const SHOWN_MAX: usize = 5;
 
 /// The combined results of all jobs.
 #[derive(Default)]
@@ -39,12 +38,11 @@ struct Endings {
     cut_short: u64,
 }
 
-/// State shared by the jobs: stop conditions and results.
-struct Campaign<'a> {
+/// All crash states and fault trials of each seed. States are counted once across seeds, so the jobs share their results.
+struct CrashStates<'a> {
     arguments: &'a arguments::Crashes,
-    deadline: Instant,
-    next_seed: AtomicU64,
-    is_over: AtomicBool,
+    /// A seed takes long, so it also ends in the middle.
+    stop: Stop,
     found: Mutex<Found>,
     bar: ProgressBar,
 }
@@ -57,63 +55,62 @@ pub(crate) fn crashes(arguments: &arguments::Crashes, json: bool) -> Result<Exit
         return replay_trial(arguments.seed, trial, json);
     }
     let started = Instant::now();
-    let jobs = arguments.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1);
-    let campaign = Campaign {
-        arguments,
-        deadline: started + arguments.time,
-        next_seed: AtomicU64::new(arguments.seed),
-        is_over: AtomicBool::new(false),
-        found: Mutex::default(),
-        bar: progress::bar(json, None, "{spinner} {pos} crash states, {msg}, {elapsed}"),
-    };
-    thread::scope(|scope| {
-        for _ in 0..jobs {
-            scope.spawn(|| campaign.work());
-        }
-    });
-    campaign.bar.finish_and_clear();
-    let found = campaign.found.into_inner().unwrap_or_else(PoisonError::into_inner);
-    show(&found, started.elapsed(), jobs, json);
+    let last = arguments.seeds.map_or(u64::MAX, |count| arguments.seed.saturating_add(count.saturating_sub(1)));
+    let driver = campaign::driver(arguments.seed..=last, arguments.shard, arguments.jobs, Some(arguments.time));
+    if arguments.seeds == Some(0) {
+        driver.stop.request();
+    }
+    let bar = progress::bar(json, None, "{spinner} {pos} crash states, {msg}, {elapsed}");
+    let states = CrashStates { arguments, stop: driver.stop.clone(), found: Mutex::default(), bar };
+    campaign::run(&driver, &states, None, &mut |_| ())?;
+    states.bar.finish_and_clear();
+    let found = states.found.into_inner().unwrap_or_else(PoisonError::into_inner);
+    show(&found, started.elapsed(), driver.jobs, json);
     // A campaign that checked nothing is vacuous.
     let is_vacuous = found.hashes.is_empty() && found.trials.is_empty();
     Ok(ExitCode::from(u8::from(!found.violations.is_empty() || is_vacuous)))
 }
 
-impl Campaign<'_> {
-    fn work(&self) {
+impl Campaign for CrashStates<'_> {
+    type Case = u64;
+
+    fn name(&self) -> String {
+        "storm crashes".to_string()
+    }
+
+    fn generate(&self, item: Item) -> u64 {
+        item.seed
+    }
+
+    fn run(&self, seed: &u64) -> CaseResult {
         let enough = usize::try_from(self.arguments.violations).unwrap_or(usize::MAX);
         let defaults = Settings::default();
         let settings = Settings { violations_most: defaults.violations_most.min(enough), ..defaults };
-        while !self.is_over() {
-            let seed = self.next_seed.fetch_add(1, Ordering::Relaxed);
-            if self.arguments.seeds.is_some_and(|seeds| seed - self.arguments.seed >= seeds) {
-                return;
-            }
-            let is_meant = |what| self.arguments.only.is_none_or(|only| only == what);
-            let explored = if is_meant(Only::States) {
-                crash::explore(seed, &settings, &mut |state| self.see(state))
-            } else {
-                Exploration::default()
-            };
-            let of_faults = if is_meant(Only::Faults) && explored.violations.len() < enough {
-                crash::try_faults(seed, &mut |trial| self.hear(trial))
-            } else {
-                Vec::new()
-            };
-            let mut found = self.found();
-            found.boundaries += explored.boundaries;
-            found.manifests_rotated += explored.manifests_rotated;
-            found.seeds += 1;
-            found.violations.extend(explored.violations);
-            found.violations.extend(of_faults);
-            self.bar.set_message(format!("{} violations", found.violations.len()));
-            if found.violations.len() >= enough {
-                self.is_over.store(true, Ordering::Relaxed);
-            }
+        let is_selected = |what| self.arguments.only.is_none_or(|only| only == what);
+        let mut explored = match is_selected(Only::States) {
+            true => crash::explore(*seed, &settings, &mut |state| self.count_state(state)),
+            false => Exploration::default(),
+        };
+        if is_selected(Only::Faults) && explored.violations.len() < enough {
+            explored.violations.extend(crash::try_faults(*seed, &mut |trial| self.count_trial(trial)));
         }
+        let failure = |violation: &Violation| CaseResult::fails(violation.phase.to_string(), &violation.message);
+        let result = explored.violations.first().map_or_else(CaseResult::holds, failure);
+        let mut found = self.found();
+        found.boundaries += explored.boundaries;
+        found.manifests_rotated += explored.manifests_rotated;
+        found.seeds += 1;
+        found.violations.extend(explored.violations);
+        self.bar.set_message(format!("{} violations", found.violations.len()));
+        if found.violations.len() >= enough {
+            self.stop.request();
+        }
+        result
     }
+}
 
-    fn hear(&self, trial: &Trial) -> ControlFlow<()> {
+impl CrashStates<'_> {
+    fn count_trial(&self, trial: &Trial) -> ControlFlow<()> {
         let mut found = self.found();
         let endings = found.trials.entry((trial.kind, trial.phase)).or_default();
         match trial.ending {
@@ -122,20 +119,16 @@ impl Campaign<'_> {
             Ending::CutShort => endings.cut_short += 1,
         }
         drop(found);
-        if self.is_over() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-    }
-
-    fn is_over(&self) -> bool {
-        self.is_over.load(Ordering::Relaxed) || Instant::now() >= self.deadline
+        if self.stop.is_due() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     }
 
     fn found(&self) -> MutexGuard<'_, Found> {
         self.found.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn see(&self, state: &State) -> ControlFlow<()> {
+    fn count_state(&self, state: &State) -> ControlFlow<()> {
         let mut found = self.found();
-        if self.is_over() {
+        if self.stop.is_due() {
             return ControlFlow::Break(());
         }
         if found.hashes.insert(state.hash) {
@@ -143,10 +136,10 @@ impl Campaign<'_> {
             self.bar.inc(1);
         }
         if self.arguments.states.is_some_and(|states| found.hashes.len() as u64 >= states) {
-            self.is_over.store(true, Ordering::Relaxed);
+            self.stop.request();
         }
         drop(found);
-        if self.is_over() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if self.stop.is_due() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     }
 }
 
@@ -159,7 +152,7 @@ fn replay_trial(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> 
     });
     let violation = violations.iter().find(|violation| violation.trial == Some(wanted));
     match (violation, last) {
-        (Some(violation), _) => tell(violation, json),
+        (Some(violation), _) => print_violation(violation, json),
         (None, Some(trial)) if trial.number == wanted => {
             let Trial { kind, phase, ending, .. } = trial;
             let text = format!("seed {seed}, trial {wanted} ({kind}, {phase}): holds, {}", words(ending));
@@ -191,7 +184,7 @@ fn replay(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> {
     });
     let violation = explored.violations.iter().find(|violation| violation.state == Some(wanted));
     match (violation, last) {
-        (Some(violation), _) => tell(violation, json),
+        (Some(violation), _) => print_violation(violation, json),
         (None, Some(state)) if state.number == wanted && !json => {
             print(&format!(
                 "seed {seed}, state {wanted} ({} of {}, {}): holds",
@@ -207,7 +200,7 @@ fn replay(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> {
     Ok(ExitCode::from(u8::from(violation.is_some())))
 }
 
-fn tell(violation: &Violation, json: bool) {
+fn print_violation(violation: &Violation, json: bool) {
     let Violation { seed, state, trial, phase, boundary, operation, file, survivor, expected, message, files } =
         violation;
     let replay = state.map(|state| format!("storm crashes --seed {seed} --state {state}"));
@@ -234,8 +227,8 @@ fn tell(violation: &Violation, json: bool) {
 fn show(found: &Found, elapsed: Duration, jobs: usize, json: bool) {
     let Found { hashes, states, manifests_rotated, trials, violations, boundaries, seeds } = found;
     let seconds = elapsed.as_secs_f64();
-    for violation in violations.iter().take(TOLD_MAX) {
-        tell(violation, json);
+    for violation in violations.iter().take(SHOWN_MAX) {
+        print_violation(violation, json);
     }
     if json {
         return print(&summary(found, seconds).to_string());

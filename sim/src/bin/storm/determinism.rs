@@ -9,16 +9,16 @@ use std::time::Instant;
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
-use sim::campaign::{Campaign, Folder, Judgement, Outcome, Ran, Shard, Source};
-use sim::run;
+use sim::campaign::{Judgement, Outcome, ScenarioCampaign, Scenarios, Shard, run_scenario};
 use xxhash_rust::xxh3::Xxh3;
 
 use crate::arguments::parse_seeds;
-use crate::fuzz::{failed, jobs, program, source};
+use crate::campaign::{self, failed, jobs};
+use crate::fuzz::source;
 use crate::{Failed, print};
 
 /// The most differences printed.
-const TOLD_MAX: usize = 5;
+const SHOWN_MAX: usize = 5;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -44,7 +44,7 @@ pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCod
     let jobs = jobs(arguments.jobs);
     let folder = tempfile::tempdir()
         .map_err(|error| Failed::environment(format!("cannot create a temporary directory: {error}")))?;
-    let here = here(arguments, &source, jobs, &folder.path().join("here"), !json && std::io::stderr().is_terminal())?;
+    let here = here(arguments, source, jobs, &folder.path().join("here"), !json && std::io::stderr().is_terminal())?;
     let there = there(arguments, jobs + 1, &folder.path().join("there"))?;
     let mut hash = Xxh3::new();
     here.iter().for_each(|outcome| hash.update(outcome.trace.as_bytes()));
@@ -63,7 +63,7 @@ pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCod
         });
         print(&told.to_string());
     } else {
-        for one in differing.iter().take(TOLD_MAX) {
+        for one in differing.iter().take(SHOWN_MAX) {
             print(&format!("DIFFERS  {} seed {}: a second process produced a different trace", one.scenario, one.seed));
         }
         let word = if same { "identical" } else { "NOT identical" };
@@ -79,29 +79,22 @@ pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCod
 /// Runs everything twice in this process.
 fn here(
     arguments: &Determinism,
-    source: &Source,
+    scenarios: Scenarios<'_>,
     jobs: usize,
     folder: &Path,
     show: bool,
 ) -> Result<Vec<Outcome>, Failed> {
-    let campaign = Campaign {
-        source,
-        seeds: arguments.seeds,
-        shard: Shard::WHOLE,
-        jobs,
-        deadline: None,
-        runner: &|plan, seed| {
-            let (one, other) = (Ran::of(&run::run(plan, seed)), Ran::of(&run::run(plan, seed)));
-            if one.trace == other.trace { one } else { one.differing_from(&other) }
-        },
-    };
+    let (first, last) = arguments.seeds;
+    let driver = campaign::driver(first..=last, Shard::WHOLE, Some(jobs), None);
+    let runner = &|scenario: &_, seed| run_scenario(scenario, seed).compared_with(&run_scenario(scenario, seed));
+    let campaign = ScenarioCampaign { scenarios, runner };
     let style = ProgressStyle::with_template("{bar:30} {human_pos} of {human_len} runs, {elapsed}");
-    let bar = if show { ProgressBar::new(campaign.work().count()) } else { ProgressBar::hidden() };
+    let bar = if show { ProgressBar::new(driver.work(&campaign).count()) } else { ProgressBar::hidden() };
     let bar = bar.with_style(style.expect("the template is well-formed"));
-    let mut folder = Folder::open(folder, &campaign.identity(program())).map_err(failed)?;
-    campaign.run(Some(&mut folder), &mut |summary| bar.set_position(summary.runs)).map_err(failed)?;
+    let (_, folder) = campaign::run(&driver, &campaign, Some(folder), &mut |summary| bar.set_position(summary.runs))?;
     bar.finish_and_clear();
-    outcomes(&folder)
+    let outcomes = folder.expect("a directory was given").outcomes().map_err(failed)?;
+    outcomes.collect::<Result<_, _>>().map_err(Failed::environment)
 }
 
 /// Runs everything once in a child process with a deliberately different environment.
@@ -129,8 +122,4 @@ fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outc
     }
     let text = std::fs::read_to_string(folder.join("results.jsonl")).map_err(told)?;
     text.lines().map(|line| serde_json::from_str(line).map_err(Failed::environment)).collect()
-}
-
-fn outcomes(folder: &Folder) -> Result<Vec<Outcome>, Failed> {
-    folder.outcomes().map_err(failed)?.collect::<Result<_, _>>().map_err(Failed::environment)
 }

@@ -1,27 +1,25 @@
 //! `storm fuzz`: runs scenarios over many seeds on all cores, groups the failures by cause and shrinks them.
 //! With an output directory, an interrupted campaign resumes when the same command is repeated.
 
-use std::fs::File;
-use std::io::{IsTerminal, Read};
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
+use sim::campaign::shrink::Trial;
 use sim::campaign::{
-    Campaign, Cause, Folder, FolderError, Found, Ran, ScenarioSummary, Shard, Shrinking, Signature, Source, Summary,
-    write_failures,
+    Cause, Folder, Reproducer, ScenarioCampaign, ScenarioSummary, Scenarios, ShrinkSettings, Signature, Summary,
+    run_scenario, write_reproducers,
 };
-use sim::scenario::{self, Plan};
-use sim::swarm;
-use xxhash_rust::xxh3::Xxh3;
+use sim::scenario::{self, Scenario};
+use sim::swarm::{self, Corpus};
 
 use crate::arguments::parse_seeds;
-use crate::shrink;
-use crate::{Failed, named, print};
+use crate::campaign::{self, Storage, failed};
+use crate::{Failed, named, print, shrink};
 
 /// The default seeds of a campaign without a time limit.
 const SEEDS_DEFAULT: (u64, u64) = (1, 20);
@@ -50,12 +48,8 @@ pub(crate) struct Fuzz {
     /// Parallel runs [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
-    /// Run only shard I of N.
-    #[arg(long, value_name = "I/N", default_value_t = Shard::WHOLE)]
-    shard: Shard,
-    /// Store results in this directory, and resume from any that are there.
-    #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
+    #[command(flatten)]
+    storage: Storage,
     /// With `swarm`: derive new scenarios from those that reached new coverage.
     #[arg(long)]
     grow: bool,
@@ -67,81 +61,53 @@ pub(crate) struct Fuzz {
     shrink_time: Duration,
 }
 
-/// The number of parallel runs.
-pub(crate) fn jobs(asked: Option<usize>) -> usize {
-    asked.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1)
-}
-
 pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
-    let mut source = source(&arguments.scenarios)?;
+    let corpus = Corpus::default();
+    let mut scenarios = source(&arguments.scenarios)?;
     if arguments.grow {
-        source = growing(source, arguments)?;
+        scenarios = growing(&scenarios, arguments, &corpus)?;
     }
     let started = Instant::now();
-    let unbounded = if arguments.time.is_some() { (1, u64::MAX) } else { SEEDS_DEFAULT };
-    let campaign = Campaign {
-        source: &source,
-        seeds: arguments.seeds.unwrap_or(unbounded),
-        shard: arguments.shard,
-        jobs: jobs(arguments.jobs),
-        deadline: arguments.time.and_then(|time| started.checked_add(time)),
-        runner: &Ran::by_running,
-    };
-    let mut folder = match &arguments.out {
-        Some(path) => Some(Folder::open(path, &campaign.identity(program())).map_err(failed)?),
-        None => None,
-    };
+    let (first, last) = arguments.seeds.unwrap_or(if arguments.time.is_some() { (1, u64::MAX) } else { SEEDS_DEFAULT });
+    let driver = campaign::driver(first..=last, arguments.storage.shard, arguments.jobs, arguments.time);
+    let campaign = ScenarioCampaign { scenarios, runner: &run_scenario };
+    let out = arguments.storage.out.as_deref();
     let show = !json && std::io::stderr().is_terminal();
-    let mut progress = Progress::new(show, &campaign, arguments.time, started);
-    let summary = campaign.run(folder.as_mut(), &mut |summary| progress.show(summary)).map_err(failed)?;
+    let mut progress = Progress::new(show, driver.work(&campaign).count(), arguments.time, started);
+    let (summary, folder) = campaign::run(&driver, &campaign, out, &mut |summary| progress.show(summary))?;
     progress.bar.finish_and_clear();
     let found = match &folder {
         Some(folder) => write_causes(arguments, &campaign, &summary, folder, show)?,
         None => Vec::new(),
     };
     let pace = progress.pace(&summary);
-    tell(&campaign, &summary, &found, arguments.out.as_deref(), &pace, json);
+    print_results(&campaign.scenarios, &summary, &found, out, &pace, json);
+    if !json {
+        print(&totals(&summary, &pace, driver.jobs));
+    }
     Ok(ExitCode::from(summary.exit_code()))
 }
 
-pub(crate) fn failed(error: FolderError) -> Failed {
-    if error.is_usage() { Failed::usage(error) } else { Failed::environment(error) }
-}
-
-/// Identifies this build, so that a campaign never mixes results from two builds.
-pub(crate) fn program() -> String {
-    let mut hasher = Xxh3::new();
-    if let Ok(mut file) = std::env::current_exe().and_then(File::open) {
-        // Read in chunks: allocating a buffer for the whole file takes longer than hashing it.
-        let mut piece = vec![0; 1 << 17];
-        while let Ok(length @ 1..) = file.read(&mut piece) {
-            hasher.update(&piece[..length]);
-        }
-    }
-    format!("storm {} {:016x}", env!("CARGO_PKG_VERSION"), hasher.digest())
-}
-
 /// Resolves the arguments to scenario files or the swarm generator.
-pub(crate) fn source(scenarios: &[PathBuf]) -> Result<Source, Failed> {
+pub(crate) fn source<'s>(scenarios: &[PathBuf]) -> Result<Scenarios<'s>, Failed> {
     if scenarios.iter().any(|scenario| named::is_swarm(scenario)) {
         if scenarios.len() > 1 {
             return Err(Failed::usage("swarm generates its own scenarios and cannot be combined with scenario files"));
         }
-        return Ok(Source::Drawn { name: swarm::NAME.to_string(), draw: swarm::draw });
+        return Ok(Scenarios::Generated { name: swarm::NAME.to_string(), generate: Box::new(Scenario::generate) });
     }
     let files = if scenarios.is_empty() { library()? } else { scenarios.to_vec() };
-    let plans: Result<Vec<Plan>, Failed> =
-        files.iter().map(|file| scenario::find(file).map_err(Failed::usage)).collect();
-    Ok(Source::Files(plans?))
+    let loaded: Result<Vec<Scenario>, _> = files.iter().map(|file| Scenario::find(file)).collect();
+    loaded.map(Scenarios::Files).map_err(Failed::usage)
 }
 
 /// Turns the swarm generator into a coverage-guided one.
-fn growing(source: Source, arguments: &Fuzz) -> Result<Source, Failed> {
+fn growing<'s>(source: &Scenarios<'_>, arguments: &Fuzz, corpus: &'s Corpus) -> Result<Scenarios<'s>, Failed> {
     match source {
-        Source::Drawn { .. } if arguments.out.is_some() => {
-            Ok(Source::Grown { name: swarm::GROWN.to_string(), corpus: swarm::Corpus::default() })
+        Scenarios::Generated { .. } if arguments.storage.out.is_some() => {
+            Ok(Scenarios::Grown { name: swarm::GROWN.to_string(), corpus })
         }
-        Source::Drawn { .. } => {
+        Scenarios::Generated { .. } => {
             let why =
                 "--grow requires --out to save failures: a mutated scenario cannot be reproduced from a seed alone";
             Err(Failed::usage(why))
@@ -159,19 +125,20 @@ fn library() -> Result<Vec<PathBuf>, Failed> {
 /// Shrinks the failures, and checks that they reproduce in another process.
 fn write_causes(
     arguments: &Fuzz,
-    campaign: &Campaign<'_>,
+    campaign: &ScenarioCampaign<'_>,
     summary: &Summary,
     folder: &Folder,
     show: bool,
-) -> Result<Vec<Found>, Failed> {
-    let (time, jobs) = (arguments.shrink_time, campaign.jobs);
-    let shrinking = Shrinking { tried: &shrink::trial, time, runs: shrink::RUNS_MAX, jobs };
+) -> Result<Vec<Reproducer>, Failed> {
+    let jobs = campaign::jobs(arguments.jobs);
+    let shrinking =
+        ShrinkSettings { runner: &Trial::by_running, time: arguments.shrink_time, runs: shrink::RUNS_MAX, jobs };
     let shrinking = (!arguments.no_shrink).then_some(&shrinking);
     let bar = shrink::bar(show && !summary.causes.is_empty());
     let watch = &mut |signature: &Signature, standing: &_| {
         bar.set_message(format!("{signature}: {}", shrink::message(standing)));
     };
-    let found = write_failures(campaign, summary, folder, shrinking, watch).map_err(failed)?;
+    let found = write_reproducers(campaign, summary, folder, shrinking, watch).map_err(failed)?;
     bar.finish_and_clear();
     for found in &found {
         let Some(shrunk) = &found.shrunk else { continue };
@@ -204,7 +171,7 @@ struct Pace {
 }
 
 impl Progress {
-    fn new(show: bool, campaign: &Campaign<'_>, time: Option<Duration>, started: Instant) -> Self {
+    fn new(show: bool, runs: u64, time: Option<Duration>, started: Instant) -> Self {
         // A time-limited campaign has no known length.
         let (template, length) = match time {
             Some(time) => (
@@ -214,7 +181,7 @@ impl Progress {
             None => ("{bar:30} {human_pos} of {human_len} runs, {msg}", String::new()),
         };
         let style = ProgressStyle::with_template(template).expect("the template is well-formed");
-        let bar = if show { ProgressBar::new(campaign.work().count()) } else { ProgressBar::hidden() };
+        let bar = if show { ProgressBar::new(runs) } else { ProgressBar::hidden() };
         Self { bar: bar.with_style(style).with_prefix(length), started, before: None }
     }
 
@@ -241,9 +208,16 @@ impl Progress {
     }
 }
 
-fn tell(campaign: &Campaign<'_>, summary: &Summary, found: &[Found], out: Option<&Path>, pace: &Pace, json: bool) {
+fn print_results(
+    scenarios: &Scenarios<'_>,
+    summary: &Summary,
+    found: &[Reproducer],
+    out: Option<&Path>,
+    pace: &Pace,
+    json: bool,
+) {
     for (place, scenario) in &summary.scenarios {
-        let name = campaign.source.name(*place);
+        let name = scenarios.name(*place);
         if json {
             print(&scenario_as_json(name, scenario));
             continue;
@@ -258,31 +232,32 @@ fn tell(campaign: &Campaign<'_>, summary: &Summary, found: &[Found], out: Option
         }
     }
     if json {
-        return print(&summary_as_json(campaign, summary, found, pace));
+        return print(&summary_as_json(scenarios, summary, found, pace));
     }
     for (signature, cause) in summary.causes_by_count() {
-        print(&cause_as_text(campaign, signature, cause));
+        print(&cause_as_text(scenarios, signature, cause));
         let Some(found) = found.iter().find(|found| found.signature == *signature) else { continue };
         let file = out.map_or_else(|| PathBuf::from(&found.file), |out| out.join(&found.file));
         let smaller = found.shrunk.as_ref().map(|shrunk| shrink::told(&shrunk.before, &shrunk.after));
         print(&format!("    {}  {}", file.display(), smaller.unwrap_or_default()));
     }
+}
+
+fn totals(summary: &Summary, pace: &Pace, jobs: usize) -> String {
     let Pace { seconds, runs, runs_per_second, speed_ratio } = pace;
-    let earlier = summary.runs - runs;
-    let resumed = if earlier == 0 { String::new() } else { format!(", plus {earlier} earlier") };
+    let resumed = campaign::earlier(summary.runs - runs);
     let coverage = if summary.states == 0 { String::new() } else { format!(", coverage {}", summary.states) };
     let idle = summary.vacuous;
     let idle = if idle == 0 { String::new() } else { format!(", {idle} with a fault that had no hits") };
-    print(&format!(
-        "{runs} runs in {seconds:.1} s{resumed}, {} jobs: {runs_per_second:.1} runs/s, {speed_ratio:.0} x real \
-         time{coverage}{idle}",
-        campaign.jobs
-    ));
+    format!(
+        "{runs} runs in {seconds:.1} s{resumed}, {jobs} jobs: {runs_per_second:.1} runs/s, {speed_ratio:.0} x real \
+         time{coverage}{idle}"
+    )
 }
 
-fn cause_as_text(campaign: &Campaign<'_>, signature: &Signature, cause: &Cause) -> String {
+fn cause_as_text(scenarios: &Scenarios<'_>, signature: &Signature, cause: &Cause) -> String {
     let first: Vec<String> =
-        cause.first.iter().map(|item| format!("{} seed {}", campaign.source.name(item.place), item.seed)).collect();
+        cause.first.iter().map(|item| format!("{} seed {}", scenarios.name(item.place), item.seed)).collect();
     let unnamed = cause.count - first.len() as u64;
     let more = if unnamed > 0 { format!(", and {unnamed} more") } else { String::new() };
     format!("{} x {signature}: {}{more}", cause.count, first.join(", "))
@@ -298,7 +273,7 @@ fn scenario_as_json(name: &str, scenario: &ScenarioSummary) -> String {
     json!({ "file": name, "runs": runs, "held": held, "broken": broken }).to_string()
 }
 
-fn summary_as_json(campaign: &Campaign<'_>, summary: &Summary, found: &[Found], pace: &Pace) -> String {
+fn summary_as_json(scenarios: &Scenarios<'_>, summary: &Summary, found: &[Reproducer], pace: &Pace) -> String {
     let causes: Vec<_> = summary
         .causes_by_count()
         .into_iter()
@@ -306,7 +281,7 @@ fn summary_as_json(campaign: &Campaign<'_>, summary: &Summary, found: &[Found], 
             let first: Vec<_> = cause
                 .first
                 .iter()
-                .map(|item| json!({ "scenario": campaign.source.name(item.place), "seed": item.seed }))
+                .map(|item| json!({ "scenario": scenarios.name(item.place), "seed": item.seed }))
                 .collect();
             let file = found.iter().find(|found| found.signature == *signature).map(|found| found.file.clone());
             json!({

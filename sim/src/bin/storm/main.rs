@@ -7,6 +7,7 @@ mod amplify;
 mod amplify_odds;
 mod amplify_theory;
 mod arguments;
+mod campaign;
 mod check;
 mod consensus;
 mod coverage;

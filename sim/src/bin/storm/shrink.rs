@@ -12,10 +12,9 @@ use reports::RunFacts;
 use serde_json::json;
 use sim::campaign::shrink::{Bounds, Minimized, Size, Standing, Trial, Unshrinkable, minimize};
 use sim::campaign::{Judgement, Signature};
-use sim::run;
-use sim::scenario::{Plan, time_text};
+use sim::scenario::time_text;
 
-use crate::fuzz::jobs;
+use crate::campaign::jobs;
 use crate::{Failed, named, print, results};
 
 /// The default run limit. The time limit normally ends a search first.
@@ -49,11 +48,6 @@ pub(crate) struct Shrink {
     /// Parallel runs; affects the speed but not the result [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
-}
-
-/// Runs one candidate scenario.
-pub(crate) fn trial(plan: &Plan, seed: u64) -> Trial {
-    Trial::of(plan, &run::run(plan, seed))
 }
 
 pub(crate) fn shrink(arguments: &Shrink, json: bool) -> Result<ExitCode, Failed> {

@@ -6,9 +6,8 @@ mod workload;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError, RwLock};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
@@ -16,11 +15,12 @@ use engine::world::real::{RealWorld, wait};
 use indicatif::ProgressBar;
 use serde_json::json;
 use sim::syscalls::{Exploration, Failure, Reality, Settings, Violation, explore_real};
+use stormglass_harness::campaign::{Campaign, CaseResult, Item, Shard, Stop};
 
-use crate::{Failed, print, progress};
+use crate::{Failed, campaign, print, progress};
 
 /// The most violations printed.
-const TOLD_MAX: usize = 5;
+const SHOWN_MAX: usize = 5;
 
 /// The time limit for testing `stormglass`.
 const TIME_DEFAULT: Duration = Duration::from_secs(60);
@@ -64,6 +64,9 @@ pub(crate) struct Syscalls {
     /// Seeds or checks to run in parallel [default: one per CPU; 1 with --workload].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
+    /// Run only shard I of N of the seeds.
+    #[arg(long, value_name = "I/N", default_value_t = Shard::WHOLE, conflicts_with = "workload")]
+    shard: Shard,
     /// The executable to trace [default: `stormglass` next to this program].
     #[arg(long, value_name = "FILE", conflicts_with = "workload")]
     stormglass: Option<PathBuf>,
@@ -82,16 +85,15 @@ struct Found {
     failure: Option<Failure>,
 }
 
-/// State shared by the jobs: stop conditions and results.
-struct Campaign<'a> {
+/// All crash states of each seed's trace.
+struct TracedRuns<'a> {
     arguments: &'a Syscalls,
     settings: Settings,
     stormglass: PathBuf,
     starts: RwLock<()>,
-    deadline: Instant,
-    next_seed: AtomicU64,
+    /// A seed takes long, so it also ends in the middle.
+    stop: Stop,
     states: AtomicU64,
-    is_over: AtomicBool,
     found: Mutex<Found>,
     bar: ProgressBar,
 }
@@ -105,8 +107,9 @@ pub(crate) fn syscalls(arguments: &Syscalls, json: bool) -> Result<ExitCode, Fai
     let work = Path::new(IN_MEMORY);
     let work = if work.is_dir() { work.to_path_buf() } else { std::env::temp_dir() };
     let scratch = work.join(format!("storm-syscalls-{}", std::process::id()));
-    let jobs = arguments.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1);
-    let campaign = Campaign {
+    let time = arguments.time.unwrap_or(TIME_DEFAULT);
+    let driver = campaign::driver(arguments.seed..=u64::MAX, arguments.shard, arguments.jobs, Some(time));
+    let runs = TracedRuns {
         arguments,
         settings: Settings {
             survivors_most: arguments.survivors.max(2),
@@ -116,22 +119,16 @@ pub(crate) fn syscalls(arguments: &Syscalls, json: bool) -> Result<ExitCode, Fai
         },
         stormglass,
         starts: RwLock::default(),
-        deadline: started + arguments.time.unwrap_or(TIME_DEFAULT),
-        next_seed: AtomicU64::new(arguments.seed),
+        stop: driver.stop.clone(),
         states: AtomicU64::new(0),
-        is_over: AtomicBool::new(false),
         found: Mutex::default(),
         bar: progress::bar(json, None, "{spinner} {pos} crash states, {msg}, {elapsed}").with_message("0 violations"),
     };
-    thread::scope(|scope| {
-        for _ in 0..jobs {
-            scope.spawn(|| campaign.work());
-        }
-    });
-    campaign.bar.finish_and_clear();
+    campaign::run(&driver, &runs, None, &mut |_| ())?;
+    runs.bar.finish_and_clear();
     let _ = std::fs::remove_dir_all(&scratch);
-    let found = campaign.found.into_inner().unwrap_or_else(PoisonError::into_inner);
-    show(&found, started.elapsed(), jobs, json);
+    let found = runs.found.into_inner().unwrap_or_else(PoisonError::into_inner);
+    show(&found, started.elapsed(), driver.jobs, json);
     match found.failure {
         Some(Failure::Environment(message)) => Err(Failed::environment(message)),
         Some(failure @ Failure::Program(_)) => Err(Failed { code: 1, message: failure.to_string() }),
@@ -155,43 +152,51 @@ pub(crate) fn beside() -> Result<PathBuf, Failed> {
     Ok(stormglass)
 }
 
-impl Campaign<'_> {
-    fn work(&self) {
+impl Campaign for TracedRuns<'_> {
+    type Case = u64;
+
+    fn name(&self) -> String {
+        "storm syscalls".to_string()
+    }
+
+    fn generate(&self, item: Item) -> u64 {
+        item.seed
+    }
+
+    fn run(&self, seed: &u64) -> CaseResult {
         let world = RealWorld::standalone();
         let reality = Reality { world: &world, wait, stormglass: &self.stormglass, starts: &self.starts };
-        while !self.is_over() {
-            let seed = self.next_seed.fetch_add(1, Ordering::Relaxed);
-            let explored = explore_real(seed, &reality, &self.settings, &mut |_hash| self.see());
-            let mut found = self.found();
-            match explored {
-                Err(failure) => {
-                    found.failure = Some(failure);
-                    self.is_over.store(true, Ordering::Relaxed);
-                }
-                Ok(explored) => found.add(explored),
+        let explored = explore_real(*seed, &reality, &self.settings, &mut |_hash| self.count_state());
+        let mut found = self.found();
+        let result = match explored {
+            Err(failure) => CaseResult::fails("no trace", found.failure.insert(failure).to_string()),
+            Ok(explored) => {
+                let failure = |violation: &Violation| CaseResult::fails(violation.phase, &violation.message);
+                let result = explored.violations.first().map_or_else(CaseResult::holds, failure);
+                found.add(explored);
+                result
             }
-            self.bar.set_message(format!("{} violations", found.total.violations.len()));
-            if found.total.violations.len() >= TOLD_MAX {
-                self.is_over.store(true, Ordering::Relaxed);
-            }
+        };
+        self.bar.set_message(format!("{} violations", found.total.violations.len()));
+        if found.failure.is_some() || found.total.violations.len() >= SHOWN_MAX {
+            self.stop.request();
         }
+        result
     }
+}
 
-    fn is_over(&self) -> bool {
-        self.is_over.load(Ordering::Relaxed) || Instant::now() >= self.deadline
-    }
-
+impl TracedRuns<'_> {
     fn found(&self) -> MutexGuard<'_, Found> {
         self.found.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn see(&self) -> ControlFlow<()> {
+    fn count_state(&self) -> ControlFlow<()> {
         self.bar.inc(1);
         let states = self.states.fetch_add(1, Ordering::Relaxed) + 1;
         if self.arguments.states.is_some_and(|most| states >= most) {
-            self.is_over.store(true, Ordering::Relaxed);
+            self.stop.request();
         }
-        if self.is_over() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if self.stop.is_due() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     }
 }
 
@@ -208,7 +213,7 @@ impl Found {
     }
 }
 
-fn tell(violation: &Violation, json: bool) {
+fn print_violation(violation: &Violation, json: bool) {
     let Violation { seed, state, phase, moment, survivor, expected, message, kept } = violation;
     if json {
         let violation = json!({
@@ -229,8 +234,8 @@ fn show(found: &Found, elapsed: Duration, jobs: usize, json: bool) {
     let Found { total, seeds, .. } = found;
     let Exploration { calls, moments, states, by_program, torn, violations } = total;
     let seconds = elapsed.as_secs_f64();
-    for violation in violations.iter().take(TOLD_MAX) {
-        tell(violation, json);
+    for violation in violations.iter().take(SHOWN_MAX) {
+        print_violation(violation, json);
     }
     if json {
         let facts = json!({

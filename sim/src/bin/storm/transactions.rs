@@ -5,24 +5,24 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::thread;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
-use indicatif::ProgressBar;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sim::check::cycles::Phenomenon;
 use sim::transactions::{EngineIsolation, Settings, Tally, Trial, isolation_name, try_seed};
+use stormglass_harness::campaign::{Campaign, CaseResult, Item, Record};
 
 use crate::arguments::parse_seeds;
+use crate::campaign::{self, Storage};
 use crate::transactions_check::{self, Check, Generate};
 use crate::{Failed, print, progress};
 
 /// The campaign stops after this many failures.
-const TOLD_MAX: usize = 5;
+const FAILURES_MAX: u64 = 5;
 
 /// This many snapshot isolation seeds must show write skew at least once, or the campaign is vacuous.
 const SEEDS_THAT_MUST_SKEW: u64 = 50;
@@ -55,8 +55,10 @@ pub(crate) struct Transactions {
     /// Seeds to run in parallel [default: one per CPU].
     #[arg(long, value_name = "N")]
     pub(crate) jobs: Option<usize>,
+    #[command(flatten)]
+    storage: Storage,
     /// Run only the first seed, and write its history to this file as JSON lines.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", conflicts_with = "shard")]
     pub(crate) history: Option<PathBuf>,
 }
 
@@ -71,7 +73,7 @@ pub(crate) enum TransactionsCommand {
 /// The combined results of all jobs.
 #[derive(Default)]
 struct Found {
-    by_isolation: BTreeMap<&'static str, OfIsolation>,
+    by_isolation: BTreeMap<String, OfIsolation>,
     failures: Vec<Failure>,
     seeds: u64,
 }
@@ -88,7 +90,7 @@ struct OfIsolation {
 
 struct Failure {
     seed: u64,
-    isolation: &'static str,
+    isolation: String,
     complaint: String,
     sub_history: Vec<String>,
 }
@@ -100,24 +102,34 @@ impl Failure {
     }
 }
 
+/// What a seed's line of `results.jsonl` adds.
+#[derive(Serialize, Deserialize)]
+struct Details {
+    isolation: String,
+    tally: Tally,
+    operations: u64,
+    /// Per anomaly: its count, and whether the isolation level forbids it.
+    anomalies: BTreeMap<String, (u64, bool)>,
+    has_write_skew: bool,
+    /// The transactions of the first anomaly, if the seed failed by it.
+    sub_history: Vec<String>,
+}
+
 impl Found {
-    fn add(&mut self, trial: &Trial) {
+    fn add(&mut self, seed: u64, details: Details, complaint: Option<String>) {
+        let Details { isolation, tally, operations, anomalies, has_write_skew, sub_history } = details;
         self.seeds += 1;
-        let isolation = isolation_name(trial.isolation);
-        let of = self.by_isolation.entry(isolation).or_default();
+        let of = self.by_isolation.entry(isolation.clone()).or_default();
         of.seeds += 1;
-        of.tally.add(&trial.tally);
-        of.operations += trial.report.examined.operations;
-        for (kind, count) in &trial.report.counts {
-            let entry = of.anomalies.entry(kind.to_string()).or_insert((0, 0, trial.level.forbids(*kind)));
-            (entry.0, entry.1) = (entry.0 + 1, entry.1 + count);
+        of.tally.add(&tally);
+        of.operations += operations;
+        for (name, (count, is_forbidden)) in anomalies {
+            let (seeds, total, _) = of.anomalies.entry(name).or_insert((0, 0, is_forbidden));
+            *seeds += 1;
+            *total += count;
         }
-        of.skewed += u64::from(trial.report.counts.keys().any(|kind| kind.phenomenon == Phenomenon::G2Item));
-        if let Some(complaint) = trial.complaint() {
-            let anomaly = trial.report.anomalies.first().filter(|_| trial.failure.is_none());
-            let sub_history = anomaly.map(|anomaly| anomaly.sub_history.clone()).unwrap_or_default();
-            self.failures.push(Failure { seed: trial.seed, isolation, complaint, sub_history });
-        }
+        of.skewed += u64::from(has_write_skew);
+        self.failures.extend(complaint.map(|complaint| Failure { seed, isolation, complaint, sub_history }));
     }
 
     /// Why the campaign is vacuous, if it is.
@@ -132,37 +144,59 @@ impl Found {
     }
 }
 
-/// State shared by the jobs: stop conditions and results.
-struct Campaign {
+/// One history of concurrent transactions for each seed.
+struct Histories {
     settings: Settings,
-    last_seed: u64,
-    deadline: Option<Instant>,
-    next_seed: AtomicU64,
-    is_over: AtomicBool,
     found: Mutex<Found>,
-    bar: ProgressBar,
 }
 
-impl Campaign {
-    fn work(&self) {
-        while !self.is_over.load(Ordering::Relaxed) && self.deadline.is_none_or(|deadline| Instant::now() < deadline) {
-            let seed = self.next_seed.fetch_add(1, Ordering::Relaxed);
-            if seed > self.last_seed {
-                return;
-            }
-            let trial = try_seed(seed, &self.settings);
-            let mut found = self.found();
-            found.add(&trial);
-            self.bar.inc(1);
-            self.bar.set_message(format!("{} failed", found.failures.len()));
-            if found.failures.len() >= TOLD_MAX {
-                self.is_over.store(true, Ordering::Relaxed);
-            }
-        }
+impl Campaign for Histories {
+    type Case = u64;
+
+    fn name(&self) -> String {
+        "storm transactions".to_string()
     }
 
-    fn found(&self) -> MutexGuard<'_, Found> {
-        self.found.lock().unwrap_or_else(PoisonError::into_inner)
+    fn settings(&self) -> String {
+        format!("{:?}", self.settings)
+    }
+
+    fn generate(&self, item: Item) -> u64 {
+        item.seed
+    }
+
+    fn run(&self, seed: &u64) -> CaseResult {
+        let trial = try_seed(*seed, &self.settings);
+        let counts = &trial.report.counts;
+        let complaint = trial.complaint();
+        let anomaly = trial.report.anomalies.first().filter(|_| complaint.is_some() && trial.failure.is_none());
+        let details = Details {
+            isolation: isolation_name(trial.isolation).to_string(),
+            tally: trial.tally,
+            operations: trial.report.examined.operations,
+            anomalies: counts
+                .iter()
+                .map(|(kind, count)| (kind.to_string(), (*count, trial.level.forbids(*kind))))
+                .collect(),
+            has_write_skew: counts.keys().any(|kind| kind.phenomenon == Phenomenon::G2Item),
+            sub_history: anomaly.map(|anomaly| anomaly.sub_history.clone()).unwrap_or_default(),
+        };
+        let forbidden = counts.keys().find(|kind| trial.level.forbids(**kind));
+        let signature = forbidden.map_or("an error".to_string(), ToString::to_string);
+        complaint
+            .map_or_else(CaseResult::holds, |complaint| CaseResult::fails(signature, complaint))
+            .with_details(&details)
+    }
+
+    fn replay(&self, _: &str, seed: u64) -> String {
+        let isolation = self.settings.isolation.map(|isolation| format!(" --isolation {}", isolation_name(isolation)));
+        format!("storm transactions --seeds {seed}{}", isolation.unwrap_or_default())
+    }
+
+    fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
+        let mut found = self.found.lock().unwrap_or_else(PoisonError::into_inner);
+        found.add(item.seed, record.details()?, record.outcome.unmet.first().cloned());
+        Ok(())
     }
 }
 
@@ -187,30 +221,24 @@ pub(crate) fn transactions(arguments: &Transactions, json: bool) -> Result<ExitC
         (None, Some(_)) => u64::MAX,
         (None, None) => last,
     };
-    let jobs = arguments.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1);
-    let seeds = (last_seed < u64::MAX).then(|| last_seed - first + 1);
+    let mut driver = campaign::driver(first..=last_seed, arguments.storage.shard, arguments.jobs, arguments.time);
+    driver.failures_max = Some(FAILURES_MAX);
+    let histories = Histories { settings, found: Mutex::default() };
+    let seeds = (last_seed < u64::MAX).then(|| driver.work(&histories).count());
     let template = match seeds {
         Some(_) => "{wide_bar} {pos}/{len} seeds, {per_sec}, {msg}, {eta} left",
         None => "{spinner} {pos} seeds, {per_sec}, {msg}, {elapsed}",
     };
-    let campaign = Campaign {
-        settings,
-        last_seed,
-        deadline: arguments.time.map(|time| started + time),
-        next_seed: AtomicU64::new(first),
-        is_over: AtomicBool::new(false),
-        found: Mutex::default(),
-        bar: progress::bar(json, seeds, template),
-    };
-    thread::scope(|scope| {
-        for _ in 0..jobs {
-            scope.spawn(|| campaign.work());
-        }
-    });
-    campaign.bar.finish_and_clear();
-    let mut found = campaign.found.into_inner().unwrap_or_else(PoisonError::into_inner);
-    found.failures.sort_by_key(|failure| failure.seed);
-    show(&found, started.elapsed(), jobs, json);
+    let bar = progress::bar(json, seeds, template);
+    let mut resumed = None;
+    campaign::run(&driver, &histories, arguments.storage.out.as_deref(), &mut |summary| {
+        resumed.get_or_insert(summary.runs);
+        bar.set_position(summary.runs);
+        bar.set_message(format!("{} failed", summary.failures()));
+    })?;
+    bar.finish_and_clear();
+    let found = histories.found.into_inner().unwrap_or_else(PoisonError::into_inner);
+    show(&found, resumed.unwrap_or(0), started.elapsed(), driver.jobs, json);
     Ok(ExitCode::from(u8::from(!found.failures.is_empty() || found.vacuous().is_some())))
 }
 
@@ -220,7 +248,7 @@ fn write_history(path: &std::path::Path, trial: &Trial) -> Result<(), Failed> {
     std::fs::write(path, text).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))
 }
 
-fn show(found: &Found, elapsed: Duration, jobs: usize, json: bool) {
+fn show(found: &Found, resumed: u64, elapsed: Duration, jobs: usize, json: bool) {
     let seconds = elapsed.as_secs_f64();
     if json {
         return print(&summary(found, seconds).to_string());
@@ -250,9 +278,11 @@ fn show(found: &Found, elapsed: Duration, jobs: usize, json: bool) {
     if let Some(why) = found.vacuous() {
         print(&format!("VACUOUS: {why}"));
     }
-    let rate = found.seeds as f64 / seconds;
+    let new = found.seeds - resumed;
+    let earlier = campaign::earlier(resumed);
+    let rate = new as f64 / seconds;
     let failed = found.failures.len();
-    print(&format!("{} seeds in {seconds:.1} s, {jobs} jobs: {rate:.0} seeds/s, {failed} failed", found.seeds));
+    print(&format!("{new} seeds in {seconds:.1} s{earlier}, {jobs} jobs: {rate:.0} seeds/s, {failed} failed"));
 }
 
 fn summary(found: &Found, seconds: f64) -> serde_json::Value {
@@ -271,7 +301,7 @@ fn summary(found: &Found, seconds: f64) -> serde_json::Value {
                 "seeds": of.seeds, "transactions": of.tally.transactions(), "operations": of.operations, "tally": of.tally,
                 "anomalies": anomalies,
             });
-            (*isolation, value)
+            (isolation.as_str(), value)
         })
         .collect();
     let failures = found.failures.iter().map(|failure| {

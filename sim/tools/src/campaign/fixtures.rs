@@ -1,4 +1,4 @@
-//! Test fixtures: synthetic facts, outcomes and plans that stand in for runs in campaign tests.
+//! Test fixtures: synthetic facts and scenarios for the tests of campaigns and of the shrinker.
 //!
 //! Only tests use this module. It does not run the simulator.
 

@@ -1,16 +1,16 @@
 //! The matrix of faults against features: in how many runs of a campaign each pair was active at the same time.
 //!
 //! ```text
-//!   run ─▶ one reserved abstract state for each pair ─▶ "overlaps":{"crash":["move","repair"]} in results.jsonl ─▶ the report
+//!   run ─▶ "overlaps":{"crash":["move","repair"]} in results.jsonl ─▶ the report
 //! ```
 //!
-//! As states, the pairs also guide `--grow` towards those that no run has reached.
+//! Each pair is also an abstract state, which guides `--grow` towards those that no run has reached.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
 
 use reports::campaign::OverlapMatrix;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::fault;
 use crate::run::{CLONE, Feature, Overlaps, SWAP};
@@ -19,10 +19,25 @@ use crate::swarm;
 /// States from here on stand for pairs.
 pub(super) const FIRST_STATE: u32 = u32::MAX - 0xffff;
 
-/// The features that overlapped each fault, by name.
-pub(super) type Named = BTreeMap<&'static str, Vec<&'static str>>;
+/// What a scenario's line of `results.jsonl` adds.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct Details {
+    /// The features that overlapped each fault, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    overlaps: BTreeMap<String, Vec<String>>,
+}
 
-fn faults() -> impl Iterator<Item = &'static str> {
+impl Details {
+    pub(super) fn of(overlaps: &Overlaps) -> Self {
+        let mut details = Self::default();
+        for (fault, feature) in overlaps {
+            details.overlaps.entry(fault.to_string()).or_default().push(Feature::ALL[*feature as usize].0.to_string());
+        }
+        details
+    }
+}
+
+pub(super) fn faults() -> impl Iterator<Item = &'static str> {
     fault::all().map(|declared| declared.key).chain([CLONE, SWAP])
 }
 
@@ -33,27 +48,11 @@ pub(super) fn states(overlaps: &Overlaps) -> impl Iterator<Item = u32> {
     })
 }
 
-pub(super) fn named(states: &[u32]) -> Named {
-    let mut named = Named::new();
-    for pair in states.iter().filter_map(|state| state.checked_sub(FIRST_STATE)) {
-        if let (Some(fault), Some((feature, _))) =
-            (faults().nth(pair as usize >> 8), Feature::ALL.get(pair as usize & 0xff))
-        {
-            named.entry(fault).or_default().push(feature);
-        }
-    }
-    named
-}
-
 /// Counts the overlaps in a campaign's `results.jsonl`; `None` if it has none. Lines that are not results are skipped.
 pub fn read_matrix(results: impl BufRead) -> io::Result<Option<OverlapMatrix>> {
-    #[derive(Deserialize)]
-    struct Line {
-        overlaps: BTreeMap<String, Vec<String>>,
-    }
     let mut counts = BTreeMap::<(String, String), u64>::new();
     for line in results.split(b'\n') {
-        for (fault, features) in serde_json::from_slice(&line?).map(|line: Line| line.overlaps).unwrap_or_default() {
+        for (fault, features) in serde_json::from_slice(&line?).map(|line: Details| line.overlaps).unwrap_or_default() {
             features.into_iter().for_each(|feature| *counts.entry((fault.clone(), feature)).or_default() += 1);
         }
     }
@@ -76,9 +75,9 @@ mod tests {
     fn pairs_survive_their_encoding_and_are_counted_once_a_run() {
         let overlaps =
             Overlaps::from([("crash", Feature::Move), ("crash", Feature::Compaction), (SWAP, Feature::Cells)]);
-        let named = named(&states(&overlaps).chain([7]).collect::<Vec<_>>());
-        assert_eq!(named, Named::from([("crash", vec!["move", "compaction"]), (SWAP, vec!["cells"])]));
-        let line = serde_json::json!({ "seed": 1, "overlaps": named }).to_string();
+        assert_eq!(super::super::compat::overlaps_in(&states(&overlaps).chain([7]).collect::<Vec<_>>()), overlaps);
+        let line = serde_json::to_string(&Details::of(&overlaps)).expect("serializes");
+        assert!(line.contains(r#""crash":["move","compaction"]"#), "{line}");
         let matrix =
             read_matrix(format!("{line}\n{{}}\n{line}\n{{\"over").as_bytes()).expect("readable").expect("overlaps");
         assert_eq!((matrix.runs("crash", "move"), matrix.runs("crash", "cells")), (2, 0));

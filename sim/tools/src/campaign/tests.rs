@@ -2,9 +2,11 @@
 
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
 
 use super::shrink::{Evidence, Trial};
 use super::*;
+use crate::scenario::Plan;
 
 fn plan(file: &str, lines: &str) -> Plan {
     super::fixtures::plan(file, lines).to_plan()

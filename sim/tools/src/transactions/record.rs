@@ -15,7 +15,7 @@ use tokio::sync::Notify;
 use crate::history::transactions::{Step, TransactionHistory, TransactionOutcome};
 
 /// Transaction counts by outcome.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, serde::Deserialize)]
 pub struct Tally {
     /// Acknowledged.
     pub committed: u64,

@@ -25,7 +25,7 @@ use self::campaign::{Campaign, Ran};
 use self::export::Function;
 use self::tools::{Tools, printed};
 use crate::arguments::parse_seeds;
-use crate::{Failed, fuzz, named, print, progress, results};
+use crate::{Failed, named, print, progress, results};
 
 /// The code whose coverage is measured.
 const FOLDERS: [&str; 2] = ["engine/src/", "cluster/node/src/"];
@@ -123,7 +123,7 @@ fn run(arguments: &Coverage, is_json: bool, root: &Path, folder: &Path, counts: 
     }
     fs::create_dir_all(counts).map_err(told)?;
     let bar = progress::bar(is_json, Some(0), "{wide_bar} {pos}/{len} runs, {elapsed}");
-    let (jobs, time) = (fuzz::jobs(arguments.jobs), arguments.time);
+    let (jobs, time) = (crate::campaign::jobs(arguments.jobs), arguments.time);
     let campaign = Campaign { storm, root, counts: counts.to_path_buf(), jobs, time };
     let ran = campaign.run(&scenarios, arguments.seeds, &bar)?;
     bar.finish_and_clear();

@@ -26,32 +26,15 @@ mod tests;
 mod triggers;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::time::Instant;
 
-use super::outcome::{Judgement, Ran};
-use super::signature::Signature;
+pub use stormglass_harness::campaign::Bounds;
+
+use super::{Judgement, Signature, harness_panic};
 use crate::run::Run;
 use crate::scenario::{Check, ListedOperation, Metric, PerKind, Recoveries, Scenario};
 pub use compat::{Shrunk, Tried, concrete, operations_of, shrink};
 pub use evidence::Evidence;
-use search::{Means, Search};
-
-/// Limits on the search.
-#[derive(Debug, Clone, Copy)]
-pub struct Bounds {
-    /// Maximum number of runs. The result is deterministic for a given limit unless the deadline is reached.
-    pub runs: u64,
-    /// No run starts after this time.
-    pub deadline: Option<Instant>,
-    /// Number of parallel runs.
-    pub jobs: usize,
-}
-
-impl Bounds {
-    fn has_time(&self) -> bool {
-        self.deadline.is_none_or(|deadline| Instant::now() < deadline)
-    }
-}
+use search::{Candidates, Search};
 
 /// The result of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,14 +67,13 @@ impl Trial {
 
     /// The result of a run in which the test harness panicked.
     fn broken_off() -> Self {
-        let Ran { judgement, signature, .. } = Ran::broken_off("");
-        Self { judgement, signature, operations: Vec::new(), evidence: Evidence::default() }
-    }
-
-    /// Whether it fails with a signature that is a subset of `target`.
-    fn fails_within(&self, target: &Signature) -> bool {
-        let is_within = |signature: &Signature| signature.is_within(target);
-        self.judgement == Judgement::Fails && self.signature.as_ref().is_some_and(is_within)
+        let result = harness_panic("");
+        Self {
+            judgement: result.verdict,
+            signature: result.signature,
+            operations: Vec::new(),
+            evidence: Evidence::default(),
+        }
     }
 }
 
@@ -245,8 +227,10 @@ pub fn minimize(
     };
     let before = Size::of(&original, first.operations.len());
     let (plan, first, target, target_runs) = target(&original, first, &signature_before, tried);
-    let means = Means { tried, bounds, watch, runs: target_runs + 1 };
-    let mut search = Search::new(plan, target, first, means);
+    let candidates = Candidates(tried);
+    let smallest =
+        stormglass_harness::campaign::Search::new(&candidates, bounds, (plan, first), target, target_runs + 1);
+    let mut search = Search::new(smallest, watch);
     loop {
         let round = search.plan().clone();
         for (name, pass) in passes::PASSES {

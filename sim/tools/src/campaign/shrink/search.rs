@@ -1,21 +1,16 @@
-//! Searches for a smaller plan that fails the same way, running candidates in parallel within the limits.
+//! The moves of the scenario shrinker: an edit, a choice among candidates, and delta debugging of a list.
 //!
 //! ```text
 //!   candidates c1 c2 c3 ... x seeds s, s', s''    c1 s │ c2 s │ c3 s │ c1 s' │ c2 s' │ ...   the first that fails is taken
-//!                                                 ───────── tried ahead by all cores ──────▶
 //! ```
 //!
-//! Every candidate is tried with the known failing seed first, then with other seeds, because an edit shifts the random choices.
-//! Results are consumed in candidate order up to the first failure, so the outcome for a given run limit does not depend on the
-//! number of cores.
+//! Every candidate is tried with the known failing seed first, then with other seeds, because an edit shifts the random choices. The
+//! search that all campaigns share runs them.
 
-use std::collections::BTreeSet;
-use std::ops::ControlFlow;
+use stormglass_harness::campaign::{self, Trials};
 
 use super::ddmin::ddmin;
-use super::{Bounds, Evidence, Size, Standing, Trial, TrialRunner, guarded};
-use crate::campaign::Signature;
-use crate::campaign::drive::drive;
+use super::{Evidence, Judgement, Signature, Size, Standing, Trial, TrialRunner, guarded};
 use crate::scenario::{ListedOperation, Scenario};
 
 /// Maximum number of listed operations in a short run.
@@ -23,87 +18,78 @@ const SHORT_MOST: usize = 24;
 /// Seed count multiplier for short runs.
 const SEEDS_OF_SHORT: u64 = 8;
 
-/// The smallest failing plan so far, and the remaining budget.
+/// Runs the candidates that are valid scenarios.
+pub(super) struct Candidates<'r>(pub(super) TrialRunner<'r>);
+
+impl Trials for Candidates<'_> {
+    type Case = Scenario;
+    type Trial = Trial;
+
+    fn key(&self, scenario: &Scenario) -> Option<u64> {
+        Some(xxhash_rust::xxh3::xxh3_64(scenario.to_yaml(&[]).as_bytes()))
+    }
+
+    fn run(&self, scenario: &Scenario) -> Option<Trial> {
+        scenario.is_valid().then(|| guarded(self.0, scenario))
+    }
+
+    fn failure<'t>(&self, trial: &'t Trial) -> Option<&'t Signature> {
+        trial.signature.as_ref().filter(|_| trial.judgement == Judgement::Fails)
+    }
+}
+
+/// The smallest failing scenario so far, and the current pass.
 pub(super) struct Search<'s> {
-    tried: TrialRunner<'s>,
-    bounds: &'s Bounds,
+    smallest: campaign::Search<'s, Candidates<'s>>,
     watch: &'s mut dyn FnMut(&Standing),
-    /// The current signature. A candidate's signature must be a subset of it.
-    target: Signature,
-    plan: Scenario,
-    /// Its run.
-    trial: Trial,
-    /// Runs so far.
-    runs: u64,
-    /// Hashes of the plans, including seeds, that did not reproduce the failure.
-    in_vain: BTreeSet<u64>,
     /// The name of the current pass.
     pass: &'static str,
 }
 
-/// The inputs of a search.
-pub(super) struct Means<'s> {
-    pub(super) tried: TrialRunner<'s>,
-    pub(super) bounds: &'s Bounds,
-    pub(super) watch: &'s mut dyn FnMut(&Standing),
-    /// Runs used before the search started.
-    pub(super) runs: u64,
-}
-
-/// An evaluated candidate.
-struct Look {
-    key: u64,
-    /// `None` if the candidate was invalid or already tried.
-    trial: Option<Trial>,
-}
-
 impl<'s> Search<'s> {
-    /// Starts a search from `plan`, which has the failing seed and produced `trial`.
-    pub(super) fn new(plan: Scenario, target: Signature, trial: Trial, means: Means<'s>) -> Self {
-        let Means { tried, bounds, watch, runs } = means;
-        let pass = "everything";
-        Self { tried, bounds, watch, target, plan, trial, runs, in_vain: BTreeSet::new(), pass }
+    pub(super) fn new(smallest: campaign::Search<'s, Candidates<'s>>, watch: &'s mut dyn FnMut(&Standing)) -> Self {
+        Self { smallest, watch, pass: "everything" }
     }
 
-    /// The failing plan.
+    /// The failing scenario.
     pub(super) fn plan(&self) -> &Scenario {
-        &self.plan
+        self.smallest.case()
     }
 
     /// How it fails.
     pub(super) fn target(&self) -> &Signature {
-        &self.target
+        self.smallest.signature()
     }
 
     /// What its run sent.
     pub(super) fn operations(&self) -> &[ListedOperation] {
-        &self.trial.operations
+        &self.smallest.trial().operations
     }
 
     /// The evidence from its violation.
     pub(super) fn evidence(&self) -> &Evidence {
-        &self.trial.evidence
+        &self.smallest.trial().evidence
     }
 
     pub(super) fn runs(&self) -> u64 {
-        self.runs
+        self.smallest.runs()
     }
 
     pub(super) fn begin_pass(&mut self, pass: &'static str) {
         self.pass = pass;
-        self.tell();
+        self.report_progress();
     }
 
     /// Whether the run limit or deadline has been reached.
     pub(super) fn is_spent(&self) -> bool {
-        self.runs >= self.bounds.runs || !self.bounds.has_time()
+        self.smallest.is_spent()
     }
 
     /// Tries an edit with the failing seed and `others` extra seeds.
     pub(super) fn change(&mut self, others: u64, change: &dyn Fn(&mut Scenario)) -> bool {
-        let mut candidate = self.plan.clone();
+        let mut candidate = self.plan().clone();
         change(&mut candidate);
-        candidate != self.plan && self.one_of(&[candidate], others).is_some()
+        candidate != *self.plan() && self.one_of(&[candidate], others).is_some()
     }
 
     /// Adopts the first candidate that fails and returns its index.
@@ -119,25 +105,13 @@ impl<'s> Search<'s> {
         others: u64,
         build: &(dyn Fn(&Scenario, &[usize]) -> Option<Scenario> + Sync),
     ) {
-        let base = self.plan.clone();
+        let base = self.plan().clone();
         ddmin(count, &mut |kept| self.first_of(kept.len(), others, &|place| build(&base, &kept[place])));
     }
 
     /// Returns the indexes of the candidates that fail the same way with their own seeds, without adopting any.
     pub(super) fn failing(&mut self, candidates: &[Scenario]) -> Vec<usize> {
-        let (tried, bounds, target) = (self.tried, self.bounds, &self.target);
-        let budget = usize::try_from(bounds.runs.saturating_sub(self.runs)).unwrap_or(usize::MAX);
-        let (mut failing, mut ran) = (Vec::new(), 0);
-        let look = |place: usize| look(Some(candidates[place].clone()), tried, &BTreeSet::new());
-        drive(0..candidates.len().min(budget), bounds.jobs, &|| bounds.has_time(), &look, |place, look| {
-            ran += u64::from(look.trial.is_some());
-            if look.trial.is_some_and(|trial| trial.fails_within(target)) {
-                failing.push(place);
-            }
-            ControlFlow::Continue(())
-        });
-        self.runs += ran;
-        failing
+        self.smallest.failing(candidates.len(), &|place| Some(candidates[place].clone()))
     }
 
     fn first_of(
@@ -147,43 +121,17 @@ impl<'s> Search<'s> {
         build: &(dyn Fn(usize) -> Option<Scenario> + Sync),
     ) -> Option<usize> {
         let seeds = self.seeds(others);
-        let trials = (0..seeds.len()).flat_map(|seed| (0..count).map(move |place| (place, seed)));
-        let budget = self.bounds.runs.saturating_sub(self.runs);
-        let trials: Vec<(usize, usize)> = trials.take(usize::try_from(budget).unwrap_or(usize::MAX)).collect();
-        let (mut found, mut looked_at) = (None, Vec::new());
-        let (tried, bounds, target, in_vain) = (self.tried, self.bounds, &self.target, &self.in_vain);
-        let look = |(place, seed): (usize, usize)| {
-            look(build(place).map(|plan| Scenario { seed: seeds[seed], ..plan }), tried, in_vain)
-        };
-        drive(trials.into_iter(), bounds.jobs, &|| bounds.has_time(), &look, |(place, seed), look| {
-            let ran = look.trial.is_some();
-            let fails = look.trial.as_ref().is_some_and(|trial| trial.fails_within(target));
-            looked_at.push((look.key, ran, fails));
-            if fails {
-                found = look.trial.map(|trial| (place, seeds[seed], trial));
-                return ControlFlow::Break(());
-            }
-            ControlFlow::Continue(())
-        });
-        for (key, ran, fails) in looked_at {
-            self.runs += u64::from(ran);
-            if !fails {
-                self.in_vain.insert(key);
-            }
-        }
-        let (place, seed, trial) = found?;
-        self.plan = Scenario { seed, ..build(place)? };
-        self.target = trial.signature.clone().expect("a failing run has a signature");
-        self.trial = trial;
-        self.tell();
-        Some(place)
+        let candidate = |index: usize| Some(Scenario { seed: seeds[index / count], ..build(index % count)? });
+        let index = self.smallest.adopt_first(count * seeds.len(), &candidate)?;
+        self.report_progress();
+        Some(index % count)
     }
 
     /// The failing seed, followed by small seeds. Runs with few operations are cheap and depend more on chance, so they get more
     /// seeds.
     fn seeds(&self, others: u64) -> Vec<u64> {
-        let failing = self.plan.seed;
-        let others = match self.plan.workload.operations.len() {
+        let failing = self.plan().seed;
+        let others = match self.plan().workload.operations.len() {
             1..=SHORT_MOST => others * SEEDS_OF_SHORT,
             _ => others,
         };
@@ -191,16 +139,9 @@ impl<'s> Search<'s> {
         std::iter::once(failing).chain(others).collect()
     }
 
-    fn tell(&mut self) {
-        let size = Size::of(&self.plan, self.trial.operations.len());
-        (self.watch)(&Standing { pass: self.pass, size, runs: self.runs });
+    fn report_progress(&mut self) {
+        let standing =
+            Standing { pass: self.pass, size: Size::of(self.plan(), self.operations().len()), runs: self.runs() };
+        (self.watch)(&standing);
     }
-}
-
-/// Runs a candidate with its seed, unless it is invalid or was already tried.
-fn look(candidate: Option<Scenario>, tried: TrialRunner<'_>, in_vain: &BTreeSet<u64>) -> Look {
-    let Some(candidate) = candidate else { return Look { key: 0, trial: None } };
-    let key = xxhash_rust::xxh3::xxh3_64(candidate.to_yaml(&[]).as_bytes());
-    let worth_it = !in_vain.contains(&key) && candidate.is_valid();
-    Look { key, trial: worth_it.then(|| guarded(tried, &candidate)) }
 }

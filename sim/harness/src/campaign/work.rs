@@ -58,7 +58,8 @@ impl FromStr for Shard {
     fn from_str(text: &str) -> Result<Self, InvalidShard> {
         let invalid = || InvalidShard(text.to_string());
         let (number, count) = text.split_once('/').ok_or_else(invalid)?;
-        let (number, count) = (number.parse().map_err(|_| invalid())?, count.parse().map_err(|_| invalid())?);
+        let number = number.parse().map_err(|_| invalid())?;
+        let count = count.parse().map_err(|_| invalid())?;
         // The bound prevents overflow when two remainders are added.
         if (1..=count).contains(&number) && count <= u64::from(u32::MAX) {
             Ok(Self { number, count })

@@ -17,49 +17,50 @@ use std::thread;
 const WINDOW: u64 = 1_024;
 
 /// What workers share.
-struct Desk<I, Item, Result> {
+struct Queue<I, Item, Result> {
     items: I,
     /// The number of the next item.
     next: u64,
     /// The number of the next result to consume.
     taken: u64,
-    early: BTreeMap<u64, (Item, Result)>,
+    finished: BTreeMap<u64, (Item, Result)>,
     /// Number of items in flight.
-    under_way: usize,
+    in_flight: usize,
     /// Whether workers must stop starting new items.
     closed: bool,
 }
 
 /// Runs `make` on every item, `jobs` at a time, and passes the results to `take` in input order on the calling thread. Stops
-/// early if `take` breaks, or if `goes_on` returns false before an item starts. In the latter case, in-flight results are delivered.
-pub(super) fn drive<Item: Copy + Send, Result: Send>(
+/// early if `take` breaks, or if `may_start` returns false before an item starts. In the latter case, in-flight results are delivered.
+pub(super) fn for_each_in_order<Item: Copy + Send, Result: Send>(
     items: impl Iterator<Item = Item> + Send,
     jobs: usize,
-    goes_on: &(dyn Fn() -> bool + Sync),
+    may_start: &(dyn Fn() -> bool + Sync),
     make: &(dyn Fn(Item) -> Result + Sync),
     mut take: impl FnMut(Item, Result) -> ControlFlow<()>,
 ) {
-    let desk = Desk { items, next: 0, taken: 0, early: BTreeMap::new(), under_way: 0, closed: false };
-    let (desk, changed) = (Mutex::new(desk), Condvar::new());
+    let queue = Queue { items, next: 0, taken: 0, finished: BTreeMap::new(), in_flight: 0, closed: false };
+    let queue = Mutex::new(queue);
+    let changed = Condvar::new();
     thread::scope(|scope| {
         for _ in 0..jobs.max(1) {
-            scope.spawn(|| work(&desk, &changed, goes_on, make));
+            scope.spawn(|| work(&queue, &changed, may_start, make));
         }
         // Releases the workers on every exit path.
-        let _closing = Closing { desk: &desk, changed: &changed };
-        let mut state = lock(&desk);
+        let _closing = CloseOnDrop { queue: &queue, changed: &changed };
+        let mut state = lock(&queue);
         loop {
             let next = state.taken;
-            if let Some((item, result)) = state.early.remove(&next) {
+            if let Some((item, result)) = state.finished.remove(&next) {
                 state.taken += 1;
                 drop(state);
                 changed.notify_all();
                 let flow = take(item, result);
-                state = lock(&desk);
+                state = lock(&queue);
                 if flow.is_break() {
                     return;
                 }
-            } else if state.closed && state.under_way == 0 {
+            } else if state.closed && state.in_flight == 0 {
                 return;
             } else {
                 state = changed.wait(state).unwrap_or_else(PoisonError::into_inner);
@@ -69,17 +70,17 @@ pub(super) fn drive<Item: Copy + Send, Result: Send>(
 }
 
 fn work<Item: Copy, Result>(
-    desk: &Mutex<Desk<impl Iterator<Item = Item>, Item, Result>>,
+    queue: &Mutex<Queue<impl Iterator<Item = Item>, Item, Result>>,
     changed: &Condvar,
-    goes_on: &(dyn Fn() -> bool + Sync),
+    may_start: &(dyn Fn() -> bool + Sync),
     make: &(dyn Fn(Item) -> Result + Sync),
 ) {
     loop {
-        let mut state = lock(desk);
+        let mut state = lock(queue);
         while !state.closed && state.next >= state.taken + WINDOW {
             state = changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
-        let item = if state.closed || !goes_on() { None } else { state.items.next() };
+        let item = if state.closed || !may_start() { None } else { state.items.next() };
         let Some(item) = item else {
             state.closed = true;
             changed.notify_all();
@@ -87,39 +88,39 @@ fn work<Item: Copy, Result>(
         };
         let number = state.next;
         state.next += 1;
-        state.under_way += 1;
+        state.in_flight += 1;
         drop(state);
         // A panic in `make` must not leave the others waiting for its result.
-        let under_way = UnderWay { desk, changed };
+        let in_flight = InFlight { queue, changed };
         let result = make(item);
-        lock(desk).early.insert(number, (item, result));
-        drop(under_way);
+        lock(queue).finished.insert(number, (item, result));
+        drop(in_flight);
     }
 }
 
 /// Stops workers from starting new items when dropped.
-struct Closing<'d, I, Item, Result> {
-    desk: &'d Mutex<Desk<I, Item, Result>>,
+struct CloseOnDrop<'d, I, Item, Result> {
+    queue: &'d Mutex<Queue<I, Item, Result>>,
     changed: &'d Condvar,
 }
 
-impl<I, Item, Result> Drop for Closing<'_, I, Item, Result> {
+impl<I, Item, Result> Drop for CloseOnDrop<'_, I, Item, Result> {
     fn drop(&mut self) {
-        lock(self.desk).closed = true;
+        lock(self.queue).closed = true;
         self.changed.notify_all();
     }
 }
 
 /// Marks an item as finished and wakes waiters when dropped.
-struct UnderWay<'d, I, Item, Result> {
-    desk: &'d Mutex<Desk<I, Item, Result>>,
+struct InFlight<'d, I, Item, Result> {
+    queue: &'d Mutex<Queue<I, Item, Result>>,
     changed: &'d Condvar,
 }
 
-impl<I, Item, Result> Drop for UnderWay<'_, I, Item, Result> {
+impl<I, Item, Result> Drop for InFlight<'_, I, Item, Result> {
     fn drop(&mut self) {
-        let mut state = lock(self.desk);
-        state.under_way -= 1;
+        let mut state = lock(self.queue);
+        state.in_flight -= 1;
         if thread::panicking() {
             state.closed = true;
         }
@@ -143,11 +144,11 @@ mod tests {
     }
 
     #[test]
-    fn results_come_in_the_order_of_the_items_however_many_work_at_them() {
+    fn results_are_delivered_in_input_order_for_any_number_of_jobs() {
         for jobs in [1, 2, 8] {
             let mut taken = Vec::new();
             let slow_first = |item: u64| if item.is_multiple_of(7) { spin(50) } else { spin(1) };
-            drive(0..200_u64, jobs, &|| true, &slow_first, |item, _| {
+            for_each_in_order(0..200_u64, jobs, &|| true, &slow_first, |item, _| {
                 taken.push(item);
                 ControlFlow::Continue(())
             });
@@ -156,8 +157,9 @@ mod tests {
     }
 
     #[test]
-    fn no_more_than_the_window_is_begun_before_the_first_result_is_taken() {
-        let (begun, most) = (AtomicU64::new(0), AtomicU64::new(0));
+    fn the_window_bounds_the_items_in_flight() {
+        let begun = AtomicU64::new(0);
+        let most = AtomicU64::new(0);
         let taken = AtomicU64::new(0);
         let make = |item: u64| {
             let ahead = begun.fetch_add(1, Ordering::SeqCst) + 1 - taken.load(Ordering::SeqCst);
@@ -168,7 +170,7 @@ mod tests {
             }
             (0..if item == 0 { 1_000 } else { 0 }).for_each(|_| thread::yield_now());
         };
-        drive(0..5_000_u64, 4, &|| true, &make, |_, _| {
+        for_each_in_order(0..5_000_u64, 4, &|| true, &make, |_, _| {
             taken.fetch_add(1, Ordering::SeqCst);
             ControlFlow::Continue(())
         });
@@ -178,9 +180,9 @@ mod tests {
     }
 
     #[test]
-    fn after_a_break_nothing_is_begun_and_nothing_taken() {
+    fn nothing_is_delivered_after_a_break() {
         let mut taken = 0;
-        drive(0..u64::MAX, 4, &|| true, &spin_little, |_, _| {
+        for_each_in_order(0..u64::MAX, 4, &|| true, &spin_little, |_, _| {
             taken += 1;
             if taken == 10 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
@@ -192,12 +194,12 @@ mod tests {
     }
 
     #[test]
-    fn when_time_is_up_what_was_begun_is_still_taken() {
+    fn in_flight_results_are_delivered_after_the_deadline() {
         let begun = AtomicU64::new(0);
         let mut taken = Vec::new();
-        let goes_on = || begun.load(Ordering::SeqCst) < 50;
+        let may_start = || begun.load(Ordering::SeqCst) < 50;
         let make = |item: u64| (begun.fetch_add(1, Ordering::SeqCst), spin(item % 5));
-        drive(0..u64::MAX, 3, &goes_on, &make, |item, _| {
+        for_each_in_order(0..u64::MAX, 3, &may_start, &make, |item, _| {
             taken.push(item);
             ControlFlow::Continue(())
         });

@@ -4,7 +4,7 @@
 //!   DIR/campaign.json     identity: scenarios, seeds, shard, build; another campaign's directory is rejected
 //!   DIR/results.jsonl     one line per run, in work order: always a prefix of the full campaign
 //!   DIR/junit.xml         the same results for CI, written when the campaign ends
-//!   DIR/failures/         scenario files for each cause, original and shrunk
+//!   DIR/failures/         with `storm fuzz`, scenario files for each cause, original and shrunk
 //! ```
 //!
 //! After an interruption, the results file holds a prefix of the runs and possibly a partial line, which is truncated. On resume,
@@ -17,8 +17,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::matrix::Named;
-use super::outcome::Outcome;
+use super::outcome::{Outcome, Record};
 
 /// Maximum length of a result line.
 const LINE_BYTES_MAX: u64 = 1024 * 1024;
@@ -93,7 +92,7 @@ pub struct Folder {
     path: PathBuf,
     results: File,
     /// The build that runs the campaign.
-    pub(super) program: String,
+    program: String,
 }
 
 impl Folder {
@@ -146,8 +145,16 @@ impl Folder {
     /// Passes every stored result to `each`, truncates a trailing partial line, and returns the number of results. `each` returns
     /// an error for a result that does not belong at its position.
     pub fn resume(&mut self, mut each: impl FnMut(u64, Outcome) -> Result<(), String>) -> Result<u64, FolderError> {
+        self.resume_records(&mut |number, record| each(number, record.outcome))
+    }
+
+    pub(super) fn resume_records(
+        &mut self,
+        each: &mut dyn FnMut(u64, Record) -> Result<(), String>,
+    ) -> Result<u64, FolderError> {
         let path = self.path.join("results.jsonl");
-        let (mut whole_bytes, mut lines) = (0, 0);
+        let mut whole_bytes = 0;
+        let mut lines = 0;
         let problem = |line: u64, problem: String| FolderError::NotResults {
             file: path.display().to_string(),
             line: line + 1,
@@ -165,9 +172,9 @@ impl Folder {
                 }
                 break;
             }
-            let outcome: Outcome =
+            let record =
                 serde_json::from_slice(&line).map_err(|error| problem(lines, format!("not a result: {error}")))?;
-            each(lines, outcome).map_err(|wrong| problem(lines, wrong))?;
+            each(lines, record).map_err(|wrong| problem(lines, wrong))?;
             whole_bytes += line.len() as u64;
             lines += 1;
         }
@@ -185,18 +192,11 @@ impl Folder {
 
     /// Adds a result.
     pub fn add(&mut self, outcome: &Outcome) -> Result<(), FolderError> {
-        self.add_with_overlaps(outcome, &Named::new())
+        self.add_record(&Record { outcome: outcome.clone(), details: serde_json::Map::new() })
     }
 
-    pub(super) fn add_with_overlaps(&mut self, outcome: &Outcome, overlaps: &Named) -> Result<(), FolderError> {
-        #[derive(Serialize)]
-        struct Line<'l> {
-            #[serde(flatten)]
-            outcome: &'l Outcome,
-            #[serde(skip_serializing_if = "Named::is_empty")]
-            overlaps: &'l Named,
-        }
-        let mut line = serde_json::to_vec(&Line { outcome, overlaps }).expect("serializes to JSON");
+    pub(super) fn add_record(&mut self, record: &Record) -> Result<(), FolderError> {
+        let mut line = serde_json::to_vec(record).expect("serializes to JSON");
         line.push(b'\n');
         // A single write, so that a kill leaves at most one partial line.
         self.results.write_all(&line).map_err(at(&self.path.join("results.jsonl")))
@@ -225,6 +225,11 @@ impl Folder {
         self.write_whole(name, |file| file.write_all(text.as_bytes()))
     }
 
+    /// The build that runs the campaign.
+    pub fn program(&self) -> &str {
+        &self.program
+    }
+
     /// The path of a file of this folder.
     pub fn file(&self, name: &str) -> PathBuf {
         self.path.join(name)
@@ -246,13 +251,13 @@ fn difference(wanted: &Identity, found: &Identity) -> Option<String> {
         .or_else(|| differ("scenarios", &listed(scenarios), &listed(&wanted.scenarios)))
         .or_else(|| (scenarios != &wanted.scenarios).then(|| "other scenarios".to_string()))
         .or_else(|| (fingerprint != &wanted.fingerprint).then(|| "its scenarios have changed since".to_string()))
-        .or_else(|| (program != &wanted.program).then(|| "it was run by another build of storm".to_string()))
+        .or_else(|| (program != &wanted.program).then(|| "it was run by another build".to_string()))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::campaign::outcome::{Judgement, Ran};
+    use crate::campaign::Judgement;
 
     fn identity() -> Identity {
         Identity {
@@ -265,15 +270,14 @@ mod tests {
     }
 
     fn outcome(seed: u64) -> Outcome {
-        let Ran { trace, unmet, .. } = Ran::broken_off("x");
         Outcome {
             scenario: "a.yaml".to_string(),
             seed,
             verdict: Judgement::Holds,
-            trace,
+            trace: String::new(),
             twice: false,
             signature: None,
-            unmet,
+            unmet: vec!["x".to_string()],
             virtual_micros: 0,
             wall_micros: 0,
             cpu_micros: 0,
@@ -298,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn wherever_the_file_was_cut_the_whole_lines_before_the_cut_are_there_again() {
+    fn a_truncated_file_resumes_after_its_last_complete_line() {
         let scratch = tempfile::tempdir().expect("a temporary directory");
         filled(scratch.path(), 1..=3);
         let file = scratch.path().join("results.jsonl");
@@ -361,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_that_cannot_be_written_is_the_environments_fault() {
+    fn an_unwritable_directory_is_an_environment_failure() {
         let error = Folder::open(Path::new("/proc/nowhere/out"), &identity()).expect_err("no such place");
         assert!(!error.is_usage(), "{error}");
     }

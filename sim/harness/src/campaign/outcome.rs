@@ -1,22 +1,20 @@
-//! The result of one run: what the runner returns, and the line stored in `results.jsonl`.
+//! The result of one run: what a campaign returns, and the line stored in `results.jsonl`.
 //!
 //! ```text
 //!   {"scenario":"scenarios/x.yaml","seed":17,"verdict":"fails","trace":"67c8...","signature":["lost_writes"],
 //!    "unmet":["lost_writes 3 instead of 0 (...)"],"virtual_micros":..,"wall_micros":..,"cpu_micros":..}
 //! ```
 //!
-//! A line has enough information to classify the run and replay it (`storm run SCENARIO --seed N`) for more detail. Only the
+//! A line has enough information to classify the run and replay it for more detail. Only the
 //! wall-clock and CPU times differ on replay.
 
 use reports::RunFacts;
 use reports::facts::{Held, Verdict};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 use super::signature::Signature;
-use super::work::Item;
-use super::{coverage, matrix};
-use crate::run::Run;
-use crate::scenario::{Plan, Scenario};
 
 /// The verdict for one run of a campaign.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,69 +64,115 @@ impl From<Verdict> for Judgement {
     }
 }
 
-/// The result that a runner returns for one run.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Ran {
+/// The result of running one case.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CaseResult {
     /// The verdict.
-    pub judgement: Judgement,
-    /// The trace hash, in hexadecimal digits.
+    pub verdict: Judgement,
+    /// The trace hash. A repeated run must have the same.
     pub trace: String,
-    /// The failure signature; `None` if the run passed.
+    /// A hash of results that the trace does not cover. A repeated run must have the same.
+    pub digest: u64,
+    /// What failures with the same cause share; `None` if the run counts as passed.
     pub signature: Option<Signature>,
-    /// Descriptions of the unmet expectations.
+    /// What went wrong.
     pub unmet: Vec<String>,
     /// Simulated duration.
     pub virtual_micros: u64,
-    /// CPU time.
+    /// CPU time. If it is 0, the driver records the wall-clock time instead.
     pub cpu_micros: u64,
     /// The distinct abstract states reached.
     pub states: Vec<u32>,
+    details: Map<String, Value>,
 }
 
-impl Ran {
-    /// Extracts the result from a run.
-    pub fn of(run: &Run) -> Self {
+impl CaseResult {
+    /// A run that passed.
+    pub fn holds() -> Self {
         Self {
-            judgement: run.facts.verdict.into(),
-            trace: run.facts.trace.clone(),
-            signature: Signature::of(&run.facts),
-            unmet: unmet(&run.facts),
-            virtual_micros: run.facts.virtual_micros,
-            cpu_micros: run.cpu_micros,
-            states: coverage::states(run),
-        }
-    }
-
-    /// Runs a plan. Unlike [`Ran::of`], this also records which faults overlapped which features.
-    pub fn by_running(plan: &Plan, seed: u64) -> Self {
-        let (run, overlaps) = Scenario::from(plan).run_with_overlaps(seed);
-        let mut ran = Self::of(&run);
-        ran.states.extend(matrix::states(&overlaps));
-        ran
-    }
-
-    /// The result of a run in which the test harness panicked.
-    pub fn broken_off(message: &str) -> Self {
-        Self {
-            judgement: Judgement::Fails,
+            verdict: Judgement::Holds,
             trace: String::new(),
-            signature: Some(Signature::single("the test harness panicked")),
-            unmet: vec![format!("the test harness panicked (a bug in the simulator): {message}")],
+            digest: 0,
+            signature: None,
+            unmet: Vec::new(),
             virtual_micros: 0,
             cpu_micros: 0,
             states: Vec::new(),
+            details: Map::new(),
         }
     }
 
-    /// Marks this run as nondeterministic: `other` had the same seed and a different trace.
-    pub fn differing_from(self, other: &Ran) -> Self {
-        let told = format!("the same seed gave the traces {} and {}", self.trace, other.trace);
+    /// A run that failed. Failures with the same `signature` count as one cause.
+    pub fn fails(signature: impl Into<String>, description: impl Into<String>) -> Self {
+        let signature = Some(Signature::single(signature));
+        Self { verdict: Judgement::Fails, signature, unmet: vec![description.into()], ..Self::holds() }
+    }
+
+    /// Adds the fields of a struct to the run's line in `results.jsonl`. [`Record::details`] returns them, also after a resume.
+    ///
+    /// # Panics
+    ///
+    /// `details` does not serialize to a JSON object.
+    #[must_use]
+    pub fn with_details(self, details: &impl Serialize) -> Self {
+        let Ok(Value::Object(details)) = serde_json::to_value(details) else { panic!("details must be a JSON object") };
+        Self { details, ..self }
+    }
+
+    /// Marks this run as nondeterministic if `other`, a run of the same case, differs from it.
+    #[must_use]
+    pub fn compared_with(self, other: &Self) -> Self {
+        let difference = match () {
+            () if self.trace != other.trace => {
+                format!("the same seed gave the traces {} and {}", self.trace, other.trace)
+            }
+            () if self.digest != other.digest => "the same seed gave different results".to_string(),
+            () => return self,
+        };
         Self {
-            judgement: Judgement::NotDeterministic,
-            signature: Some(Signature::single("not deterministic")),
-            unmet: std::iter::once(told).chain(self.unmet).collect(),
+            verdict: Judgement::NotDeterministic,
+            signature: Some(Signature::single(Judgement::NotDeterministic.words())),
+            unmet: std::iter::once(difference).chain(self.unmet).collect(),
             ..self
         }
+    }
+
+    /// Its line of `results.jsonl`. `new_states` has all its states.
+    pub(super) fn into_record(self, scenario: String, seed: u64, twice: bool, wall_micros: u64) -> Record {
+        let Self { verdict, trace, digest: _, signature, unmet, virtual_micros, cpu_micros, states, details } = self;
+        let cpu_micros = if cpu_micros == 0 { wall_micros } else { cpu_micros };
+        let outcome = Outcome {
+            scenario,
+            seed,
+            verdict,
+            trace,
+            twice,
+            signature,
+            unmet,
+            virtual_micros,
+            wall_micros,
+            cpu_micros,
+            new_states: states,
+        };
+        Record { outcome, details }
+    }
+}
+
+/// One line of `results.jsonl`: the fields that every campaign has, and the details of this one.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Record {
+    /// The fields that every campaign has.
+    #[serde(flatten)]
+    pub outcome: Outcome,
+    #[serde(flatten)]
+    pub(super) details: Map<String, Value>,
+}
+
+impl Record {
+    /// What the run gave to [`CaseResult::with_details`]; an error if the line lacks it.
+    pub fn details<T: DeserializeOwned>(&self) -> Result<T, String> {
+        T::deserialize(&self.details).map_err(|error| format!("not a result of this campaign: {error}"))
     }
 }
 
@@ -146,7 +190,7 @@ pub fn unmet(facts: &RunFacts) -> Vec<String> {
         .collect()
 }
 
-/// One line of `results.jsonl`.
+/// The fields of a line of `results.jsonl` that every campaign has.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
     /// The scenario file, or the name of the plan generator.
@@ -176,30 +220,13 @@ pub struct Outcome {
     pub new_states: Vec<u32>,
 }
 
-/// Sampling interval of the determinism check.
-const TWICE_ONE_IN: u64 = 20;
-
-/// Whether a run is sampled for the determinism check. Depends only on the seed and the scenario index.
-pub(super) fn is_made_twice(item: Item) -> bool {
-    let bytes: Vec<u8> = [item.seed, item.place as u64].iter().flat_map(|word| word.to_le_bytes()).collect();
-    xxhash_rust::xxh3::xxh3_64(&bytes).is_multiple_of(TWICE_ONE_IN)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::campaign::fixtures;
 
     #[test]
-    fn one_run_in_twenty_is_made_twice_of_every_scenario() {
-        for place in 0..4 {
-            let twice = (1..=10_000).filter(|seed| is_made_twice(Item { place, seed: *seed })).count();
-            assert!((430..570).contains(&twice), "{twice} of 10,000 runs of scenario {place} are repeated");
-        }
-    }
-
-    #[test]
-    fn a_line_is_read_as_it_was_written() {
+    fn a_line_round_trips_with_its_details() {
         let outcome = Outcome {
             scenario: "a \"b\"\n.yaml".to_string(),
             seed: u64::MAX,
@@ -216,6 +243,11 @@ mod tests {
         let line = serde_json::to_string(&outcome).expect("serializes to JSON");
         assert!(!line.contains('\n') && line.contains("\"not_deterministic\""), "{line}");
         assert_eq!(serde_json::from_str::<Outcome>(&line).expect("the outcome deserializes"), outcome);
+        let details = Map::from_iter([("hits".to_string(), Value::from(7))]);
+        let line =
+            serde_json::to_string(&Record { outcome: outcome.clone(), details: details.clone() }).expect("serializes");
+        let record: Record = serde_json::from_str(&line).expect("the record deserializes");
+        assert_eq!((record.details(), record.outcome), (Ok(details), outcome));
     }
 
     #[test]

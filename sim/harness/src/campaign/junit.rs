@@ -11,43 +11,67 @@
 
 use std::io::{self, Write};
 
+use super::folder::{Folder, FolderError};
 use super::outcome::{Judgement, Outcome};
 use super::summary::Summary;
 
+/// Writes the file for all results in `folder`. `replay` gives the command that repeats a scenario with a seed.
+pub(super) fn write(
+    folder: &Folder,
+    name: &str,
+    summary: &Summary,
+    replay: &dyn Fn(&str, u64) -> String,
+) -> Result<(), FolderError> {
+    let outcomes = folder.outcomes()?;
+    folder.write_whole("junit.xml", |file| {
+        begin(file, name, summary)?;
+        for outcome in outcomes {
+            let outcome = outcome?;
+            add(file, &outcome, &replay(&outcome.scenario, outcome.seed))?;
+        }
+        end(file)
+    })
+}
+
 /// Begins the file.
-pub(super) fn begin(file: &mut impl Write, summary: &Summary) -> io::Result<()> {
+fn begin(file: &mut impl Write, name: &str, summary: &Summary) -> io::Result<()> {
     let failures = summary.failures();
     let all: u64 = summary.causes.values().map(|cause| cause.count).sum::<u64>() + summary.causes_beyond;
     let skipped = all - failures;
-    let (tests, seconds) = (summary.runs, summary.cpu_micros as f64 / 1e6);
+    let name = escaped(name);
+    let tests = summary.runs;
+    let seconds = summary.cpu_micros as f64 / 1e6;
     writeln!(file, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
-    writeln!(file, r#"<testsuites name="storm fuzz" tests="{tests}" failures="{failures}" errors="0">"#)?;
+    writeln!(file, r#"<testsuites name="{name}" tests="{tests}" failures="{failures}" errors="0">"#)?;
     writeln!(
         file,
-        r#"  <testsuite name="storm fuzz" tests="{tests}" failures="{failures}" errors="0" skipped="{skipped}" time="{seconds:.3}">"#
+        r#"  <testsuite name="{name}" tests="{tests}" failures="{failures}" errors="0" skipped="{skipped}" time="{seconds:.3}">"#
     )
 }
 
-/// Adds a run.
-pub(super) fn add(file: &mut impl Write, outcome: &Outcome) -> io::Result<()> {
-    let (scenario, seed) = (escaped(&outcome.scenario), outcome.seed);
+/// Adds a run. `replay` is the command that repeats it.
+fn add(file: &mut impl Write, outcome: &Outcome, replay: &str) -> io::Result<()> {
+    let scenario = escaped(&outcome.scenario);
+    let seed = outcome.seed;
     let seconds = outcome.wall_micros as f64 / 1e6;
     write!(file, r#"    <testcase classname="{scenario}" name="seed {seed}" time="{seconds:.3}""#)?;
-    let signature = outcome.signature.as_ref().map(ToString::to_string).unwrap_or_default();
-    let (signature, unmet) = (escaped(&signature), escaped(&outcome.unmet.join("\n")));
+    // As in the summary, a run without a signature has passed, even if it was vacuous.
+    let Some(signature) = &outcome.signature else { return writeln!(file, "/>") };
+    let signature = escaped(&signature.to_string());
+    let unmet = escaped(&outcome.unmet.join("\n"));
     let words = outcome.verdict.words();
     match outcome.verdict {
         Judgement::Holds => writeln!(file, "/>"),
         Judgement::Undecided => writeln!(file, r#"><skipped message="{words}: {signature}"/></testcase>"#),
         Judgement::Fails | Judgement::Vacuous | Judgement::NotDeterministic => {
             write!(file, r#"><failure type="{signature}" message="{words}: {signature}">{unmet}"#)?;
-            writeln!(file, "\nreplay: storm run {scenario} --seed {seed}</failure></testcase>")
+            writeln!(file, "\nreplay: {}</failure></testcase>", escaped(replay))
         }
     }
 }
 
 /// Ends the file.
-pub(super) fn end(file: &mut impl Write) -> io::Result<()> {
+fn end(file: &mut impl Write) -> io::Result<()> {
     writeln!(file, "  </testsuite>\n</testsuites>")
 }
 
@@ -82,14 +106,16 @@ mod tests {
         let nasty = "a < b && c > \"d\" ]]> 'e' <!-- \u{0}\u{7}\u{b}\u{fffe} \r\n\t \u{1f600}";
         let mut summary = Summary::default();
         let mut outcomes = Vec::new();
-        for (seed, verdict) in (1..).zip([Judgement::Holds, Judgement::Fails, Judgement::Undecided]) {
+        for (seed, verdict) in (1..).zip([Judgement::Holds, Judgement::Fails, Judgement::Undecided, Judgement::Vacuous])
+        {
             let outcome = Outcome {
                 scenario: nasty.to_string(),
                 seed,
                 verdict,
                 trace: String::new(),
                 twice: false,
-                signature: (verdict != Judgement::Holds).then(|| Signature::single(format!("{nasty}{seed}"))),
+                signature: matches!(verdict, Judgement::Fails | Judgement::Undecided)
+                    .then(|| Signature::single(format!("{nasty}{seed}"))),
                 unmet: vec![nasty.to_string()],
                 virtual_micros: 0,
                 wall_micros: 1_500,
@@ -100,20 +126,22 @@ mod tests {
             outcomes.push(outcome);
         }
         let mut file = Vec::new();
-        begin(&mut file, &summary).expect("writing to memory cannot fail");
-        outcomes.iter().for_each(|outcome| add(&mut file, outcome).expect("writing to memory cannot fail"));
+        begin(&mut file, nasty, &summary).expect("writing to memory cannot fail");
+        outcomes.iter().for_each(|outcome| {
+            add(&mut file, outcome, &format!("{nasty} --seed {}", outcome.seed)).expect("writing to memory cannot fail")
+        });
         end(&mut file).expect("writing to memory cannot fail");
         let text = String::from_utf8(file).expect("text");
         let document = roxmltree::Document::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
         let readable = nasty.replace(['\u{0}', '\u{7}', '\u{b}', '\u{fffe}'], "\u{fffd}");
         let cases: Vec<_> = document.descendants().filter(|node| node.has_tag_name("testcase")).collect();
-        assert_eq!(cases.len(), 3);
+        assert_eq!(cases.len(), 4);
         assert!(cases.iter().all(|case| case.attribute("classname") == Some(readable.as_str())), "{text}");
         let failures: Vec<_> = document.descendants().filter(|node| node.has_tag_name("failure")).collect();
         assert_eq!(failures.len(), 1);
         assert!(failures[0].text().is_some_and(|text| text.contains(&readable) && text.contains("--seed 2")), "{text}");
         let suite = document.descendants().find(|node| node.has_tag_name("testsuite")).expect("a suite");
         let counted = ["tests", "failures", "skipped"].map(|name| suite.attribute(name).expect("counted"));
-        assert_eq!(counted, ["3", "1", "1"]);
+        assert_eq!(counted, ["4", "1", "1"]);
     }
 }

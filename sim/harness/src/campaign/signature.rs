@@ -17,9 +17,9 @@ use std::fmt;
 use reports::RunFacts;
 use reports::facts::{ExpectationFact, Held, Verdict};
 use serde::{Deserialize, Serialize};
+use stormglass_check::check::AnomalyKind;
 
-use crate::check::AnomalyKind;
-use stormglass_harness::panics::PANICKED_AT;
+use super::compat::{is_lower_bound, panic_location};
 
 /// Maximum number of reasons listed for a cluster that did not converge.
 const REASONS_MAX: usize = 3;
@@ -43,12 +43,11 @@ impl Signature {
             Verdict::Undecided => Held::Undecided,
         };
         let mut parts = BTreeSet::new();
-        for expectation in facts.expectations.iter().filter(|expectation| expectation.held == held) {
-            parts.extend(parts_of(expectation, facts));
-        }
+        let unmet = || facts.expectations.iter().filter(|expectation| expectation.held == held);
         // Divergence is implied if the cluster never quiesced.
-        if parts.iter().any(|part| part.starts_with(REST) || part.starts_with("panic")) {
-            parts.retain(|part| !part.starts_with(CONVERGED));
+        let is_restless = held == Held::No && unmet().any(|expectation| expectation.name == REST);
+        for expectation in unmet().filter(|expectation| !(is_restless && expectation.name == CONVERGED)) {
+            parts.extend(parts_of(expectation, facts));
         }
         Some(Self(parts))
     }
@@ -97,13 +96,13 @@ impl fmt::Display for Signature {
 /// The signature parts for an unmet expectation.
 fn parts_of(expectation: &ExpectationFact, facts: &RunFacts) -> Vec<String> {
     let name = without_numbers(&expectation.name);
-    let reasons = || reasons(&expectation.note).into_iter().map(|reason| cut(format!("{name}: {reason}")));
+    let reasons = || reasons(&expectation.note).into_iter().map(|reason| truncated(format!("{name}: {reason}")));
     match expectation.held {
         Held::Undecided => vec![format!("undecided: {name}")],
         Held::Vacuous if expectation.note.is_empty() => vec![format!("vacuous: {name}")],
         Held::Vacuous => reasons().map(|reason| format!("vacuous: {reason}")).collect(),
         Held::Yes => Vec::new(),
-        Held::No if name == REST => match panic_place(&expectation.note) {
+        Held::No if name == REST => match panic_location(&expectation.note) {
             Some(place) => vec![format!("panic at {place}")],
             None => reasons().collect(),
         },
@@ -121,7 +120,7 @@ fn symptom(expectation: &ExpectationFact, facts: &RunFacts) -> Option<String> {
         "phantom_reads" => &[AnomalyKind::PhantomRead, AnomalyKind::PhantomFinalValue],
         // The scenario expected an anomaly that did not occur.
         _ if expectation.demanded == "false" => return Some("no violation".to_string()),
-        name if expectation.demanded.starts_with('>') && !name.starts_with("availability") => {
+        _ if is_lower_bound(expectation) => {
             return Some("too few".to_string());
         }
         _ => return None,
@@ -131,18 +130,12 @@ fn symptom(expectation: &ExpectationFact, facts: &RunFacts) -> Option<String> {
     (!seen.is_empty()).then(|| seen.join(", "))
 }
 
-/// Extracts the location, such as `wal/mod.rs:120`, from a panic note.
-fn panic_place(note: &str) -> Option<&str> {
-    let (_, rest) = note.split_once(PANICKED_AT)?;
-    Some(rest.split(": ").next().unwrap_or(rest))
-}
-
 fn reasons(note: &str) -> Vec<String> {
     let reasons: BTreeSet<String> = note.split("; ").map(without_numbers).collect();
     reasons.into_iter().take(REASONS_MAX).collect()
 }
 
-fn cut(part: String) -> String {
+fn truncated(part: String) -> String {
     match part.char_indices().nth(PART_LETTERS_MAX) {
         Some((end, _)) => part[..end].to_string(),
         None => part,
@@ -196,7 +189,7 @@ mod tests {
     use super::*;
     use crate::campaign::fixtures::{facts, unmet};
 
-    fn told(expectations: &[(&str, &str, &str)]) -> String {
+    fn signature_text(expectations: &[(&str, &str, &str)]) -> String {
         let expectations = expectations.iter().map(|(name, demanded, note)| unmet(name, demanded, note)).collect();
         Signature::of(&facts(expectations)).expect("it does not hold").to_string()
     }
@@ -217,36 +210,37 @@ mod tests {
 
     #[test]
     fn two_seeds_of_one_cause_have_one_signature_and_another_cause_has_another() {
-        let one = told(&[("lost_writes", "0", "k7 lost v81"), ("availability during 6s..14s", ">= 60%", "")]);
-        let two = told(&[("availability during 6s..14s", ">= 60%", ""), ("lost_writes", "0", "k1 lost v2")]);
+        let one = signature_text(&[("lost_writes", "0", "k7 lost v81"), ("availability during 6s..14s", ">= 60%", "")]);
+        let two = signature_text(&[("availability during 6s..14s", ">= 60%", ""), ("lost_writes", "0", "k1 lost v2")]);
         assert_eq!(one, two);
         assert_eq!(one, "availability during #..# + lost_writes");
-        assert_ne!(one, told(&[("lost_writes", "0", "k7 lost v81")]));
+        assert_ne!(one, signature_text(&[("lost_writes", "0", "k7 lost v81")]));
     }
 
     #[test]
     fn a_panic_is_known_by_its_place_and_a_stuck_cluster_by_its_reason() {
         let panic = "the code under test panicked at engine/src/wal/mod.rs:120: index 7 of 5";
-        assert_eq!(told(&[("comes to rest", "readable", panic)]), "panic at engine/src/wal/mod.rs:120");
+        assert_eq!(signature_text(&[("comes to rest", "readable", panic)]), "panic at engine/src/wal/mod.rs:120");
         let stuck =
             "the replicas of k3 still differ; the replicas of k4 still differ; k5 cannot be read through n1: no";
         assert_eq!(
-            told(&[("comes to rest", "readable", stuck), ("converged", "true", "")]),
+            signature_text(&[("comes to rest", "readable", stuck), ("converged", "true", "")]),
             "comes to rest: k# cannot be read through n#: no + comes to rest: the replicas of k# still differ"
         );
     }
 
     #[test]
     fn an_anomaly_that_was_demanded_and_did_not_show_is_another_failure() {
-        assert_eq!(told(&[("stale_reads", ">= 1", "")]), "stale_reads (too few)");
-        assert_eq!(told(&[("linearizable", "false", "")]), "linearizable (no violation)");
-        assert_eq!(told(&[("availability", ">= 60%", "")]), "availability");
+        assert_eq!(signature_text(&[("stale_reads", ">= 1", "")]), "stale_reads (too few)");
+        assert_eq!(signature_text(&[("linearizable", "false", "")]), "linearizable (no violation)");
+        assert_eq!(signature_text(&[("availability", ">= 60%", "")]), "availability");
     }
 
     #[test]
     fn a_run_that_holds_has_no_signature_and_file_names_differ_with_signatures() {
         assert_eq!(Signature::of(&facts(Vec::new())), None);
-        let (one, two) = (Signature::single("panic at a/b.rs:1"), Signature::single("panic at a/b.rs:2"));
+        let one = Signature::single("panic at a/b.rs:1");
+        let two = Signature::single("panic at a/b.rs:2");
         assert!(one.file_stem().starts_with("panic-at-a-b-rs-1-") && one.file_stem() != two.file_stem());
         assert!(Signature::single("x".repeat(500)).file_stem().len() < 64);
     }
