@@ -15,7 +15,7 @@ use serde::Deserialize;
 use stormglass_world::NodeId;
 
 use crate::errors::ScenarioError;
-use crate::fault::{Fault, FaultEntry, Happening, Times};
+use crate::fault::{Fault, FaultEntry, Happening, Injected, Times};
 use crate::file;
 use crate::yaml::{Checker, FieldPath, Flaw, Latency, LatencyText, Node, Note, Text, TextOrMap, positive_time, units};
 
@@ -200,8 +200,11 @@ pub(crate) fn unavailable(fault: &FaultEntry) -> Option<&'static str> {
             Some("message")
         }
         (Fault::Disk { file: Some(_), .. }, _) | (_, Some(Happening::Operation { file: Some(_), .. })) => Some("file"),
-        (Fault::BitRot { .. } | Fault::RestoreBackup { .. } | Fault::Unmount { .. } | Fault::Metadata(_), _) => {
+        (Fault::BitRot { .. } | Fault::RestoreBackup { .. } | Fault::Unmount { .. }, _) => {
             Some(fault.action.declaration().key)
+        }
+        (action, _) if matches!(action.declaration().injected(), Injected::ByDatabase) => {
+            Some(action.declaration().key)
         }
         _ => None,
     }

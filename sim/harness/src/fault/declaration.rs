@@ -1,19 +1,23 @@
-//! The declaration of a fault type: plain data and functions that define everything except how a run injects it.
+//! The declaration of a fault type: plain data and functions that define everything about it.
 //!
 //! ```text
 //!   key, about, form, example     scenario authors      ▶ scenarios/FAULTS.md, errors, tests
 //!   read, write                   scenario, shrinker    ▶ YAML parsing and serialization
-//!   label                          run, reports          ▶ the timeline
+//!   label                         run, reports          ▶ the timeline
 //!   draw                          swarm                 ▶ randomly generated scenarios
 //!   effects                       other faults          ▶ conflicts, and triggers that wait for its end
 //!                                 the fault budget      ▶ which guarantees still apply
+//!                                 run                   ▶ who injects it
 //! ```
 //!
 //! All fields are required. Effects can be written as overrides of [`HARMLESS`].
 
+use std::pin::Pin;
+
 use super::action::{Fault, ResolvedFault};
 use super::dice::Dice;
 use super::given::Given;
+use super::site::Site;
 
 /// A fault type.
 pub struct Declaration {
@@ -52,6 +56,21 @@ pub(super) struct Effects {
     pub(super) takes_power: fn(&Fault) -> bool,
     /// Whether it skews clocks, during the fault or afterwards.
     pub(super) moves_clocks: bool,
+    pub(super) injected: Injected,
+}
+
+/// Injects a fault, heals it at the end, and returns its hit count.
+pub(crate) type Inject = for<'s> fn(&'s ResolvedFault, Site<'s>) -> Pin<Box<dyn Future<Output = u64> + Send + 's>>;
+
+/// Who injects a fault.
+#[derive(Clone, Copy)]
+pub(crate) enum Injected {
+    /// The module `inject`, because the fault shares state or code with others.
+    ByHarness,
+    /// This function, in the fault's own file.
+    By(Inject),
+    /// The database's runner, because the fault needs to know the database. Other systems cannot have it.
+    ByDatabase,
 }
 
 /// Default effects: the entry sets the duration, and there are no side effects.
@@ -62,6 +81,7 @@ pub(super) const HARMLESS: Effects = Effects {
     damage: |_, _| None,
     takes_power: |_| false,
     moves_clocks: false,
+    injected: Injected::ByHarness,
 };
 
 /// The structure of a fault's YAML value.
@@ -240,6 +260,10 @@ impl Declaration {
     #[doc(hidden)]
     pub fn moves_clocks(&self) -> bool {
         self.effects.moves_clocks
+    }
+
+    pub(crate) fn injected(&self) -> Injected {
+        self.effects.injected
     }
 
     pub(super) fn label(&self, injection: &ResolvedFault) -> Label {

@@ -6,8 +6,7 @@
 //!   stored data        bit_rot  wipe  restore_backup
 //! ```
 //!
-//! The per-operation faults all use [`Fault::Disk`], and the simulated disk distinguishes them by [`DiskFault`]. A new one needs
-//! only a variant of that enum and a declaration here.
+//! The per-operation faults all use [`Fault::Disk`], and the simulated disk distinguishes them by [`DiskFault`].
 
 use super::action::{Fault, ResolvedFault};
 use super::declaration::{
@@ -242,28 +241,8 @@ pub(super) const DECLARED: &[Declaration] = &[
         draw: in_turn(|dice| Fault::SlowDisk { node: dice.node(), factor: dice.one_of(&[2, 10, 30]) }),
         effects: HARMLESS,
     },
-    Declaration {
-        key: "stalled_disk",
-        about: "Every disk operation blocks until the fault ends.",
-        form: Form::Fields(&[NODE]),
-        example: "{ node: n1 }",
-        read: |given| Some(Fault::StalledDisk { node: given.node() }),
-        write: own!(Fault::StalledDisk { node: whose } => map([node(whose)])),
-        label: |injection| Label::of_node("stalled disk", injection),
-        draw: in_turn(|dice| Fault::StalledDisk { node: dice.node() }),
-        effects: HARMLESS,
-    },
-    Declaration {
-        key: "read_only_disk",
-        about: "The disk is mounted read-only.",
-        form: Form::Fields(&[NODE]),
-        example: "{ node: n1 }",
-        read: |given| Some(Fault::ReadOnlyDisk { node: given.node() }),
-        write: own!(Fault::ReadOnlyDisk { node: whose } => map([node(whose)])),
-        label: |injection| Label::of_node("read-only disk", injection),
-        draw: in_turn(|dice| Fault::ReadOnlyDisk { node: dice.node() }),
-        effects: Effects { owns: Some("mount"), ..HARMLESS },
-    },
+    super::stalled_disk::DECLARATION,
+    super::read_only_disk::DECLARATION,
     Declaration {
         key: "bit_rot",
         about: "Flips bits in files on disk.",

@@ -4,7 +4,7 @@
 //! faults separately from the others.
 
 use super::action::{Fault, ResolvedFault};
-use super::declaration::{Declaration, Draw, Effects, Form, HARMLESS, Label, own};
+use super::declaration::{Declaration, Draw, Effects, Form, HARMLESS, Injected, Label, own};
 use super::parts::MetadataFault;
 use crate::yaml::{Contradiction, Text, word};
 
@@ -31,6 +31,7 @@ pub(super) const DECLARED: &[Declaration] = &[Declaration {
     draw: Draw::Elsewhere,
     effects: Effects {
         takes_power: |action| matches!(action, Fault::Metadata(MetadataFault::CrashLeader)),
+        injected: Injected::ByDatabase,
         ..HARMLESS
     },
 }];

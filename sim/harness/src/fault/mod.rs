@@ -2,7 +2,8 @@
 //! Scenario parsing, swarm testing, runs and the shrinker all use that declaration.
 //!
 //! ```text
-//!   network  disks  machines  metadata      one table of declarations each           ◀── add a new fault here
+//!   network  disks  machines  metadata      one table of declarations each
+//!   stalled_disk  read_only_disk            one fault each, which injects itself at a `site`
 //!     declaration                           the `Declaration` type
 //!     given, write, dice                    parsing, serialization and random generation helpers
 //!   action      a fault as planned and as injected                  parts   their shared field types
@@ -13,23 +14,18 @@
 //!
 //! # Adding a fault
 //!
-//! To add a disk fault, follow these steps. The check on the right catches a missed step.
-//!
 //! ```text
-//!   1  sim/runtime/src/disk/rules.rs add a `DiskFault` variant, the operation it affects      the compiler
-//!                                    and its effect on that operation
-//!   2  disks.rs, in this folder      declare it in `DECLARED`, add its key to `of_calls`      the compiler
-//!   3  scenarios/FAULTS.md           UPDATE_TESTDATA=1 cargo test -p stormglass-harness       fault::manual
-//!   4  scenarios/<a sentence>.yaml   add a scenario that uses it and that fails when you      scenario::tests
-//!                                    remove the engine's protection
+//!   1  NAME.rs, in this folder       its declaration and its injection, like `read_only_disk.rs`
+//!   2  action.rs                     its variant, under `both`
+//!   3  mod.rs                        its `mod` line, and `&[NAME::DECLARATION]` at the end of `DECLARED`
+//!   4  scenarios/FAULTS.md           UPDATE_TESTDATA=1 cargo test -p stormglass-harness
+//!   5  scenarios/NAME.yaml           a scenario that uses it, and that fails when you remove the engine's protection
 //! ```
 //!
-//! `cargo test -p sim full_runs::faults` then runs the declaration's example and reports it if the fault has no hits.
+//! The compiler and the tests name a missed step. `cargo test -p sim full_runs::faults` runs the declaration's example, and reports it
+//! if the fault has no hits. Give its `draw` a random stream of its own, `Draw::By { stream: KEY, .. }`.
 //!
-//! Give its `draw` a separate random stream, so that recorded seeds that do not select the new fault keep their scenarios.
-//!
-//! A fault that does not target a disk operation needs a variant in `action` instead of a `DiskFault`, and is injected in
-//! `inject`. Faults that take nodes out of service are resolved by `schedule`.
+//! A fault that needs the database is declared as `Injected::ByDatabase`, and gets an arm in `sim/runner/src/run/inject.rs`.
 
 mod action;
 mod compat;
@@ -45,12 +41,16 @@ mod manual;
 mod metadata;
 mod network;
 mod parts;
+mod read_only_disk;
+mod site;
+mod stalled_disk;
 mod trigger;
 pub(crate) mod write;
 
 #[doc(hidden)]
 pub use action::{Fault, ResolvedFault};
 pub use compat::{Action, FaultPlan, Injection, fault_text};
+pub(crate) use declaration::Injected;
 #[doc(hidden)]
 pub use declaration::{Circumstances, Draw, Drawn, FIRST};
 pub use declaration::{Damage, Declaration, Field, Form, Missing};
@@ -61,14 +61,15 @@ pub use manual::manual;
 pub use parts::{
     Again, MessageVerdict, MetadataFault, NodeChoice, Power, Recrash, Turn, Victim, Victims, WayVerdict, after_crash,
 };
+pub(crate) use site::Site;
 pub use trigger::{Event, Happening, Trigger};
 
 /// All declarations, in the order used by error messages and random generation.
-const DECLARED: [&[Declaration]; 4] = [network::DECLARED, disks::DECLARED, machines::DECLARED, metadata::DECLARED];
+const DECLARED: &[&[Declaration]] = &[network::DECLARED, disks::DECLARED, machines::DECLARED, metadata::DECLARED];
 
 /// All fault types.
 pub fn all() -> impl Iterator<Item = &'static Declaration> {
-    DECLARED.into_iter().flatten()
+    DECLARED.iter().copied().flatten()
 }
 
 /// Looks up a declaration by key. Called in const context, so an undeclared fault is a compile error.
@@ -84,7 +85,7 @@ const fn declared(key: &str) -> &'static Declaration {
         }
         group += 1;
     }
-    panic!("undeclared fault key: add it to DECLARED in its group's file in sim/harness/src/fault")
+    panic!("undeclared fault key: add its declaration to DECLARED in sim/harness/src/fault/mod.rs")
 }
 
 /// String equality for const context, where `==` is unavailable.

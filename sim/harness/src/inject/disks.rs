@@ -24,20 +24,6 @@ impl<M: Machines> Injector<M> {
                 disk.set(DiskSettings { quota_bytes, ..disk.settings() });
                 met
             }
-            ResolvedFault::ReadOnlyDisk { node } => {
-                let disk = self.machines.machine(*node).disk();
-                disk.set(DiskSettings { read_only: true, ..disk.settings() });
-                let met = self.refused_until(*node, end).await;
-                disk.set(DiskSettings { read_only: false, ..disk.settings() });
-                met
-            }
-            ResolvedFault::StalledDisk { node } => {
-                let machine = self.machines.machine(*node);
-                let before = machine.counters().disk.operations();
-                machine.disk().stall_micros(self.micros_until(end));
-                self.wait_until(end).await;
-                machine.counters().disk.operations() - before
-            }
             ResolvedFault::ThrottledDisk { node, bytes_per_second } => {
                 self.throttle(*node, *bytes_per_second, end).await
             }

@@ -18,7 +18,7 @@ use stormglass_runtime::{DiskCopy, Laboratory, Latency, Mark, SimulatedNode, Wat
 use stormglass_world::{ClientId, NodeId, Peer, Rng};
 
 pub use self::links::LinkChanges;
-use crate::fault::{Event, Happening, Power, ResolvedFault, Trigger};
+use crate::fault::{Event, Happening, Injected, Power, ResolvedFault, Site, Trigger};
 use crate::schedule::Occurrence;
 use crate::yaml::{self, Member};
 
@@ -129,6 +129,15 @@ impl<M: Machines> Injector<M> {
 
     /// Injects a fault, heals it at `end`, and returns its hit count; `None` for a fault that only the system itself can inject.
     pub async fn inject(&self, injection: &ResolvedFault, end: u64) -> Option<u64> {
+        match injection.declaration().injected() {
+            Injected::ByHarness => {}
+            Injected::ByDatabase => return None,
+            Injected::By(inject) => {
+                let machines = &|node| self.machines.machine(node).clone();
+                let site = Site { laboratory: &self.laboratory, machines, end_micros: self.zero + end };
+                return Some(inject(injection, site).await);
+            }
+        }
         if let Some(met) = self.inject_network(injection, end).await {
             return Some(met);
         }
