@@ -24,13 +24,41 @@ pub(crate) struct Setting {
 #[derive(Debug, Clone)]
 pub(crate) struct Violation {
     pub(crate) at_micros: u64,
-    pub(crate) kind: &'static str,
+    pub(crate) kind: ViolationKind,
     pub(crate) sentence: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ViolationKind {
+    Panic {
+        location: String,
+    },
+    /// The system called [`Host::fail`].
+    Invariant,
+    /// A node did not start.
+    Start,
+    /// A key could not be read after all faults had healed.
+    NoRecovery,
+    /// A reply did not fit the model.
+    WrongReply,
+}
+
+impl ViolationKind {
+    /// Its name in reports.
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Self::Panic { .. } => "panic",
+            Self::Invariant => "invariant",
+            Self::Start => "start",
+            Self::NoRecovery => "no recovery",
+            Self::WrongReply => "wrong reply",
+        }
+    }
 }
 
 impl Setting {
     /// Records a violation, unless there is one already.
-    pub(crate) fn fail(&self, kind: &'static str, sentence: String) {
+    pub(crate) fn fail(&self, kind: ViolationKind, sentence: String) {
         self.violation.get_or_init(|| Violation { at_micros: self.laboratory.now_micros(), kind, sentence });
     }
 }
@@ -147,6 +175,6 @@ impl Host {
 
     /// Fails the run, because an invariant does not hold. Unlike a panic, this keeps the messages for the timeline.
     pub fn fail(&self, reason: impl Display) {
-        self.setting.fail("invariant", format!("{}: {reason}", self.id));
+        self.setting.fail(ViolationKind::Invariant, format!("{}: {reason}", self.id));
     }
 }

@@ -13,12 +13,28 @@ use std::cell::RefCell;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Mutex, Once, PoisonError};
 
+const UNKNOWN_LOCATION: &str = "an unknown location";
+
 /// Starts the description of a panic; its location follows.
 pub const PANICKED_AT: &str = "the code under test panicked at ";
 
-/// Holds the description of a run's first panic.
+/// A panic in the code under test.
+#[derive(Debug, Clone)]
+pub struct Panic {
+    /// Its file and line.
+    pub location: String,
+    message: String,
+}
+
+impl std::fmt::Display for Panic {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(formatter, "{PANICKED_AT}{}: {}", self.location, self.message)
+    }
+}
+
+/// Holds a run's first panic.
 #[derive(Debug, Clone, Default)]
-pub struct PanicSlot(Arc<Mutex<Option<String>>>);
+pub struct PanicSlot(Arc<Mutex<Option<Panic>>>);
 
 thread_local! {
     static WATCHED: RefCell<Option<PanicSlot>> = const { RefCell::new(None) };
@@ -32,10 +48,11 @@ impl PanicSlot {
         WATCHED.set(Some(self));
     }
 
-    /// The recorded description, or else the message of the caught panic.
-    pub fn told(&self, caught: &(dyn Any + Send)) -> String {
-        let told = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        format!("{PANICKED_AT}{}", told.unwrap_or_else(|| format!("an unknown location: {}", message(caught))))
+    /// The recorded panic, or else the caught one, without its location.
+    pub fn take(&self, caught: &(dyn Any + Send)) -> Panic {
+        let recorded = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        recorded
+            .unwrap_or_else(|| Panic { location: UNKNOWN_LOCATION.to_string(), message: message(caught).to_string() })
     }
 }
 
@@ -52,9 +69,9 @@ fn install() {
     }));
 }
 
-fn described(panic: &PanicHookInfo<'_>) -> String {
-    let place = panic.location().map_or("an unknown location".to_string(), |at| format!("{}:{}", at.file(), at.line()));
-    format!("{place}: {}", message(panic.payload()))
+fn described(panic: &PanicHookInfo<'_>) -> Panic {
+    let location = panic.location().map_or(UNKNOWN_LOCATION.to_string(), |at| format!("{}:{}", at.file(), at.line()));
+    Panic { location, message: message(panic.payload()).to_string() }
 }
 
 fn message(payload: &(dyn Any + Send)) -> &str {
@@ -76,8 +93,11 @@ mod tests {
             panic!("and then some");
         });
         let caught = caught.join().expect_err("it panics");
-        let told = slot.told(&*caught);
-        assert!(told.starts_with("the code under test panicked at ") && told.contains("src/panics.rs:"), "{told}");
-        assert!(told.ends_with(": the log of n3 is torn"), "{told}");
+        let description = slot.take(&*caught).to_string();
+        assert!(
+            description.starts_with("the code under test panicked at ") && description.contains("src/panics.rs:"),
+            "{description}"
+        );
+        assert!(description.ends_with(": the log of n3 is torn"), "{description}");
     }
 }

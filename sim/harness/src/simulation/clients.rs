@@ -10,7 +10,7 @@ use stormglass_world::{NodeId, Rng, TaskHandle as _};
 use super::locked;
 use super::nodes::Nodes;
 use super::record::{Call, Record};
-use crate::host::Setting;
+use crate::host::{Setting, ViolationKind};
 use crate::scenario::Scenario;
 use crate::system::{Error, Model, Operation, Reply, Request, System, Workload};
 
@@ -100,7 +100,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
                     Err(error) => {
                         let sentence =
                             format!("k{key} cannot be read although all faults have healed: {}", error.message);
-                        return self.setting.fail("no recovery", sentence);
+                        return self.setting.fail(ViolationKind::NoRecovery, sentence);
                     }
                 }
             }
@@ -160,8 +160,10 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
                 locked(&self.seen).insert(key, value);
             }
             (Model::Counter, Request::Read, &Reply::Value(Some(sum))) if i64::try_from(sum).is_err() => {
-                self.setting
-                    .fail("wrong reply", format!("k{key} was read as {sum}, which is more than was ever added"));
+                self.setting.fail(
+                    ViolationKind::WrongReply,
+                    format!("k{key} was read as {sum}, which is more than was ever added"),
+                );
                 return Err("an impossible sum".into());
             }
             (Model::Counter, Request::Read, Reply::Value(None)) => return Ok(Reply::Value(Some(0))),
@@ -171,7 +173,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
             | (_, Request::Add(_) | Request::Enqueue(_), Reply::Done) => {}
             (model, ..) => {
                 let sentence = format!("the workload replied {reply:?} to {request:?}; see `Model::{model:?}`");
-                self.setting.fail("wrong reply", sentence.clone());
+                self.setting.fail(ViolationKind::WrongReply, sentence.clone());
                 return Err(sentence.into());
             }
         }

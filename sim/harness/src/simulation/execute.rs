@@ -17,7 +17,7 @@ use super::locked;
 use super::nodes::Nodes;
 use super::record::Record;
 use crate::fault::{Power, ResolvedFault};
-use crate::host::{self, Setting, Violation};
+use crate::host::{self, Setting, Violation, ViolationKind};
 use crate::inject::{Injector, LinkChanges, Machines as _, latency};
 use crate::panics::PanicSlot;
 use crate::scenario::Scenario;
@@ -71,7 +71,13 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
     let record = std::mem::take(&mut *locked(&record));
     let sealed = sealed.unwrap_or_else(|panic| {
         let at_micros = record.calls.last().map_or(0, |call| call.invoked_micros);
-        violation.get_or_init(|| Violation { at_micros, kind: "panic", sentence: slot.told(&*panic) });
+        let panic = slot.take(&*panic);
+        let sentence = panic.to_string();
+        violation.get_or_init(|| Violation {
+            at_micros,
+            kind: ViolationKind::Panic { location: panic.location },
+            sentence,
+        });
         Sealed { virtual_micros: at_micros, ..Sealed::of(MessageLog::default()) }
     });
     Executed { record, violation: violation.get().cloned(), sealed }
@@ -115,7 +121,8 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     let deadline = laboratory.now_micros() + RECOVERY_MICROS;
     while let Some(node) = setting.nodes.iter().find(|node| nodes.serving(**node).is_none()) {
         if laboratory.now_micros() >= deadline {
-            return setting.fail("start", format!("{node} is still starting although all faults have healed"));
+            return setting
+                .fail(ViolationKind::Start, format!("{node} is still starting although all faults have healed"));
         }
         laboratory.sleep_micros(POLL_MICROS).await;
     }

@@ -14,6 +14,8 @@ use stormglass_check::journal::{self, KeyStyle, ModelName, Options};
 use super::clients::RECOVERY_MICROS;
 use super::execute::Executed;
 use super::record::Record;
+use crate::host::{Violation, ViolationKind};
+use crate::panics::PANICKED_AT;
 use crate::system::{Model, Reply};
 use crate::yaml::time_text;
 
@@ -28,12 +30,15 @@ pub(super) struct Judged {
     pub(super) expectations: Vec<ExpectationFact>,
     /// The earliest first.
     pub(super) anomalies: Vec<AnomalyFact>,
+    /// What failures with the same cause as the first anomaly have in common.
+    pub(super) signature: Option<String>,
 }
 
 pub(super) fn judge(model: Model, Executed { record, violation, .. }: &Executed) -> Judged {
     let (linearizable, mut anomalies) = linearizability(model, record);
-    let failure = |is_of_recovery| violation.as_ref().filter(|it| (it.kind == "no recovery") == is_of_recovery);
-    let row = |name: &str, demanded: String, examined, failure: Option<&crate::host::Violation>| ExpectationFact {
+    let failure =
+        |is_of_recovery| violation.as_ref().filter(|it| (it.kind == ViolationKind::NoRecovery) == is_of_recovery);
+    let row = |name: &str, demanded: String, examined, failure: Option<&Violation>| ExpectationFact {
         name: name.to_string(),
         demanded,
         observed: if failure.is_some() { "no" } else { "yes" }.to_string(),
@@ -47,9 +52,14 @@ pub(super) fn judge(model: Model, Executed { record, violation, .. }: &Executed)
         let within = format!("within {}", time_text(RECOVERY_MICROS));
         expectations.push(row("recovers after faults", within, record.keys_recovered, failure(true)));
     }
+    let first_micros = anomalies.iter().map(|anomaly| anomaly.at_micros).min();
+    let signature = match violation {
+        Some(violation) if first_micros.is_none_or(|micros| violation.at_micros < micros) => Some(signature(violation)),
+        _ => first_micros.map(|_| NOT_LINEARIZABLE.to_string()),
+    };
     anomalies.extend(violation.iter().map(|it| AnomalyFact {
         at_micros: it.at_micros,
-        kind: it.kind.to_string(),
+        kind: it.kind.name().to_string(),
         sentence: it.sentence.clone(),
         operations: Vec::new(),
     }));
@@ -60,7 +70,7 @@ pub(super) fn judge(model: Model, Executed { record, violation, .. }: &Executed)
         Held::Vacuous => Verdict::Vacuous,
         Held::Yes | Held::No => Verdict::Holds,
     };
-    Judged { verdict, expectations, anomalies }
+    Judged { verdict, expectations, anomalies, signature }
 }
 
 impl Model {
@@ -128,16 +138,14 @@ fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<Anoma
     (fact, judgement.violations.iter().map(anomaly).collect())
 }
 
-/// What failures with one cause have in common.
-pub(super) fn signature(anomaly: &AnomalyFact) -> String {
-    match anomaly.kind.as_str() {
-        NOT_LINEARIZABLE | "no recovery" | "wrong reply" => anomaly.kind.clone(),
-        // The sentence begins with the location.
-        "panic" => anomaly.sentence.split(": ").next().unwrap_or_default().to_string(),
-        // Names, counts and lists vary.
-        _ => {
-            let words =
-                anomaly.sentence.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()));
+/// What violations with one cause have in common.
+fn signature(Violation { kind, sentence, .. }: &Violation) -> String {
+    match kind {
+        ViolationKind::NoRecovery | ViolationKind::WrongReply => kind.name().to_string(),
+        ViolationKind::Panic { location } => format!("{PANICKED_AT}{location}"),
+        // The system supplies the text, in which names, counts and lists vary.
+        ViolationKind::Invariant | ViolationKind::Start => {
+            let words = sentence.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()));
             words.take(16).collect::<Vec<_>>().join(" ")
         }
     }

@@ -81,8 +81,9 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         let began = Instant::now();
         let executed = execute::<S, W>(scenario, logs_messages);
         let judged = judge::judge(W::MODEL, &executed);
+        let signature = judged.signature.clone();
         let facts = report::facts((scenario, W::MODEL), &executed, judged, began.elapsed().as_micros() as u64);
-        Run { scenario: scenario.clone(), facts, executed }
+        Run { scenario: scenario.clone(), facts, signature, executed }
     }
 
     fn campaign<'s>() -> SystemCampaign<'s> {
@@ -134,6 +135,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
 pub struct Run {
     scenario: Scenario,
     facts: RunFacts,
+    signature: Option<String>,
     executed: Executed,
 }
 
@@ -172,6 +174,6 @@ impl Run {
 
     /// The signature and the sentence of its first anomaly.
     fn failure(&self) -> Option<(String, String)> {
-        self.facts.anomalies.first().map(|anomaly| (judge::signature(anomaly), anomaly.sentence.clone()))
+        self.signature.clone().zip(self.facts.anomalies.first().map(|anomaly| anomaly.sentence.clone()))
     }
 }

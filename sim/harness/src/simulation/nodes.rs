@@ -11,7 +11,7 @@ use stormglass_world::NodeId;
 
 use super::locked;
 use crate::fault::Power;
-use crate::host::{Host, Setting};
+use crate::host::{Host, Setting, ViolationKind};
 use crate::inject::{Loss, Machines, latency};
 use crate::scenario::Scenario;
 use crate::system::System;
@@ -64,7 +64,10 @@ impl<S: System> Nodes<S> {
                 Err(_) if self.disk_errors(host.id()) > errors => host.sleep(RETRY).await,
                 Err(error) => {
                     host.unblocked().await;
-                    return self.0.setting.fail("start", format!("{} failed to start: {}", host.id(), error.message));
+                    return self
+                        .0
+                        .setting
+                        .fail(ViolationKind::Start, format!("{} failed to start: {}", host.id(), error.message));
                 }
             }
         };

@@ -38,12 +38,13 @@ pub fn tree(text: &str) -> Result<Node, Box<PlacedFlaw>> {
     if message.starts_with("EOF") {
         return Err(Box::new((None, FieldPath::root(), Flaw::Empty)));
     }
-    let (tabbed, fault) = yaml_fault(text, &error);
-    if fault.starts_with("a tab") {
-        return Err(Box::new((tabbed, FieldPath::root(), Flaw::Syntax { message: fault })));
+    let source = |line: Option<usize>| text.lines().nth(line?.saturating_sub(1));
+    let (culprit, explanation) = yaml_fault(text, &error);
+    if explanation != message && source(culprit).is_some_and(|source| source.trim_start_matches(' ').starts_with('\t'))
+    {
+        return Err(Box::new((culprit, FieldPath::root(), Flaw::Syntax { message: explanation })));
     }
-    let source = line.and_then(|line| text.lines().nth(line.saturating_sub(1)));
-    if source.is_some_and(|source| source.contains(": >=")) {
+    if source(line).is_some_and(|source| source.contains(": >=")) {
         return Err(Box::new((line, FieldPath::root(), Flaw::ComparisonUnquoted)));
     }
     // The position is already printed before the message.

@@ -281,7 +281,9 @@ fn sealed(
     match catch_unwind(AssertUnwindSafe(run)) {
         Ok(sealed) => sealed,
         // A panic in the code under test is a failure like any other, and must not end a campaign.
-        Err(panic) => Sealed::of(Observed { unsettled: vec![panic_slot.told(&*panic)], ..Observed::default() }),
+        Err(panic) => {
+            Sealed::of(Observed { unsettled: vec![panic_slot.take(&*panic).to_string()], ..Observed::default() })
+        }
     }
 }
 

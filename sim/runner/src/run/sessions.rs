@@ -23,7 +23,7 @@ use tokio::sync::mpsc;
 use super::arrivals::{ARRIVALS, Arrivals, Order};
 use super::detail::Reports;
 use super::nodes::Cluster;
-use super::workloads::{self, Asked, Context, WRONGLY};
+use super::workloads::{self, Asked, Context};
 use super::{Progress, replicas};
 use crate::check::linearizable::Swap;
 use crate::check::refusals;
@@ -214,13 +214,15 @@ async fn serve_session(
         let id = shared.invoke(session, &order);
         let now = || shared.laboratory.now_micros();
         let context = Context { plan: &shared.plan, session, timeout, now_micros: &now };
-        let Asked { outcome, report, swap, rewrite } = operations.perform(&mut client, &order, context).await;
+        let asked = operations.perform(&mut client, &order, context).await;
+        let premature = refused_early(&shared.plan, &asked, timeout);
+        let Asked { outcome, report, swap, rewrite, .. } = asked;
         lock(&shared.swaps).extend(swap.map(|swap| (id.0, swap)));
         lock(&shared.rewrites).extend(rewrite.map(|rewrite| (id.0, rewrite)));
         if let Some(report) = &report {
             lock(&shared.replica_states).insert(id.0, replicas::state(report));
         }
-        if let Some(reason) = refused_early(&shared.plan, &outcome, report.as_ref(), timeout) {
+        if let Some(reason) = premature {
             lock(&shared.refused_early).insert(id.0, reason);
         }
         if let (Some(reports), Some(report)) = (&shared.reports, report) {
@@ -236,21 +238,17 @@ async fn serve_session(
 }
 
 /// Why an operation failed prematurely, if it did (see `check::refusals`).
-pub fn refused_early(
-    plan: &Scenario,
-    outcome: &Outcome,
-    report: Option<&ConsistencyReport>,
-    timeout: Duration,
-) -> Option<String> {
+pub fn refused_early(plan: &Scenario, asked: &Asked, timeout: Duration) -> Option<String> {
+    let Asked { outcome, report, is_wrongly_rejected, .. } = asked;
     if let Outcome::Fail { reason } = outcome
-        && reason.starts_with(WRONGLY)
+        && *is_wrongly_rejected
     {
         return Some(reason.clone());
     }
     // During a rebalance, the coordinator contacts more nodes than the replication factor; skip those reports.
     let failed =
         |report: &&ConsistencyReport| !outcome.is_ok() && report.answers.len() <= usize::from(plan.cluster.replication);
-    report.filter(failed).and_then(|report| refusals::too_early(report, timeout.as_micros() as u64))
+    report.as_ref().filter(failed).and_then(|report| refusals::too_early(report, timeout.as_micros() as u64))
 }
 
 impl Shared {

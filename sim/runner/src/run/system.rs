@@ -18,7 +18,7 @@ use stormglass_sim_node::Membership;
 
 use super::arrivals::Order;
 use super::setup::config;
-use super::workloads::{self, Context, WRONGLY};
+use super::workloads::{self, Context};
 use crate::history::{OperationKind, Outcome};
 use crate::scenario::{Scenario, WorkloadKind};
 use crate::world::{NodeWorld, protocol};
@@ -114,14 +114,15 @@ impl<const TARGET: usize> Workload<Stormglass> for Keys<TARGET> {
         let now_micros = &|| host.now().as_micros();
         // The session number only chooses among the ways to read.
         let context = Context { plan, session: now_micros() as u32, timeout, now_micros };
-        match workload.perform(&mut client, &order, context).await.outcome {
+        let asked = workload.perform(&mut client, &order, context).await;
+        match asked.outcome {
             Outcome::Ok { .. } if kind == OperationKind::Write => Ok(Reply::Done),
             Outcome::Ok { value: None } => Ok(Reply::Value(None)),
             Outcome::Ok { value: Some(name) } => {
                 let number = name.strip_prefix('v').and_then(|number| number.parse().ok());
                 Ok(Reply::Value(Some(number.unwrap_or_else(|| panic!("a read returned {name}")))))
             }
-            Outcome::Fail { reason } if reason.starts_with(WRONGLY) => panic!("an operation was {reason}"),
+            Outcome::Fail { reason } if asked.is_wrongly_rejected => panic!("an operation was {reason}"),
             Outcome::Fail { reason } => Err(Error::not_applied(reason)),
             Outcome::Unknown { reason } => Err(reason.into()),
         }

@@ -95,7 +95,7 @@ impl Surveyed {
         let text = text.replacen(&format!("CAP cell {cell}"), &format!("CAP cell {self}"), 1);
         let text = text.replacen("One cell of the CAP report.", &format!("One cell of the CAP report. {about}"), 1);
         // The rebalancing cell already has a metadata group.
-        let text = if text.contains("metadata: true") {
+        let text = if cell.fault == Fault::MovingData {
             text
         } else {
             text.replacen(", partitions: 16", ", partitions: 16, metadata: true", 1)

@@ -153,14 +153,14 @@ async fn serve_session(shared: Arc<Shared>, session: u32, mut orders: mpsc::Unbo
         let id = shared.invoke(session, &order);
         let now = || shared.clock.now_micros();
         let context = Context { plan, session, timeout, now_micros: &now };
-        let Asked { outcome, report, swap, rewrite } =
-            workloads::operations(plan).perform(&mut client, &order, context).await;
+        let asked = workloads::operations(plan).perform(&mut client, &order, context).await;
+        let early = refused_early(plan, &asked, timeout);
+        let Asked { outcome, report, swap, rewrite, .. } = asked;
         let completed_micros = now();
         let is_unknown = matches!(outcome, Outcome::Unknown { .. });
         let mut seen = shared.seen();
         seen.swaps.extend(swap.map(|swap| (id.0, swap)));
         seen.rewrites.extend(rewrite.map(|rewrite| (id.0, rewrite)));
-        let early = refused_early(plan, &outcome, report.as_ref(), timeout);
         seen.refused_early.extend(early.map(|reason| (id.0, reason)));
         seen.reports.extend(report.map(|report| (id.0, report)));
         seen.recorder.complete(id, completed_micros, outcome);

@@ -83,7 +83,7 @@ async fn perform<W: ClusterWorld>(
             done.result.map_or_else(outcome, |_| Outcome::acknowledged()),
             Rewrite { taken: String::new(), found: String::new() },
         );
-        return Asked { outcome, report: done.report, swap: None, rewrite: Some(rewrite) };
+        return Asked { outcome, report: done.report, swap: None, rewrite: Some(rewrite), is_wrongly_rejected: false };
     }
     let found = client.get_all(key.clone(), read, timeout).await;
     let cart = match found.result {
@@ -105,6 +105,7 @@ async fn perform<W: ClusterWorld>(
         let outcome = done.result.map_or_else(outcome, |_| Outcome::acknowledged());
         return Asked {
             outcome,
+            is_wrongly_rejected: false,
             report: done.report,
             swap: None,
             rewrite: Some(Rewrite { taken: found.clone(), found }),
@@ -117,5 +118,11 @@ async fn perform<W: ClusterWorld>(
     let value = Bytes::from(left.collect::<Vec<_>>().join(" "));
     let done = client.put_knowing(key, value, cart.context, write, timeout).await;
     let outcome = done.result.map_or_else(outcome, |_| Outcome::acknowledged());
-    Asked { outcome, report: done.report, swap: None, rewrite: Some(Rewrite { taken: taken.to_string(), found }) }
+    Asked {
+        outcome,
+        report: done.report,
+        swap: None,
+        rewrite: Some(Rewrite { taken: taken.to_string(), found }),
+        is_wrongly_rejected: false,
+    }
 }

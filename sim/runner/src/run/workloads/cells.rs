@@ -15,14 +15,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use cluster::cells::{Address, Column, Deleted, Family, Layout, Rows, Selection};
 use cluster::client::{Cell, Client};
-use cluster::coordinator::{ConsistencyReport, Failure, FailureKind, Level};
+use cluster::coordinator::{Failure, FailureKind, Level};
 use cluster::outcome::ErrorCode;
 use cluster::ring::{KeyPlacement, PartitionId, Placement};
 use cluster::versioning::{Row, Stamp};
 use cluster::world::{ClusterWorld, NodeId};
 
 use super::values::{key_name, stored_value, value_text};
-use super::{Asked, Boxed, Context, Found, Operations, Read, SetFindings, Versions, WRONGLY, Workload, outcome};
+use super::{Asked, Boxed, Context, Found, Operations, Read, SetFindings, Versions, Workload, outcome};
 use crate::check::cells::{AGE_MICROS, LATEST, is_aged};
 use crate::check::lost_writes::FinalValues;
 use crate::check::removals::Rewrites;
@@ -69,7 +69,7 @@ impl<W: ClusterWorld> Operations<W> for Cells {
     fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         let Context { session, timeout, now_micros, .. } = context;
         let level = context.level(order.kind);
-        Box::pin(async move { perform(client, order, (session, level), timeout, &now_micros).await.into() })
+        Box::pin(async move { perform(client, order, (session, level), timeout, &now_micros).await })
     }
 
     fn read<'a>(&'a self, client: &'a mut Client<W>, of: Read<'a>) -> Boxed<'a, Result<Option<String>, Failure>> {
@@ -187,11 +187,11 @@ async fn read<W: ClusterWorld>(
 }
 
 /// The outcome of a failed read. A reverse read must page through a row of any size.
-fn refusal(failure: Failure) -> Outcome {
+fn refusal(failure: Failure) -> Asked {
     if failure.code() == ErrorCode::RowTooLarge {
-        return Outcome::Fail { reason: format!("{}a page may end within a row: {}", WRONGLY, failure.reason) };
+        return Asked::wrongly_rejected(format!("a page may end within a row: {}", failure.reason));
     }
-    outcome(failure)
+    outcome(failure).into()
 }
 
 /// Performs one operation.
@@ -201,14 +201,14 @@ async fn perform<W: ClusterWorld>(
     (session, level): (u32, Level),
     timeout: Duration,
     now_micros: &impl Fn() -> u64,
-) -> (Outcome, Option<ConsistencyReport>) {
+) -> Asked {
     let key = key_name(order.key);
     let (row, qualifier) = (Bytes::from(key.clone()), Bytes::from_static(QUALIFIER));
     let written = match (order.kind, order.value) {
         (OperationKind::Read, _) => {
             let way = (now_micros() % 16) as u32;
             let read = read(client, (&key, way), level, timeout, now_micros).await;
-            return (read.map_or_else(refusal, |value| Outcome::Ok { value }), None);
+            return read.map_or_else(refusal, |value| Outcome::Ok { value }.into());
         }
         (_, Some((number, length))) => {
             let address = Address { row, family: family(&key), qualifier, timestamp: client.timestamp() };
@@ -217,7 +217,7 @@ async fn perform<W: ClusterWorld>(
                 let put = client.put_cell(&fleeting, Bytes::from_static(FLEETING), level, timeout / 4).await;
                 let deleted = client.delete_cells(&Deleted::Cell(fleeting), level, timeout / 4).await;
                 if let Some(failure) = put.result.err().or(deleted.result.err()) {
-                    return (Outcome::Fail { reason: format!("nothing was written: {}", failure.reason) }, None);
+                    return Outcome::Fail { reason: format!("nothing was written: {}", failure.reason) }.into();
                 }
             }
             client.put_cell(&address, stored_value(number, length, true), level, timeout).await
@@ -231,5 +231,5 @@ async fn perform<W: ClusterWorld>(
             client.delete_cells(&deleted, level, timeout).await
         }
     };
-    (written.result.map_or_else(outcome, |_: Stamp| Outcome::acknowledged()), written.report)
+    (written.result.map_or_else(outcome, |_: Stamp| Outcome::acknowledged()), written.report).into()
 }

@@ -41,9 +41,6 @@ use crate::history::{History, OperationKind, Outcome};
 use crate::scenario::{KeyspaceKind, Scenario, WorkloadKind};
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
-/// The reason prefix for an operation that was wrongly rejected, such as a compare-and-set whose condition held.
-pub(super) const WRONGLY: &str = "rejected although ";
-
 pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// The version of a key on each replica.
@@ -264,17 +261,26 @@ pub struct Asked {
     pub report: Option<ConsistencyReport>,
     pub swap: Option<Swap>,
     pub rewrite: Option<Rewrite>,
+    /// Whether the database rejected an operation that it had to accept, such as a compare-and-set whose condition held.
+    pub is_wrongly_rejected: bool,
+}
+
+impl Asked {
+    /// A rejection that is a violation, because of `why`.
+    fn wrongly_rejected(why: impl std::fmt::Display) -> Self {
+        Self { is_wrongly_rejected: true, ..Outcome::Fail { reason: format!("rejected although {why}") }.into() }
+    }
+}
+
+impl From<Outcome> for Asked {
+    fn from(outcome: Outcome) -> Self {
+        (outcome, None).into()
+    }
 }
 
 impl From<(Outcome, Option<ConsistencyReport>)> for Asked {
     fn from((outcome, report): (Outcome, Option<ConsistencyReport>)) -> Self {
-        Self { outcome, report, swap: None, rewrite: None }
-    }
-}
-
-impl From<((Outcome, Option<ConsistencyReport>), Option<Swap>)> for Asked {
-    fn from(((outcome, report), swap): ((Outcome, Option<ConsistencyReport>), Option<Swap>)) -> Self {
-        Self { outcome, report, swap, rewrite: None }
+        Self { outcome, report, swap: None, rewrite: None, is_wrongly_rejected: false }
     }
 }
 

@@ -8,17 +8,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::client::{Changed, Client, Condition, Versioned};
-use cluster::coordinator::{Completed, ConsistencyReport, Level};
+use cluster::coordinator::{Completed, Level};
 use cluster::world::ClusterWorld;
 
 use super::values::{key_name, value_text};
-use super::{Asked, Boxed, Context, Operations, WRONGLY, Workload, outcome, rows};
+use super::{Asked, Boxed, Context, Operations, Workload, outcome, rows};
 use crate::check::linearizable::Swap;
 use crate::history::{OperationKind, Outcome};
 use crate::run::arrivals::Order;
-
-/// An operation's outcome and the coordinator's consistency report.
-type Done = (Outcome, Option<ConsistencyReport>);
 
 pub(super) struct Registers;
 
@@ -30,7 +27,7 @@ impl Workload for Registers {
 
 impl<W: ClusterWorld> Operations<W> for Registers {
     fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
-        Box::pin(async move { perform(client, order, context.levels(order), context.timeout).await.into() })
+        Box::pin(perform(client, order, context.levels(order), context.timeout))
     }
 }
 
@@ -40,11 +37,11 @@ pub(super) async fn perform<W: ClusterWorld>(
     order: &Order,
     (read, write): (Level, Level),
     timeout: Duration,
-) -> (Done, Option<Swap>) {
+) -> Asked {
     // Deletes have no value number, so the key decides: odd keys are deleted conditionally.
     let way = order.value.map_or(u64::from(order.key), |(number, _)| number) % 8;
     if order.kind == OperationKind::Read || way.is_multiple_of(2) {
-        return (rows::perform(client, order, write, timeout, true).await, None);
+        return rows::perform(client, order, write, timeout, true).await.into();
     }
     let key = Bytes::from(key_name(order.key));
     let there = if way == 7 {
@@ -54,7 +51,7 @@ pub(super) async fn perform<W: ClusterWorld>(
         match found.result {
             Ok(there) => there,
             // Nothing was written.
-            Err(failure) => return ((Outcome::Fail { reason: failure.reason }, found.report), None),
+            Err(failure) => return (Outcome::Fail { reason: failure.reason }, found.report).into(),
         }
     };
     let condition = match (&there.value, there.version) {
@@ -68,18 +65,15 @@ pub(super) async fn perform<W: ClusterWorld>(
         Some(value) => client.put_if(key, value, condition, write, timeout).await,
         None => client.delete_if(key, condition, write, timeout).await,
     };
-    match result {
-        Ok(Changed::Made(_)) => ((Outcome::acknowledged(), report), Some(Swap { expected, found: None })),
+    let (asked, found): (Asked, _) = match result {
+        Ok(Changed::Made(_)) => ((Outcome::acknowledged(), report).into(), None),
         Ok(Changed::Differs(there)) => {
             let found = there.value.as_deref().map(value_text);
+            let reason = format!("the key held {}", found.as_deref().unwrap_or("nothing"));
             let is_wrong = compared.is_some() && there.value == compared;
-            let reason = format!(
-                "{}the key held {}",
-                if is_wrong { WRONGLY } else { "" },
-                found.as_deref().unwrap_or("nothing")
-            );
-            ((Outcome::Fail { reason }, None), Some(Swap { expected, found: Some(found) }))
+            (if is_wrong { Asked::wrongly_rejected(reason) } else { Outcome::Fail { reason }.into() }, Some(found))
         }
-        Err(failure) => ((outcome(failure), report), Some(Swap { expected, found: None })),
-    }
+        Err(failure) => ((outcome(failure), report).into(), None),
+    };
+    Asked { swap: Some(Swap { expected, found }), ..asked }
 }

@@ -1,6 +1,10 @@
 //! The released shrinker API, which takes and returns a [`Plan`].
 //!
-//! Each function converts, and calls the function that works on a `Scenario`.
+//! Each function converts, and calls the function that works on a `Scenario`. The last three read what a released report holds only as
+//! text: it has no field for the anomaly behind a verdict line, or for the key of an anomaly.
+
+use reports::RunFacts;
+use reports::facts::{AnomalyFact, Held};
 
 use super::{Bounds, Evidence, Minimized, NotShrunk, Signature, Size, Standing, Trial, listed, minimize};
 use crate::history::History;
@@ -78,4 +82,20 @@ impl Evidence {
     pub fn of(plan: &Plan, run: &Run) -> Self {
         Self::of_run(&Scenario::from(plan), run)
     }
+}
+
+/// The notes of the verdict lines that failed.
+pub(super) fn unmet_notes(facts: &RunFacts) -> impl Iterator<Item = &str> {
+    facts.expectations.iter().filter(|line| line.held == Held::No).map(|line| line.note.as_str())
+}
+
+/// The first anomaly that a failed verdict line quotes.
+pub(super) fn first_violation(facts: &RunFacts) -> Option<&AnomalyFact> {
+    facts.anomalies.iter().find(|anomaly| unmet_notes(facts).any(|note| note == anomaly.sentence))
+}
+
+/// The numbers of the keys that a sentence names, in its order.
+pub(super) fn keys_in(sentence: &str) -> impl Iterator<Item = u32> {
+    let words = sentence.split(|letter: char| !letter.is_ascii_alphanumeric());
+    words.filter_map(|word| word.strip_prefix('k')?.parse().ok())
 }

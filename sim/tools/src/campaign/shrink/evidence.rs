@@ -13,8 +13,7 @@
 
 use std::collections::BTreeSet;
 
-use reports::facts::Held;
-
+use super::compat::{first_violation, keys_in, unmet_notes};
 use super::listed::operations_of;
 use crate::history::History;
 use crate::run::Run;
@@ -37,11 +36,8 @@ pub struct Evidence {
 impl Evidence {
     /// The evidence from the first violation of an unmet expectation.
     pub(super) fn of_run(plan: &Scenario, run: &Run) -> Self {
-        let unmet = run.facts.expectations.iter().filter(|expectation| expectation.held == Held::No);
-        let notes: Vec<&str> = unmet.map(|expectation| expectation.note.as_str()).collect();
-        let is_told = |sentence: &str| notes.contains(&sentence);
-        let Some(anomaly) = run.facts.anomalies.iter().find(|anomaly| is_told(&anomaly.sentence)) else {
-            return Self { keys: notes.into_iter().flat_map(keys_in).take(1).collect(), ..Self::default() };
+        let Some(anomaly) = first_violation(&run.facts) else {
+            return Self { keys: unmet_notes(&run.facts).flat_map(keys_in).take(1).collect(), ..Self::default() };
         };
         let named: BTreeSet<u64> = anomaly.operations.iter().copied().collect();
         let operations = run.history.operations.iter().filter(|operation| named.contains(&u64::from(operation.id)));
@@ -71,12 +67,6 @@ impl Evidence {
         slices.dedup_by_key(|slice| slice.len());
         slices
     }
-}
-
-/// The numbers of the keys that a sentence names, in its order.
-fn keys_in(sentence: &str) -> impl Iterator<Item = u32> {
-    let words = sentence.split(|letter: char| !letter.is_ascii_alphanumeric());
-    words.filter_map(|word| word.strip_prefix('k')?.parse().ok())
 }
 
 #[cfg(test)]

@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::client::{Client, Patched, Wanted};
-use cluster::coordinator::{ConsistencyReport, Level};
+use cluster::coordinator::Level;
 use cluster::documents::{DocumentError, Patch};
 use cluster::metadata::Command;
 use cluster::outcome::ErrorCode;
@@ -31,8 +31,7 @@ use engine::world::Rng;
 use serde_json::{Value, json};
 
 use super::values::{key_name, stored_value, value_text};
-use super::{Asked, AtRest, Boxed, Context, Found, Operations, Read, WRONGLY, Workload, outcome, registers, rows};
-use crate::check::linearizable::Swap;
+use super::{Asked, AtRest, Boxed, Context, Found, Operations, Read, Workload, outcome, registers, rows};
 use crate::history::{OperationKind, Outcome};
 use crate::run::arrivals::Order;
 use crate::run::nodes::Cluster;
@@ -53,9 +52,6 @@ const GROUPS: u64 = 5;
 
 /// The size of a small query page.
 const PAGE: usize = 3;
-
-/// An operation's outcome and the coordinator's consistency report.
-type Done = (Outcome, Option<ConsistencyReport>);
 
 pub(super) struct Documents;
 
@@ -107,7 +103,7 @@ impl Workload for Documents {
 impl<W: ClusterWorld> Operations<W> for Documents {
     fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
         let Context { session, timeout, .. } = context;
-        Box::pin(async move { perform(client, order, context.levels(order), timeout, session).await.into() })
+        Box::pin(perform(client, order, context.levels(order), timeout, session))
     }
 
     fn read_versions<'a>(&'a self, client: &'a mut Client<W>, _: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
@@ -155,29 +151,30 @@ async fn perform<W: ClusterWorld>(
     (read, write): (Level, Level),
     timeout: Duration,
     session: u32,
-) -> (Done, Option<Swap>) {
+) -> Asked {
     match (order.kind, order.value) {
         (OperationKind::Read, _) if !session.is_multiple_of(3) => {
             let found = find(client, &key_name(order.key), read, timeout, session).await;
             match found {
-                Some(outcome) => ((outcome, None), None),
+                Some(outcome) => outcome.into(),
                 // The query was inconclusive, for example because the index is not built yet. Fall back to a get.
-                None => (rows::perform(client, order, read, timeout, true).await, None),
+                None => rows::perform(client, order, read, timeout, true).await.into(),
             }
         }
         (OperationKind::Write, Some((number, length))) if matches!(number % 8, 2 | 4) => {
             let mut changes = fields(number, length);
             changes["of"] = key_name(order.key).into();
-            ((patch(client, order.key, (changes, number), write, timeout).await, None), None)
+            patch(client, order.key, (changes, number), write, timeout).await
         }
         _ => {
-            let (mut done, swap) = registers::perform(client, order, (read, write), timeout).await;
-            if let Outcome::Fail { reason } = &mut done.0
+            let asked = registers::perform(client, order, (read, write), timeout).await;
+            if let Outcome::Fail { reason } = &asked.outcome
                 && ErrorCode::of_reason(reason) == Some(ErrorCode::SchemaViolation)
             {
-                *reason = format!("{}the document is valid: {reason}", WRONGLY);
+                let rejected = Asked::wrongly_rejected(format!("the document is valid: {reason}"));
+                return Asked { report: asked.report, swap: asked.swap, ..rejected };
             }
-            (done, swap)
+            asked
         }
     }
 }
@@ -189,7 +186,7 @@ async fn patch<W: ClusterWorld>(
     (mut changes, number): (Value, u64),
     level: Level,
     timeout: Duration,
-) -> Outcome {
+) -> Asked {
     let key = Bytes::from(key_name(key));
     let (patch, timeout) = match number % 32 {
         2 => {
@@ -197,8 +194,8 @@ async fn patch<W: ClusterWorld>(
             match client.patch(key.clone(), &in_vain, None, level, timeout / 2).await.result {
                 Ok(Patched::Refused(_)) => {}
                 // The patch should have been rejected. It wrote an invalid value, which any later read exposes.
-                Ok(_) => return Outcome::acknowledged(),
-                Err(failure) => return outcome(failure),
+                Ok(_) => return Outcome::acknowledged().into(),
+                Err(failure) => return outcome(failure).into(),
             }
             (Patch::Operations(Bytes::from(patches::operations(&changes, number))), timeout / 2)
         }
@@ -206,7 +203,7 @@ async fn patch<W: ClusterWorld>(
             // Nodes accept this until they learn of the schema.
             changes[patches::NOTE] = "matches no schema".into();
             let put = client.put(key, Bytes::from(changes.to_string()), level, timeout).await;
-            return put.result.map_or_else(outcome, |_| Outcome::acknowledged());
+            return put.result.map_or_else(outcome, |_| Outcome::acknowledged()).into();
         }
         18 | 26 => (Patch::Operations(Bytes::from(patches::operations(&changes, number))), timeout),
         _ => {
@@ -216,13 +213,13 @@ async fn patch<W: ClusterWorld>(
         }
     };
     match client.patch(key, &patch, None, level, timeout).await.result {
-        Ok(Patched::Made { .. }) => Outcome::acknowledged(),
+        Ok(Patched::Made { .. }) => Outcome::acknowledged().into(),
         // A maximum-size value can make the document too large.
         Ok(Patched::Refused(error)) if error != nothing_to_change() && !matches!(error, DocumentError::TooLarge(_)) => {
-            Outcome::Fail { reason: format!("{}the patch is applicable: {error}", WRONGLY) }
+            Asked::wrongly_rejected(format!("the patch is applicable: {error}"))
         }
-        Ok(other) => Outcome::Fail { reason: format!("{other:?}") },
-        Err(failure) => outcome(failure),
+        Ok(other) => Outcome::Fail { reason: format!("{other:?}") }.into(),
+        Err(failure) => outcome(failure).into(),
     }
 }
 
