@@ -31,15 +31,15 @@ pub struct SessionFindings {
 
 /// A lower bound on the invocation time of the newest write that a session observed on a key, and the operation that observed it.
 #[derive(Debug, Clone, Copy)]
-struct Floor {
+struct Watermark {
     invoked: u64,
     known_by: u32,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
-struct Floors {
-    read: Option<Floor>,
-    written: Option<Floor>,
+struct SessionWatermarks {
+    read: Option<Watermark>,
+    written: Option<Watermark>,
 }
 
 /// Checks every successful read of every session.
@@ -49,13 +49,15 @@ pub fn check(index: &Index<'_>) -> SessionFindings {
         let mut entries: Vec<&Entry> = key.entries.iter().collect();
         // Sort by id, because a session's operations may begin in the same microsecond.
         entries.sort_by_key(|entry| entry.id);
-        let mut sessions: BTreeMap<u32, Floors> = BTreeMap::new();
+        let mut sessions: BTreeMap<u32, SessionWatermarks> = BTreeMap::new();
         for entry in entries {
-            let floors = sessions.entry(entry.session).or_default();
+            let watermarks = sessions.entry(entry.session).or_default();
             match entry.role {
-                Role::Install if entry.is_acknowledged_install() => raise(&mut floors.written, entry.invoked, entry.id),
+                Role::Install if entry.is_acknowledged_install() => {
+                    raise(&mut watermarks.written, entry.invoked, entry.id)
+                }
                 Role::Install => {}
-                Role::Read => read(index, key, entry, floors, &mut findings),
+                Role::Read => read(index, key, entry, watermarks, &mut findings),
             }
         }
     }
@@ -65,41 +67,47 @@ pub fn check(index: &Index<'_>) -> SessionFindings {
     }
 }
 
-fn raise(floor: &mut Option<Floor>, invoked: u64, known_by: u32) {
-    if floor.is_none_or(|floor| floor.invoked < invoked) {
-        *floor = Some(Floor { invoked, known_by });
+fn raise(watermark: &mut Option<Watermark>, invoked: u64, known_by: u32) {
+    if watermark.is_none_or(|watermark| watermark.invoked < invoked) {
+        *watermark = Some(Watermark { invoked, known_by });
     }
 }
 
-/// Checks a read against its session's floors, then raises the read floor.
-fn read(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, floors: &mut Floors, findings: &mut SessionFindings) {
+/// Checks a read against its session's watermarks, then raises the read watermark.
+fn read(
+    index: &Index<'_>,
+    key: &KeyIndex<'_>,
+    read: &Entry,
+    watermarks: &mut SessionWatermarks,
+    findings: &mut SessionFindings,
+) {
     if read.value != ABSENT && key.sources_until(read.value, read.completed).is_empty() {
         return;
     }
-    let older_than = |floor: Floor| key.is_older(read.value, read.completed, floor.invoked);
-    if let Some(floor) = floors.read {
+    let older_than = |watermark: Watermark| key.is_older(read.value, read.completed, watermark.invoked);
+    if let Some(watermark) = watermarks.read {
         findings.monotonic_reads.examined += 1;
-        if older_than(floor) {
-            findings.monotonic_reads.anomalies.push(went_back(index, key, read, floor));
+        if older_than(watermark) {
+            findings.monotonic_reads.anomalies.push(went_back(index, key, read, watermark));
         }
     }
-    if let Some(floor) = floors.written {
+    if let Some(watermark) = watermarks.written {
         findings.read_your_writes.examined += 1;
-        if older_than(floor) {
-            findings.read_your_writes.anomalies.push(missed(index, key, read, floor));
+        if older_than(watermark) {
+            findings.read_your_writes.anomalies.push(missed(index, key, read, watermark));
         }
     }
-    if let Some(invoked) = source_invoked(key, read, floors) {
-        raise(&mut floors.read, invoked, read.id);
+    if let Some(invoked) = source_invoked(key, read, watermarks) {
+        raise(&mut watermarks.read, invoked, read.id);
     }
 }
 
 /// The earliest possible invocation time of the write that a read observed; `None` if the read may have observed the key's
 /// initial absence.
-fn source_invoked(key: &KeyIndex<'_>, read: &Entry, floors: &Floors) -> Option<u64> {
+fn source_invoked(key: &KeyIndex<'_>, read: &Entry, watermarks: &SessionWatermarks) -> Option<u64> {
     let sources = key.sources_until(read.value, read.completed);
-    let known = floors.read.into_iter().chain(floors.written).map(|floor| floor.invoked).max();
-    // The floors exclude older sources. If they exclude all sources, the read is a violation and they are ignored.
+    let known = watermarks.read.into_iter().chain(watermarks.written).map(|watermark| watermark.invoked).max();
+    // The watermarks exclude older sources. If they exclude all sources, the read is a violation and they are ignored.
     match known {
         Some(known) if !key.is_older(read.value, read.completed, known) => {
             key.first_source_not_older(read.value, known).map(|source| source.invoked)
@@ -109,9 +117,9 @@ fn source_invoked(key: &KeyIndex<'_>, read: &Entry, floors: &Floors) -> Option<u
     }
 }
 
-fn went_back(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, floor: Floor) -> Anomaly {
+fn went_back(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, watermark: Watermark) -> Anomaly {
     let operation = index.operation(read.id);
-    let before = index.operation(floor.known_by);
+    let before = index.operation(watermark.known_by);
     let explanation = format!(
         "session {}: {} {}, after its {} had {}, which is newer",
         read.session,
@@ -120,12 +128,12 @@ fn went_back(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, floor: Floor) 
         asked(before),
         seen(before),
     );
-    anomaly(AnomalyKind::NonMonotonicRead, key, read, floor, explanation)
+    anomaly(AnomalyKind::NonMonotonicRead, key, read, watermark, explanation)
 }
 
-fn missed(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, floor: Floor) -> Anomaly {
+fn missed(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, watermark: Watermark) -> Anomaly {
     let operation = index.operation(read.id);
-    let own = index.operation(floor.known_by);
+    let own = index.operation(watermark.known_by);
     let explanation = format!(
         "session {}: {} {}, which is older than {}, its own write, acknowledged at {}",
         read.session,
@@ -134,14 +142,14 @@ fn missed(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, floor: Floor) -> 
         mutation(own),
         seconds(own.completed_micros.unwrap_or(own.invoked_micros)),
     );
-    anomaly(AnomalyKind::MissedOwnWrite, key, read, floor, explanation)
+    anomaly(AnomalyKind::MissedOwnWrite, key, read, watermark, explanation)
 }
 
-fn anomaly(kind: AnomalyKind, key: &KeyIndex<'_>, read: &Entry, floor: Floor, explanation: String) -> Anomaly {
+fn anomaly(kind: AnomalyKind, key: &KeyIndex<'_>, read: &Entry, watermark: Watermark, explanation: String) -> Anomaly {
     Anomaly {
         kind,
         key: key.key.to_string(),
-        operations: vec![read.id, floor.known_by],
+        operations: vec![read.id, watermark.known_by],
         at_micros: read.completed,
         behind_micros: None,
         explanation,

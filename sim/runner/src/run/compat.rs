@@ -1,14 +1,33 @@
-//! The released functions that run a [`Plan`], and released names.
+//! The released functions that run a [`Plan`], and the released name of `Observations`.
 //!
 //! Each function converts the plan, and calls the method of `Scenario` that does the work.
 
 use cluster::world::NodeId;
 use reports::RunDetail;
 
-pub use super::Observations as Seen;
-use super::{Choice, FAULTS, Observations, Progress, Run, setup};
+use super::{Choice, FAULTS, Progress, Run, setup};
+use crate::check::lost_writes::FinalValues;
+use crate::check::removals::Rewrites;
+use crate::history::History;
 use crate::scenario::{Plan, Scenario, ScheduledFault, schedule};
-use crate::world::{Recording, laboratory_rng};
+use crate::world::{Recording, TraceHash, laboratory_rng};
+
+/// A run's observations, for callers that apply their own checks.
+#[derive(Debug, Clone)]
+pub struct Seen {
+    /// What the clients saw.
+    pub history: History,
+    /// The cart contents that each cart update read.
+    pub rewrites: Rewrites,
+    /// The final value of each key that could be read.
+    pub final_values: FinalValues,
+    /// When the final reads were done.
+    pub settled_micros: u64,
+    /// Convergence failures and remaining node errors; empty if the cluster is healthy.
+    pub unsettled: Vec<String>,
+    /// The hash of everything that happened.
+    pub trace: TraceHash,
+}
 
 /// Runs `plan` with `seed` in a new simulation and checks the result.
 pub fn run(plan: &Plan, seed: u64) -> Run {
@@ -37,7 +56,7 @@ pub fn run_in_detail(
 }
 
 /// Runs `plan` with `seed` in a new simulation, without checking the result.
-pub fn run_unjudged(plan: &Plan, seed: u64) -> Observations {
+pub fn run_unjudged(plan: &Plan, seed: u64) -> Seen {
     Scenario::from(plan).observe(seed)
 }
 

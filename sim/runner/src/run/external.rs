@@ -33,7 +33,7 @@ const INSIDE: [&str; 3] = [ledger::NAME, verdict::FILES_ARE_SOUND, verdict::META
 
 /// Observations of real clients and processes. Times are microseconds of the workload.
 #[derive(Debug, Default)]
-pub struct SeenOutside {
+pub struct ExternalObservations {
     pub history: History,
     /// Coordinators' consistency reports, by operation.
     pub reports: BTreeMap<u32, ConsistencyReport>,
@@ -59,7 +59,7 @@ pub fn judged(
     plan: &Scenario,
     seed: u64,
     started: Instant,
-    seen: SeenOutside,
+    seen: ExternalObservations,
     left_out: &[String],
 ) -> (Run, RunDetail) {
     let mut injected: Vec<Injected> =

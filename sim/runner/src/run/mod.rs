@@ -66,7 +66,8 @@ pub use self::addresses::{CLONE, SWAP};
 use self::agreement::Agreement;
 use self::backups::Restored;
 pub use self::compat::{
-    Seen, engine_options, fault_schedule, run, run_in_detail, run_recording, run_unjudged, run_watched,
+    Seen, Seen as Observations, engine_options, fault_schedule, run, run_in_detail, run_recording, run_unjudged,
+    run_watched,
 };
 use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
@@ -76,7 +77,6 @@ use self::nodes::EngineWrites;
 use crate::check::Phase;
 use crate::check::convergence::KeyAtRest;
 use crate::check::linearizable::{Swap, with_what_swaps_saw};
-use crate::check::lost_writes::FinalValues;
 use crate::check::removals::Rewrites;
 use crate::check::soundness::NodeAtRest;
 use crate::history::History;
@@ -185,23 +185,6 @@ struct Observed {
     messages: MessageLog,
     /// When the workload started, since the run began.
     zero_micros: u64,
-}
-
-/// A run's observations, for callers that apply their own checks.
-#[derive(Debug, Clone)]
-pub struct Observations {
-    /// What the clients saw.
-    pub history: History,
-    /// The cart contents that each cart update read.
-    pub rewrites: Rewrites,
-    /// The final value of each key that could be read.
-    pub final_values: FinalValues,
-    /// When the final reads were done.
-    pub settled_micros: u64,
-    /// Convergence failures and remaining node errors; empty if the cluster is healthy.
-    pub unsettled: Vec<String>,
-    /// The hash of everything that happened.
-    pub trace: TraceHash,
 }
 
 impl Scenario {
@@ -338,7 +321,7 @@ async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, rep
     let restarter = reopening::begin(&laboratory, &cluster, &plan);
     let mistakes = addresses::begin(&laboratory, &cluster, &plan, zero);
     let injections = inject::begin(&laboratory, &cluster, &plan, scheduled, zero);
-    let sessions::Seen { history, replica_states, refused_early, swaps, rewrites, wrong } =
+    let sessions::ClientObservations { history, replica_states, refused_early, swaps, rewrites, wrong } =
         sessions::run_workload(&laboratory, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
     for mistake in mistakes {

@@ -89,12 +89,12 @@ pub(super) struct Answers {
     /// The violations, each with its time in the workload.
     pub(super) wrong: Vec<(u64, String)>,
     /// One node's reported table statistics, and its disk at that moment.
-    pub(super) told: Option<Told>,
+    pub(super) told: Option<ReportedTables>,
 }
 
 /// A node's reported table count and size, with a disk image to check them against.
 #[derive(Debug, Clone)]
-pub(super) struct Told {
+pub(super) struct ReportedTables {
     pub(super) disk: NodeAtRest,
     pub(super) tables: u64,
     pub(super) bytes: u64,
@@ -460,12 +460,12 @@ impl Questioner {
     }
 
     /// A node's reported table statistics with a disk image; `None` if they changed meanwhile.
-    async fn tables_of(&mut self, node: NodeId) -> Option<Told> {
+    async fn tables_of(&mut self, node: NodeId) -> Option<ReportedTables> {
         let before = self.table(node, "levels").await?;
         let disk = NodeAtRest { node, image: self.cluster.member(node).machine.disk().image() };
         let after = self.table(node, "levels").await?;
         let sum = |name: &str| after.iter().filter_map(|row| row[name].as_u64()).sum();
-        (before == after).then(|| Told { disk, tables: sum("tables"), bytes: sum("bytes") })
+        (before == after).then(|| ReportedTables { disk, tables: sum("tables"), bytes: sum("bytes") })
     }
 }
 
@@ -487,7 +487,7 @@ pub(super) fn judge(answers: &Answers) -> Option<ExpectationFact> {
 }
 
 /// Compares the reported table statistics with the disk. Other checks cover unreadable disks.
-fn miscounted(told: &Told) -> Option<String> {
+fn miscounted(told: &ReportedTables) -> Option<String> {
     let NodeAtRest { node, image } = &told.disk;
     let verified = |state: Survivor| {
         let machine = SoloMachine::found(image, &state, DiskSettings::default(), 0);

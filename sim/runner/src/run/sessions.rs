@@ -58,7 +58,7 @@ struct Shared {
 }
 
 /// The client history, and per-operation data derived from responses.
-pub(super) struct Seen {
+pub(super) struct ClientObservations {
     pub(super) history: History,
     /// The encoded replica states (see `replicas`).
     pub(super) replica_states: BTreeMap<u32, u32>,
@@ -80,7 +80,7 @@ pub(super) async fn run_workload(
     zero: u64,
     progress: &Progress,
     reports: Option<Reports>,
-) -> Seen {
+) -> ClientObservations {
     let shared = Arc::new(Shared {
         laboratory: laboratory.clone(),
         plan: plan.clone(),
@@ -117,7 +117,7 @@ pub(super) async fn run_workload(
     let refused_early = std::mem::take(&mut *lock(&shared.refused_early));
     let swaps = std::mem::take(&mut *lock(&shared.swaps));
     let rewrites = std::mem::take(&mut *lock(&shared.rewrites));
-    Seen { history, replica_states, refused_early, swaps, rewrites, wrong }
+    ClientObservations { history, replica_states, refused_early, swaps, rewrites, wrong }
 }
 
 /// Sends randomly generated operations, each to an idle session or a new one.

@@ -144,7 +144,7 @@ enum NilArgument {
 
 /// The JSON output.
 #[derive(Serialize)]
-struct Told<'f> {
+struct JsonOutput<'f> {
     #[serde(flatten)]
     facts: &'f HistoryFacts,
     #[serde(flatten)]
@@ -176,9 +176,9 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     let remarks = remarks(&journal, &facts, is_vacuous, &readings);
     write(arguments, &facts, &remarks)?;
     match json {
-        true => {
-            print(&serde_json::to_string(&Told { facts: &facts, remarks: &remarks }).expect("facts serialize to JSON"))
-        }
+        true => print(
+            &serde_json::to_string(&JsonOutput { facts: &facts, remarks: &remarks }).expect("facts serialize to JSON"),
+        ),
         false => tell(&facts, &remarks),
     }
     Ok(ExitCode::from(match (facts.failed_keys, facts.undecided.is_empty()) {
@@ -331,7 +331,7 @@ fn write(arguments: &Check, facts: &HistoryFacts, remarks: &Remarks) -> Result<(
         fs::create_dir_all(directory).map_err(|error| failed(directory, error))?;
         let (page, data) = (directory.join("verdict.html"), directory.join("verdict.json"));
         fs::write(&page, history_page_with(facts, remarks)).map_err(|error| failed(&page, error))?;
-        let json = serde_json::to_string_pretty(&Told { facts, remarks }).expect("facts serialize to JSON");
+        let json = serde_json::to_string_pretty(&JsonOutput { facts, remarks }).expect("facts serialize to JSON");
         fs::write(&data, json + "\n").map_err(|error| failed(&data, error))?;
     }
     if let Some(page) = &arguments.html {

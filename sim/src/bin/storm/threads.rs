@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::json;
-use sim::threads::{Seen, Settings, stress};
+use sim::threads::{Settings, StressResults, stress};
 
 use crate::{Failed, print, progress};
 
@@ -39,19 +39,19 @@ pub(crate) fn threads(arguments: &Threads, json: bool) -> Result<ExitCode, Faile
     let folder = folder.map_err(|error| Failed::environment(format!("cannot create the data directory: {error}")))?;
     let bar = progress::bar(json, None, "{spinner} {pos} rounds, {msg}, {elapsed}");
     let began = Instant::now();
-    let seen = stress(folder.path(), &settings, |seen| {
-        bar.set_position(seen.rounds);
-        bar.set_message(format!("{} writes, {} reads", seen.writes, seen.reads));
+    let results = stress(folder.path(), &settings, |results| {
+        bar.set_position(results.rounds);
+        bar.set_message(format!("{} writes, {} reads", results.writes, results.reads));
     });
-    let seen = seen.map_err(|error| Failed::environment(format!("cannot start threads: {error}")))?;
+    let results = results.map_err(|error| Failed::environment(format!("cannot start threads: {error}")))?;
     bar.finish_and_clear();
-    let kept = seen.violation.is_some().then(|| folder.keep());
-    show(&seen, &settings, began.elapsed(), kept, json);
-    Ok(ExitCode::from(u8::from(seen.violation.is_some())))
+    let kept = results.violation.is_some().then(|| folder.keep());
+    show(&results, &settings, began.elapsed(), kept, json);
+    Ok(ExitCode::from(u8::from(results.violation.is_some())))
 }
 
-fn show(seen: &Seen, settings: &Settings, took: Duration, kept: Option<PathBuf>, json: bool) {
-    let Seen { rounds, writes, reads, flushes, compactions, violation } = seen;
+fn show(results: &StressResults, settings: &Settings, took: Duration, kept: Option<PathBuf>, json: bool) {
+    let StressResults { rounds, writes, reads, flushes, compactions, violation } = results;
     let kept = kept.map(|folder| folder.display().to_string());
     if json {
         let replay = format!("storm threads --seed {} --time 1m", settings.seed);

@@ -22,7 +22,7 @@ use cluster::world::NodeId;
 use engine::world::Rng;
 use xxhash_rust::xxh3::Xxh3;
 
-use super::group::{Node, Told};
+use super::group::{Effects, Node};
 use super::invariants::History;
 
 /// The bounds of an exploration: the group size and the maximum number of each event.
@@ -154,7 +154,7 @@ struct Happened {
 }
 
 impl Happened {
-    fn new(node: Node, told: Told, at_once: usize) -> Self {
+    fn new(node: Node, told: Effects, at_once: usize) -> Self {
         let sent = told.messages.into_iter().map(|message| (hash(&message), Arc::new(message))).collect();
         Self { node: Known::new(node), sent, at_once }
     }

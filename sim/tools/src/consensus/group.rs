@@ -23,14 +23,14 @@ pub(super) struct Node {
 
 /// The externally visible effects of a node.
 #[derive(Debug, Default)]
-pub(super) struct Told {
+pub(super) struct Effects {
     pub(super) messages: Vec<Message>,
     pub(super) persisted: Vec<Persist>,
     pub(super) committed: Option<u64>,
     pub(super) reads: Vec<ReadReady>,
 }
 
-impl Told {
+impl Effects {
     fn and(&mut self, other: Self) {
         self.messages.extend(other.messages);
         self.persisted.extend(other.persisted);
@@ -45,17 +45,17 @@ impl Node {
     }
 
     /// Handles a call's outputs: returns the messages and queues the rest until the next sync.
-    pub(super) fn take(&mut self, mut outputs: Outputs) -> Told {
+    pub(super) fn take(&mut self, mut outputs: Outputs) -> Effects {
         let messages = std::mem::take(&mut outputs.messages);
         if !outputs.is_empty() {
             self.waiting.push_back(outputs);
         }
-        Told { messages, ..Told::default() }
+        Effects { messages, ..Effects::default() }
     }
 
     /// Persists all queued state and releases the outputs that were waiting for it.
-    pub(super) fn sync(&mut self) -> Told {
-        let mut told = Told::default();
+    pub(super) fn sync(&mut self) -> Effects {
+        let mut told = Effects::default();
         while let Some(outputs) = self.waiting.pop_front() {
             let mut marked = Outputs::default();
             if let Some((persist, mark)) = outputs.persist {
@@ -64,7 +64,7 @@ impl Node {
                 marked = self.machine.as_mut().expect("only a running node has work to do").persisted(mark);
             }
             let committed = outputs.committed;
-            told.and(Told { messages: outputs.replies, persisted: Vec::new(), committed, reads: outputs.reads });
+            told.and(Effects { messages: outputs.replies, persisted: Vec::new(), committed, reads: outputs.reads });
             told.and(self.take(marked));
         }
         told

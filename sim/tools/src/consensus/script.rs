@@ -20,7 +20,7 @@ use cluster::raft::{Body, Entry, HardState, Machine, Membership, Message, Output
 use cluster::world::NodeId;
 use engine::world::Rng;
 
-use super::group::{Node, Told};
+use super::group::{Effects, Node};
 use super::invariants::History;
 
 const SETTINGS: Settings =
@@ -184,7 +184,7 @@ impl Stage {
         let node = self.nodes.get_mut(&id).expect("the node is in the group");
         let Some(machine) = &mut node.machine else { return };
         let before = machine.clone();
-        let (mut changes, mut told) = (Vec::new(), Told::default());
+        let (mut changes, mut told) = (Vec::new(), Effects::default());
         match call(machine) {
             Ok(outputs) => {
                 told = node.take(outputs);
@@ -240,7 +240,7 @@ fn membership(words: &[&str]) -> Membership {
 }
 
 /// Describes the changes between two states of a node.
-fn changed(before: &Machine, after: &Machine, told: &Told) -> Vec<String> {
+fn changed(before: &Machine, after: &Machine, told: &Effects) -> Vec<String> {
     let (was, is) = (before.status(), after.status());
     let mut changes = Vec::new();
     if (was.role, was.term) != (is.role, is.term) {

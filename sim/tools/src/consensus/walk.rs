@@ -13,7 +13,7 @@ use cluster::raft::{Machine, Membership, Message, Outputs, Refusal, Settings, St
 use cluster::world::NodeId;
 use engine::world::Rng;
 
-use super::group::{Node, Told};
+use super::group::{Effects, Node};
 use super::invariants::History;
 use crate::crash::caught;
 
@@ -120,7 +120,7 @@ impl Walk {
         }
     }
 
-    fn tell(&mut self, told: Told) {
+    fn tell(&mut self, told: Effects) {
         self.wire.extend(told.messages);
         self.committed = self.committed.max(told.committed.unwrap_or(0));
         for ready in told.reads {

@@ -33,7 +33,7 @@ pub use self::compat::{Feasible, feasible, run};
 pub use self::feasible::RealScenario;
 use self::links::Links;
 use self::nodes::Nodes;
-use crate::run::external::{self, SeenOutside};
+use crate::run::external::{self, ExternalObservations};
 use crate::run::{Progress, Run, workloads};
 use crate::scenario::Scenario;
 use crate::world::laboratory_rng;
@@ -123,7 +123,7 @@ async fn observe(
     program: &Path,
     folder: &Path,
     progress: &Progress,
-) -> Result<SeenOutside, Failure> {
+) -> Result<ExternalObservations, Failure> {
     let (plan, links) = (Arc::new(feasible.plan.clone()), Arc::new(Links::default()));
     let nodes = Arc::new(Nodes::start(program, folder, &plan, &links).await?);
     let _ending = Ending(nodes.clone());
@@ -141,7 +141,7 @@ async fn observe(
         done.extend(fault.map_err(|error| Failure::Environment(format!("cannot inject a fault: {error}")))?);
     }
     let rest = settle::settle(&nodes, &links, &plan).await;
-    Ok(SeenOutside {
+    Ok(ExternalObservations {
         history: seen.recorder.finish(),
         reports: seen.reports,
         refused_early: seen.refused_early,

@@ -31,7 +31,7 @@ use crate::world::laboratory_rng;
 
 /// What clients saw, by operation.
 #[derive(Default)]
-pub(super) struct Seen {
+pub(super) struct ClientObservations {
     pub(super) recorder: Recorder,
     pub(super) reports: BTreeMap<u32, ConsistencyReport>,
     pub(super) refused_early: BTreeMap<u32, String>,
@@ -44,7 +44,7 @@ struct Shared {
     plan: Arc<Scenario>,
     nodes: Arc<Nodes>,
     clock: WorkloadClock,
-    seen: Mutex<Seen>,
+    seen: Mutex<ClientObservations>,
     /// Idle sessions, by their nearest node.
     idle: Mutex<Vec<Vec<u32>>>,
 }
@@ -56,7 +56,7 @@ pub(super) async fn run_workload(
     seed: u64,
     clock: WorkloadClock,
     progress: &Progress,
-) -> Seen {
+) -> ClientObservations {
     let node_count = usize::from(plan.cluster.node_count);
     let shared = Arc::new(Shared {
         plan: plan.clone(),
@@ -174,7 +174,7 @@ async fn serve_session(shared: Arc<Shared>, session: u32, mut orders: mpsc::Unbo
 }
 
 impl Shared {
-    fn seen(&self) -> MutexGuard<'_, Seen> {
+    fn seen(&self) -> MutexGuard<'_, ClientObservations> {
         lock(&self.seen)
     }
 

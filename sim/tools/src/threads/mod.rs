@@ -16,6 +16,7 @@
 
 mod burst;
 mod cold;
+mod compat;
 mod register;
 
 use std::path::{Path, PathBuf};
@@ -28,6 +29,7 @@ use engine::world::real::RealWorld;
 use engine::{Db, Durability, Error, Options};
 
 use self::burst::Ledger;
+pub use self::compat::{Seen, Seen as StressResults};
 
 /// Bursts per round, split between its two openings of the database.
 const BURSTS_A_ROUND: u32 = 8;
@@ -46,59 +48,47 @@ pub struct Settings {
     pub threads: usize,
 }
 
-/// The statistics and result of a stress test.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Seen {
-    /// Rounds run, each with its own options.
-    pub rounds: u64,
-    /// Batches that were acknowledged.
-    pub writes: u64,
-    /// Gets and scans checked.
-    pub reads: u64,
-    /// Memtable flushes.
-    pub flushes: u64,
-    /// Compactions.
-    pub compactions: u64,
-    /// The first violation, with its round number and options.
-    pub violation: Option<String>,
-}
-
 /// Runs rounds in `folder` until the time limit or the first violation. Calls `progress` after every round.
 ///
 /// # Errors
 ///
 /// If the runtime's threads cannot be created.
-pub fn stress(folder: &Path, settings: &Settings, mut progress: impl FnMut(&Seen)) -> std::io::Result<Seen> {
+pub fn stress(
+    folder: &Path,
+    settings: &Settings,
+    mut progress: impl FnMut(&StressResults),
+) -> std::io::Result<StressResults> {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(settings.threads.max(2)).enable_all().build()?;
-    let (began, mut seen) = (Instant::now(), Seen::default());
+    let began = Instant::now();
+    let mut results = StressResults::default();
     let rng = Rng::from_seed(settings.seed);
-    while seen.violation.is_none() && (seen.rounds == 0 || began.elapsed() < settings.time) {
-        let mut drawn = rng.fork(&seen.rounds.to_string());
+    while results.violation.is_none() && (results.rounds == 0 || began.elapsed() < settings.time) {
+        let mut drawn = rng.fork(&results.rounds.to_string());
         let options = options(&mut drawn);
-        let directory = folder.join(format!("round-{}", seen.rounds));
-        seen.rounds += 1;
+        let directory = folder.join(format!("round-{}", results.rounds));
+        results.rounds += 1;
         // Spawn the round as a task, so that a panic is reported as a violation.
         let round = runtime.block_on(runtime.spawn(round(directory.clone(), options.clone(), drawn)));
         match round {
             Ok(Ok(of_round)) => {
-                seen.writes += of_round.writes;
-                seen.reads += of_round.reads;
-                seen.flushes += of_round.flushes;
-                seen.compactions += of_round.compactions;
+                results.writes += of_round.writes;
+                results.reads += of_round.reads;
+                results.flushes += of_round.flushes;
+                results.compactions += of_round.compactions;
                 // Ignore errors: the parent folder is removed later.
                 let _ = std::fs::remove_dir_all(directory);
             }
-            Ok(Err(wrong)) => seen.violation = Some(format!("{wrong} (round {}, {options:?})", seen.rounds)),
+            Ok(Err(wrong)) => results.violation = Some(format!("{wrong} (round {}, {options:?})", results.rounds)),
             Err(panicked) => {
-                seen.violation = Some(format!("no panic: {panicked} (round {}, {options:?})", seen.rounds))
+                results.violation = Some(format!("no panic: {panicked} (round {}, {options:?})", results.rounds))
             }
         }
-        progress(&seen);
+        progress(&results);
     }
     // Do not wait for hung tasks.
     runtime.shutdown_background();
-    Ok(seen)
+    Ok(results)
 }
 
 fn options(rng: &mut Rng) -> Options {
@@ -122,10 +112,10 @@ fn options(rng: &mut Rng) -> Options {
 }
 
 /// Runs one round on a new database.
-async fn round(directory: PathBuf, options: Options, rng: Rng) -> Result<Seen, String> {
+async fn round(directory: PathBuf, options: Options, rng: Rng) -> Result<StressResults, String> {
     let ledger = Arc::new(Ledger::default());
     let told = |what: &str, error: Error| format!("{what}: {error}");
-    let mut seen = Seen::default();
+    let mut results = StressResults::default();
     // The second opening tests recovery.
     for opening in 0..2 {
         let opened = within(Db::open(RealWorld::new(), &directory, options.clone()), "opening").await?;
@@ -135,12 +125,12 @@ async fn round(directory: PathBuf, options: Options, rng: Rng) -> Result<Seen, S
             ledger.check_at_rest(&db).await?;
         }
         let statistics = db.statistics();
-        seen.flushes += statistics.flushes.jobs;
-        seen.compactions += statistics.compactions.jobs;
+        results.flushes += statistics.flushes.jobs;
+        results.compactions += statistics.compactions.jobs;
         within(db.close(), "closing").await?.map_err(|error| told("closing", error))?;
     }
-    (seen.writes, seen.reads) = ledger.counts();
-    Ok(seen)
+    (results.writes, results.reads) = ledger.counts();
+    Ok(results)
 }
 
 /// Awaits an operation, failing if it exceeds `PATIENCE`.

@@ -13,7 +13,7 @@ use engine::{Db, Error, Outcome, Transaction};
 
 use super::layout::{Layout, Object, Place, Unread};
 use super::plan::Plan;
-use super::record::{Begun, Ended, Record, Seen};
+use super::record::{Begun, Ended, MicroOperation, Record};
 use crate::history::transactions::TransactionModel;
 use crate::world::turns;
 
@@ -106,10 +106,10 @@ impl<W: World> Client<W> {
         self.commit(transaction).await
     }
 
-    fn seen(&self, key: u64, object: &Object) -> Seen {
+    fn seen(&self, key: u64, object: &Object) -> MicroOperation {
         match self.plan.model {
-            TransactionModel::ListAppend => Seen::List(key, object.values.clone()),
-            TransactionModel::RwRegister => Seen::Value(key, object.values.last().copied()),
+            TransactionModel::ListAppend => MicroOperation::List(key, object.values.clone()),
+            TransactionModel::RwRegister => MicroOperation::Value(key, object.values.last().copied()),
         }
     }
 
@@ -120,12 +120,12 @@ impl<W: World> Client<W> {
         match (&object, self.plan.model) {
             (Some(object), TransactionModel::ListAppend) => {
                 place.append(object, value, transaction, &mut self.rng);
-                self.record.step(begun, &Seen::Appended(place.key, value));
+                self.record.step(begun, &MicroOperation::Appended(place.key, value));
             }
             (object, _) => {
                 let object = object.clone().unwrap_or_default();
                 place.write(&object, &[value], transaction, &mut self.rng);
-                self.record.step(begun, &Seen::Wrote(place.key, value));
+                self.record.step(begun, &MicroOperation::Wrote(place.key, value));
             }
         }
         Ok(())
@@ -151,7 +151,7 @@ impl<W: World> Client<W> {
             self.record.step(begun, &self.seen(place.key, &object));
         } else {
             let value = self.record.value();
-            self.record.step(begun, &Seen::Wrote(place.key, value));
+            self.record.step(begun, &MicroOperation::Wrote(place.key, value));
             self.record.commits(begun);
             place.write_alone(&self.db, value).await?;
         }
@@ -168,7 +168,7 @@ impl<W: World> Client<W> {
         let mut values = Vec::new();
         for key in place.key..self.plan.keys.min(place.key + 2 + self.rng.below(2)) {
             values.push(self.record.value());
-            self.record.step(begun, &Seen::Wrote(key, values[values.len() - 1]));
+            self.record.step(begun, &MicroOperation::Wrote(key, values[values.len() - 1]));
         }
         self.record.commits(begun);
         let seen = found.map(|(name, sequence, _)| (name, sequence));

@@ -15,7 +15,7 @@ use engine::{Db, Options};
 use super::client::Client;
 use super::layout::{Layout, Place, Unread};
 use super::plan::{End, Life, Plan};
-use super::record::{Ended, Record, Seen, Tally};
+use super::record::{Ended, MicroOperation, Record, Tally};
 use crate::crash::caught;
 use crate::history::transactions::{TransactionHistory, TransactionModel};
 use crate::world::{DiskSettings, SoloMachine, SoloWorld, Survival, turns};
@@ -143,8 +143,11 @@ async fn read_all(world: SoloWorld, plan: Arc<Plan>, record: Record) -> Result<(
                 Unread::Wrong(wrong) => format!("at the end: {wrong}"),
             })?;
             let is_list = plan.model == TransactionModel::ListAppend;
-            let seen =
-                if is_list { Seen::List(key, object.values) } else { Seen::Value(key, object.values.last().copied()) };
+            let seen = if is_list {
+                MicroOperation::List(key, object.values)
+            } else {
+                MicroOperation::Value(key, object.values.last().copied())
+            };
             record.step(begun, &seen);
         }
         record.commits(begun);

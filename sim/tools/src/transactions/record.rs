@@ -133,7 +133,7 @@ impl Record {
     }
 
     /// Records a read or write. Keys and values are interned by their decimal text.
-    pub(super) fn step(&self, begun: Begun, step: &Seen) {
+    pub(super) fn step(&self, begun: Begun, step: &MicroOperation) {
         let mut inner = self.inner();
         let step = step.spelled(&mut inner.history);
         inner.open.get_mut(&begun.0).expect("only an open transaction has operations").steps.push(step);
@@ -209,7 +209,7 @@ impl Inner {
 
 /// A read or write, with the workload's key and value numbers.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Seen {
+pub(super) enum MicroOperation {
     /// It appended or wrote a value to a key.
     Appended(u64, u64),
     Wrote(u64, u64),
@@ -218,7 +218,7 @@ pub(super) enum Seen {
     Value(u64, Option<u64>),
 }
 
-impl Seen {
+impl MicroOperation {
     fn spelled(&self, history: &mut TransactionHistory) -> Step {
         let (Self::Appended(key, _) | Self::Wrote(key, _) | Self::List(key, _) | Self::Value(key, _)) = self;
         let key = history.key(&key.to_string());

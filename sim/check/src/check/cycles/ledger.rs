@@ -22,7 +22,7 @@ pub(super) struct Written {
 
 /// What a read returned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Seen {
+pub(super) enum ReadResult {
     /// A range of the history's list elements.
     List(u32, u32),
     /// A value.
@@ -35,7 +35,7 @@ pub(super) enum Seen {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ReadOf {
     pub(super) transaction: u32,
-    pub(super) seen: Seen,
+    pub(super) seen: ReadResult,
 }
 
 /// The reads and writes of a history, indexed by key.
@@ -147,9 +147,9 @@ impl<'h> Ledger<'h> {
         for (number, transaction) in self.committed() {
             for operation in self.history.operations_of(transaction) {
                 let seen = match *operation {
-                    MicroOperation::ReadList { first, end, .. } => Seen::List(first, end),
-                    MicroOperation::ReadValue { value, .. } => Seen::Value(value),
-                    MicroOperation::ReadNothing { .. } => Seen::Nothing,
+                    MicroOperation::ReadList { first, end, .. } => ReadResult::List(first, end),
+                    MicroOperation::ReadValue { value, .. } => ReadResult::Value(value),
+                    MicroOperation::ReadNothing { .. } => ReadResult::Nothing,
                     _ => continue,
                 };
                 reads.push((operation.key(), ReadOf { transaction: number, seen }));

@@ -14,7 +14,7 @@
 
 use super::evidence::{Anomaly, Evidence, Found};
 use super::graph::{Edge, EdgeKind, NOTHING};
-use super::ledger::{Ledger, ReadOf, Seen};
+use super::ledger::{Ledger, ReadOf, ReadResult};
 use super::level::{AnomalyKind, Phenomenon};
 use crate::history::transactions::TransactionOutcome;
 
@@ -36,8 +36,8 @@ pub(super) fn infer(ledger: &Ledger<'_>, edges: &mut Vec<Edge>, found: &mut Foun
 
 fn values<'h>(ledger: &Ledger<'h>, read: &ReadOf) -> &'h [u32] {
     match read.seen {
-        Seen::List(first, end) => ledger.history.elements(first, end),
-        Seen::Value(_) | Seen::Nothing => &[],
+        ReadResult::List(first, end) => ledger.history.elements(first, end),
+        ReadResult::Value(_) | ReadResult::Nothing => &[],
     }
 }
 

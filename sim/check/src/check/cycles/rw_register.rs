@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use super::components::{ALONE, Plain, components};
 use super::evidence::{Anomaly, Evidence, Found};
 use super::graph::{Edge, EdgeKind, Graph, Kinds, NOTHING};
-use super::ledger::{Ledger, Seen, Written};
+use super::ledger::{Ledger, ReadResult, Written};
 use super::level::{AnomalyKind, Order, Phenomenon};
 use crate::history::transactions::{MicroOperation, TransactionHistory, TransactionModel, TransactionOutcome};
 
@@ -154,7 +154,7 @@ impl Register<'_, '_> {
     /// Reports thin-air, aborted and intermediate reads.
     fn check_reads(&self, found: &mut Found) {
         for read in self.ledger.reads_of(self.key) {
-            let Seen::Value(value) = read.seen else { continue };
+            let ReadResult::Value(value) = read.seen else { continue };
             let (evidence, reader) = (self.evidence(value), read.transaction);
             match self.write(value) {
                 None => found.add(Phenomenon::ThinAir, || evidence.thin_air(reader)),
@@ -172,7 +172,7 @@ impl Register<'_, '_> {
     fn seen_writes(&self, edges: &mut Vec<Edge>) {
         let mut previous = None;
         for read in self.ledger.reads_of(self.key) {
-            let Seen::Value(value) = read.seen else { continue };
+            let ReadResult::Value(value) = read.seen else { continue };
             if previous.replace((read.transaction, value)) == Some((read.transaction, value)) {
                 continue;
             }

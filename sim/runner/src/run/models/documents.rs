@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use super::migrations::Versions;
 use super::queries;
-use super::records::{Content, Entry, Key, Seen, State};
+use super::records::{Content, Entry, Key, ReadResult, State};
 use super::session::{Interval, LEVEL, Session, TIMEOUT};
 use super::structure::{COUNTER, Record, Structure};
 use crate::fault::dice::one_of;
@@ -249,7 +249,7 @@ impl Documents {
         session.compared(format_args!("a write of {name}"), result);
     }
 
-    fn compare(&mut self, session: &mut Session, (request, name): (&str, &str), seen: &Seen, from: u64) {
+    fn compare(&mut self, session: &mut Session, (request, name): (&str, &str), seen: &ReadResult, from: u64) {
         if let Some(key) = self.keys.get_mut(name).and_then(Option::as_mut) {
             let result = key.read(seen, session.since(from), self.versions.served(), self.is_linearizable);
             session.compared(format_args!("a {request} of {name}"), result);

@@ -26,7 +26,7 @@ pub(super) struct Entry {
 pub(super) type State = Option<Entry>;
 
 /// What a read returned for a key: the document and its expiry time.
-pub(super) type Seen = Option<(Value, Option<u64>)>;
+pub(super) type ReadResult = Option<(Value, Option<u64>)>;
 
 impl Entry {
     pub(super) fn record(&self) -> Option<&Record> {
@@ -103,7 +103,7 @@ impl Key {
     /// Compares a read. In a linearizable keyspace it `decides`: a value that was seen to have expired never returns.
     pub(super) fn read(
         &mut self,
-        seen: &Seen,
+        seen: &ReadResult,
         during: Interval,
         served: &Structure,
         decides: bool,
@@ -139,7 +139,7 @@ mod tests {
         let at = |time| Interval { from: time, until: time };
         let entry = Entry { content: Content::Blocked(json!(1)), expires: Some(Interval { from: 10, until: 20 }) };
         key.advance(at(0), |_| Some(Some(entry.clone()))).unwrap();
-        let mut allows = |seen: Seen, time, decides| key.read(&seen, at(time), &served, decides).is_ok();
+        let mut allows = |seen: ReadResult, time, decides| key.read(&seen, at(time), &served, decides).is_ok();
         let value = |number, expires| Some((json!(number), expires));
         assert!(allows(value(1, Some(12)), 15, false) && allows(None, 15, false));
         assert!(!allows(None, 9, false) && !allows(value(1, Some(12)), 20, false));
