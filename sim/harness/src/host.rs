@@ -74,6 +74,22 @@ pub(crate) fn enter(setting: &Arc<Setting>) {
 }
 
 /// One process of a node. Cheap to clone. After a crash its tasks are dropped, and its calls have no effect.
+///
+/// ```
+/// use std::time::Duration;
+///
+/// use stormglass_harness::{Host, NodeId};
+///
+/// /// Pings a peer until it answers. Messages may be lost, and the peer may be down.
+/// async fn wait_for(host: &Host, peer: NodeId) {
+///     loop {
+///         host.send(peer, "ping");
+///         if host.timeout(Duration::from_millis(100), host.recv()).await.is_some_and(|(from, _)| from == peer) {
+///             return;
+///         }
+///     }
+/// }
+/// ```
 #[derive(Debug, Clone)]
 pub struct Host {
     id: NodeId,

@@ -34,6 +34,29 @@ pub const FAULTS: &[&str] = &[
 ];
 
 /// A system under test.
+///
+/// ```
+/// use std::ops::RangeInclusive;
+///
+/// use stormglass_harness::{BlockingFile, Error, Host, System};
+///
+/// /// One node, whose state is a file.
+/// #[derive(Default)]
+/// struct Store;
+///
+/// impl System for Store {
+///     type Node = BlockingFile;
+///     const NODES: RangeInclusive<u16> = 1..=1;
+///     const FAULTS: &[&str] = &["crash", "slow_disk"];
+///
+///     async fn start(&self, host: Host) -> Result<BlockingFile, Error> {
+///         let file = host.file("data");
+///         // A killed process may have left unsynced writes.
+///         file.sync()?;
+///         Ok(file)
+///     }
+/// }
+/// ```
 pub trait System: Default + Send + Sync + 'static {
     /// What an operation needs of a running node.
     type Node: Send + Sync + 'static;
@@ -58,7 +81,7 @@ pub trait System: Default + Send + Sync + 'static {
     }
 }
 
-/// What clients do with a system.
+/// What clients do with a system. [`Simulation`](crate::Simulation) has an example.
 pub trait Workload<S: System>: Default + Send + Sync + 'static {
     /// What each key is. It decides which operations are sent, and they must be linearizable under it.
     const MODEL: Model;

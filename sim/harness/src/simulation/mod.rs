@@ -40,6 +40,49 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// The system `S` under the workload `W`.
+///
+/// A store that keeps its registers only in memory loses acknowledged writes in a crash:
+///
+/// ```
+/// use std::collections::BTreeMap;
+/// use std::ops::RangeInclusive;
+/// use std::sync::Mutex;
+///
+/// use stormglass_harness::{Error, Host, Limits, Model, Operation, Reply, Request, Simulation, System, Verdict, Workload};
+///
+/// #[derive(Default)]
+/// struct Volatile;
+///
+/// impl System for Volatile {
+///     type Node = Mutex<BTreeMap<u64, u64>>;
+///     const NODES: RangeInclusive<u16> = 1..=1;
+///     const FAULTS: &[&str] = &["crash"];
+///
+///     async fn start(&self, _: Host) -> Result<Self::Node, Error> {
+///         Ok(Mutex::default())
+///     }
+/// }
+///
+/// impl Workload<Self> for Volatile {
+///     const MODEL: Model = Model::Register;
+///
+///     async fn invoke(&self, node: &<Self as System>::Node, operation: Operation) -> Result<Reply, Error> {
+///         let mut registers = node.lock()?;
+///         let Request::Write(value) = operation.request else {
+///             return Ok(Reply::Value(registers.get(&operation.key).copied()));
+///         };
+///         registers.insert(operation.key, value);
+///         Ok(Reply::Done)
+///     }
+/// }
+///
+/// let calm = Simulation::<Volatile>::parse("workload: { duration: 1s }")?;
+/// assert_eq!(Simulation::<Volatile>::run(&calm).verdict(), Verdict::Holds);
+///
+/// let results = Simulation::<Volatile>::fuzz(&Limits::seeds(1..=5));
+/// assert_eq!(results.causes[0].signature, "not linearizable");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub struct Simulation<S, W = S>(PhantomData<fn() -> (S, W)>);
 
 impl<S: System, W: Workload<S>> Simulation<S, W> {
