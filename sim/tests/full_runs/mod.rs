@@ -8,6 +8,7 @@
 //!   ledger         writes of every keyspace kind are found on disk, and excused when their only disk is wiped
 //!   forks          a rollback that forks the metadata costs no later write
 //!   expiry         expired values are purged from the disk
+//!   upgrades       a cluster starts at an earlier version and reaches a later one
 //!   system         the database passes under the general harness
 //!   shrinking      a plan with its random choices made explicit gives the same run
 //!   amplification  the model's write and space amplification match the engine's
@@ -29,3 +30,4 @@ mod shrinking;
 mod soundness;
 mod system;
 mod transactions;
+mod upgrades;

@@ -45,6 +45,7 @@ mod settle;
 mod setup;
 pub mod system;
 mod transfers;
+mod upgrades;
 mod verdict;
 #[doc(hidden)]
 pub mod workloads;
@@ -177,6 +178,8 @@ struct Observed {
     access: Option<access::Record>,
     /// The result of restoring a backup, if one was made.
     restored: Restored,
+    /// The final cluster version; read only if the scenario names a version.
+    cluster_version: Option<u32>,
     /// When faults and features were active, and which nodes ran.
     timeline: activity::Timeline,
     /// Readiness checks; made only if the scenario expects `recovers_within`.
@@ -320,6 +323,7 @@ async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, rep
     let administration = access::begin(&laboratory, &cluster, &plan, zero);
     let restarter = reopening::begin(&laboratory, &cluster, &plan);
     let mistakes = addresses::begin(&laboratory, &cluster, &plan, zero);
+    let upgrades = upgrades::begin(&laboratory, &cluster, &plan, zero);
     let injections = inject::begin(&laboratory, &cluster, &plan, scheduled, zero);
     let sessions::ClientObservations { history, replica_states, refused_early, swaps, rewrites, wrong } =
         sessions::run_workload(&laboratory, &cluster, &plan, zero, &progress, reports).await;
@@ -332,6 +336,10 @@ async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, rep
     cluster.reopen_what_stopped();
     let wrongly_moved = operators.finish().await;
     cluster.reopen_what_stopped();
+    let cluster_version = match upgrades {
+        Some(upgrades) => upgrades.finish().await,
+        None => None,
+    };
     let mut rest = settle::settle(&laboratory, &cluster, &plan, zero).await;
     let is_undamaged = injected.iter().all(|fault| fault.damaged.is_empty());
     let (cold, unreadable) = writers.finish(&laboratory, &cluster, !rest.keys.is_empty()).await;
@@ -367,6 +375,7 @@ async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, rep
         writes: cluster.writes(),
         disks: cluster.disks(),
         answers,
+        cluster_version,
         restored: Restored::default(),
         timeline: cluster.activity.take(),
         probes: probes.take(),

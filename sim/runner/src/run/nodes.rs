@@ -85,11 +85,7 @@ impl Cluster {
         for node in plan.cluster.nodes().chain(newcomer) {
             let machine = laboratory.node(node, settings(plan, node));
             let mut config = NodeConfig { replication, ..config(plan, node) };
-            let membership = match plan.cluster.metadata {
-                _ if newcomer == Some(node) => Membership::Join,
-                true => Membership::Bootstrap(plan.zones.clone()),
-                false => Membership::Fixed,
-            };
+            let membership = if newcomer == Some(node) { Membership::Join } else { super::upgrades::membership(plan) };
             if membership == Membership::Join {
                 config.nodes = BTreeMap::from([(node, address(node, 0))]);
             }

@@ -12,6 +12,7 @@
 //!   backup                          a restored cluster has the expected data (`backups`), if a backup was taken
 //!   fault budget                    the guarantees that remain after the damage hold (`budget`)
 //!   metadata agrees                 one leader per term and one state per log index, if there is a metadata group
+//!   cluster version                 every upgrade was completed (`upgrades`), if the scenario names a version
 //!   enough happened                 every declared fault had hits, and every operation kind had enough successes
 //! ```
 
@@ -22,7 +23,7 @@ use reports::facts::{AnomalyFact, ExpectationFact, Held, Verdict};
 
 use super::checks::{self, Context, anomaly_fact};
 use super::setup::DATA;
-use super::{Observed, Refusal, backups, budget, ledger, monitoring, whole, workloads};
+use super::{Observed, Refusal, backups, budget, ledger, monitoring, upgrades, whole, workloads};
 use crate::check::carts::Carts as SetFindings;
 use crate::check::convergence::FinalRead;
 use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;
@@ -81,6 +82,8 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Judged {
     expectations.push(sound(&found));
     expectations.push(patient(&found));
     expectations.extend(plan.cluster.metadata.then(|| agree(observed)));
+    let is_damaged = !budget::damaged(observed).is_empty();
+    expectations.extend(plan.version.iter().map(|plan| upgrades::judge(plan, observed.cluster_version, is_damaged)));
     expectations.push(rest(observed));
     expectations.extend(super::models::judge(plan, &observed.models));
     expectations.extend(monitoring::judge(&observed.answers));

@@ -11,6 +11,7 @@ use cluster::world::NodeId;
 
 use super::background::{ColdKeyspace, DataModel, OperatorPlan};
 use super::checks::{Check, Metric};
+use super::version::VersionPlan;
 use super::workload::{PerKind, WorkloadSettings};
 use crate::fault::FaultEntry;
 use crate::history::OperationKind;
@@ -34,6 +35,8 @@ pub struct Scenario {
     pub cluster: ClusterPlan,
     /// The zone of each node that has one, such as `eu/a`. Zones determine placement and `local_quorum`.
     pub zones: BTreeMap<NodeId, String>,
+    /// The first cluster version and its upgrades; `None` starts at the latest.
+    pub version: Option<VersionPlan>,
     /// How long nodes keep tombstones; `None` leaves it to the seed.
     pub gc_grace_micros: Option<u64>,
     /// The active buggify sites; `None` leaves them to the seed.
@@ -227,6 +230,7 @@ impl Scenario {
 
     /// Removes everything that happens beside the workload and the faults, or leaves it to the seed.
     pub fn clear_background(&mut self) {
+        self.version = None;
         self.gc_grace_micros = None;
         self.buggify_sites = None;
         self.keyspaces.clear();

@@ -14,6 +14,7 @@
 //!                                                     # on by default with `zones`, or with `wipe` or `unmount` on 3 or more nodes
 //!                zones: { n1: eu/a, n2: us/a },       # zone a of data centre eu, ...; requires `metadata`
 //!                buggify: false,                                           # true: nodes take legal but unusual paths
+//!                version: 2, upgrades: [{ at: 3s, to: 4 }],                # by default the latest version; requires `metadata`
 //!                gc_grace: 1h }                                            # with buggify, 4s for one seed in four
 //! buggify_sites: [a replica answers late]                                  # by default the seed picks one site in four
 //! keyspaces:   [{ kind: lww | siblings | linearizable | document | wide, replication: 3 }]     # additional cold keyspaces
@@ -92,6 +93,14 @@ pub(super) struct Cluster {
     pub(super) zones: Option<BTreeMap<String, Text>>,
     pub(super) buggify: Option<Text>,
     pub(super) gc_grace: Option<Text>,
+    pub(super) version: Option<Text>,
+    pub(super) upgrades: Option<Vec<Upgrade>>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+pub(super) struct Upgrade {
+    pub(super) at: Option<Text>,
+    pub(super) to: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

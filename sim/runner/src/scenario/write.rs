@@ -25,6 +25,7 @@ use super::compat::has_generated_name;
 use super::plan::{
     ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, NetworkPlan, Recoveries, Scenario, Survival,
 };
+use super::version::{Upgrade, VersionPlan};
 use super::workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, WorkloadSettings};
 use crate::history::OperationKind;
 use crate::yaml::{
@@ -54,6 +55,7 @@ fn file_text(plan: &Scenario, comments: &[String]) -> String {
         is_generated,
         cluster,
         zones,
+        version,
         gc_grace_micros,
         buggify_sites,
         keyspaces,
@@ -79,7 +81,7 @@ fn file_text(plan: &Scenario, comments: &[String]) -> String {
     if *is_generated || has_generated_name(name) {
         let _ = writeln!(text, "generated: {is_generated}");
     }
-    let _ = writeln!(text, "cluster: {}", self::cluster(cluster, zones, *gc_grace_micros));
+    let _ = writeln!(text, "cluster: {}", self::cluster(cluster, zones, version.as_ref(), *gc_grace_micros));
     if let Some(sites) = buggify_sites {
         text.push_str(if sites.is_empty() { "buggify_sites: []\n" } else { "buggify_sites:\n" });
         sites.iter().for_each(|site| _ = writeln!(text, "  - {}", quoted(site)));
@@ -180,7 +182,12 @@ fn operator(
         .chain(rare))
 }
 
-fn cluster(cluster: &ClusterPlan, zones: &BTreeMap<NodeId, String>, gc_grace_micros: Option<u64>) -> String {
+fn cluster(
+    cluster: &ClusterPlan,
+    zones: &BTreeMap<NodeId, String>,
+    version: Option<&VersionPlan>,
+    gc_grace_micros: Option<u64>,
+) -> String {
     let ClusterPlan {
         node_count,
         replication,
@@ -220,6 +227,14 @@ fn cluster(cluster: &ClusterPlan, zones: &BTreeMap<NodeId, String>, gc_grace_mic
         field("metadata", metadata),
         field("buggify", buggify),
     ];
+    if let Some(VersionPlan { start, upgrades }) = version {
+        fields.push(field("version", start));
+        if !upgrades.is_empty() {
+            let upgrade =
+                |Upgrade { at_micros, to }: &Upgrade| map([field("at", time_text(*at_micros)), field("to", to)]);
+            fields.push(field("upgrades", list(upgrades.iter().map(upgrade))));
+        }
+    }
     fields.extend(gc_grace_micros.map(|micros| field("gc_grace", time_text(micros))));
     if !zones.is_empty() {
         fields.push(field("zones", map(zones.iter().map(|(node, zone)| field(&node.to_string(), quoted(zone))))));

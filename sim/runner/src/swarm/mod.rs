@@ -7,6 +7,7 @@
 //!        ─▶ absence   occasionally, a node that misses deletes during a long outage
 //!        ─▶ themes    occasionally, timed combinations of faults that threaten durability
 //!        ─▶ background GC grace period, buggify sites, cold keyspaces, data models, backups
+//!        ─▶ versions  occasionally, an earlier cluster version and its upgrades
 //!        ─▶ expectations: what levels, damage and clocks guarantee ─▶ a plan that can be saved as a file
 //!   corpus   coverage-guided mutation of scenarios that reached new states
 //! ```
@@ -26,6 +27,7 @@ mod expectations;
 mod faults;
 mod setting;
 mod themes;
+mod versions;
 
 pub use compat::{draw, is_generated};
 pub use corpus::{Corpus, GROWN};
@@ -66,6 +68,7 @@ fn generate(seed: u64) -> Scenario {
     }
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
     background::draw(&mut plan, &rng.fork("extras"));
+    versions::draw(&mut plan, &mut rng.fork("versions"));
     complete(plan)
 }
 
@@ -81,6 +84,7 @@ pub fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
 /// Derives a plan's expectations and removes conflicting faults.
 fn complete(mut plan: Scenario) -> Scenario {
     agreement::keep_to_what_a_group_bears(&mut plan);
+    versions::raise_to_safe(&mut plan);
     if !expectations::keeps_models(&plan) {
         plan.models.clear();
     }
@@ -220,6 +224,17 @@ mod tests {
     #[test]
     fn nine_scenarios_in_ten_run_a_metadata_group() {
         assert_drawn(1_800, |plan| plan.cluster.metadata);
+    }
+
+    #[test]
+    fn every_earlier_cluster_version_is_kept_by_some_runs_and_upgraded_by_others() {
+        let latest = cluster::metadata::CLUSTER_VERSION;
+        for start in scenario::OLDEST_CLUSTER_VERSION..latest {
+            let goes_to =
+                |plan: &Scenario, end| plan.version.iter().any(|plan| plan.start == start && plan.end() == end);
+            assert_drawn(5, |plan| goes_to(plan, start));
+            assert_drawn(40, |plan| goes_to(plan, latest));
+        }
     }
 
     #[test]

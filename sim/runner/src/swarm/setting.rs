@@ -29,6 +29,7 @@ pub(super) fn draw(seed: u64, rng: &mut Rng) -> Scenario {
         seed,
         is_generated: true,
         zones: BTreeMap::new(),
+        version: None,
         gc_grace_micros: None,
         buggify_sites: None,
         keyspaces: Vec::new(),

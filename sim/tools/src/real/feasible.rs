@@ -98,6 +98,7 @@ fn left_out_of_the_world(plan: &mut Scenario) -> Vec<String> {
     }
     let is_recovery = |check: &Check| matches!(check, Check::RecoversWithin { .. });
     let background = [
+        (plan.version.is_some(), "cluster.version: real nodes start at the latest version"),
         (plan.gc_grace_micros.is_some(), "cluster.gc_grace: real nodes keep their default"),
         (!plan.keyspaces.is_empty(), "keyspaces: only the simulator's durability ledger checks them"),
         (!plan.models.is_empty(), "models: only simulated runs compare with reference models"),

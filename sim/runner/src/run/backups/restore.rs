@@ -12,7 +12,6 @@ use cluster::coordinator::{Failure, Level};
 use cluster::metadata::{Command, Request};
 use cluster::world::NodeId;
 use engine::world::{Disk as _, TaskHandle as _, World as _};
-use stormglass_sim_node::Membership;
 
 use super::{Keeper, Made, TIMEOUT};
 use crate::check::lost_writes::FinalValues;
@@ -121,10 +120,7 @@ impl Keeper {
                 None => PathBuf::from("/empty"),
             };
             let config = NodeConfig { data, ..config(&self.plan, node) };
-            let membership = match self.plan.cluster.metadata {
-                true => Membership::Bootstrap(self.plan.zones.clone()),
-                false => Membership::Fixed,
-            };
+            let membership = crate::run::upgrades::membership(&self.plan);
             let machine = self.cluster.member(node).machine.clone();
             let restored = Machine::new(machine, config, membership, self.cluster.gc_grace);
             // The backup may record other addresses.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::super::validate::checks_of;
 use super::super::write::check_lines;
-use super::super::{ColdKeyspace, DataModel, FaultEntry, OperatorPlan, Scenario, WorkloadKind};
+use super::super::{ColdKeyspace, DataModel, FaultEntry, OperatorPlan, Scenario, VersionPlan, WorkloadKind};
 use super::types::{Expectation, Plan, Target, WorkloadPlan};
 
 /// Separates the description from the trailer.
@@ -31,6 +31,7 @@ pub(in super::super) fn has_generated_name(name: &str) -> bool {
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Trailer {
+    version: Option<VersionPlan>,
     gc_grace_micros: Option<u64>,
     buggify_sites: Option<BTreeSet<String>>,
     keyspaces: Vec<ColdKeyspace>,
@@ -83,6 +84,7 @@ impl From<&Plan> for Scenario {
             is_generated: trailer.is_generated.unwrap_or_else(|| has_generated_name(&plan.name)),
             cluster: plan.cluster.clone(),
             zones: plan.workload.zones.clone(),
+            version: trailer.version,
             gc_grace_micros: trailer.gc_grace_micros,
             buggify_sites: trailer.buggify_sites,
             keyspaces: trailer.keyspaces,
@@ -108,6 +110,7 @@ impl Scenario {
         let newer_checks: Vec<_> =
             self.expect.iter().filter(|check| Expectation::of(check).is_none()).cloned().collect();
         let trailer = Trailer {
+            version: self.version.clone(),
             gc_grace_micros: self.gc_grace_micros,
             buggify_sites: self.buggify_sites.clone(),
             keyspaces: self.keyspaces.clone(),

@@ -8,6 +8,7 @@ mod background;
 mod cluster;
 mod expect;
 mod operations;
+mod version;
 mod workload;
 
 pub(super) use expect::checks_of;
@@ -17,6 +18,7 @@ use std::ops::{Deref, DerefMut};
 use super::compat::{has_generated_name, is_reserved_text};
 use super::plan::Scenario;
 use super::raw;
+use super::version::required_features;
 use super::workload::Window;
 use crate::history::OperationKind;
 use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Note, Text, units, word};
@@ -65,6 +67,8 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     let keyspaces = checker.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), &cluster);
     let operator = checker.operator(&raw.operator.clone().unwrap_or_default(), &cluster);
     let models = checker.models(raw.models.as_deref().unwrap_or_default(), &cluster);
+    let required = required_features(operator, !models.is_empty());
+    let version = raw.cluster.as_ref().and_then(|raw| checker.version(raw, &cluster, &required));
     let at_least = raw.at_least.clone().unwrap_or_default();
     let at_least_recoveries = checker.at_least_recoveries(&at_least);
     let at_least = checker.at_least(&at_least, &workload);
@@ -87,6 +91,7 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
         is_generated,
         cluster,
         zones,
+        version,
         gc_grace_micros,
         buggify_sites,
         keyspaces,

@@ -24,6 +24,11 @@ use engine::world::Rng;
 use super::DURATION_MICROS;
 use crate::scenario::Scenario;
 
+/// Whether the plan's seed pairs a fault with a feature.
+pub(super) fn is_pair(plan: &Scenario) -> bool {
+    pairs::has_turn(plan.seed)
+}
+
 /// Gives some plans a theme.
 pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     match rng.below(60) {

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::scenario::{Check, Fault, FaultEntry, ListedOperation, Member, Scenario, TimeRange, Times};
+use crate::scenario::{Check, Fault, FaultEntry, ListedOperation, Member, Scenario, TimeRange, Times, VersionPlan};
 use cluster::world::NodeId;
 
 /// Truncates operations, faults and windows at `duration_micros`. Returns `None` if no listed operation would remain.
@@ -24,6 +24,9 @@ pub(super) fn with_duration(plan: &Scenario, duration_micros: u64) -> Option<Sce
         }
         Times::When(trigger) => trigger.from_micros < duration_micros,
     });
+    if let Some(version) = &mut plan.version {
+        version.upgrades.retain(|upgrade| upgrade.at_micros < duration_micros);
+    }
     for window in windows(&mut plan) {
         window.until_micros = window.until_micros.min(duration_micros);
     }
@@ -55,7 +58,25 @@ pub(super) fn sooner(plan: &Scenario, micros: u64) -> Scenario {
     for operation in &mut plan.workload.operations {
         operation.at_micros = operation.at_micros.saturating_sub(micros);
     }
+    upgrade_times(&mut plan).for_each(|at| *at = at.saturating_sub(micros));
     plan
+}
+
+fn upgrade_times(plan: &mut Scenario) -> impl Iterator<Item = &mut u64> {
+    plan.version.iter_mut().flat_map(|version| &mut version.upgrades).map(|upgrade| &mut upgrade.at_micros)
+}
+
+/// The plans with one upgrade less: the one that starts after the first, and those that omit one.
+pub(super) fn without_an_upgrade(plan: &Scenario) -> Vec<Scenario> {
+    let Some(version) = &plan.version else { return Vec::new() };
+    let edited = |edit: &dyn Fn(&mut VersionPlan)| {
+        let mut plan = plan.clone();
+        plan.version.iter_mut().for_each(edit);
+        plan
+    };
+    let later = version.upgrades.first().map(|first| edited(&|version| version.start_at(first.to)));
+    let omitted = (0..version.upgrades.len()).map(|position| edited(&|version| _ = version.upgrades.remove(position)));
+    later.into_iter().chain(omitted).collect()
 }
 
 /// The time of the first fault or listed operation.
@@ -87,6 +108,7 @@ pub(super) fn rounded(plan: &Scenario, unit_micros: u64) -> Scenario {
         fault.action.down_mut().into_iter().for_each(range);
     }
     plan.workload.operations.iter_mut().for_each(|operation| down(&mut operation.at_micros));
+    upgrade_times(&mut plan).for_each(down);
     plan.workload.duration_micros = plan.workload.duration_micros.next_multiple_of(unit_micros);
     plan
 }
@@ -200,6 +222,24 @@ mod tests {
             ]
         );
         assert_eq!(left.clocks.iter().map(|clock| clock.node.0).collect::<Vec<_>>(), [2, 3]);
+    }
+
+    #[test]
+    fn upgrades_are_moved_cut_off_and_removed() {
+        let whole = plan(
+            "x.yaml",
+            "cluster: { metadata: true, version: 2, upgrades: [{ at: 2100ms, to: 3 }, { at: 6s, to: 4 }] }",
+        );
+        let versions = |plan: &Scenario| {
+            assert!(plan.is_valid(), "{}", plan.to_yaml(&[]));
+            let VersionPlan { start, upgrades } = plan.version.as_ref().unwrap();
+            (*start, Vec::from_iter(upgrades.iter().map(|upgrade| (upgrade.at_micros / 1_000, upgrade.to))))
+        };
+        assert_eq!(versions(&with_duration(&whole, 6_000_000).unwrap()), (2, vec![(2_100, 3)]));
+        assert_eq!(versions(&sooner(&whole, 3_000_000)), (2, vec![(0, 3), (3_000, 4)]));
+        assert_eq!(versions(&rounded(&whole, 1_000_000)), (2, vec![(2_000, 3), (6_000, 4)]));
+        let fewer: Vec<_> = without_an_upgrade(&whole).iter().map(versions).collect();
+        assert_eq!(fewer, [(3, vec![(6_000, 4)]), (2, vec![(6_000, 4)]), (2, vec![(2_100, 3)])]);
     }
 
     #[test]

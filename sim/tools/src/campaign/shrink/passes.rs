@@ -10,7 +10,9 @@
 //! Operations come late because only then are there few enough to list.
 
 use super::concrete::{concrete, is_concrete};
-use super::edit::{first_micros, moments, rounded, sooner, with_clients, with_duration, with_listed, with_nodes};
+use super::edit::{
+    first_micros, moments, rounded, sooner, with_clients, with_duration, with_listed, with_nodes, without_an_upgrade,
+};
 use super::listed::{with_dense_keys, with_fewer_clients};
 use super::search::Search;
 use super::triggers::triggers;
@@ -203,6 +205,11 @@ fn defaults() -> Scenario {
 }
 
 fn background(search: &mut Search<'_>) {
+    search.change(SEEDS_MANY, &|plan| plan.version = None);
+    again_and_again(search, |search| {
+        let candidates = without_an_upgrade(search.plan());
+        search.one_of(&candidates, SEEDS_FEW).is_some()
+    });
     search.change(SEEDS_FEW, &|plan| plan.keyspaces.clear());
     for model in search.plan().models.clone() {
         search.change(SEEDS_FEW, &|plan| _ = plan.models.remove(&model));

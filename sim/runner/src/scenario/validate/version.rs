@@ -1,0 +1,68 @@
+//! The keys `cluster.version` and `cluster.upgrades`.
+//!
+//! A key that needs a feature from the start of the run is refused at a version that lacks it.
+
+use cluster::Feature;
+use cluster::metadata::CLUSTER_VERSION;
+
+use super::super::plan::ClusterPlan;
+use super::super::raw;
+use super::super::version::{OLDEST_CLUSTER_VERSION, Upgrade, VersionPlan};
+use super::Validator;
+use crate::yaml::{Contradiction, FieldPath, Flaw, units};
+
+impl Validator {
+    /// `required` lists the other keys of the scenario that need a feature.
+    pub(super) fn version(
+        &mut self,
+        raw: &raw::Cluster,
+        cluster: &ClusterPlan,
+        required: &[(&'static str, Feature)],
+    ) -> Option<VersionPlan> {
+        let path = FieldPath::root().key("cluster");
+        if raw.version.is_none() && raw.upgrades.is_some() {
+            let reason = "the cluster starts at the latest version; set `version` to an earlier one";
+            self.refuse(path.key("upgrades"), Contradiction::MeansNothing { key: "upgrades", reason });
+        }
+        let start = self.optional(&raw.version, version_number)?;
+        if !cluster.metadata {
+            self.refuse(path.key("version"), Contradiction::NoMetadataGroup);
+        }
+        for (key, _) in required.iter().filter(|(_, feature)| !feature.is_in(start)) {
+            let reason = "it needs a later cluster version from the start of the run";
+            self.refuse(path.key("version"), Contradiction::MeansNothing { key, reason });
+        }
+        let mut upgrades = Vec::new();
+        let mut previous = Upgrade { at_micros: 0, to: start };
+        for (position, raw) in raw.upgrades.iter().flatten().enumerate() {
+            previous = self.upgrade(raw, previous, path.key("upgrades").index(position));
+            upgrades.push(previous);
+        }
+        Some(VersionPlan { start, upgrades })
+    }
+
+    fn upgrade(&mut self, raw: &raw::Upgrade, previous: Upgrade, path: FieldPath) -> Upgrade {
+        if raw.at.is_none() {
+            self.refuse(path.clone(), Flaw::Missing { key: "at", purpose: "the time of the upgrade" });
+        }
+        let at_micros = self.value(&raw.at, previous.at_micros, units::time);
+        let to = self.value(&raw.to, CLUSTER_VERSION, version_number);
+        if at_micros >= self.duration_micros {
+            let end = units::time_text(self.duration_micros);
+            self.refuse(path.key("at"), Contradiction::AfterTheEnd { end });
+        }
+        if at_micros < previous.at_micros {
+            let text = units::time_text(at_micros);
+            self.refuse(path.key("at"), Flaw::NotUnderstood { text, expected: "upgrades in order of time" });
+        }
+        if to <= previous.to {
+            let text = to.to_string();
+            self.refuse(path, Flaw::NotUnderstood { text, expected: "a later version than the cluster has by then" });
+        }
+        Upgrade { at_micros, to }
+    }
+}
+
+fn version_number(text: &str) -> Result<u32, Flaw> {
+    units::whole_number(text, OLDEST_CLUSTER_VERSION.into(), CLUSTER_VERSION.into()).map(|version| version as u32)
+}
