@@ -18,7 +18,7 @@ use cluster::node::Node;
 use cluster::ring::Placement;
 use cluster::world::{ClientId, NodeId};
 use engine::world::TaskHandle;
-use sim::world::{ClientWorld, Laboratory, NodeSettings, NodeWorld, SimulatedNode, run_sealed, thread_cpu_micros};
+use sim::world::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode, Simulator, run_sealed, thread_cpu_micros};
 use stormglass_sim_node::Membership;
 
 const PARTITIONS: u32 = 1_024;
@@ -30,7 +30,7 @@ const IDLE_MICROS: u64 = 120 * SECOND;
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 struct Cluster {
-    laboratory: Laboratory,
+    simulator: Simulator,
     size: u16,
     machines: BTreeMap<NodeId, SimulatedNode>,
     serving: Arc<Mutex<BTreeMap<NodeId, Node<NodeWorld>>>>,
@@ -60,7 +60,7 @@ impl Cluster {
             false => format!("node: {node}\ndata: /data\nlisten: {}\n", address(node)),
         };
         let config = NodeConfig::parse(Path::new("/node.yaml"), &text).unwrap();
-        let (machine, serving) = (self.laboratory.node(node, NodeSettings::default()), self.serving.clone());
+        let (machine, serving) = (self.simulator.node(node, NodeSettings::default()), self.serving.clone());
         drop(machine.start(move |world| async move {
             let started = match is_founder {
                 true => Membership::Bootstrap(BTreeMap::new()).start(world, config).await.unwrap(),
@@ -74,7 +74,7 @@ impl Cluster {
 
     fn client(&mut self, node: NodeId) -> Client<ClientWorld> {
         self.clients += 1;
-        Client::new(self.laboratory.client(ClientId(self.clients), Some(node)), node).without_session()
+        Client::new(self.simulator.client(ClientId(self.clients), Some(node)), node).without_session()
     }
 
     async fn command(&mut self, command: Command) {
@@ -90,7 +90,7 @@ impl Cluster {
         let are_there =
             |serving: &BTreeMap<_, _>| serving.len() == self.machines.len() && serving.values().all(is_there);
         while !are_there(&self.serving.lock().unwrap()) {
-            self.laboratory.sleep_micros(SECOND / 20).await;
+            self.simulator.sleep_micros(SECOND / 20).await;
         }
     }
 
@@ -99,7 +99,7 @@ impl Cluster {
         let mut clients = Vec::new();
         for node in (1..=self.size).map(NodeId) {
             let mut client = self.client(node);
-            clients.push(self.laboratory.spawn(async move {
+            clients.push(self.simulator.spawn(async move {
                 for key in (0..KEYS_PER_NODE).map(|number| Bytes::from(format!("{node}/{number}"))) {
                     if is_write {
                         client.put(key, Bytes::from(vec![7; 100]), Level::Quorum, TIMEOUT).await.result.unwrap();
@@ -115,14 +115,14 @@ impl Cluster {
     }
 
     async fn measure(&mut self, name: &str, work: impl AsyncFnOnce(&mut Self)) -> Phase {
-        let laboratory = self.laboratory.clone();
-        laboratory.keep_messages(usize::MAX);
-        let (began, cpu_before) = (laboratory.now_micros(), thread_cpu_micros());
+        let simulator = self.simulator.clone();
+        simulator.keep_messages(usize::MAX);
+        let (began, cpu_before) = (simulator.now_micros(), thread_cpu_micros());
         work(self).await;
-        let seconds = (laboratory.now_micros() - began) as f64 / 1e6;
+        let seconds = (simulator.now_micros() - began) as f64 / 1e6;
         let cpu_seconds = (thread_cpu_micros() - cpu_before) as f64 / 1e6;
         let mut phase = Phase { seconds, cpu_seconds, by_kind: BTreeMap::new(), by_sender: BTreeMap::new() };
-        for message in laboratory.take_messages().messages {
+        for message in simulator.take_messages().messages {
             *phase.by_kind.entry(message.what).or_default() += 1;
             *phase.by_sender.entry(message.from).or_default() += 1;
         }
@@ -147,12 +147,12 @@ impl Phase {
     }
 }
 
-async fn measure(laboratory: Laboratory, size: u16) {
-    laboratory.limit_time(3_600 * SECOND);
-    let mut cluster = Cluster { laboratory, size, machines: BTreeMap::new(), serving: Arc::default(), clients: 0 };
+async fn measure(simulator: Simulator, size: u16) {
+    simulator.limit_time(3_600 * SECOND);
+    let mut cluster = Cluster { simulator, size, machines: BTreeMap::new(), serving: Arc::default(), clients: 0 };
     (1..=size).for_each(|node| cluster.start(NodeId(node)));
     cluster.measure("bootstrap", async |cluster| cluster.until(|_| true).await).await;
-    cluster.laboratory.sleep_micros(10 * SECOND).await;
+    cluster.simulator.sleep_micros(10 * SECOND).await;
     for (name, is_write) in [("quorum puts", true), ("quorum gets", false)] {
         let phase = cluster.measure(name, async |cluster| cluster.load(is_write).await).await;
         println!(
@@ -162,7 +162,7 @@ async fn measure(laboratory: Laboratory, size: u16) {
             phase.messages() / (KEYS_PER_NODE * u64::from(size)) as f64
         );
     }
-    let idle = async |cluster: &mut Cluster| cluster.laboratory.sleep_micros(IDLE_MICROS).await;
+    let idle = async |cluster: &mut Cluster| cluster.simulator.sleep_micros(IDLE_MICROS).await;
     cluster.measure("idle", idle).await;
     let (node, share) = (NodeId(size + 1), PARTITIONS as usize / usize::from(size + 1));
     cluster.start(node);
@@ -172,7 +172,7 @@ async fn measure(laboratory: Laboratory, size: u16) {
         cluster.until(|placement| placement.owned_by(node).count() >= share).await;
     };
     cluster.measure("a node joins", join).await;
-    cluster.laboratory.sleep_micros(10 * SECOND).await;
+    cluster.simulator.sleep_micros(10 * SECOND).await;
     let drain = async |cluster: &mut Cluster| {
         cluster.command(Command::DrainNode { node: NodeId(2) }).await;
         cluster.until(|placement| placement.held_by(NodeId(2)).count() == 0).await;
@@ -189,6 +189,6 @@ fn main() {
     let sizes: Vec<u16> = given.map(|size| size.parse().expect("a number of nodes")).collect();
     println!("nodes phase           seconds   CPU s  messages  per node, /s   busiest, /s");
     for size in if sizes.is_empty() { vec![10, 30, 100] } else { sizes } {
-        run_sealed(1, move |laboratory| measure(laboratory, size));
+        run_sealed(1, move |simulator| measure(simulator, size));
     }
 }

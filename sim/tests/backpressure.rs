@@ -18,7 +18,7 @@ use bytes::Bytes;
 use cluster::world::NodeId;
 use engine::world::{Access, Buggify, Clock, Directory, Disk, DiskError, File, Rng, Space, TaskHandle, Tasks, World};
 use engine::{Db, Durability, Options};
-use sim::world::{DiskSettings, Laboratory, NodeSettings, run_sealed};
+use sim::world::{DiskSettings, NodeSettings, Simulator, run_sealed};
 
 const WRITERS: u64 = 8;
 const MEMTABLE_BYTES: usize = 256 * 1024;
@@ -189,9 +189,9 @@ struct Met {
 }
 
 fn write_for(seconds: u64, bytes_per_second: u64) -> Met {
-    run_sealed(1, async move |laboratory: Laboratory| {
+    run_sealed(1, async move |simulator: Simulator| {
         let disk = DiskSettings { append_bytes_per_second: bytes_per_second, ..DiskSettings::default() };
-        let node = laboratory.node(NodeId(1), NodeSettings { disk, ..NodeSettings::default() });
+        let node = simulator.node(NodeId(1), NodeSettings { disk, ..NodeSettings::default() });
         let process = node.start(move |world| async move {
             let meter = Meter { micros: Arc::default(), bytes_per_second };
             let disk = MeteredDisk { world: world.clone(), meter: meter.clone() };

@@ -9,13 +9,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_runtime::{BlockingFile, Laboratory, Listener, NodeWorld, SimulatedTask, Stream};
+use stormglass_runtime::{BlockingFile, Listener, NodeWorld, SimulatedTask, Simulator, Stream};
 use stormglass_world::{Clock, ClusterWorld, Instant, Network, NodeId, Peer, Rng, Tasks, World};
 
 /// What all nodes of a run share.
 #[derive(Debug)]
 pub(crate) struct Setting {
-    pub(crate) laboratory: Laboratory,
+    pub(crate) simulator: Simulator,
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) violation: Arc<OnceLock<Violation>>,
 }
@@ -59,7 +59,7 @@ impl ViolationKind {
 impl Setting {
     /// Records a violation, unless there is one already.
     pub(crate) fn fail(&self, kind: ViolationKind, sentence: String) {
-        self.violation.get_or_init(|| Violation { at_micros: self.laboratory.now_micros(), kind, sentence });
+        self.violation.get_or_init(|| Violation { at_micros: self.simulator.now_micros(), kind, sentence });
     }
 }
 

@@ -32,7 +32,7 @@ const POLLS_OF_A_MOMENT_MOST: u64 = 10_000_000;
 pub(super) struct Owner(usize);
 
 impl Owner {
-    pub(super) const LABORATORY: Self = Self(0);
+    pub(super) const HARNESS: Self = Self(0);
 }
 
 impl From<ProcessIndex> for Owner {

@@ -1,7 +1,7 @@
 //! The test harness's handle to a run: it creates machines and clients, reads true time and injects faults.
 //!
 //! ```text
-//!   Laboratory ──▶ node(n1) ──▶ start, kill, power_loss, pause, clock, disk
+//!    Simulator ──▶ node(n1) ──▶ start, kill, power_loss, pause, clock, disk
 //!              ├─▶ client(c1, near n1)
 //!              ├─▶ network() ──▶ links, blocks
 //!              └─▶ now_micros, sleep_until_micros, rng, trace, counters
@@ -36,27 +36,27 @@ use super::watch::{Mark, Watch, WatchHandle};
 const UPTIME_NANOS: u64 = 3_600_000_000_000;
 
 /// The parent of all the harness's random streams for `seed`. Lets a caller predict a run's random choices without running it.
-pub fn laboratory_rng(seed: u64) -> Rng {
-    of_laboratory(&Rng::from_seed(seed))
+pub fn simulator_rng(seed: u64) -> Rng {
+    harness_stream(&Rng::from_seed(seed))
 }
 
-fn of_laboratory(run: &Rng) -> Rng {
+fn harness_stream(run: &Rng) -> Rng {
     run.fork("laboratory")
 }
 
 /// The test harness's handle to the simulation. Cheap to clone.
 #[derive(Clone)]
-pub struct Laboratory {
+pub struct Simulator {
     shared: Arc<Shared>,
 }
 
-impl fmt::Debug for Laboratory {
+impl fmt::Debug for Simulator {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("Laboratory")
+        formatter.write_str("Simulator")
     }
 }
 
-impl Laboratory {
+impl Simulator {
     pub(super) fn new(shared: Arc<Shared>) -> Self {
         Self { shared }
     }
@@ -71,7 +71,7 @@ impl Laboratory {
         for process in ended {
             process.bury(&self.shared.tasks);
         }
-        self.shared.tasks.end(Owner::LABORATORY);
+        self.shared.tasks.end(Owner::HARNESS);
         executor::bury(&self.shared);
     }
 
@@ -92,12 +92,12 @@ impl Laboratory {
 
     /// The run's random stream for the purpose that `label` names.
     pub fn rng(&self, label: &str) -> Rng {
-        of_laboratory(&self.shared.lock().rng).fork(label)
+        harness_stream(&self.shared.lock().rng).fork(label)
     }
 
     /// Adds a harness event, such as a client operation or a fault, to the trace.
     pub fn trace(&self, kind: &'static str, words: &[u64]) {
-        self.shared.lock().record_laboratory(kind, words);
+        self.shared.lock().record_harness(kind, words);
     }
 
     /// Makes the run panic at this true time, so that one that never ends is a failure instead of a hang.
@@ -136,7 +136,7 @@ impl Laboratory {
         F: Future + Send + 'static,
         F::Output: Send + 'static,
     {
-        SimulatedTask::spawn(&self.shared, Owner::LABORATORY, future)
+        SimulatedTask::spawn(&self.shared, Owner::HARNESS, future)
     }
 
     /// Creates a machine with no process running. Panics if `id` already exists.

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   run_sealed(seed, body)                       a fresh thread, with its own safety net
-//!     body(Laboratory)                           creates nodes and clients, injects faults, returns a value
+//!     body(Simulator)                            creates nodes and clients, injects faults, returns a value
 //!       SimulatedNode ── start ──▶ NodeWorld     what the system sees: clock, disk, tasks, network, rng
 //!                                     │
 //!     State, one lock:  schedule │ clocks │ file systems │ network │ counters │ trace
@@ -19,6 +19,7 @@
 //! When the body returns, every process is killed and every task is dropped, so a run leaks no memory.
 
 mod clock;
+mod compat;
 mod confined;
 mod counters;
 mod current;
@@ -48,12 +49,13 @@ use std::thread;
 #[doc(hidden)]
 pub use self::clock::Skew;
 pub use self::clock::{ClockControl, SimulatedClock, WALL_ZERO_MICROS};
+pub use self::compat::{Laboratory, laboratory_rng};
 pub use self::counters::{Counters, DiskCounters, SeatCounters};
 pub use self::disk::{
     BlockingFile, Boundary, Casualties, DiskControl, DiskCopy, DiskFault, DiskImage, DiskRule, DiskRuleId,
     DiskSettings, Fate, PowerLoss, SimulatedDisk, SimulatedFile, SimulatedLock, Survival, Survivor,
 };
-pub use self::harness::{Laboratory, laboratory_rng};
+pub use self::harness::{Simulator, simulator_rng};
 pub use self::latency::Latency;
 pub use self::messages::{MessageLog, SeenMessage};
 pub use self::network::{LinkSettings, NetworkControl, PartitionId, SimulatedNetwork};
@@ -99,7 +101,7 @@ impl<T> Sealed<T> {
 }
 
 /// Runs `body` in a new simulation seeded by `seed`, on its own thread. A panic propagates to the caller.
-pub fn run_sealed<T, F>(seed: u64, body: impl FnOnce(Laboratory) -> F + Send + 'static) -> Sealed<T>
+pub fn run_sealed<T, F>(seed: u64, body: impl FnOnce(Simulator) -> F + Send + 'static) -> Sealed<T>
 where
     F: Future<Output = T>,
     T: Send + 'static,
@@ -111,7 +113,7 @@ where
 pub fn run_sealed_recording<T, F>(
     recording: Recording,
     seed: u64,
-    body: impl FnOnce(Laboratory) -> F + Send + 'static,
+    body: impl FnOnce(Simulator) -> F + Send + 'static,
 ) -> Sealed<T>
 where
     F: Future<Output = T>,
@@ -125,7 +127,7 @@ pub fn run_sealed_within<T, F>(
     around: fn(u64, &mut dyn FnMut()),
     recording: Recording,
     seed: u64,
-    body: impl FnOnce(Laboratory) -> F + Send + 'static,
+    body: impl FnOnce(Simulator) -> F + Send + 'static,
 ) -> Sealed<T>
 where
     F: Future<Output = T>,
@@ -136,9 +138,9 @@ where
         let mut simulate = Some(move || {
             let _registry = current::Registry;
             let _tail = TailOfPanic(Arc::clone(&shared));
-            let laboratory = Laboratory::new(Arc::clone(&shared));
+            let simulator = Simulator::new(Arc::clone(&shared));
             let order = shared.lock().rng.fork("order");
-            let value = executor::run(&shared, order, body(laboratory.clone()));
+            let value = executor::run(&shared, order, body(simulator.clone()));
             let sealed = {
                 let state = shared.lock();
                 Sealed {
@@ -151,7 +153,7 @@ where
                     cpu_micros: 0,
                 }
             };
-            laboratory.close();
+            simulator.close();
             sealed
         });
         let mut sealed = None;

@@ -459,7 +459,7 @@ impl NetworkControl {
             words.extend([from.len() as u64, to.len() as u64]);
             words.extend(from.iter().chain(to).map(|peer| who(*peer)));
         }
-        state.record_laboratory("block", &words);
+        state.record_harness("block", &words);
         state.network.partitions.push(Partition { ways, active: true, met: 0 });
         state.network.partitions_active += 1;
         id
@@ -472,7 +472,7 @@ impl NetworkControl {
         let met = partition.met;
         if std::mem::replace(&mut partition.active, false) {
             state.network.partitions_active -= 1;
-            state.record_laboratory("unblock", &[id.0]);
+            state.record_harness("unblock", &[id.0]);
         }
         met
     }

@@ -189,7 +189,7 @@ impl State {
         let id = RuleId(self.network.rules.next);
         self.network.rules.next += 1;
         let incarnations = self.peers.iter().map(|(peer, seat)| (*peer, self.seat(*seat).process)).collect();
-        self.record_laboratory("rule", &[id.0]);
+        self.record_harness("rule", &[id.0]);
         let aim = Aim::new(rule.hit, rng);
         let in_force = InForce { id, rule, aim, free_micros: BTreeMap::new(), held: Vec::new(), incarnations };
         self.network.rules.in_force.push(in_force);
@@ -200,7 +200,7 @@ impl State {
         let rules = &mut self.network.rules.in_force;
         let Some(place) = rules.iter().position(|one| one.id == id) else { return 0 };
         let ended = rules.remove(place);
-        self.record_laboratory("rule ends", &[id.0]);
+        self.record_harness("rule ends", &[id.0]);
         for (flight, latency_micros) in ended.held {
             let due = self.now_micros().saturating_add(latency_micros);
             self.schedule.push(due, Action::Deliver { flight });

@@ -30,7 +30,7 @@ use super::messages::MessageLog;
 use super::network::NetworkState;
 use super::protocol::Protocol;
 use super::stream::Stream;
-use super::trace::{Recording, Trace, WHO_CLIENT, WHO_LABORATORY};
+use super::trace::{Recording, Trace, WHO_CLIENT, WHO_HARNESS};
 use super::watch::Watches;
 
 /// The label of buggify's random streams: one per run and one per process.
@@ -154,8 +154,8 @@ impl State {
     }
 
     /// Folds a test harness event into the trace.
-    pub(super) fn record_laboratory(&mut self, kind: &'static str, words: &[u64]) {
-        self.trace.record(self.schedule.now_micros(), kind, WHO_LABORATORY, words);
+    pub(super) fn record_harness(&mut self, kind: &'static str, words: &[u64]) {
+        self.trace.record(self.schedule.now_micros(), kind, WHO_HARNESS, words);
     }
 
     /// Sets up a machine. Each identity has one.

@@ -185,7 +185,7 @@ impl Stream {
         let dropped = Arc::new(Notify::new());
         let stream = Self { peer, incoming: incoming.clone(), outgoing: outgoing.clone(), dropped: dropped.clone() };
         let sender = own.clone();
-        drop(SimulatedTask::spawn(&own.shared, Owner::LABORATORY, async move {
+        drop(SimulatedTask::spawn(&own.shared, Owner::HARNESS, async move {
             let Err(error) = send(&sender, peer, &outgoing).await else {
                 dropped.notified().await;
                 return incoming.change(|pipe| pipe.is_unread = true);

@@ -96,7 +96,7 @@ impl fmt::Display for TraceEvent {
 }
 
 /// The test harness's id in the trace.
-pub(super) const WHO_LABORATORY: u64 = u64::MAX;
+pub(super) const WHO_HARNESS: u64 = u64::MAX;
 
 /// The bit that distinguishes client ids from node ids.
 pub(super) const WHO_CLIENT: u64 = 1 << 63;
@@ -107,7 +107,7 @@ struct Who(u64);
 impl fmt::Display for Who {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
-            WHO_LABORATORY => formatter.write_str("lab"),
+            WHO_HARNESS => formatter.write_str("lab"),
             client if client & WHO_CLIENT != 0 => write!(formatter, "c{:x}", client & !WHO_CLIENT),
             node => write!(formatter, "n{node}"),
         }
@@ -226,7 +226,7 @@ mod tests {
         let mut trace = Trace::new(Recording::last(2));
         trace.record(1, "first", 1, &[]);
         trace.record(2, "second", WHO_CLIENT | 0xab, &[255]);
-        trace.record(3, "third", WHO_LABORATORY, &[1, 2]);
+        trace.record(3, "third", WHO_HARNESS, &[1, 2]);
         let tail: Vec<String> = trace.tail().iter().map(|line| line.trim().to_string()).collect();
         assert_eq!(tail, ["2 cab second ff", "3 lab third 1 2"]);
         assert_eq!(trace.events(), 3);

@@ -138,7 +138,7 @@ impl State {
             self.watches.waiting[place].waker = waker;
             let watch = u32::try_from(place).expect("fewer than four billion watches");
             self.schedule.push(now, Action::Watched { watch });
-            self.record_laboratory("trigger", &[place as u64]);
+            self.record_harness("trigger", &[place as u64]);
         }
     }
 

@@ -4,22 +4,22 @@ use std::collections::BTreeSet;
 use std::io::ErrorKind;
 
 use bytes::Bytes;
-use stormglass_runtime::{Laboratory, LinkSettings, NodeSettings, NodeWorld, SimulatedNode, Survival, run_sealed};
+use stormglass_runtime::{LinkSettings, NodeSettings, NodeWorld, SimulatedNode, Simulator, Survival, run_sealed};
 use stormglass_world::{ClusterWorld, Network, NodeId, Peer, TaskHandle};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);
 
-fn machines(laboratory: &Laboratory) -> [SimulatedNode; 2] {
-    [N1, N2].map(|node| laboratory.node(node, NodeSettings::default()))
+fn machines(simulator: &Simulator) -> [SimulatedNode; 2] {
+    [N1, N2].map(|node| simulator.node(node, NodeSettings::default()))
 }
 
 #[test]
 fn a_stream_delivers_a_megabyte_in_order_through_loss_and_a_partition() {
     let run = || {
-        run_sealed(1, async |laboratory: Laboratory| {
-            let ([one, two], network) = (machines(&laboratory), laboratory.network());
+        run_sealed(1, async |simulator: Simulator| {
+            let ([one, two], network) = (machines(&simulator), simulator.network());
             network.set_default_link(LinkSettings { loss_ppm: 300_000, ..LinkSettings::default() });
             let sent: Vec<u8> = (0..1_000_000).map(|place| (place % 251) as u8).collect();
             let reader = two.start(async |world: NodeWorld| {
@@ -29,7 +29,7 @@ fn a_stream_delivers_a_megabyte_in_order_through_loss_and_a_partition() {
             let bytes = sent.clone();
             one.start(async move |world: NodeWorld| world.connect(N2, 7).await?.write_all(&bytes).await);
             let partition = network.split(&[vec![Peer::Node(N1)], vec![Peer::Node(N2)]]);
-            laboratory.sleep_micros(3_000_000).await;
+            simulator.sleep_micros(3_000_000).await;
             assert!(network.unblock(partition) > 0);
             assert!(reader.join().await.unwrap().unwrap() == (Peer::Node(N1), sent));
         })
@@ -39,8 +39,8 @@ fn a_stream_delivers_a_megabyte_in_order_through_loss_and_a_partition() {
 
 #[test]
 fn a_closed_port_refuses_and_a_crash_resets() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let [one, two] = machines(&laboratory);
+    run_sealed(1, async |simulator: Simulator| {
+        let [one, two] = machines(&simulator);
         two.start(async |world: NodeWorld| {
             let _held = world.listen(7).unwrap().accept().await;
             std::future::pending::<()>().await;
@@ -49,7 +49,7 @@ fn a_closed_port_refuses_and_a_crash_resets() {
             let refused = world.connect(N2, 8).await.unwrap_err().kind();
             (refused, world.connect(N2, 7).await.unwrap().read_u8().await.unwrap_err().kind())
         });
-        laboratory.sleep_micros(1_000_000).await;
+        simulator.sleep_micros(1_000_000).await;
         two.kill();
         assert_eq!(client.join().await.unwrap(), (ErrorKind::ConnectionRefused, ErrorKind::ConnectionReset));
     });
@@ -58,18 +58,18 @@ fn a_closed_port_refuses_and_a_crash_resets() {
 #[test]
 fn a_crash_falls_between_blocking_calls_and_no_frame_overtakes_them() {
     let outcome = |crash_micros| {
-        let run = run_sealed(1, async move |laboratory: Laboratory| {
-            let [one, two] = machines(&laboratory);
+        let run = run_sealed(1, async move |simulator: Simulator| {
+            let [one, two] = machines(&simulator);
             two.start(async |_| ());
             one.start(async |world: NodeWorld| {
                 let file = world.blocking_file("f");
                 (0..3).try_for_each(|place| file.write_all_at(b"x", place).and_then(|()| file.sync())).unwrap();
                 world.network().send(Peer::Node(N2), Bytes::from_static(b"done"));
             });
-            laboratory.sleep_micros(crash_micros).await;
+            simulator.sleep_micros(crash_micros).await;
             one.power_loss(Survival::Nothing);
             let length = one.start(async |world: NodeWorld| world.blocking_file("f").length().unwrap());
-            laboratory.sleep_micros(1_000_000).await;
+            simulator.sleep_micros(1_000_000).await;
             (length.join().await.unwrap(), two.counters().messages_delivered)
         });
         run.value
@@ -81,17 +81,17 @@ fn a_crash_falls_between_blocking_calls_and_no_frame_overtakes_them() {
 #[test]
 #[should_panic(expected = "the run does not end")]
 fn a_run_that_passes_its_time_limit_panics() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        laboratory.limit_time(10);
-        laboratory.sleep_micros(11).await;
+    run_sealed(1, async |simulator: Simulator| {
+        simulator.limit_time(10);
+        simulator.sleep_micros(11).await;
     });
 }
 
 #[test]
 fn a_task_finds_its_own_process() {
-    run_sealed(1, async |laboratory: Laboratory| {
+    run_sealed(1, async |simulator: Simulator| {
         let found = || NodeWorld::current().map(|world| world.network().identity());
-        for (machine, node) in machines(&laboratory).iter().zip([N1, N2]) {
+        for (machine, node) in machines(&simulator).iter().zip([N1, N2]) {
             assert_eq!(machine.start(async move |_| found()).join().await.unwrap(), Some(Peer::Node(node)));
             assert_eq!(found(), None);
         }

@@ -11,7 +11,7 @@ use cluster::metadata::{Command, Conflict, Keyspace, Kind, Request};
 use cluster::node::Node;
 use cluster::world::NodeId;
 use engine::world::{Clock, TaskHandle, World};
-use sim::world::{Laboratory, NodeSettings, NodeWorld, run_sealed};
+use sim::world::{NodeSettings, NodeWorld, Simulator, run_sealed};
 use stormglass_sim_node::Membership;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -60,8 +60,8 @@ fn only_expired_values_are_purged() {
             () = node.serve() => unreachable!("the node serves until it is dropped"),
         }
     };
-    let run = run_sealed(1, async move |laboratory: Laboratory| {
-        laboratory.node(NodeId(1), NodeSettings::default()).start(main).join().await.expect("the node is never killed")
+    let run = run_sealed(1, async move |simulator: Simulator| {
+        simulator.node(NodeId(1), NodeSettings::default()).start(main).join().await.expect("the node is never killed")
     });
     assert_eq!(run.value, [["living", "permanent"]; 2]);
 }

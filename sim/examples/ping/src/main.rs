@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use stormglass_runtime::{Laboratory, Latency, LinkSettings, NodeSettings, NodeWorld, run_sealed};
+use stormglass_runtime::{Latency, LinkSettings, NodeSettings, NodeWorld, Simulator, run_sealed};
 use stormglass_world::{ClusterWorld as _, Network as _, NodeId, Peer, TaskHandle as _};
 
 const PINGS: u32 = 10_000;
@@ -15,16 +15,16 @@ const ROUNDS: usize = 5;
 const PORT: u16 = 7;
 
 fn ours(clients: u8) {
-    run_sealed(1, async move |laboratory: Laboratory| {
-        laboratory.network().set_default_link(LinkSettings::reliable(Latency::quantiles(5_000, 10_000)));
-        laboratory.node(NodeId(0), NodeSettings::default()).start(async |world: NodeWorld| {
+    run_sealed(1, async move |simulator: Simulator| {
+        simulator.network().set_default_link(LinkSettings::reliable(Latency::quantiles(5_000, 10_000)));
+        simulator.node(NodeId(0), NodeSettings::default()).start(async |world: NodeWorld| {
             loop {
                 let (from, frame) = world.network().recv().await;
                 world.network().send(from, Bytes::copy_from_slice(&frame));
             }
         });
         let client = |number: u8| {
-            laboratory.node(NodeId(number.into()), NodeSettings::default()).start(async |world: NodeWorld| {
+            simulator.node(NodeId(number.into()), NodeSettings::default()).start(async |world: NodeWorld| {
                 for _ in 0..PINGS {
                     world.network().send(Peer::Node(NodeId(0)), Bytes::copy_from_slice(&PAYLOAD));
                     assert_eq!(world.network().recv().await.1, PAYLOAD[..]);

@@ -2,12 +2,12 @@
 //!
 //! The simulator gives it the network and random streams.
 
-use stormglass_runtime::{Laboratory, SimulatedNode};
+use stormglass_runtime::{SimulatedNode, Simulator};
 use stormglass_world::NodeId;
 
 /// The run in which one occurrence of a fault is injected.
 pub(crate) struct Site<'s> {
-    pub(crate) laboratory: &'s Laboratory,
+    pub(crate) simulator: &'s Simulator,
     pub(crate) machines: &'s (dyn Fn(NodeId) -> SimulatedNode + Sync),
     /// When the fault must be healed, in the simulator's time.
     pub(crate) end_micros: u64,
@@ -19,10 +19,10 @@ impl Site<'_> {
     }
 
     pub(super) fn micros_left(&self) -> u64 {
-        self.end_micros.saturating_sub(self.laboratory.now_micros())
+        self.end_micros.saturating_sub(self.simulator.now_micros())
     }
 
     pub(super) async fn until_end(&self) {
-        self.laboratory.sleep_until_micros(self.end_micros).await;
+        self.simulator.sleep_until_micros(self.end_micros).await;
     }
 }

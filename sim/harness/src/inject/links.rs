@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use stormglass_world::Peer;
 
-use stormglass_runtime::{Laboratory, Latency, LinkSettings};
+use stormglass_runtime::{Latency, LinkSettings, Simulator};
 
 /// Link setting overrides; `None` keeps the current value.
 #[derive(Debug, Clone, Copy, Default)]
@@ -49,38 +49,38 @@ struct State {
 
 impl LinkChanges {
     /// `own` has the links whose settings differ from the network's default.
-    pub fn new(laboratory: &Laboratory, own: BTreeMap<(Peer, Peer), LinkSettings>) -> Self {
-        let default = laboratory.network().default_link();
+    pub fn new(simulator: &Simulator, own: BTreeMap<(Peer, Peer), LinkSettings>) -> Self {
+        let default = simulator.network().default_link();
         let state = State { default, own, changes: Vec::new(), next: 0 };
         Self { state: Arc::new(Mutex::new(state)) }
     }
 
     /// Applies a change and returns its id.
-    pub(super) fn begin(&self, laboratory: &Laboratory, scope: Scope, change: Change) -> u64 {
+    pub(super) fn begin(&self, simulator: &Simulator, scope: Scope, change: Change) -> u64 {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let number = state.next;
         state.next += 1;
         state.changes.push((number, scope, change));
-        state.apply(laboratory);
+        state.apply(simulator);
         number
     }
 
     /// Ends a change; returns how many frames were sent over the links that it named.
-    pub(super) fn end(&self, laboratory: &Laboratory, number: u64) -> u64 {
+    pub(super) fn end(&self, simulator: &Simulator, number: u64) -> u64 {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(place) = state.changes.iter().position(|(other, ..)| *other == number) else { return 0 };
         let (_, scope, _) = state.changes.remove(place);
-        let network = laboratory.network();
+        let network = simulator.network();
         let met = ways(&scope).into_iter().map(|(from, to)| network.clear_link(from, to)).sum();
-        state.apply(laboratory);
+        state.apply(simulator);
         met
     }
 }
 
 impl State {
     /// Recomputes every link's settings from the plan and the active changes.
-    fn apply(&self, laboratory: &Laboratory) {
-        let network = laboratory.network();
+    fn apply(&self, simulator: &Simulator) {
+        let network = simulator.network();
         network.set_default_link(self.settings(None));
         let named = self.changes.iter().flat_map(|(_, scope, _)| ways(scope));
         let links: BTreeSet<(Peer, Peer)> = self.own.keys().copied().chain(named).collect();
@@ -124,23 +124,23 @@ mod tests {
 
     #[test]
     fn overlapping_changes_end_one_by_one_and_leave_the_network_as_it_was() {
-        run_sealed(1, async |laboratory: Laboratory| {
-            let network = laboratory.network();
+        run_sealed(1, async |simulator: Simulator| {
+            let network = simulator.network();
             let before = network.default_link();
-            let changes = LinkChanges::new(&laboratory, BTreeMap::new());
+            let changes = LinkChanges::new(&simulator, BTreeMap::new());
             let loss = |ppm| Change { loss_ppm: Some(ppm), ..Change::default() };
-            let first = changes.begin(&laboratory, Scope::Network, loss(1_000_000));
-            let second = changes.begin(&laboratory, Scope::Network, loss(5));
+            let first = changes.begin(&simulator, Scope::Network, loss(1_000_000));
+            let second = changes.begin(&simulator, Scope::Network, loss(5));
             let (n1, n2) = (Peer::Node(NodeId(1)), Peer::Node(NodeId(2)));
-            let third = changes.begin(&laboratory, Scope::Links(vec![n1], vec![n2]), loss(7));
+            let third = changes.begin(&simulator, Scope::Links(vec![n1], vec![n2]), loss(7));
             assert_eq!(network.default_link().loss_ppm, 5);
-            changes.end(&laboratory, first);
+            changes.end(&simulator, first);
             assert_eq!(network.default_link().loss_ppm, 5);
-            changes.end(&laboratory, second);
+            changes.end(&simulator, second);
             assert_eq!(network.default_link(), before);
             let way = network.set_link(n1, n2, before).unwrap();
             assert_eq!(way.loss_ppm, 7, "the link's own change is still active");
-            changes.end(&laboratory, third);
+            changes.end(&simulator, third);
             assert_eq!(network.set_link(n1, n2, before), None, "no change remains");
         });
     }

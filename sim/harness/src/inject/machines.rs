@@ -59,7 +59,7 @@ impl<M: Machines> Injector<M> {
 
     /// Crashes the victims simultaneously and restarts each on its own schedule.
     async fn crash(&self, power: Power, victims: &[Victim]) -> u64 {
-        let before = self.laboratory.counters();
+        let before = self.simulator.counters();
         let victims: Vec<&Victim> = victims.iter().filter(|victim| self.machines.claim(victim.node)).collect();
         if victims.is_empty() {
             return 0;
@@ -68,8 +68,8 @@ impl<M: Machines> Injector<M> {
         for victim in &victims {
             struck += self.machines.strike(power, victim.node);
         }
-        for (at, node, start) in after_crash(&victims, self.laboratory.now_micros()) {
-            self.laboratory.sleep_until_micros(at).await;
+        for (at, node, start) in after_crash(&victims, self.simulator.now_micros()) {
+            self.simulator.sleep_until_micros(at).await;
             if start {
                 self.restart(node);
             } else {
@@ -77,18 +77,18 @@ impl<M: Machines> Injector<M> {
             }
         }
         victims.iter().for_each(|victim| self.machines.release(victim.node));
-        let after = self.laboratory.counters();
+        let after = self.simulator.counters();
         struck + after.dropped_down + after.dropped_reset - before.dropped_down - before.dropped_reset
     }
 
     /// Restarts nodes one after the other.
     async fn roll(&self, power: Power, turns: &[Turn]) -> u64 {
-        let (begin, mut met) = (self.laboratory.now_micros(), 0);
+        let (begin, mut met) = (self.simulator.now_micros(), 0);
         // Sometimes shut down gracefully, as an operator would.
         let is_told =
             power == Power::Kept && self.machines.may_shut_down() && self.rng.fork("told to stop").chance(1, 2);
         for turn in turns {
-            self.laboratory.sleep_until_micros(begin + turn.after_micros).await;
+            self.simulator.sleep_until_micros(begin + turn.after_micros).await;
             if is_told {
                 met += self.restart_in_order(turn).await;
                 continue;
@@ -105,7 +105,7 @@ impl<M: Machines> Injector<M> {
             return 0;
         }
         let met = self.machines.shut_down(turn.node).await;
-        self.laboratory.sleep_micros(turn.down_micros).await;
+        self.simulator.sleep_micros(turn.down_micros).await;
         self.restart(turn.node);
         self.machines.release(turn.node);
         met
@@ -114,7 +114,7 @@ impl<M: Machines> Injector<M> {
     /// Starts a node, and tells the triggers.
     pub fn restart(&self, node: NodeId) {
         self.machines.start(node);
-        self.laboratory.mark(Mark::Restart(Some(node)));
+        self.simulator.mark(Mark::Restart(Some(node)));
     }
 
     /// Cuts a node's power and restarts it with an empty disk or with the snapshot.
@@ -123,11 +123,11 @@ impl<M: Machines> Injector<M> {
         if with_copy != copy.is_some() || !self.machines.claim(node) {
             return 0;
         }
-        let back = self.laboratory.now_micros() + down_micros;
+        let back = self.simulator.now_micros() + down_micros;
         // The metadata group can recognise a copy from an earlier incarnation, but not one from the current.
         let is_current = starts == Some(self.machines.machine(node).starts());
         let (_, lost) = self.machines.swap_disk(node, copy, if is_current { Loss::Silent } else { Loss::Detectable });
-        self.laboratory.sleep_until_micros(back).await;
+        self.simulator.sleep_until_micros(back).await;
         self.restart(node);
         self.machines.release(node);
         lost
@@ -150,7 +150,7 @@ impl<M: Machines> Injector<M> {
     /// Pauses a node until `end`, also freezing its clocks if `with_clocks`.
     pub async fn pause(&self, node: NodeId, end: u64, with_clocks: bool) -> u64 {
         let machine = self.machines.machine(node);
-        let (since, starts) = (self.laboratory.now_micros(), machine.starts());
+        let (since, starts) = (self.simulator.now_micros(), machine.starts());
         let delivered = machine.counters().messages_delivered;
         machine.pause();
         self.wait_until(end).await;

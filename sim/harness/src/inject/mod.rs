@@ -14,7 +14,7 @@ mod links;
 mod machines;
 mod network;
 
-use stormglass_runtime::{DiskCopy, Laboratory, Latency, Mark, SimulatedNode, Watch, Watched};
+use stormglass_runtime::{DiskCopy, Latency, Mark, SimulatedNode, Simulator, Watch, Watched};
 use stormglass_world::{ClientId, NodeId, Peer, Rng};
 
 pub use self::links::LinkChanges;
@@ -57,7 +57,7 @@ pub enum Loss {
 /// Injects one fault.
 pub struct Injector<M> {
     /// The run.
-    pub laboratory: Laboratory,
+    pub simulator: Simulator,
     /// Its machines.
     pub machines: M,
     /// The fault's random stream.
@@ -70,9 +70,9 @@ pub struct Injector<M> {
 
 impl<M: Machines> Injector<M> {
     /// An injector for the fault at this place in a schedule. The workload began at `zero_micros`.
-    pub fn new(laboratory: &Laboratory, machines: M, links: &LinkChanges, place: usize, zero_micros: u64) -> Self {
-        let (rng, links) = (laboratory.rng(&format!("injection {place}")), links.clone());
-        Self { laboratory: laboratory.clone(), machines, links, zero: zero_micros, rng, copy: None }
+    pub fn new(simulator: &Simulator, machines: M, links: &LinkChanges, place: usize, zero_micros: u64) -> Self {
+        let (rng, links) = (simulator.rng(&format!("injection {place}")), links.clone());
+        Self { simulator: simulator.clone(), machines, links, zero: zero_micros, rng, copy: None }
     }
 
     /// Waits for a fault's start. Returns that time and the time to heal it; `None` if its trigger never fires.
@@ -88,12 +88,12 @@ impl<M: Machines> Injector<M> {
 
     /// Waits until `micros` of the workload have passed.
     pub async fn wait_until(&self, micros: u64) {
-        self.laboratory.sleep_until_micros(self.zero + micros).await;
+        self.simulator.sleep_until_micros(self.zero + micros).await;
     }
 
     /// Microseconds since the workload started.
     pub fn now(&self) -> u64 {
-        self.laboratory.now_micros() - self.zero
+        self.simulator.now_micros() - self.zero
     }
 
     /// Microseconds until this time of the workload.
@@ -119,7 +119,7 @@ impl<M: Machines> Injector<M> {
         if fault.at_micros > self.now() {
             self.wait_until(fault.at_micros).await;
         }
-        let watch = self.laboratory.watch(watch(&trigger));
+        let watch = self.simulator.watch(watch(&trigger));
         tokio::select! {
             biased;
             micros = watch.fired() => Some(micros - self.zero),
@@ -134,7 +134,7 @@ impl<M: Machines> Injector<M> {
             Injected::ByDatabase => return None,
             Injected::By(inject) => {
                 let machines = &|node| self.machines.machine(node).clone();
-                let site = Site { laboratory: &self.laboratory, machines, end_micros: self.zero + end };
+                let site = Site { simulator: &self.simulator, machines, end_micros: self.zero + end };
                 return Some(inject(injection, site).await);
             }
         }

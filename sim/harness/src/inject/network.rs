@@ -13,7 +13,7 @@ use stormglass_runtime::{Hit, Mark, NetworkRule, NetworkVerdict, PartitionId};
 impl<M: Machines> Injector<M> {
     /// Injects a network fault and returns its hit count; `None` for other faults.
     pub(super) async fn inject_network(&self, injection: &ResolvedFault, end: u64) -> Option<u64> {
-        let network = self.laboratory.network();
+        let network = self.simulator.network();
         Some(match injection {
             ResolvedFault::Partition { groups } => {
                 let partition = network.split(&groups_of_peers(groups));
@@ -71,12 +71,12 @@ impl<M: Machines> Injector<M> {
 
     async fn heal_at(&self, partition: PartitionId, end: u64) -> u64 {
         self.wait_until(end).await;
-        self.laboratory.network().unblock(partition)
+        self.simulator.network().unblock(partition)
     }
 
     /// Installs rules until `end` and returns their total hit count.
     pub(super) async fn rules(&self, rules: Vec<NetworkRule>, end: u64) -> u64 {
-        let network = self.laboratory.network();
+        let network = self.simulator.network();
         let put_up = |(place, rule)| network.put_up(rule, self.rng.fork(&format!("rule {place}")));
         let ids: Vec<_> = rules.into_iter().enumerate().map(put_up).collect();
         self.wait_until(end).await;
@@ -85,13 +85,13 @@ impl<M: Machines> Injector<M> {
 
     /// Alternately partitions and heals until `end`.
     async fn flap(&self, groups: &[Vec<Member>], cut: TimeRange, whole: TimeRange, end: u64) -> u64 {
-        let (network, groups, mut rng) = (self.laboratory.network(), groups_of_peers(groups), self.rng.clone());
+        let (network, groups, mut rng) = (self.simulator.network(), groups_of_peers(groups), self.rng.clone());
         let mut met = 0;
         while self.now() < end {
             let partition = network.split(&groups);
             self.wait_until(end.min(self.now() + cut.draw(&mut rng))).await;
             met += network.unblock(partition);
-            self.laboratory.mark(Mark::Heal);
+            self.simulator.mark(Mark::Heal);
             self.wait_until(end.min(self.now() + whole.draw(&mut rng))).await;
         }
         met
@@ -100,9 +100,9 @@ impl<M: Machines> Injector<M> {
     /// Changes the whole network until `end`, on top of other active changes. Every declared setting must have an effect, so the
     /// smallest hit count is returned.
     async fn change_network(&self, change: Change, end: u64) -> u64 {
-        let before = self.laboratory.counters();
+        let before = self.simulator.counters();
         self.change_links(Scope::Network, change, end).await;
-        let now = self.laboratory.counters();
+        let now = self.simulator.counters();
         let met = [
             change.latency.map(|_| now.messages_sent - before.messages_sent),
             change.loss_ppm.map(|_| now.dropped_loss - before.dropped_loss),
@@ -113,9 +113,9 @@ impl<M: Machines> Injector<M> {
 
     /// Applies a change until `end`. Returns the number of frames sent on the links that it names.
     async fn change_links(&self, scope: Scope, change: Change, end: u64) -> u64 {
-        let number = self.links.begin(&self.laboratory, scope, change);
+        let number = self.links.begin(&self.simulator, scope, change);
         self.wait_until(end).await;
-        self.links.end(&self.laboratory, number)
+        self.links.end(&self.simulator, number)
     }
 }
 

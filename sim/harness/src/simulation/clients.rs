@@ -42,21 +42,21 @@ struct Session {
 
 impl<S: System, W: Workload<S>> Clients<S, W> {
     fn session(&self, client: u32) -> Session {
-        let rng = self.setting.laboratory.rng(&format!("client {client}"));
+        let rng = self.setting.simulator.rng(&format!("client {client}"));
         Session { client, process: client.into(), timeout_micros: self.scenario.timeout_micros, rng }
     }
 
     /// Sends random operations until the workload ends.
     pub(super) async fn work(&self, client: u32) {
-        let (laboratory, scenario, mut session) = (&self.setting.laboratory, &self.scenario, self.session(client));
+        let (simulator, scenario, mut session) = (&self.setting.simulator, &self.scenario, self.session(client));
         let gap_micros = u64::from(scenario.clients) * 1_000_000 / scenario.operations_per_second.max(1);
         let mut next_micros = 0;
         loop {
-            next_micros = laboratory.now_micros().max(next_micros + 1 + session.rng.below(2 * gap_micros + 1));
+            next_micros = simulator.now_micros().max(next_micros + 1 + session.rng.below(2 * gap_micros + 1));
             if next_micros >= scenario.duration_micros {
                 return;
             }
-            laboratory.sleep_until_micros(next_micros).await;
+            simulator.sleep_until_micros(next_micros).await;
             let key = session.rng.below(scenario.keys);
             let request = self.draw_request(key, &mut session.rng);
             // The record has the outcome.
@@ -80,22 +80,22 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
 
     /// Reads every key, so that a lost write shows in the history. A queue is drained.
     pub(super) async fn read_everything(&self) {
-        let (laboratory, mut session) = (&self.setting.laboratory, self.session(self.scenario.clients));
+        let (simulator, mut session) = (&self.setting.simulator, self.session(self.scenario.clients));
         let request = if W::MODEL == Model::Queue { Request::Dequeue } else { Request::Read };
         for key in 0..self.scenario.keys {
-            let mut deadline = laboratory.now_micros() + RECOVERY_MICROS;
+            let mut deadline = simulator.now_micros() + RECOVERY_MICROS;
             // A queue that returns more values than were enqueued has already failed the check.
             let mut dequeues_left = locked(&self.record).calls.len();
             loop {
                 match self.call(&mut session, key, request).await {
                     Ok(Reply::Value(Some(_))) if request == Request::Dequeue && dequeues_left > 0 => {
-                        (deadline, dequeues_left) = (laboratory.now_micros() + RECOVERY_MICROS, dequeues_left - 1);
+                        (deadline, dequeues_left) = (simulator.now_micros() + RECOVERY_MICROS, dequeues_left - 1);
                     }
                     Ok(_) => break,
-                    Err(_) if laboratory.now_micros() < deadline => {
+                    Err(_) if simulator.now_micros() < deadline => {
                         let timeout_micros = session.timeout_micros;
                         session.timeout_micros = PATIENCE_MICROS_MAX.min(2 * timeout_micros).max(timeout_micros);
-                        laboratory.sleep_micros(RETRY_MICROS).await;
+                        simulator.sleep_micros(RETRY_MICROS).await;
                     }
                     Err(error) => {
                         let sentence =
@@ -109,7 +109,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
     }
 
     async fn call(&self, session: &mut Session, key: u64, request: Request) -> Result<Reply, Error> {
-        let (laboratory, (least, most)) = (&self.setting.laboratory, self.scenario.value_bytes);
+        let (simulator, (least, most)) = (&self.setting.simulator, self.scenario.value_bytes);
         let any = *session.rng.pick(&self.setting.nodes).expect("a cluster has nodes");
         let operation = Operation { key, request, value_bytes: session.rng.within(least..most + 1) as usize };
         let node = self.workload.node_for(&operation).unwrap_or(any);
@@ -117,7 +117,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
             self.setting.nodes.contains(&node),
             "`Workload::node_for` returned {node}, which is not in the cluster"
         );
-        let (client, process, invoked_micros) = (session.client, session.process, laboratory.now_micros());
+        let (client, process, invoked_micros) = (session.client, session.process, simulator.now_micros());
         let call = locked(&self.record).invoke(Call { client, process, node, operation, invoked_micros, ended: None });
         let result =
             self.perform(node, operation, session.timeout_micros).await.and_then(|reply| self.accept(operation, reply));
@@ -127,11 +127,11 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
             Ok(Reply::Values(values)) => values.iter().fold(0, |sum: u64, value| sum.wrapping_add(*value)),
             Err(error) => u64::MAX - u64::from(error.may_have_applied),
         };
-        laboratory.trace("operation", &[call as u64, outcome]);
+        simulator.trace("operation", &[call as u64, outcome]);
         if result.as_ref().is_err_and(|error| error.may_have_applied) {
             session.process += u64::from(self.scenario.clients) + 1;
         }
-        locked(&self.record).complete(call, laboratory.now_micros(), result.clone());
+        locked(&self.record).complete(call, simulator.now_micros(), result.clone());
         result
     }
 
@@ -148,7 +148,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         tokio::select! {
             biased;
             joined = task.join() => joined.unwrap_or_else(|_| Err(format!("{node} crashed").into())),
-            () = self.setting.laboratory.sleep_micros(timeout_micros) => Err("timed out".into()),
+            () = self.setting.simulator.sleep_micros(timeout_micros) => Err("timed out".into()),
         }
     }
 

@@ -9,7 +9,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use reports::facts::FaultFact;
-use stormglass_runtime::{Laboratory, LinkSettings, Mark, MessageLog, Protocol, Recording, Sealed, run_sealed_within};
+use stormglass_runtime::{LinkSettings, Mark, MessageLog, Protocol, Recording, Sealed, Simulator, run_sealed_within};
 use stormglass_world::TaskHandle as _;
 
 use super::clients::{Clients, RECOVERY_MICROS};
@@ -40,18 +40,18 @@ pub(super) struct Executed {
 pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messages: bool) -> Executed {
     let (record, violation, slot) = (Arc::<Mutex<Record>>::default(), Arc::new(OnceLock::new()), PanicSlot::default());
     let shared = (scenario.clone(), record.clone(), violation.clone(), slot.clone());
-    let body = async move |laboratory: Laboratory| {
+    let body = async move |simulator: Simulator| {
         let (scenario, record, violation, slot) = shared;
         slot.watch();
-        laboratory.keep_messages(if logs_messages { MESSAGES_MAX } else { 0 });
-        set_up_network::<S>(&laboratory, &scenario);
-        let setting = Arc::new(Setting { laboratory: laboratory.clone(), nodes: scenario.node_ids(), violation });
+        simulator.keep_messages(if logs_messages { MESSAGES_MAX } else { 0 });
+        set_up_network::<S>(&simulator, &scenario);
+        let setting = Arc::new(Setting { simulator: simulator.clone(), nodes: scenario.node_ids(), violation });
         host::enter(&setting);
         let (nodes, workload) = (Nodes::<S>::new(setting.clone(), &scenario), Arc::new(W::default()));
         let clients = Arc::new(Clients { workload, nodes, setting, scenario, record, seen: Mutex::default() });
         let is_violated = async {
             while clients.setting.violation.get().is_none() {
-                laboratory.sleep_micros(POLL_MICROS).await;
+                simulator.sleep_micros(POLL_MICROS).await;
             }
         };
         tokio::select! {
@@ -64,7 +64,7 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
             clients.nodes.strike(Power::Kept, node);
             clients.nodes.machine(node).gone().await;
         }
-        laboratory.take_messages()
+        simulator.take_messages()
     };
     let sealed =
         catch_unwind(AssertUnwindSafe(|| run_sealed_within(S::around, Recording::default(), scenario.seed, body)));
@@ -83,28 +83,28 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
     Executed { record, violation: violation.get().cloned(), sealed }
 }
 
-fn set_up_network<S: System>(laboratory: &Laboratory, scenario: &Scenario) {
+fn set_up_network<S: System>(simulator: &Simulator, scenario: &Scenario) {
     let mut protocol = Protocol::default();
     protocol.name = S::name_message;
-    laboratory.set_protocol(protocol);
+    simulator.set_protocol(protocol);
     let Scenario { loss_ppm, duplicate_ppm, .. } = *scenario;
-    laboratory.network().set_default_link(LinkSettings { latency: latency(scenario.latency), loss_ppm, duplicate_ppm });
+    simulator.network().set_default_link(LinkSettings { latency: latency(scenario.latency), loss_ppm, duplicate_ppm });
 }
 
 async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     let Clients { nodes, setting, scenario, record, .. } = &**clients;
-    let laboratory = &setting.laboratory;
-    let links = LinkChanges::new(laboratory, BTreeMap::new());
-    let scheduled = schedule(&scenario.faults, &setting.nodes, scenario.duration_micros, &laboratory.rng("schedule"));
+    let simulator = &setting.simulator;
+    let links = LinkChanges::new(simulator, BTreeMap::new());
+    let scheduled = schedule(&scenario.faults, &setting.nodes, scenario.duration_micros, &simulator.rng("schedule"));
     let mut tasks = Vec::new();
     setting.nodes.iter().for_each(|node| nodes.start(*node));
     for (place, fault) in scheduled.into_iter().enumerate() {
-        let injector = Injector::new(laboratory, nodes.clone(), &links, place, 0);
-        tasks.push(laboratory.spawn(inject(injector, fault, scenario.duration_micros, record.clone())));
+        let injector = Injector::new(simulator, nodes.clone(), &links, place, 0);
+        tasks.push(simulator.spawn(inject(injector, fault, scenario.duration_micros, record.clone())));
     }
     for client in 0..scenario.clients {
         let clients = clients.clone();
-        tasks.push(laboratory.spawn(async move { clients.work(client).await }));
+        tasks.push(simulator.spawn(async move { clients.work(client).await }));
     }
     for task in tasks {
         task.join().await.expect("the harness's tasks are not cancelled");
@@ -118,13 +118,13 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
         host.unblocked().await;
     }
     clients.read_everything().await;
-    let deadline = laboratory.now_micros() + RECOVERY_MICROS;
+    let deadline = simulator.now_micros() + RECOVERY_MICROS;
     while let Some(node) = setting.nodes.iter().find(|node| nodes.serving(**node).is_none()) {
-        if laboratory.now_micros() >= deadline {
+        if simulator.now_micros() >= deadline {
             return setting
                 .fail(ViolationKind::Start, format!("{node} is still starting although all faults have healed"));
         }
-        laboratory.sleep_micros(POLL_MICROS).await;
+        simulator.sleep_micros(POLL_MICROS).await;
     }
 }
 
@@ -144,7 +144,7 @@ async fn inject<S: System>(
     };
     let met = injector.inject(&fault.injection, end).await.expect("a scenario has no other faults");
     if fault.injection.is_of_the_network() {
-        injector.laboratory.mark(Mark::Heal);
+        injector.simulator.mark(Mark::Heal);
     }
     let mut record = locked(&record);
     // Clients are not on the network, so the injector does not see what these faults do to them.

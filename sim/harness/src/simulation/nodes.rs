@@ -42,7 +42,7 @@ impl<S: System> Nodes<S> {
     pub(super) fn new(setting: Arc<Setting>, scenario: &Scenario) -> Self {
         let disk = DiskSettings { sync: latency(scenario.sync_latency), ..DiskSettings::default() };
         let machine =
-            |node: &NodeId| (*node, setting.laboratory.node(*node, NodeSettings { disk, ..Default::default() }));
+            |node: &NodeId| (*node, setting.simulator.node(*node, NodeSettings { disk, ..Default::default() }));
         let (machines, system) = (setting.nodes.iter().map(machine).collect(), S::default());
         Self(Arc::new(Inner { system, setting, machines, serving: Mutex::default(), claimed: Mutex::default() }))
     }

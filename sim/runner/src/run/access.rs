@@ -23,7 +23,7 @@ use reports::facts::{ExpectationFact, Held};
 use super::credentials::{self, REVOCATION_TIMEOUT};
 use super::nodes::Cluster;
 use crate::scenario::Scenario;
-use crate::world::{ClientWorld, Laboratory, SimulatedTask};
+use crate::world::{ClientWorld, SimulatedTask, Simulator};
 
 const NAME: &str = "app";
 const TIMEOUT: Duration = Duration::from_millis(200);
@@ -84,7 +84,7 @@ pub(super) struct Record {
 }
 
 pub(super) struct Driver {
-    laboratory: Laboratory,
+    simulator: Simulator,
     cluster: Cluster,
     rng: Rng,
     clients: BTreeMap<(u32, NodeId), Client<ClientWorld>>,
@@ -92,7 +92,7 @@ pub(super) struct Driver {
 }
 
 pub(super) fn begin(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     plan: &Scenario,
     zero: u64,
@@ -100,16 +100,16 @@ pub(super) fn begin(
     plan.operator.access.then(|| {
         let record =
             Record { changes: vec![Change { proposed_micros: 0, committed_micros: Some(0) }], ..Record::default() };
-        let (rng, end) = (laboratory.rng("access"), zero + plan.workload.duration_micros);
+        let (rng, end) = (simulator.rng("access"), zero + plan.workload.duration_micros);
         let mut driver =
-            Driver { laboratory: laboratory.clone(), cluster: cluster.clone(), rng, clients: BTreeMap::new(), record };
-        laboratory.spawn(async move {
-            while driver.laboratory.now_micros() < end {
+            Driver { simulator: simulator.clone(), cluster: cluster.clone(), rng, clients: BTreeMap::new(), record };
+        simulator.spawn(async move {
+            while driver.simulator.now_micros() < end {
                 driver.change().await;
                 for node in Vec::from_iter(driver.cluster.nodes()) {
                     driver.try_tokens(node).await;
                 }
-                driver.laboratory.sleep_micros(driver.rng.within(100_000..800_000)).await;
+                driver.simulator.sleep_micros(driver.rng.within(100_000..800_000)).await;
             }
             driver
         })
@@ -119,18 +119,18 @@ pub(super) fn begin(
 /// If the cluster has recovered, first waits for every node to act on the last state.
 pub(super) async fn finish(driver: Option<SimulatedTask<Driver>>, has_recovered: bool) -> Option<Record> {
     let mut driver = driver?.join().await.expect("the task is not cancelled");
-    let deadline = driver.laboratory.now_micros() + REST_MICROS;
-    while has_recovered && !driver.change().await && driver.laboratory.now_micros() < deadline {
-        driver.laboratory.sleep_micros(100_000).await;
+    let deadline = driver.simulator.now_micros() + REST_MICROS;
+    while has_recovered && !driver.change().await && driver.simulator.now_micros() < deadline {
+        driver.simulator.sleep_micros(100_000).await;
     }
     let last = driver.record.changes.len() - 1;
     for node in Vec::from_iter(driver.cluster.nodes().filter(|_| has_recovered)) {
         while driver.attempt(node, token_of(last)).await != Some(decision(last, token_of(last))) {
-            if driver.laboratory.now_micros() >= deadline {
+            if driver.simulator.now_micros() >= deadline {
                 driver.record.behind.push(node);
                 break;
             }
-            driver.laboratory.sleep_micros(100_000).await;
+            driver.simulator.sleep_micros(100_000).await;
         }
     }
     Some(driver.record)
@@ -141,7 +141,7 @@ impl Driver {
     async fn change(&mut self) -> bool {
         let changes = &mut self.record.changes;
         if changes.last().is_some_and(|change| change.committed_micros.is_some()) {
-            changes.push(Change { proposed_micros: self.laboratory.now_micros(), committed_micros: None });
+            changes.push(Change { proposed_micros: self.simulator.now_micros(), committed_micros: None });
         }
         let (state, name) = (changes.len() - 1, format!("principal/{NAME}"));
         let read = Request::Read { prefix: name.clone(), after: String::new(), stale: false };
@@ -155,7 +155,7 @@ impl Driver {
         // The condition keeps a delayed proposal from undoing a later one.
         let change = Request::Change(Command::set_principal(NAME, Some(principal), index));
         let is_committed = matches!(self.cluster.operate(change, 3 * TIMEOUT).await, Some(Ok(_)));
-        changes[state].committed_micros = is_committed.then(|| self.laboratory.now_micros());
+        changes[state].committed_micros = is_committed.then(|| self.simulator.now_micros());
         is_committed
     }
 
@@ -171,9 +171,9 @@ impl Driver {
 
     /// `None` if the reply does not show what access control decided.
     async fn attempt(&mut self, node: NodeId, token: u32) -> Option<Decision> {
-        let connect = || Client::new(self.laboratory.client(credentials::client(token, node), Some(node)), node);
+        let connect = || Client::new(self.simulator.client(credentials::client(token, node), Some(node)), node);
         let client = self.clients.entry((token, node)).or_insert_with(|| connect().with_patience(TIMEOUT / 2));
-        let began_micros = self.laboratory.now_micros();
+        let began_micros = self.simulator.now_micros();
         let read = client.get(Bytes::from_static(b"access"), Level::ONE, TIMEOUT).await;
         let decision = match read.result.map_err(|failure| failure.code()) {
             Err(ErrorCode::Unauthenticated) => Decision::Unauthenticated,
@@ -185,7 +185,7 @@ impl Driver {
             node,
             token,
             began_micros,
-            ended_micros: self.laboratory.now_micros(),
+            ended_micros: self.simulator.now_micros(),
             decision,
         });
         Some(decision)

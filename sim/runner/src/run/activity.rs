@@ -15,7 +15,7 @@ use cluster::world::NodeId;
 
 use super::nodes::Cluster;
 use crate::scenario::{DataModel, KeyspaceKind, Scenario};
-use crate::world::Laboratory;
+use crate::world::Simulator;
 
 const SAMPLE_MICROS: u64 = 100_000;
 
@@ -143,12 +143,12 @@ impl Activity {
 }
 
 /// Samples the cluster until the workload's last operation has ended.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) {
+pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) {
     let end = zero + plan.workload.duration_micros;
     of_plan(plan).into_iter().for_each(|feature| cluster.activity.note_feature(feature, zero..end));
-    let (own, cluster) = (laboratory.clone(), cluster.clone());
+    let (own, cluster) = (simulator.clone(), cluster.clone());
     let (until, skew_max) = (end + plan.workload.client_timeout_micros, plan.cluster.max_clock_offset_micros / 8);
-    drop(laboratory.spawn(async move {
+    drop(simulator.spawn(async move {
         let mut counts = BTreeMap::new();
         while own.now_micros() <= until {
             let now = own.now_micros();

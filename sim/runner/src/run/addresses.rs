@@ -14,7 +14,7 @@ use super::activity::{Disturbance, Reach};
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::setup::settings;
 use crate::scenario::Scenario;
-use crate::world::{Laboratory, SimulatedTask};
+use crate::world::{SimulatedTask, Simulator};
 
 /// Their keys under `operator`, which are also their names in a campaign's matrix.
 #[doc(hidden)]
@@ -26,12 +26,12 @@ pub const SWAP: &str = "swap_addresses";
 const SEARCH_MICROS: u64 = 8_000_000;
 
 /// Starts the mistakes that the plan asks for. Each begins in the first quarter of the workload.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Vec<SimulatedTask<()>> {
+pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Vec<SimulatedTask<()>> {
     let (operator, duration) = (plan.operator, plan.workload.duration_micros);
     let wanted = [(operator.clone, CLONE), (operator.swaps_addresses, SWAP)];
     let spawn = |(_, key): (bool, &'static str)| {
-        let (own, cluster, plan, mut rng) = (laboratory.clone(), cluster.clone(), plan.clone(), laboratory.rng(key));
-        laboratory.spawn(async move {
+        let (own, cluster, plan, mut rng) = (simulator.clone(), cluster.clone(), plan.clone(), simulator.rng(key));
+        simulator.spawn(async move {
             own.sleep_until_micros(zero + rng.below(duration / 4 + 1)).await;
             let (began, mut nodes) = (own.now_micros(), Vec::from_iter(plan.cluster.nodes()));
             rng.shuffle(&mut nodes);
@@ -54,7 +54,7 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario,
 
 /// Runs a copy of a node until `end`, or for as long as the original runs: a copy of a silent node replaces it by design.
 async fn run_clone(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     plan: &Scenario,
     node: NodeId,
@@ -62,20 +62,20 @@ async fn run_clone(
 ) -> u64 {
     let original = cluster.member(node);
     let snapshot = original.machine.disk().copy();
-    laboratory.sleep_micros(rng.below(1_000_000)).await;
-    let clone = original.twin(laboratory.twin(node, settings(plan, node)), format!("clone-of-{node}:7101"));
+    simulator.sleep_micros(rng.below(1_000_000)).await;
+    let clone = original.twin(simulator.twin(node, settings(plan, node)), format!("clone-of-{node}:7101"));
     clone.machine.disk().replace(Some(&snapshot));
     clone.start();
-    while laboratory.now_micros() < end && original.serving().is_some() {
-        laboratory.sleep_micros(LOOK_MICROS).await;
+    while simulator.now_micros() < end && original.serving().is_some() {
+        simulator.sleep_micros(LOOK_MICROS).await;
     }
     clone.forget();
     clone.machine.kill();
-    laboratory.now_micros()
+    simulator.now_micros()
 }
 
 /// Returns the time by which both nodes must be found.
-async fn swap(laboratory: &Laboratory, cluster: &Cluster, nodes: [NodeId; 2], rng: &mut Rng) -> u64 {
+async fn swap(simulator: &Simulator, cluster: &Cluster, nodes: [NodeId; 2], rng: &mut Rng) -> u64 {
     for (place, node) in nodes.into_iter().enumerate() {
         while !cluster.leaves(node) {
             // A node that was removed may never be released.
@@ -84,18 +84,18 @@ async fn swap(laboratory: &Laboratory, cluster: &Cluster, nodes: [NodeId; 2], rn
                     cluster.member(*stopped).start();
                     cluster.is_back(*stopped);
                 }
-                return laboratory.now_micros();
+                return simulator.now_micros();
             }
-            laboratory.sleep_micros(LOOK_MICROS).await;
+            simulator.sleep_micros(LOOK_MICROS).await;
         }
         cluster.shut_down(node).await;
     }
     let addresses = nodes.map(|node| cluster.member(node).address());
     for (node, address) in nodes.into_iter().rev().zip(addresses) {
-        laboratory.sleep_micros(rng.below(500_000)).await;
+        simulator.sleep_micros(rng.below(500_000)).await;
         cluster.member(node).lock().address = Some(address);
         cluster.member(node).start();
         cluster.is_back(node);
     }
-    laboratory.now_micros() + SEARCH_MICROS
+    simulator.now_micros() + SEARCH_MICROS
 }

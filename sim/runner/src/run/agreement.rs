@@ -13,7 +13,7 @@ use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::Scenario;
-use crate::world::Laboratory;
+use crate::world::Simulator;
 
 /// Observations of the group.
 #[derive(Debug, Clone, Default)]
@@ -41,14 +41,14 @@ impl Watch {
 }
 
 /// Starts sampling, if the cluster has a metadata group.
-pub(super) fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> Watch {
+pub(super) fn watch(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> Watch {
     let watch = Watch::default();
     if !plan.cluster.metadata {
         return watch;
     }
-    let zero = laboratory.now_micros();
-    let (own, world, nodes) = (watch.clone(), laboratory.clone(), cluster.clone());
-    drop(laboratory.spawn(async move {
+    let zero = simulator.now_micros();
+    let (own, world, nodes) = (watch.clone(), simulator.clone(), cluster.clone());
+    drop(simulator.spawn(async move {
         loop {
             {
                 let mut seen = own.0.lock().unwrap_or_else(PoisonError::into_inner);

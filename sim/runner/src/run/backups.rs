@@ -28,7 +28,7 @@ use super::nodes::{Cluster, LOOK_MICROS};
 use super::operators;
 use super::setup::{config, settings};
 use crate::scenario::{Check, Metric, Scenario};
-use crate::world::{ClientWorld, Laboratory, SimulatedTask};
+use crate::world::{ClientWorld, SimulatedTask, Simulator};
 use stormglass_sim_node::Membership;
 
 /// The first client id of the backup operators.
@@ -63,7 +63,7 @@ impl Made {
 
 /// The operator who makes the backups.
 pub(super) struct Keeper {
-    laboratory: Laboratory,
+    simulator: Simulator,
     cluster: Cluster,
     plan: Arc<Scenario>,
     zero: u64,
@@ -80,42 +80,42 @@ pub(super) struct Keeper {
 /// Takes backups until the workload ends, if the plan enables them. If the plan does not say, one run in four takes them, unless it
 /// replaces machines or measures latency, write stalls or memory.
 pub(super) fn begin(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     plan: &Arc<Scenario>,
     zero: u64,
 ) -> Option<SimulatedTask<Keeper>> {
-    let (mut rng, operator) = (laboratory.rng("backups"), plan.operator);
+    let (mut rng, operator) = (simulator.rng("backups"), plan.operator);
     let is_measured = |one: &Check| {
         matches!(one, Check::Latency { .. } | Check::Bound(Metric::WritesHeldBack, _) | Check::Bound(Metric::Memory, _))
     };
-    let may_be_drawn = operators::newcomer(laboratory, plan).is_none() && !plan.expect.iter().any(is_measured);
+    let may_be_drawn = operators::newcomer(simulator, plan).is_none() && !plan.expect.iter().any(is_measured);
     if !operator.backups.unwrap_or_else(|| may_be_drawn && rng.chance(1, 4)) {
         return None;
     }
     let client = |node: NodeId| {
-        let world = laboratory.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
+        let world = simulator.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
         Client::new(world, node).without_session()
     };
     let keeper = Keeper {
-        laboratory: laboratory.clone(),
+        simulator: simulator.clone(),
         cluster: cluster.clone(),
         plan: plan.clone(),
         zero,
         rng,
         clients: cluster.nodes().map(|node| (node, client(node))).collect(),
-        foreign: operator.foreign_node.then(|| client(start_foreign_node(laboratory, cluster, plan))),
+        foreign: operator.foreign_node.then(|| client(start_foreign_node(simulator, cluster, plan))),
         made: BTreeMap::new(),
         has_lost_backups: false,
     };
-    Some(laboratory.spawn(keeper.keep_until(zero + plan.workload.duration_micros)))
+    Some(simulator.spawn(keeper.keep_until(zero + plan.workload.duration_micros)))
 }
 
 /// Starts an unrelated single-node cluster.
-fn start_foreign_node(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> NodeId {
+fn start_foreign_node(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> NodeId {
     let node = NodeId(plan.cluster.node_count + 2);
     let config = NodeConfig { nodes: [(node, address(node, 0))].into(), replication: 1, ..config(plan, node) };
-    let machine = laboratory.node(node, settings(plan, node));
+    let machine = simulator.node(node, settings(plan, node));
     Machine::new(machine, config, Membership::Bootstrap(BTreeMap::new()), cluster.gc_grace).start();
     node
 }
@@ -123,13 +123,13 @@ fn start_foreign_node(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenari
 impl Keeper {
     async fn keep_until(mut self, end: u64) -> Self {
         loop {
-            self.laboratory.sleep_micros(self.rng.within(500_000..4_000_000)).await;
-            if self.laboratory.now_micros() >= end {
+            self.simulator.sleep_micros(self.rng.within(500_000..4_000_000)).await;
+            if self.simulator.now_micros() >= end {
                 return self;
             }
             let down: Vec<NodeId> =
                 self.cluster.nodes().filter(|node| self.cluster.member(*node).serving().is_none()).collect();
-            let began = self.laboratory.now_micros();
+            let began = self.simulator.now_micros();
             // A backup that fails is not repeated; the next one is tried.
             if self.foreign.is_some() && self.rng.chance(1, 3) {
                 self.back_up_with_foreign_node().await;
@@ -138,7 +138,7 @@ impl Keeper {
             } else {
                 drop(self.back_up().await);
             }
-            self.cluster.activity.note_feature(super::Feature::Backup, began..self.laboratory.now_micros());
+            self.cluster.activity.note_feature(super::Feature::Backup, began..self.simulator.now_micros());
         }
     }
 
@@ -159,7 +159,7 @@ impl Keeper {
 
     /// Takes the next backup on all nodes except `without`. The error says why it is incomplete.
     async fn back_up_without(&mut self, without: &[NodeId]) -> Result<u32, String> {
-        let began_micros = self.laboratory.now_micros() - self.zero;
+        let began_micros = self.simulator.now_micros() - self.zero;
         let left_out: Vec<_> = without.iter().filter_map(|node| self.clients.remove_entry(node)).collect();
         let backup = async {
             let first = self.clients.values_mut().next().expect("at least one node is included");
@@ -169,13 +169,13 @@ impl Keeper {
         let made = tokio::select! {
             biased;
             made = backup => made.map_err(|failure| failure.reason),
-            () = self.laboratory.sleep_micros(MAKING_MICROS) => Err("the backup timed out".to_string()),
+            () = self.simulator.sleep_micros(MAKING_MICROS) => Err("the backup timed out".to_string()),
         };
         self.clients.extend(left_out);
         let made = made?;
         let defect = made.manifest.defect();
         let Manifest { number, excluded, coverage, .. } = made.manifest;
-        let ended_micros = defect.is_none().then(|| self.laboratory.now_micros() - self.zero);
+        let ended_micros = defect.is_none().then(|| self.simulator.now_micros() - self.zero);
         self.made.insert(number, Made { began_micros, ended_micros, excluded, coverage, replicas_lost: 0 });
         let failed = made.nodes.iter().find(|(_, state)| !state.failure.is_empty());
         failed.map(|(node, state)| format!("{node}: {}", state.failure)).or(defect).map_or(Ok(number), Err)
@@ -188,7 +188,7 @@ impl Keeper {
             let state = client.backup(0, TIMEOUT).await.map_err(|failure| format!("{node}: {failure}"))?;
             last = last.max(state.last).max(state.making);
         }
-        let (number, began) = (last + 1, self.laboratory.now_micros());
+        let (number, began) = (last + 1, self.simulator.now_micros());
         self.made.insert(number, Made { began_micros: began - self.zero, ..Made::default() });
         let mut making = BTreeSet::new();
         let mut failed = None;
@@ -199,10 +199,10 @@ impl Keeper {
             }
         }
         while let Some(node) = making.first().copied() {
-            self.laboratory.sleep_micros(LOOK_MICROS).await;
+            self.simulator.sleep_micros(LOOK_MICROS).await;
             let state = self.clients.get_mut(&node).expect("the client was created earlier").backup(0, TIMEOUT).await;
             let trouble = match state {
-                Ok(state) if state.making == number => match self.laboratory.now_micros() < began + MAKING_MICROS {
+                Ok(state) if state.making == number => match self.simulator.now_micros() < began + MAKING_MICROS {
                     true => continue,
                     false => "timed out".to_string(),
                 },
@@ -220,7 +220,7 @@ impl Keeper {
         match failed {
             Some(failed) => Err(failed),
             None => {
-                let ended = self.laboratory.now_micros() - self.zero;
+                let ended = self.simulator.now_micros() - self.zero;
                 self.made.entry(number).or_default().ended_micros = Some(ended);
                 Ok(number)
             }

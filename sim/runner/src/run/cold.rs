@@ -21,7 +21,7 @@ use super::workloads::{self, Read, cells, documents, outcome};
 use crate::check::lost_writes::FinalValues;
 use crate::history::{History, Operation, OperationKind, Outcome};
 use crate::scenario::{ColdKeyspace, KeyspaceKind, Scenario};
-use crate::world::{ClientWorld, Laboratory, SimulatedTask};
+use crate::world::{ClientWorld, SimulatedTask, Simulator};
 
 /// The first client id of the writers.
 const FIRST_CLIENT: u64 = 1 << 46;
@@ -72,37 +72,37 @@ pub(super) fn create_keyspaces(plan: &Scenario) -> Vec<Command> {
 pub(super) struct Writers(Vec<SimulatedTask<Written>>);
 
 /// Writes until the workload ends.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Writers {
+pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Writers {
     let spawn = |(index, keyspace)| {
         let times = (zero, plan.workload.duration_micros);
-        laboratory.spawn(write_keys(laboratory.clone(), cluster.clone(), (index, keyspace), times))
+        simulator.spawn(write_keys(simulator.clone(), cluster.clone(), (index, keyspace), times))
     };
     Writers(plan.keyspaces.iter().copied().enumerate().map(spawn).collect())
 }
 
 /// A new client at `node`. `serial` must not have been used in this keyspace.
-fn client(laboratory: &Laboratory, node: NodeId, (index, serial): (usize, u64)) -> Client<ClientWorld> {
-    let world = laboratory.client(ClientId(FIRST_CLIENT + ((index as u64) << 24) + serial), Some(node));
+fn client(simulator: &Simulator, node: NodeId, (index, serial): (usize, u64)) -> Client<ClientWorld> {
+    let world = simulator.client(ClientId(FIRST_CLIENT + ((index as u64) << 24) + serial), Some(node));
     Client::new(world, node).in_keyspace(name(index)).without_session()
 }
 
 async fn write_keys(
-    laboratory: Laboratory,
+    simulator: Simulator,
     cluster: Cluster,
     (index, keyspace): (usize, ColdKeyspace),
     (zero, duration_micros): (u64, u64),
 ) -> Written {
-    let (mut rng, mut history) = (laboratory.rng(&name(index)), History::default());
+    let (mut rng, mut history) = (simulator.rng(&name(index)), History::default());
     let is_agreed = matches!(keyspace.kind, KeyspaceKind::Linearizable | KeyspaceKind::Document);
     for number in 0.. {
-        laboratory.sleep_micros(1 + rng.below(1 + 2 * duration_micros / KEYS)).await;
-        let invoked_micros = laboratory.now_micros() - zero;
+        simulator.sleep_micros(1 + rng.below(1 + 2 * duration_micros / KEYS)).await;
+        let invoked_micros = simulator.now_micros() - zero;
         if invoked_micros >= duration_micros {
             break;
         }
         let node = *rng.pick(&cluster.nodes().collect::<Vec<_>>()).expect("a cluster has nodes");
         let level = if is_agreed || rng.chance(2, 3) { Level::Quorum } else { Level::ONE };
-        let (mut client, key) = (client(&laboratory, node, (index, number)), key_name(index, number));
+        let (mut client, key) = (client(&simulator, node, (index, number)), key_name(index, number));
         let (stored_key, value) = match keyspace.kind {
             KeyspaceKind::Wide => (cells::address(key.clone().into()).key(), stored_value(number, VALUE_BYTES, true)),
             KeyspaceKind::Document => (key.clone().into(), documents::document(0, number, VALUE_BYTES)),
@@ -119,7 +119,7 @@ async fn write_keys(
             written: Some(value_name(number)),
             consistency: level.to_string(),
             invoked_micros,
-            completed_micros: Some(laboratory.now_micros() - zero),
+            completed_micros: Some(simulator.now_micros() - zero),
             outcome: result.map_or_else(outcome, |_| Outcome::acknowledged()),
         });
     }
@@ -130,7 +130,7 @@ impl Writers {
     /// Waits for the last writes, then reads every acknowledged key if the cluster has quiesced. Also returns the first read failure.
     pub(super) async fn finish(
         self,
-        laboratory: &Laboratory,
+        simulator: &Simulator,
         cluster: &Cluster,
         is_at_rest: bool,
     ) -> (Vec<Written>, Option<String>) {
@@ -138,8 +138,8 @@ impl Writers {
         for (index, task) in self.0.into_iter().enumerate() {
             let mut written = task.join().await.expect("writers are not cancelled");
             if let Some(node) = cluster.nodes().find(|node| is_at_rest && cluster.member(*node).serving().is_some()) {
-                let mut client = client(laboratory, node, (index, written.history.operations.len() as u64));
-                let (last, failure) = written.read_back(laboratory, &mut client).await;
+                let mut client = client(simulator, node, (index, written.history.operations.len() as u64));
+                let (last, failure) = written.read_back(simulator, &mut client).await;
                 (written.last, unreadable) = (last, unreadable.or(failure));
             }
             all.push(written);
@@ -156,16 +156,16 @@ impl Written {
     /// Reads the acknowledged keys at `all` through a client of this keyspace, up to the first that keeps failing.
     pub(super) async fn read_back(
         &self,
-        laboratory: &Laboratory,
+        simulator: &Simulator,
         client: &mut Client<ClientWorld>,
     ) -> (FinalValues, Option<String>) {
         let mut values = FinalValues::new();
         for Operation { key, .. } in self.acknowledged() {
-            let deadline = laboratory.now_micros() + READ_MICROS;
+            let deadline = simulator.now_micros() + READ_MICROS;
             let value = loop {
-                match self.read(laboratory, client, key).await {
+                match self.read(simulator, client, key).await {
                     Ok(value) => break value,
-                    Err(_) if laboratory.now_micros() < deadline => laboratory.sleep_micros(50 * LOOK_MICROS).await,
+                    Err(_) if simulator.now_micros() < deadline => simulator.sleep_micros(50 * LOOK_MICROS).await,
                     Err(failure) => return (values, Some(format!("{key} cannot be read: {}", failure.reason))),
                 }
             };
@@ -176,11 +176,11 @@ impl Written {
 
     async fn read(
         &self,
-        laboratory: &Laboratory,
+        simulator: &Simulator,
         client: &mut Client<ClientWorld>,
         key: &str,
     ) -> Result<Option<String>, Failure> {
-        let now_micros = &|| laboratory.now_micros();
+        let now_micros = &|| simulator.now_micros();
         let read = Read { key, way: 0, level: Level::All, timeout: TIMEOUT, now_micros };
         workloads::operations_in(self.keyspace.kind).read(client, read).await
     }

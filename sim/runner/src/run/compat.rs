@@ -10,7 +10,7 @@ use crate::check::lost_writes::FinalValues;
 use crate::check::removals::Rewrites;
 use crate::history::History;
 use crate::scenario::{Plan, Scenario, ScheduledFault, schedule};
-use crate::world::{Recording, TraceHash, laboratory_rng};
+use crate::world::{Recording, TraceHash, simulator_rng};
 
 /// A run's observations, for callers that apply their own checks.
 #[derive(Debug, Clone)]
@@ -62,7 +62,7 @@ pub fn run_unjudged(plan: &Plan, seed: u64) -> Seen {
 
 /// The fault schedule that a run of `plan` with `seed` uses.
 pub fn fault_schedule(plan: &Plan, seed: u64) -> Vec<ScheduledFault> {
-    schedule(plan, &laboratory_rng(seed).fork(FAULTS))
+    schedule(plan, &simulator_rng(seed).fork(FAULTS))
 }
 
 /// A node's engine options in runs of `plan`, for models that predict its behaviour.

@@ -18,7 +18,7 @@ use super::nodes::{Cluster, LOOK_MICROS};
 use super::workloads;
 use super::workloads::values::key_name;
 use crate::scenario::{KeyspaceKind, Scenario, damage};
-use crate::world::Laboratory;
+use crate::world::Simulator;
 
 /// The timeout for reading a replica's local row.
 const PATIENCE: Duration = Duration::from_millis(200);
@@ -30,7 +30,7 @@ const KEYS_MAX: u32 = 32;
 const AGAIN_MICROS: u64 = 1_000_000;
 
 /// Checks every move until `end` and returns the violations.
-pub(super) async fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, end: u64) -> Vec<String> {
+pub(super) async fn watch(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, end: u64) -> Vec<String> {
     let is_whole = plan.faults.iter().all(|fault| damage(plan, &fault.action).is_none());
     let are_rows = plan.workload.target.kind().is_some_and(|kind| kind != KeyspaceKind::Wide);
     // A purged tombstone would look like missing data.
@@ -39,17 +39,17 @@ pub(super) async fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Sce
     if !is_whole || !are_rows || forgets {
         return missing;
     }
-    let pause = || laboratory.sleep_micros(LOOK_MICROS / 2);
-    while laboratory.now_micros() < end {
-        while cluster.newest().is_some_and(|newest| newest.is_moving()) && laboratory.now_micros() < end {
+    let pause = || simulator.sleep_micros(LOOK_MICROS / 2);
+    while simulator.now_micros() < end {
+        while cluster.newest().is_some_and(|newest| newest.is_moving()) && simulator.now_micros() < end {
             pause().await;
         }
         let before = Before::look(cluster, plan).await;
-        let again = end.min(laboratory.now_micros() + AGAIN_MICROS);
-        while cluster.epoch() == before.epoch && laboratory.now_micros() < again {
+        let again = end.min(simulator.now_micros() + AGAIN_MICROS);
+        while cluster.epoch() == before.epoch && simulator.now_micros() < again {
             pause().await;
         }
-        while cluster.newest().is_some_and(|newest| newest.is_moving()) && laboratory.now_micros() < end {
+        while cluster.newest().is_some_and(|newest| newest.is_moving()) && simulator.now_micros() < end {
             pause().await;
         }
         if cluster.epoch() != before.epoch {

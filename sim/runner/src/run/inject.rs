@@ -18,7 +18,7 @@ use super::setup::plan_links;
 use super::{Injected, liveness};
 use crate::check::ledger::Cause;
 use crate::scenario::{Damage, Occurrence, Power, ResolvedFault, Scenario, damage, note};
-use crate::world::{DiskCopy, Laboratory, Mark, SimulatedNode, SimulatedTask};
+use crate::world::{DiskCopy, Mark, SimulatedNode, SimulatedTask, Simulator};
 
 /// The running fault tasks of a run.
 pub(super) struct Injections {
@@ -40,21 +40,21 @@ impl Injections {
 
 /// Spawns a task for each scheduled fault.
 pub(super) fn begin(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     plan: &Arc<Scenario>,
     scheduled: Vec<Occurrence>,
     zero: u64,
 ) -> Injections {
     let done: Arc<Mutex<Vec<Injected>>> = Arc::default();
-    let links = LinkChanges::new(laboratory, plan_links(plan, laboratory.network().default_link()));
+    let links = LinkChanges::new(simulator, plan_links(plan, simulator.network().default_link()));
     let tasks = scheduled.into_iter().enumerate().map(|(place, fault)| {
-        let mut injector = Injector::new(laboratory, cluster.clone(), &links, place, zero);
+        let mut injector = Injector::new(simulator, cluster.clone(), &links, place, zero);
         let (done, plan) = (done.clone(), plan.clone());
-        laboratory.spawn(async move {
+        simulator.spawn(async move {
             let Some((at_micros, end)) = injector.wait_for(&fault, plan.workload.duration_micros).await else { return };
             let met = inject(&injector, &fault.injection, end).await;
-            let (damaged, now) = (damaged(&plan, &fault), injector.laboratory.now_micros());
+            let (damaged, now) = (damaged(&plan, &fault), injector.simulator.now_micros());
             // A clock step counts its hits until the end.
             let is_moment = matches!(fault.injection, ResolvedFault::ClockStep { .. });
             injector.machines.activity.note_fault(Disturbance {
@@ -65,7 +65,7 @@ pub(super) fn begin(
                 has_hit: met > 0,
             });
             if fault.injection.is_of_the_network() {
-                injector.laboratory.mark(Mark::Heal);
+                injector.simulator.mark(Mark::Heal);
             }
             let (name, targets) = fault.injection.label();
             done.lock().unwrap_or_else(PoisonError::into_inner).push(Injected {

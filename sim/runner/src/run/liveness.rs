@@ -23,7 +23,7 @@ use super::nodes::Cluster;
 use super::{Observed, workloads};
 use crate::history::{Operation, OperationKind, Outcome};
 use crate::scenario::{Member, MetadataFault, ReadBy, ResolvedFault, Scenario, time_text};
-use crate::world::Laboratory;
+use crate::world::Simulator;
 
 /// A violation takes this many failures in a row, over at least this time.
 const FAILURES_LEAST: usize = 8;
@@ -53,15 +53,15 @@ impl Probes {
 }
 
 /// Checks the readiness of one node throughout the workload, as a load balancer would.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Probes {
+pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Probes {
     let probes = Probes::default();
     if plan.recovers_within_micros().is_none() {
         return probes;
     }
-    let node = NodeId(1 + laboratory.rng("readiness").below(plan.cluster.node_count.into()) as u16);
+    let node = NodeId(1 + simulator.rng("readiness").below(plan.cluster.node_count.into()) as u16);
     let (end, timeout) = (zero + plan.workload.duration_micros, plan.cluster.coordinator_timeout_micros);
-    let (own, cluster, found) = (laboratory.clone(), cluster.clone(), probes.0.clone());
-    drop(laboratory.spawn(async move {
+    let (own, cluster, found) = (simulator.clone(), cluster.clone(), probes.0.clone());
+    drop(simulator.spawn(async move {
         while own.now_micros() < end {
             let (began, timeout) = (own.now_micros(), Duration::from_micros(timeout));
             if let Some(serving) = cluster.member(node).serving() {

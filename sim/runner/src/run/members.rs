@@ -16,7 +16,7 @@ use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::Scenario;
-use crate::world::Laboratory;
+use crate::world::Simulator;
 
 const TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -29,17 +29,17 @@ const LATE_MICROS: u64 = 30_000_000;
 const ZONES: [&str; 4] = ["eu/a", "eu/b", "us/a", ""];
 
 /// In half of the runs, changes members until the workload ends.
-pub(super) async fn change(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, end: u64) {
-    let mut rng = laboratory.rng("members");
+pub(super) async fn change(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, end: u64) {
+    let mut rng = simulator.rng("members");
     if rng.chance(1, 2) {
         return;
     }
-    let (operator, nodes) = (Operator { laboratory, cluster }, cluster.nodes().collect::<Vec<_>>());
+    let (operator, nodes) = (Operator { simulator, cluster }, cluster.nodes().collect::<Vec<_>>());
     // The guarantees of `local_quorum` depend on the nodes' zones.
     let may_move = plan.workload.consistency.read != Level::LocalQuorum;
     loop {
-        laboratory.sleep_micros(rng.within(200_000..3_000_000)).await;
-        if laboratory.now_micros() >= end {
+        simulator.sleep_micros(rng.within(200_000..3_000_000)).await;
+        if simulator.now_micros() >= end {
             return;
         }
         let node = *rng.pick(&nodes).expect("a cluster has nodes");
@@ -54,18 +54,18 @@ pub(super) async fn change(laboratory: &Laboratory, cluster: &Cluster, plan: &Sc
 
 /// Submits requests to the metadata Raft group.
 pub(super) struct Operator<'l> {
-    pub(super) laboratory: &'l Laboratory,
+    pub(super) simulator: &'l Simulator,
     pub(super) cluster: &'l Cluster,
 }
 
 impl Operator<'_> {
     /// Retries until the command is applied. Returns `false` if it is rejected or the deadline passes.
     pub(super) async fn ask(&self, command: Command, deadline: u64) -> bool {
-        while self.laboratory.now_micros() < deadline {
+        while self.simulator.now_micros() < deadline {
             match self.cluster.operate(Request::Change(command.clone()), TIMEOUT).await {
                 Some(Ok(_)) => return true,
                 Some(Err(failure)) if !failure.unknown && failure.kind == FailureKind::Refused => return false,
-                _ => self.laboratory.sleep_micros(LOOK_MICROS).await,
+                _ => self.simulator.sleep_micros(LOOK_MICROS).await,
             }
         }
         false
@@ -74,11 +74,11 @@ impl Operator<'_> {
     /// Reads the metadata documents with a name prefix. Empty if the deadline passes.
     pub(super) async fn read(&self, prefix: &str, deadline: u64) -> BTreeMap<String, serde_json::Value> {
         let read = Request::Read { prefix: prefix.to_string(), after: String::new(), stale: false };
-        while self.laboratory.now_micros() < deadline {
+        while self.simulator.now_micros() < deadline {
             if let Some(Ok(Answer::Documents { documents, .. })) = self.cluster.operate(read.clone(), TIMEOUT).await {
                 return documents;
             }
-            self.laboratory.sleep_micros(LOOK_MICROS).await;
+            self.simulator.sleep_micros(LOOK_MICROS).await;
         }
         BTreeMap::new()
     }
@@ -87,13 +87,13 @@ impl Operator<'_> {
     async fn rezone(&self, node: NodeId, zone: &str, end: u64) {
         // Rejected if too few nodes would remain, or if an earlier attempt succeeded and its response was lost.
         let empty = match self.ask(Command::DrainNode { node }, end).await {
-            true => end.min(self.laboratory.now_micros() + EMPTY_MICROS),
+            true => end.min(self.simulator.now_micros() + EMPTY_MICROS),
             false => 0,
         };
         let set = Command::SetZone { node, zone: zone.to_string() };
-        while !self.ask(set.clone(), empty).await && self.laboratory.now_micros() < empty {
-            self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+        while !self.ask(set.clone(), empty).await && self.simulator.now_micros() < empty {
+            self.simulator.sleep_micros(10 * LOOK_MICROS).await;
         }
-        self.ask(Command::ResumeNode { node }, self.laboratory.now_micros() + LATE_MICROS).await;
+        self.ask(Command::ResumeNode { node }, self.simulator.now_micros() + LATE_MICROS).await;
     }
 }

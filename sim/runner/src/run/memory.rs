@@ -12,7 +12,7 @@ use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::{Metric, Scenario};
-use crate::world::Laboratory;
+use crate::world::Simulator;
 
 /// The sampling results.
 #[derive(Debug, Clone, Copy, Default)]
@@ -35,14 +35,14 @@ impl Watch {
 }
 
 /// Starts sampling, if the scenario has a `memory` expectation.
-pub(super) fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> Watch {
+pub(super) fn watch(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> Watch {
     let watch = Watch::default();
     if !plan.bounds(Metric::Memory) {
         return watch;
     }
-    let zero = laboratory.now_micros();
-    let (own, world, nodes) = (watch.clone(), laboratory.clone(), cluster.clone());
-    drop(laboratory.spawn(async move {
+    let zero = simulator.now_micros();
+    let (own, world, nodes) = (watch.clone(), simulator.clone(), cluster.clone());
+    drop(simulator.spawn(async move {
         loop {
             let now = world.now_micros() - zero;
             for node in nodes.nodes() {

@@ -83,7 +83,7 @@ use crate::check::soundness::NodeAtRest;
 use crate::history::History;
 use crate::scenario::{Damage, Occurrence, Recoveries, Scenario};
 use crate::world::{
-    Counters, Laboratory, MessageLog, Recording, Sealed, TraceHash, laboratory_rng, run_sealed_recording,
+    Counters, MessageLog, Recording, Sealed, Simulator, TraceHash, run_sealed_recording, simulator_rng,
     thread_cpu_micros,
 };
 use stormglass_harness::panics::PanicSlot;
@@ -242,7 +242,7 @@ impl Scenario {
 
     /// The fault schedule of its run with `seed`.
     pub fn fault_schedule(&self, seed: u64) -> Vec<Occurrence> {
-        self.schedule(&laboratory_rng(seed).fork(FAULTS))
+        self.schedule(&simulator_rng(seed).fork(FAULTS))
     }
 }
 
@@ -258,10 +258,10 @@ fn sealed(
     let panic_slot = PanicSlot::default();
     let slot = panic_slot.clone();
     let run = move || {
-        run_sealed_recording(recording, seed, move |laboratory| {
+        run_sealed_recording(recording, seed, move |simulator| {
             slot.watch();
-            laboratory.limit_time(inside.workload.duration_micros + OVERTIME_MICROS);
-            observe(laboratory, inside, watched, reports)
+            simulator.limit_time(inside.workload.duration_micros + OVERTIME_MICROS);
+            observe(simulator, inside, watched, reports)
         })
     };
     match catch_unwind(AssertUnwindSafe(run)) {
@@ -299,34 +299,34 @@ fn judged(plan: &Scenario, seed: u64, watch: StopWatch, sealed: Sealed<Observed>
 #[doc(hidden)]
 pub const FAULTS: &str = "faults";
 
-async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, reports: Option<Reports>) -> Observed {
+async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, reports: Option<Reports>) -> Observed {
     let plan = Arc::new(plan);
     if reports.is_some() {
-        laboratory.keep_messages(detail::MESSAGES_KEPT_MAX);
+        simulator.keep_messages(detail::MESSAGES_KEPT_MAX);
     }
-    let (cluster, failures) = nodes::Cluster::start(&laboratory, &plan).await;
-    let zero = laboratory.now_micros();
+    let (cluster, failures) = nodes::Cluster::start(&simulator, &plan).await;
+    let zero = simulator.now_micros();
     if !failures.is_empty() {
         return Observed { unsettled: failures, ..Observed::default() };
     }
-    let watch = agreement::watch(&laboratory, &cluster, &plan);
-    let memory = memory::watch(&laboratory, &cluster, &plan);
-    let scheduled = plan.schedule(&laboratory.rng(FAULTS));
-    let operators = operators::begin(&laboratory, &cluster, &plan, zero);
+    let watch = agreement::watch(&simulator, &cluster, &plan);
+    let memory = memory::watch(&simulator, &cluster, &plan);
+    let scheduled = plan.schedule(&simulator.rng(FAULTS));
+    let operators = operators::begin(&simulator, &cluster, &plan, zero);
     let restarts_nodes = operators.are_at_work() || plan.operator.swaps_addresses;
-    let asking = monitoring::begin(&laboratory, &cluster, &plan, (&scheduled, restarts_nodes), zero);
-    let keeping = backups::begin(&laboratory, &cluster, &plan, zero);
-    let writers = cold::begin(&laboratory, &cluster, &plan, zero);
-    let drivers = models::begin(&laboratory, &cluster, &plan, zero);
-    activity::begin(&laboratory, &cluster, &plan, zero);
-    let probes = liveness::begin(&laboratory, &cluster, &plan, zero);
-    let administration = access::begin(&laboratory, &cluster, &plan, zero);
-    let restarter = reopening::begin(&laboratory, &cluster, &plan);
-    let mistakes = addresses::begin(&laboratory, &cluster, &plan, zero);
-    let upgrades = upgrades::begin(&laboratory, &cluster, &plan, zero);
-    let injections = inject::begin(&laboratory, &cluster, &plan, scheduled, zero);
+    let asking = monitoring::begin(&simulator, &cluster, &plan, (&scheduled, restarts_nodes), zero);
+    let keeping = backups::begin(&simulator, &cluster, &plan, zero);
+    let writers = cold::begin(&simulator, &cluster, &plan, zero);
+    let drivers = models::begin(&simulator, &cluster, &plan, zero);
+    activity::begin(&simulator, &cluster, &plan, zero);
+    let probes = liveness::begin(&simulator, &cluster, &plan, zero);
+    let administration = access::begin(&simulator, &cluster, &plan, zero);
+    let restarter = reopening::begin(&simulator, &cluster, &plan);
+    let mistakes = addresses::begin(&simulator, &cluster, &plan, zero);
+    let upgrades = upgrades::begin(&simulator, &cluster, &plan, zero);
+    let injections = inject::begin(&simulator, &cluster, &plan, scheduled, zero);
     let sessions::ClientObservations { history, replica_states, refused_early, swaps, rewrites, wrong } =
-        sessions::run_workload(&laboratory, &cluster, &plan, zero, &progress, reports).await;
+        sessions::run_workload(&simulator, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
     for mistake in mistakes {
         mistake.join().await.expect("these tasks are not cancelled");
@@ -340,9 +340,9 @@ async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, rep
         Some(upgrades) => upgrades.finish().await,
         None => None,
     };
-    let mut rest = settle::settle(&laboratory, &cluster, &plan, zero).await;
+    let mut rest = settle::settle(&simulator, &cluster, &plan, zero).await;
     let is_undamaged = injected.iter().all(|fault| fault.damaged.is_empty());
-    let (cold, unreadable) = writers.finish(&laboratory, &cluster, !rest.keys.is_empty()).await;
+    let (cold, unreadable) = writers.finish(&simulator, &cluster, !rest.keys.is_empty()).await;
     rest.failures.extend(wrong.into_iter().chain(wrongly_moved).chain(unreadable.filter(|_| is_undamaged)));
     progress.store(plan.workload.duration_micros, Ordering::Relaxed);
     let rests = rest.failures.is_empty() && rest.refusals.is_empty();
@@ -359,16 +359,16 @@ async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, rep
         rewrites,
         injected,
         at_rest: rest.keys,
-        settled_micros: laboratory.now_micros() - zero,
+        settled_micros: simulator.now_micros() - zero,
         unsettled: rest.failures,
         unhealed: rest.unhealed,
         refusals: rest.refusals,
         cold,
         models,
         evidence: cluster.ledger.finish(&cluster, zero),
-        counters: laboratory.counters(),
+        counters: simulator.counters(),
         node_counters: cluster.take_counters(),
-        buggified: laboratory.buggified(),
+        buggified: simulator.buggified(),
         agreement: watch.take(),
         memory: memory.take(),
         recoveries: cluster.recoveries(),
@@ -379,7 +379,7 @@ async fn observe(laboratory: Laboratory, plan: Scenario, progress: Progress, rep
         restored: Restored::default(),
         timeline: cluster.activity.take(),
         probes: probes.take(),
-        messages: laboratory.take_messages(),
+        messages: simulator.take_messages(),
         zero_micros: zero,
     };
     // Must come last, because it stops all nodes.

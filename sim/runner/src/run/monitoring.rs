@@ -38,7 +38,7 @@ use super::workloads;
 use super::workloads::values::key_name;
 use crate::check::soundness::NodeAtRest;
 use crate::scenario::{KeyspaceKind, Member, Occurrence, ResolvedFault, Scenario};
-use crate::world::{ClientWorld, DiskSettings, Fate, Laboratory, SimulatedTask, SoloMachine, SoloWorld, Survivor};
+use crate::world::{ClientWorld, DiskSettings, Fate, SimulatedTask, Simulator, SoloMachine, SoloWorld, Survivor};
 
 const FIRST_CLIENT: u64 = 1 << 43;
 
@@ -109,7 +109,7 @@ struct Cut {
 
 /// The querying operator. Times count from the start of the run.
 pub(super) struct Questioner {
-    laboratory: Laboratory,
+    simulator: Simulator,
     cluster: Cluster,
     plan: Arc<Scenario>,
     zero: u64,
@@ -125,13 +125,13 @@ pub(super) struct Questioner {
 
 /// In half of the runs, starts querying until the workload ends.
 pub(super) fn begin(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     plan: &Arc<Scenario>,
     (scheduled, is_restless): (&[Occurrence], bool),
     zero: u64,
 ) -> Option<SimulatedTask<Questioner>> {
-    let mut rng = laboratory.rng("questions");
+    let mut rng = simulator.rng("questions");
     if rng.chance(1, 2) {
         return None;
     }
@@ -142,7 +142,7 @@ pub(super) fn begin(
         (zero + fault.at_micros, until.saturating_add(CALM_MICROS))
     };
     let operator = Questioner {
-        laboratory: laboratory.clone(),
+        simulator: simulator.clone(),
         cluster: cluster.clone(),
         plan: plan.clone(),
         zero,
@@ -154,7 +154,7 @@ pub(super) fn begin(
         risen: BTreeMap::new(),
         answers: Answers::default(),
     };
-    Some(laboratory.spawn(operator.ask_until(end)))
+    Some(simulator.spawn(operator.ask_until(end)))
 }
 
 /// Makes the final queries if the cluster is undamaged and converged, and returns all results.
@@ -203,8 +203,8 @@ impl Questioner {
         let nodes: Vec<NodeId> = self.cluster.nodes().collect();
         let mut sampled = 0;
         loop {
-            self.laboratory.sleep_micros(self.rng.within(500_000..1_500_000)).await;
-            if self.laboratory.now_micros() >= end {
+            self.simulator.sleep_micros(self.rng.within(500_000..1_500_000)).await;
+            if self.simulator.now_micros() >= end {
                 return self;
             }
             sampled += 1;
@@ -240,15 +240,15 @@ impl Questioner {
         what: &str,
         ask: impl AsyncFnOnce(&mut Client<ClientWorld>) -> Result<T, Failure>,
     ) -> Option<T> {
-        let (machine, from) = (self.cluster.member(node).machine.clone(), self.laboratory.now_micros());
+        let (machine, from) = (self.cluster.member(node).machine.clone(), self.simulator.now_micros());
         let (serves, starts) = (self.cluster.member(node).serving().is_some(), machine.starts());
-        let (laboratory, keyspace) = (&self.laboratory, workloads::of(&self.plan).keyspace());
+        let (simulator, keyspace) = (&self.simulator, workloads::of(&self.plan).keyspace());
         let client = self.clients.entry(node).or_insert_with(|| {
-            let world = laboratory.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
+            let world = simulator.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
             Client::new(world, node).in_keyspace(keyspace).without_session().with_patience(PATIENCE)
         });
         let answer = ask(client).await;
-        let until = self.laboratory.now_micros();
+        let until = self.simulator.now_micros();
         let is_silent = matches!(&answer, Err(failure) if failure.unknown && failure.kind == FailureKind::Timeout);
         let is_alive = serves && machine.is_running() && machine.starts() == starts;
         if is_silent && is_alive && self.is_calm(from, until) {
@@ -272,11 +272,11 @@ impl Questioner {
     }
 
     async fn ask_health(&mut self, node: NodeId) -> Option<bool> {
-        let (from, down) = (self.laboratory.now_micros(), self.down());
+        let (from, down) = (self.simulator.now_micros(), self.down());
         let serving = self.cluster.member(node).serving()?;
         let stopped = serving.poisoned();
         let facts = self.answered(node, "whether it can write", async |client| client.health(TIMEOUT).await).await?;
-        let until = self.laboratory.now_micros();
+        let until = self.simulator.now_micros();
         let can_write = facts.iter().any(|(name, value)| name == "can_write" && value == "yes");
         if !can_write {
             return Some(false);
@@ -375,20 +375,20 @@ impl Questioner {
     }
 
     fn wrong(&mut self, sentence: String) {
-        let at_micros = self.laboratory.now_micros() - self.zero;
+        let at_micros = self.simulator.now_micros() - self.zero;
         self.answers.wrong.push((at_micros, sentence));
     }
 
     /// Polls every node until it reports no problems, then checks its output against the real state.
     async fn ask_at_rest(&mut self) {
-        let deadline = self.laboratory.now_micros() + REST_MICROS;
+        let deadline = self.simulator.now_micros() + REST_MICROS;
         for node in self.cluster.nodes().collect::<Vec<_>>() {
             while let Some(trouble) = self.trouble(node).await {
-                if self.laboratory.now_micros() >= deadline {
+                if self.simulator.now_micros() >= deadline {
                     self.wrong(format!("after all faults healed, {node} still reports: {trouble}"));
                     break;
                 }
-                self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+                self.simulator.sleep_micros(10 * LOOK_MICROS).await;
             }
             self.ask_all(node).await;
             self.explained(node).await;

@@ -26,7 +26,7 @@ use super::{cold, models, operators};
 use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
 use crate::scenario::{self, GC_GRACE_MICROS, Recoveries, Scenario};
-use crate::world::{Laboratory, Survival};
+use crate::world::{Simulator, Survival};
 use stormglass_sim_node::Membership;
 
 /// How long the nodes of a new cluster may take to start.
@@ -47,7 +47,7 @@ pub(super) type HeldRow = (Row, Bytes);
 /// All machines. Cheap to clone.
 #[derive(Clone)]
 pub struct Cluster {
-    laboratory: Laboratory,
+    simulator: Simulator,
     members: Arc<BTreeMap<NodeId, Machine>>,
     /// The initial placement, used until a metadata group publishes one.
     first: Arc<Placement>,
@@ -76,14 +76,14 @@ pub struct Cluster {
 
 impl Cluster {
     /// Sets up the network and machines and waits until every node serves. Also returns any startup failures.
-    pub(super) async fn start(laboratory: &Laboratory, plan: &Scenario) -> (Self, Vec<String>) {
-        set_up_network(laboratory, plan);
-        plan.buggify_sites.clone().into_iter().for_each(|sites| laboratory.list_buggify_sites(sites));
-        let (mut members, gc_grace) = (BTreeMap::new(), gc_grace(laboratory, plan));
-        let replication = replication_of_others(laboratory, plan);
-        let newcomer = operators::newcomer(laboratory, plan);
+    pub(super) async fn start(simulator: &Simulator, plan: &Scenario) -> (Self, Vec<String>) {
+        set_up_network(simulator, plan);
+        plan.buggify_sites.clone().into_iter().for_each(|sites| simulator.list_buggify_sites(sites));
+        let (mut members, gc_grace) = (BTreeMap::new(), gc_grace(simulator, plan));
+        let replication = replication_of_others(simulator, plan);
+        let newcomer = operators::newcomer(simulator, plan);
         for node in plan.cluster.nodes().chain(newcomer) {
-            let machine = laboratory.node(node, settings(plan, node));
+            let machine = simulator.node(node, settings(plan, node));
             let mut config = NodeConfig { replication, ..config(plan, node) };
             let membership = if newcomer == Some(node) { Membership::Join } else { super::upgrades::membership(plan) };
             if membership == Membership::Join {
@@ -104,10 +104,10 @@ impl Cluster {
             scenario::Survival::Everything => Survival::Everything,
         };
         let synced = Circumstances { is_volatile: false, loses_power: true, fills_disks: false };
-        let others = [cold::create_keyspaces(plan), models::create_keyspaces(laboratory, plan)].concat();
+        let others = [cold::create_keyspaces(plan), models::create_keyspaces(simulator, plan)].concat();
         let keyspaces: Vec<Command> = workloads::of(plan).create_keyspace(plan).into_iter().chain(others).collect();
         let cluster = Self {
-            laboratory: laboratory.clone(),
+            simulator: simulator.clone(),
             members: Arc::new(members),
             own: Arc::new(Mutex::new(first.clone())),
             first,
@@ -120,23 +120,23 @@ impl Cluster {
             keeps_what_is_synced: plan.faults.iter().all(|fault| fault.action.damage(synced).is_none()),
             requests: Arc::default(),
             away: Arc::default(),
-            ledger: super::ledger::Recorder::new(laboratory, plan),
+            ledger: super::ledger::Recorder::new(simulator, plan),
             activity: Default::default(),
         };
         cluster.nodes().for_each(|node| cluster.member(node).start());
-        let deadline = laboratory.now_micros() + START_MICROS;
-        let failures = cluster.wait_until_serving(laboratory, deadline).await;
-        while plan.cluster.metadata && cluster.metadata_leader().is_none() && laboratory.now_micros() < deadline {
-            laboratory.sleep_micros(LOOK_MICROS).await;
+        let deadline = simulator.now_micros() + START_MICROS;
+        let failures = cluster.wait_until_serving(simulator, deadline).await;
+        while plan.cluster.metadata && cluster.metadata_leader().is_none() && simulator.now_micros() < deadline {
+            simulator.sleep_micros(LOOK_MICROS).await;
         }
         for create in keyspaces {
-            while laboratory.now_micros() < deadline {
+            while simulator.now_micros() < deadline {
                 if let Some(Ok(_)) = cluster.operate(Request::Change(create.clone()), Duration::from_secs(1)).await {
                     break;
                 }
             }
         }
-        workloads::of(plan).prepare(laboratory, &cluster, deadline).await;
+        workloads::of(plan).prepare(simulator, &cluster, deadline).await;
         (cluster, failures)
     }
 
@@ -241,7 +241,7 @@ impl Cluster {
         tokio::select! {
             biased;
             answer = answer => Some(answer),
-            () = self.laboratory.sleep_micros(patience_micros) => None,
+            () = self.simulator.sleep_micros(patience_micros) => None,
         }
     }
 
@@ -287,15 +287,15 @@ impl Cluster {
     }
 
     /// Waits until all nodes serve; returns why some do not.
-    pub(super) async fn wait_until_serving(&self, laboratory: &Laboratory, deadline_micros: u64) -> Vec<String> {
+    pub(super) async fn wait_until_serving(&self, simulator: &Simulator, deadline_micros: u64) -> Vec<String> {
         loop {
             let failures: Vec<String> =
                 self.members.iter().filter_map(|(node, member)| member.trouble(*node)).collect();
             let refused = self.nodes().any(|node| self.member(node).lock().failure.is_some());
-            if failures.is_empty() || refused || laboratory.now_micros() >= deadline_micros {
+            if failures.is_empty() || refused || simulator.now_micros() >= deadline_micros {
                 return failures;
             }
-            laboratory.sleep_micros(LOOK_MICROS).await;
+            simulator.sleep_micros(LOOK_MICROS).await;
         }
     }
 
@@ -315,17 +315,17 @@ impl Cluster {
     /// Waits until every node serves or has failed to start. Returns the nodes still starting and those that failed.
     pub(super) async fn wait_until_started(
         &self,
-        laboratory: &Laboratory,
+        simulator: &Simulator,
         deadline_micros: u64,
     ) -> (Vec<String>, BTreeMap<NodeId, String>) {
         loop {
             let starting: Vec<String> =
                 self.members.iter().filter_map(|(node, member)| member.starting(*node)).collect();
-            if starting.is_empty() || laboratory.now_micros() >= deadline_micros {
+            if starting.is_empty() || simulator.now_micros() >= deadline_micros {
                 let refusal = |node| Some((node, self.member(node).lock().failure.clone()?));
                 return (starting, self.nodes().filter_map(refusal).collect());
             }
-            laboratory.sleep_micros(LOOK_MICROS).await;
+            simulator.sleep_micros(LOOK_MICROS).await;
         }
     }
 

@@ -24,7 +24,7 @@ use super::workloads;
 use super::{handover, transfers};
 use crate::history::OperationKind;
 use crate::scenario::{Fault, FaultEntry, MetadataFault, Scenario, damage};
-use crate::world::{Laboratory, SimulatedTask};
+use crate::world::{SimulatedTask, Simulator};
 
 /// Workloads with larger values get no operators.
 const VALUE_BYTES_MAX: u32 = 64 << 10;
@@ -58,14 +58,14 @@ fn has_operators(plan: &Scenario) -> bool {
 }
 
 /// What the operators of a run do.
-fn chores(laboratory: &Laboratory, plan: &Scenario) -> Vec<Chore> {
+fn chores(simulator: &Simulator, plan: &Scenario) -> Vec<Chore> {
     if !has_operators(plan) {
         return Vec::new();
     }
     // The guarantees of `local_quorum` depend on the nodes' zones, and a restore needs the machines of its backup.
     let may_join = plan.workload.consistency.read != Level::LocalQuorum && plan.operator.backups != Some(true);
     let may_move = plan.workload.target.kind().is_some() && plan.cluster.replication < plan.cluster.node_count;
-    let mut rng = laboratory.rng("operators");
+    let mut rng = simulator.rng("operators");
     let possible = [
         (Chore::Data, may_move),
         (Chore::Machines, may_join),
@@ -90,8 +90,8 @@ fn may_resize(plan: &Scenario) -> bool {
 }
 
 /// The machine that joins the cluster of a run, if one does.
-pub(super) fn newcomer(laboratory: &Laboratory, plan: &Scenario) -> Option<NodeId> {
-    chores(laboratory, plan).contains(&Chore::Machines).then(|| NodeId(plan.cluster.node_count + 1))
+pub(super) fn newcomer(simulator: &Simulator, plan: &Scenario) -> Option<NodeId> {
+    chores(simulator, plan).contains(&Chore::Machines).then(|| NodeId(plan.cluster.node_count + 1))
 }
 
 /// The running operator task, if any.
@@ -118,44 +118,40 @@ impl Operators {
 }
 
 /// Runs `accept-loss` soon after a rebuild asks for it.
-async fn accept_losses(laboratory: Laboratory, cluster: Cluster, end: u64) {
-    let mut rng = laboratory.rng("accepted losses");
-    while laboratory.now_micros() < end {
-        laboratory.sleep_micros(rng.within(100_000..1_000_000)).await;
+async fn accept_losses(simulator: Simulator, cluster: Cluster, end: u64) {
+    let mut rng = simulator.rng("accepted losses");
+    while simulator.now_micros() < end {
+        simulator.sleep_micros(rng.within(100_000..1_000_000)).await;
         transfers::accept_losses(&cluster).await;
     }
 }
 
 /// Starts the operators, who work until the workload ends.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Operators {
+pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Operators {
     if plan.operator.accepts_loss {
-        drop(laboratory.spawn(accept_losses(
-            laboratory.clone(),
-            cluster.clone(),
-            zero + plan.workload.duration_micros,
-        )));
+        drop(simulator.spawn(accept_losses(simulator.clone(), cluster.clone(), zero + plan.workload.duration_micros)));
     }
-    let chores = chores(laboratory, plan);
+    let chores = chores(simulator, plan);
     let moves =
         |fault: &FaultEntry| matches!(fault.action, Fault::Metadata(MetadataFault::Drain | MetadataFault::Rebalance));
     if chores.is_empty() && !(has_operators(plan) && plan.faults.iter().any(moves)) {
         return Operators::default();
     }
-    let (laboratory_of_all, cluster, plan) = (laboratory.clone(), cluster.clone(), plan.clone());
+    let (own_simulator, cluster, plan) = (simulator.clone(), cluster.clone(), plan.clone());
     let mut operators = Operators::default();
     let faults_ended = operators.faults_ended.clone();
-    operators.task = Some(laboratory.spawn(async move {
-        let (laboratory, end) = (&laboratory_of_all, zero + plan.workload.duration_micros);
-        let operator = Operator { laboratory, cluster: &cluster };
-        let rng = laboratory.rng("chores");
-        let mut shift = Shift { laboratory, cluster: &cluster, plan: &plan, operator, end, rng, faults_ended };
-        tokio::join!(handover::watch(laboratory, &cluster, &plan, end), shift.work(chores)).0
+    operators.task = Some(simulator.spawn(async move {
+        let (simulator, end) = (&own_simulator, zero + plan.workload.duration_micros);
+        let operator = Operator { simulator, cluster: &cluster };
+        let rng = simulator.rng("chores");
+        let mut shift = Shift { simulator, cluster: &cluster, plan: &plan, operator, end, rng, faults_ended };
+        tokio::join!(handover::watch(simulator, &cluster, &plan, end), shift.work(chores)).0
     }));
     operators
 }
 
 struct Shift<'l> {
-    laboratory: &'l Laboratory,
+    simulator: &'l Simulator,
     cluster: &'l Cluster,
     plan: &'l Scenario,
     operator: Operator<'l>,
@@ -182,11 +178,11 @@ impl Shift<'_> {
     }
 
     fn is_over(&self) -> bool {
-        self.laboratory.now_micros() >= self.end
+        self.simulator.now_micros() >= self.end
     }
 
     async fn pause(&mut self, micros: std::ops::Range<u64>) {
-        self.laboratory.sleep_micros(self.rng.within(micros)).await;
+        self.simulator.sleep_micros(self.rng.within(micros)).await;
     }
 
     fn any_node(&mut self) -> NodeId {
@@ -207,7 +203,7 @@ impl Shift<'_> {
                 cluster.kill(node);
             }
             // Without a majority, the group cannot respond until the node is back.
-            let soon = self.laboratory.now_micros() + FILLED_MICROS;
+            let soon = self.simulator.now_micros() + FILLED_MICROS;
             if is_given_up && self.rng.chance(2, 3) {
                 self.operator.ask(PAUSED, soon).await;
             }
@@ -250,14 +246,14 @@ impl Shift<'_> {
 
     /// Kills a node `after_micros` after it learns of an epoch newer than `epoch`, or after a timeout.
     async fn kill_when_it_hears(&self, node: NodeId, epoch: u64, after_micros: u64) {
-        let deadline = self.laboratory.now_micros() + FILLED_MICROS / 2;
+        let deadline = self.simulator.now_micros() + FILLED_MICROS / 2;
         let serving = self.cluster.member(node).serving();
         let has_heard =
             || serving.as_ref().and_then(|node| node.group()).is_none_or(|own| own.placement().epoch() > epoch);
-        while !has_heard() && self.laboratory.now_micros() < deadline {
-            self.laboratory.sleep_micros(100).await;
+        while !has_heard() && self.simulator.now_micros() < deadline {
+            self.simulator.sleep_micros(100).await;
         }
-        self.laboratory.sleep_micros(after_micros).await;
+        self.simulator.sleep_micros(after_micros).await;
         self.cluster.kill(node);
     }
 
@@ -270,17 +266,17 @@ impl Shift<'_> {
 
     /// Waits for a node that has received at least `percent` of its incoming partitions, but not all.
     async fn filled_in_part(&self, percent: usize) -> Option<NodeId> {
-        let deadline = self.laboratory.now_micros() + FILLED_MICROS;
+        let deadline = self.simulator.now_micros() + FILLED_MICROS;
         let is_filled_in_part = |node: &NodeId| {
             let filling = self.cluster.member(*node).serving().and_then(|serving| serving.filling());
             let is_part = |filled, all| filled > 0 && filled < all && filled * 100 >= all * percent;
             filling.is_some_and(|filling| is_part(filling.filled, filling.partitions))
         };
-        while self.laboratory.now_micros() < deadline {
+        while self.simulator.now_micros() < deadline {
             if let Some(node) = self.cluster.nodes().find(is_filled_in_part) {
                 return Some(node);
             }
-            self.laboratory.sleep_micros(LOOK_MICROS / 10).await;
+            self.simulator.sleep_micros(LOOK_MICROS / 10).await;
         }
         None
     }
@@ -308,15 +304,15 @@ impl Shift<'_> {
     }
 
     async fn wait_until_serving(&self, node: NodeId) {
-        let (member, deadline) = (self.cluster.member(node), self.laboratory.now_micros() + EMPTY_MICROS);
-        while member.serving().is_none() && self.laboratory.now_micros() < deadline {
-            self.laboratory.sleep_micros(LOOK_MICROS).await;
+        let (member, deadline) = (self.cluster.member(node), self.simulator.now_micros() + EMPTY_MICROS);
+        while member.serving().is_none() && self.simulator.now_micros() < deadline {
+            self.simulator.sleep_micros(LOOK_MICROS).await;
         }
     }
 
     /// A machine joins, and another one leaves.
     async fn replace_a_machine(&mut self) {
-        let Some(newcomer) = newcomer(self.laboratory, self.plan) else { return };
+        let Some(newcomer) = newcomer(self.simulator, self.plan) else { return };
         self.join(newcomer).await;
         self.pause(1_000..2_000_000).await;
         let node = self.any_node();
@@ -353,9 +349,9 @@ impl Shift<'_> {
             deadline += LATE_MICROS;
             // Rejected if an earlier attempt succeeded and its response was lost, or if the leader's disk is full.
             while !self.operator.ask(add.clone(), deadline).await && self.is_absent(node, deadline).await {
-                self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+                self.simulator.sleep_micros(10 * LOOK_MICROS).await;
             }
-            if is_last || self.laboratory.now_micros() < deadline {
+            if is_last || self.simulator.now_micros() < deadline {
                 break;
             }
         }
@@ -369,13 +365,13 @@ impl Shift<'_> {
             self.operator.ask(Command::ResumeNode { node }, self.end + LATE_MICROS).await;
             return false;
         }
-        let empty = self.end.min(self.laboratory.now_micros() + EMPTY_MICROS);
-        while self.laboratory.now_micros() < empty {
+        let empty = self.end.min(self.simulator.now_micros() + EMPTY_MICROS);
+        while self.simulator.now_micros() < empty {
             // Rejected while the node still holds data.
             if self.may_remove(node) && self.operator.ask(Command::RemoveNode { node }, empty).await {
                 return true;
             }
-            self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+            self.simulator.sleep_micros(10 * LOOK_MICROS).await;
         }
         // Also refused when it was removed by a request whose answer was lost.
         !self.operator.ask(Command::ResumeNode { node }, self.end + LATE_MICROS).await && self.is_removed(node).await
@@ -403,7 +399,7 @@ impl Shift<'_> {
     async fn retire(&self, node: NodeId) {
         self.cluster.member(node).lock().is_outside = true;
         while !self.cluster.leaves(node) {
-            self.laboratory.sleep_micros(LOOK_MICROS).await;
+            self.simulator.sleep_micros(LOOK_MICROS).await;
         }
         self.cluster.shut_down(node).await;
     }

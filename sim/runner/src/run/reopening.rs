@@ -12,7 +12,7 @@ use engine::world::{Clock, World};
 
 use super::nodes::Cluster;
 use crate::scenario::Scenario;
-use crate::world::{Laboratory, NodeWorld, SimulatedTask};
+use crate::world::{NodeWorld, SimulatedTask, Simulator};
 
 const POLL: Duration = Duration::from_millis(500);
 
@@ -26,10 +26,10 @@ pub(super) async fn until_released(world: &NodeWorld, node: &Node<NodeWorld>) {
 }
 
 /// Restarts the nodes that have released their data or met a disk error at startup, until the task is cancelled.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> Option<SimulatedTask<()>> {
-    let (own, cluster) = (laboratory.clone(), cluster.clone());
+pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> Option<SimulatedTask<()>> {
+    let (own, cluster) = (simulator.clone(), cluster.clone());
     plan.operator.reopens.then(|| {
-        laboratory.spawn(async move {
+        simulator.spawn(async move {
             loop {
                 for node in Vec::from_iter(cluster.nodes()) {
                     let member = cluster.member(node);

@@ -15,7 +15,7 @@ use cluster::world::NodeId;
 
 use super::nodes::{Cluster, HeldRow, LOOK_MICROS};
 use super::workloads::values::key_name;
-use crate::world::{ClientWorld, Laboratory};
+use crate::world::{ClientWorld, Simulator};
 
 /// Repair skips writes younger than this, because they may still be in flight.
 const ON_THEIR_WAY_MICROS: u64 = 3_000_000;
@@ -40,27 +40,27 @@ pub(super) struct Compared {
 /// Runs repair and verifies the result. A delayed write may land just after a round, so a false claim counts only if further rounds
 /// also make one.
 pub(super) async fn compare(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     clients: &mut BTreeMap<NodeId, Client<ClientWorld>>,
     keys: (&str, u32),
 ) -> Compared {
-    let mut compared = compare_once(laboratory, cluster, clients, keys).await;
+    let mut compared = compare_once(simulator, cluster, clients, keys).await;
     for _ in 1..TRIES {
         if !compared.false_claims.is_empty() {
-            compared.false_claims = compare_once(laboratory, cluster, clients, keys).await.false_claims;
+            compared.false_claims = compare_once(simulator, cluster, clients, keys).await.false_claims;
         }
     }
     compared
 }
 
 async fn compare_once(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     clients: &mut BTreeMap<NodeId, Client<ClientWorld>>,
     (keyspace, keys): (&str, u32),
 ) -> Compared {
-    laboratory.sleep_micros(ON_THEIR_WAY_MICROS).await;
+    simulator.sleep_micros(ON_THEIR_WAY_MICROS).await;
     let epoch = cluster.placement().epoch();
     let mut awaited = BTreeMap::new();
     for (node, client) in clients.iter_mut() {
@@ -68,10 +68,10 @@ async fn compare_once(
             awaited.insert(*node, state.begun);
         }
     }
-    let deadline = laboratory.now_micros() + END_MICROS;
+    let deadline = simulator.now_micros() + END_MICROS;
     let mut equal: BTreeMap<u32, u64> = BTreeMap::new();
-    while !awaited.is_empty() && laboratory.now_micros() < deadline {
-        laboratory.sleep_micros(10 * LOOK_MICROS).await;
+    while !awaited.is_empty() && simulator.now_micros() < deadline {
+        simulator.sleep_micros(10 * LOOK_MICROS).await;
         for (node, begun) in awaited.clone() {
             let client = clients.get_mut(&node).expect("the client was created earlier");
             let Ok(state) = client.repair(false, TIMEOUT).await else { continue };

@@ -30,7 +30,7 @@ use crate::check::refusals;
 use crate::check::removals::Rewrites;
 use crate::history::{History, OperationId, Outcome, Recorder};
 use crate::scenario::{Scenario, near_node};
-use crate::world::{ClientWorld, Laboratory};
+use crate::world::{ClientWorld, Simulator};
 
 /// The network identity of a session.
 pub fn client_id(session: u32) -> ClientId {
@@ -39,7 +39,7 @@ pub fn client_id(session: u32) -> ClientId {
 
 /// What sessions and arrivals share.
 struct Shared {
-    laboratory: Laboratory,
+    simulator: Simulator,
     plan: Arc<Scenario>,
     zero: u64,
     recorder: Mutex<Recorder>,
@@ -74,7 +74,7 @@ pub(super) struct ClientObservations {
 
 /// Sends operations until the workload's end, and waits for those in flight.
 pub(super) async fn run_workload(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     plan: &Arc<Scenario>,
     zero: u64,
@@ -82,7 +82,7 @@ pub(super) async fn run_workload(
     reports: Option<Reports>,
 ) -> ClientObservations {
     let shared = Arc::new(Shared {
-        laboratory: laboratory.clone(),
+        simulator: simulator.clone(),
         plan: plan.clone(),
         zero,
         recorder: Mutex::new(Recorder::with_room_for(plan.workload.arrivals_expected())),
@@ -98,7 +98,7 @@ pub(super) async fn run_workload(
         let session = sessions.open(&shared, sessions.next());
         shared.rest(session);
     }
-    let changes = workloads::of(plan).begin_changes(laboratory, cluster, plan, zero);
+    let changes = workloads::of(plan).begin_changes(simulator, cluster, plan, zero);
     if plan.workload.operations.is_empty() {
         send_drawn(&shared, cluster, &mut sessions, progress).await;
     } else {
@@ -110,7 +110,7 @@ pub(super) async fn run_workload(
         None => Vec::new(),
     };
     for session in sessions.orders.keys() {
-        laboratory.end_client(client_id(*session));
+        simulator.end_client(client_id(*session));
     }
     let history = std::mem::take(&mut *lock(&shared.recorder)).finish();
     let replica_states = std::mem::take(&mut *lock(&shared.replica_states));
@@ -122,10 +122,10 @@ pub(super) async fn run_workload(
 
 /// Sends randomly generated operations, each to an idle session or a new one.
 async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sessions, progress: &Progress) {
-    let (laboratory, plan) = (&shared.laboratory, &shared.plan);
-    let mut arrivals = Arrivals::new(laboratory.rng(ARRIVALS), plan);
+    let (simulator, plan) = (&shared.simulator, &shared.plan);
+    let mut arrivals = Arrivals::new(simulator.rng(ARRIVALS), plan);
     while let Some(at_micros) = arrivals.next_micros() {
-        laboratory.sleep_until_micros(shared.zero + at_micros).await;
+        simulator.sleep_until_micros(shared.zero + at_micros).await;
         progress.store(at_micros, Ordering::Relaxed);
         cluster.ledger.poll(cluster);
         let place = arrivals.place(sessions.next.len());
@@ -140,9 +140,9 @@ async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sess
 
 /// Sends the explicitly listed operations.
 async fn send_listed(shared: &Arc<Shared>, cluster: &Cluster, sessions: &Sessions, progress: &Progress) {
-    let (laboratory, workload) = (&shared.laboratory, &shared.plan.workload);
+    let (simulator, workload) = (&shared.simulator, &shared.plan.workload);
     for (operation, number) in workload.operations.iter().zip(1..) {
-        laboratory.sleep_until_micros(shared.zero + operation.at_micros).await;
+        simulator.sleep_until_micros(shared.zero + operation.at_micros).await;
         progress.store(operation.at_micros, Ordering::Relaxed);
         cluster.ledger.poll(cluster);
         let order = Order::listed(&shared.plan, operation, number);
@@ -150,17 +150,17 @@ async fn send_listed(shared: &Arc<Shared>, cluster: &Cluster, sessions: &Session
         let _ = sessions.orders[&operation.client].send(order);
     }
     // Let the last operation start before `drain` checks for operations in flight.
-    laboratory.sleep_micros(1).await;
+    simulator.sleep_micros(1).await;
 }
 
 /// Waits until no operation is in flight, for at most the client timeout plus a second after the workload.
 async fn drain(shared: &Shared) {
     let last = shared.plan.workload.duration_micros + shared.plan.workload.client_timeout_micros + 1_000_000;
-    while shared.laboratory.now_micros() < shared.zero + last {
+    while shared.simulator.now_micros() < shared.zero + last {
         if !lock(&shared.recorder).is_any_in_flight() {
             return;
         }
-        shared.laboratory.sleep_micros(super::nodes::LOOK_MICROS).await;
+        shared.simulator.sleep_micros(super::nodes::LOOK_MICROS).await;
     }
 }
 
@@ -187,11 +187,11 @@ impl Sessions {
         let node_count = self.next.len();
         let near = near_node(session, node_count as u16);
         self.next[session as usize % node_count] += node_count as u32;
-        let world = shared.laboratory.client(client_id(session), Some(near));
+        let world = shared.simulator.client(client_id(session), Some(near));
         let (sender, orders) = mpsc::unbounded_channel();
         let before = self.orders.insert(session, sender);
         assert!(before.is_none(), "session {session} is opened once");
-        drop(shared.laboratory.spawn(serve_session(shared.clone(), session, world, orders)));
+        drop(shared.simulator.spawn(serve_session(shared.clone(), session, world, orders)));
         session
     }
 }
@@ -212,7 +212,7 @@ async fn serve_session(
     while let Some(order) = orders.recv().await {
         client.ask_node(order.node);
         let id = shared.invoke(session, &order);
-        let now = || shared.laboratory.now_micros();
+        let now = || shared.simulator.now_micros();
         let context = Context { plan: &shared.plan, session, timeout, now_micros: &now };
         let asked = operations.perform(&mut client, &order, context).await;
         let premature = refused_early(&shared.plan, &asked, timeout);
@@ -260,13 +260,13 @@ impl Shared {
     }
 
     fn now(&self) -> u64 {
-        self.laboratory.now_micros() - self.zero
+        self.simulator.now_micros() - self.zero
     }
 
     fn invoke(&self, session: u32, order: &Order) -> OperationId {
         let number = order.value.map_or(0, |(number, _)| number);
         let words = [u64::from(session), order.kind as u64, u64::from(order.key), number, u64::from(order.node.0)];
-        self.laboratory.trace("invoke", &words);
+        self.simulator.trace("invoke", &words);
         lock(&self.recorder).invoke(order.invocation(&self.plan, session, self.now()))
     }
 
@@ -277,7 +277,7 @@ impl Shared {
             Outcome::Fail { reason } => (3, reason.len() as u64),
             Outcome::Unknown { reason } => (4, reason.len() as u64),
         };
-        self.laboratory.trace("complete", &[u64::from(id.0), kind, seen]);
+        self.simulator.trace("complete", &[u64::from(id.0), kind, seen]);
         lock(&self.recorder).complete(id, self.now(), outcome);
     }
 }

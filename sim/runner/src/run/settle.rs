@@ -30,7 +30,7 @@ use super::workloads::{self, AtRest, Operations, Read, Versions, Workload};
 use super::{Refusal, repair};
 use crate::check::convergence::{FinalRead, KeyAtRest};
 use crate::scenario::Scenario;
-use crate::world::{ClientWorld, Laboratory};
+use crate::world::{ClientWorld, Simulator};
 
 /// Within this much virtual time after the workload's end the cluster must serve every key at `all`.
 const REST_MICROS: u64 = 60_000_000;
@@ -67,30 +67,30 @@ pub(super) struct Rest {
 }
 
 /// Waits for convergence and reads the final state.
-pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Rest {
+pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Rest {
     // Operators may have worked long past the end of the workload.
-    let deadline = (zero + plan.workload.duration_micros + REST_MICROS).max(laboratory.now_micros() + REST_MICROS / 2);
-    let (failures, refused) = cluster.wait_until_started(laboratory, deadline).await;
+    let deadline = (zero + plan.workload.duration_micros + REST_MICROS).max(simulator.now_micros() + REST_MICROS / 2);
+    let (failures, refused) = cluster.wait_until_started(simulator, deadline).await;
     let does_not_start = |(node, reason)| Refusal { node, reason: format!("does not start: {reason}") };
     let mut refusals: Vec<Refusal> = refused.into_iter().map(does_not_start).collect();
     if !failures.is_empty() || refusals.len() == cluster.nodes().count() {
         return Rest { failures, refusals, ..Rest::default() };
     }
-    match transfers::finish(laboratory, cluster, deadline).await {
+    match transfers::finish(simulator, cluster, deadline).await {
         Ok(rebuilt) => refusals.retain(|refusal| !rebuilt.contains(&refusal.node)),
         // The ledger still checks what is on the disks.
         Err(Blocked::GroupLost) => return Rest { refusals, ..Rest::default() },
         Err(Blocked::Stuck(failure)) => return Rest { failures: vec![failure], refusals, ..Rest::default() },
     }
     // A rebuild over a slow network may have used up much of the time.
-    let deadline = deadline.max(laboratory.now_micros() + REST_MICROS / 2);
-    let (laboratory, cluster) = (laboratory.clone(), cluster.clone());
+    let deadline = deadline.max(simulator.now_micros() + REST_MICROS / 2);
+    let (simulator, cluster) = (simulator.clone(), cluster.clone());
     let (workload, is_in_keyspace) = (workloads::operations(plan), plan.workload.target.kind().is_some());
     let (clients, reads_least) = (BTreeMap::new(), READS_LEAST_AT_FIRST);
-    let mut readers = Readers { laboratory, cluster, workload, is_in_keyspace, clients, deadline, reads_least };
+    let mut readers = Readers { simulator, cluster, workload, is_in_keyspace, clients, deadline, reads_least };
     for (number, node) in (FIRST_CLIENT..).zip(readers.cluster.nodes()) {
         if refusals.iter().all(|refusal| refusal.node != node) {
-            let client = Client::new(readers.laboratory.client(ClientId(number), Some(node)), node);
+            let client = Client::new(readers.simulator.client(ClientId(number), Some(node)), node);
             let client = client.in_keyspace(workload.keyspace()).without_session();
             readers.clients.insert(node, client);
         }
@@ -102,11 +102,11 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Sc
     let rows_of = (workload.keyspace(), plan.workload.key_count);
     if let Some(expiry_micros) = workload.expiry_micros() {
         // Values expire first, so that none does between the reads of two replicas.
-        readers.laboratory.sleep_micros(expiry_micros).await;
+        readers.simulator.sleep_micros(expiry_micros).await;
     }
     let repair::Compared { mut false_claims, unhealed } = match is_in_keyspace {
         false => repair::Compared::default(),
-        true => repair::compare(&readers.laboratory, &readers.cluster, &mut readers.clients, rows_of).await,
+        true => repair::compare(&readers.simulator, &readers.cluster, &mut readers.clients, rows_of).await,
     };
     let mut keys = BTreeMap::new();
     let mut restless: Vec<u32> = (0..plan.workload.key_count).collect();
@@ -119,12 +119,12 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Sc
                 // This read only triggers read repair; values are checked after convergence.
                 readers.read(*key, *key as usize).await;
             }
-            readers.laboratory.sleep_micros(REPAIR_MICROS).await;
+            readers.simulator.sleep_micros(REPAIR_MICROS).await;
             repair_rounds += 1;
         }
         must_be_read = true;
         // Read repair is best effort, and the final reads of the other keys may have used up the time.
-        let late = repair_rounds >= READS_LEAST && readers.laboratory.now_micros() >= deadline;
+        let late = repair_rounds >= READS_LEAST && readers.simulator.now_micros() >= deadline;
         let mut still = Vec::new();
         for key in restless {
             let (rows, unreadable) = rows(&readers.cluster, workload, key).await;
@@ -146,8 +146,8 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Sc
         }
         restless = still;
     }
-    let (Readers { laboratory, cluster, .. }, is_healthy) = (&readers, refusals.is_empty());
-    let at_rest = AtRest { laboratory, cluster, plan, is_healthy, is_readable: !lacks_quorum };
+    let (Readers { simulator, cluster, .. }, is_healthy) = (&readers, refusals.is_empty());
+    let at_rest = AtRest { simulator, cluster, plan, is_healthy, is_readable: !lacks_quorum };
     false_claims.extend(workload.check_at_rest(at_rest).await);
     Rest { keys, failures: false_claims, unhealed, refusals: one_a_node(refusals) }
 }
@@ -169,7 +169,7 @@ fn one_a_node(refusals: Vec<Refusal>) -> Vec<Refusal> {
 
 /// The test harness's own clients, one near each serving node.
 struct Readers {
-    laboratory: Laboratory,
+    simulator: Simulator,
     cluster: Cluster,
     workload: &'static dyn Operations<ClientWorld>,
     /// False if its keys are in the metadata group, where levels do not apply.
@@ -203,11 +203,11 @@ impl Readers {
                 return (*node, FinalRead::Failed("every replica is unavailable".to_string()));
             }
             // The level fits this key's replicas only, and a scan needs it in every partition.
-            let (way, now_micros) = (if is_node_missing { 0 } else { key }, &|| self.laboratory.now_micros());
+            let (way, now_micros) = (if is_node_missing { 0 } else { key }, &|| self.simulator.now_micros());
             let read = Read { key: &key_name(key), way, level, timeout: READ_TIMEOUT, now_micros };
             match self.workload.read(client, read).await {
                 Ok(value) => return (*node, value.map_or(FinalRead::Absent, FinalRead::Value)),
-                Err(failure) if reads >= self.reads_least && self.laboratory.now_micros() >= self.deadline => {
+                Err(failure) if reads >= self.reads_least && self.simulator.now_micros() >= self.deadline => {
                     return (*node, FinalRead::Failed(failure.reason));
                 }
                 Err(failure) if failure.kind == FailureKind::Refused || self.workload.expiry_micros().is_some() => {
@@ -215,7 +215,7 @@ impl Readers {
                 }
                 Err(_) => {}
             }
-            self.laboratory.sleep_micros(super::nodes::LOOK_MICROS).await;
+            self.simulator.sleep_micros(super::nodes::LOOK_MICROS).await;
         }
     }
 
@@ -224,12 +224,12 @@ impl Readers {
         let mut silent = Vec::new();
         for (node, client) in &mut self.clients {
             let (key, value) = self.workload.probe(Bytes::from(format!("written at rest through {node}")));
-            let deadline = self.laboratory.now_micros() + WRITE_MICROS;
+            let deadline = self.simulator.now_micros() + WRITE_MICROS;
             loop {
                 let written = client.put(key.clone(), value.clone(), Level::Quorum, READ_TIMEOUT).await;
                 match written.result {
                     Err(failure) if failure.unknown && failure.kind == FailureKind::Timeout => {
-                        if self.laboratory.now_micros() >= deadline {
+                        if self.simulator.now_micros() >= deadline {
                             let reason = format!("accepts no writes after healing: {}", failure.reason);
                             silent.push(Refusal { node: *node, reason });
                             break;
@@ -253,7 +253,7 @@ impl Readers {
                 reads.insert(node.to_string(), read);
             }
             let agree = reads.values().all(|read| Some(read) == reads.values().next());
-            if agree || !self.workload.may_change_at_rest() || self.laboratory.now_micros() >= self.deadline {
+            if agree || !self.workload.may_change_at_rest() || self.simulator.now_micros() >= self.deadline {
                 return reads;
             }
         }

@@ -15,10 +15,10 @@ use stormglass_harness::inject::{latency, peer};
 use super::machine::address;
 use super::workloads;
 use crate::scenario::{self, Compaction, GC_GRACE_MICROS, SHORT_GC_GRACE_MICROS, Scenario};
-use crate::world::{DiskSettings, Laboratory, Latency, LinkSettings, NodeSettings};
+use crate::world::{DiskSettings, Latency, LinkSettings, NodeSettings, Simulator};
 
-pub(super) fn set_up_network(laboratory: &Laboratory, plan: &Scenario) {
-    let network = laboratory.network();
+pub(super) fn set_up_network(simulator: &Simulator, plan: &Scenario) {
+    let network = simulator.network();
     let default = LinkSettings {
         latency: latency(plan.network.latency),
         loss_ppm: plan.network.loss_ppm,
@@ -83,8 +83,8 @@ fn compaction(plan: &Scenario, node: NodeId) -> Strategy {
 
 /// The replication factor of the default keyspace. In half of the buggified runs that use a named keyspace it is random, so that
 /// rebalancing handles two different factors.
-pub(super) fn replication_of_others(laboratory: &Laboratory, plan: &Scenario) -> usize {
-    let mut rng = laboratory.rng("replication of others");
+pub(super) fn replication_of_others(simulator: &Simulator, plan: &Scenario) -> usize {
+    let mut rng = simulator.rng("replication of others");
     let may_differ = plan.cluster.buggify && plan.cluster.metadata && !workloads::of(plan).keyspace().is_empty();
     match may_differ && rng.chance(1, 2) {
         true => 1 + rng.below(u64::from(plan.cluster.node_count)) as usize,
@@ -115,8 +115,8 @@ pub(super) fn config(plan: &Scenario, node: NodeId) -> NodeConfig {
 }
 
 /// How long nodes keep tombstones. A scenario with `buggify` that does not say so leaves it to the seed.
-pub(super) fn gc_grace(laboratory: &Laboratory, plan: &Scenario) -> Duration {
-    let is_short = plan.cluster.buggify && laboratory.draws_as_site("deletions are kept for a moment");
+pub(super) fn gc_grace(simulator: &Simulator, plan: &Scenario) -> Duration {
+    let is_short = plan.cluster.buggify && simulator.draws_as_site("deletions are kept for a moment");
     let drawn = if is_short { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS };
     Duration::from_micros(plan.gc_grace_micros.unwrap_or(drawn))
 }

@@ -17,7 +17,7 @@ use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::check::ledger::Cause;
-use crate::world::Laboratory;
+use crate::world::Simulator;
 
 /// A transfer that has made no progress for this long is blocked.
 const STANDSTILL_MICROS: u64 = 10_000_000;
@@ -44,12 +44,12 @@ pub(super) async fn accept_losses(cluster: &Cluster) {
 
 /// Waits until all rebuilds and hand-overs finish. Returns the corrupt nodes that had to be wiped and rebuilt to unblock them.
 pub(super) async fn finish(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     deadline_micros: u64,
 ) -> Result<Vec<NodeId>, Blocked> {
-    await_confirmations(laboratory, cluster).await;
-    let Err(reason) = wait(laboratory, cluster, deadline_micros).await else { return Ok(Vec::new()) };
+    await_confirmations(simulator, cluster).await;
+    let Err(reason) = wait(simulator, cluster, deadline_micros).await else { return Ok(Vec::new()) };
     let corrupt: Vec<NodeId> = cluster.nodes().filter(|node| is_corrupt(cluster, *node)).collect();
     if is_group_lost(cluster, &corrupt) {
         return Err(Blocked::GroupLost);
@@ -58,8 +58,8 @@ pub(super) async fn finish(
         if !give_up_corrupt_blocks(cluster).await {
             return Err(Blocked::Stuck(reason));
         }
-        let deadline_micros = laboratory.now_micros() + REBUILD_MICROS;
-        return wait(laboratory, cluster, deadline_micros).await.map(|()| Vec::new()).map_err(Blocked::Stuck);
+        let deadline_micros = simulator.now_micros() + REBUILD_MICROS;
+        return wait(simulator, cluster, deadline_micros).await.map(|()| Vec::new()).map_err(Blocked::Stuck);
     }
     for node in corrupt.iter().copied() {
         cluster.ledger.destroy(cluster, node, Cause::Operator, || {
@@ -68,9 +68,9 @@ pub(super) async fn finish(
         });
         cluster.member(node).start();
     }
-    let deadline_micros = laboratory.now_micros() + REBUILD_MICROS;
-    cluster.wait_until_started(laboratory, deadline_micros).await;
-    wait(laboratory, cluster, deadline_micros).await.map(|()| corrupt).map_err(Blocked::Stuck)
+    let deadline_micros = simulator.now_micros() + REBUILD_MICROS;
+    cluster.wait_until_started(simulator, deadline_micros).await;
+    wait(simulator, cluster, deadline_micros).await.map(|()| corrupt).map_err(Blocked::Stuck)
 }
 
 /// Whether half of the voters or more have lost their metadata. Without a leader, a voter that is still being rebuilt counts as lost:
@@ -94,11 +94,11 @@ fn is_group_lost(cluster: &Cluster, corrupt: &[NodeId]) -> bool {
 }
 
 /// An old copy of a disk looks like a healthy member until the group rejects it. Only then does its rebuild begin.
-async fn await_confirmations(laboratory: &Laboratory, cluster: &Cluster) {
+async fn await_confirmations(simulator: &Simulator, cluster: &Cluster) {
     let is_unconfirmed = |node: &NodeId| cluster.member(*node).serving().is_some_and(|node| !node.is_disk_confirmed());
-    let deadline_micros = laboratory.now_micros() + STANDSTILL_MICROS;
-    while cluster.placement().members().iter().any(is_unconfirmed) && laboratory.now_micros() < deadline_micros {
-        laboratory.sleep_micros(LOOK_MICROS).await;
+    let deadline_micros = simulator.now_micros() + STANDSTILL_MICROS;
+    while cluster.placement().members().iter().any(is_unconfirmed) && simulator.now_micros() < deadline_micros {
+        simulator.sleep_micros(LOOK_MICROS).await;
     }
 }
 
@@ -135,11 +135,11 @@ fn is_corrupt(cluster: &Cluster, node: NodeId) -> bool {
 }
 
 /// A transfer that makes progress may pass the deadline: over a slow link many partitions take minutes.
-async fn wait(laboratory: &Laboratory, cluster: &Cluster, deadline_micros: u64) -> Result<(), String> {
+async fn wait(simulator: &Simulator, cluster: &Cluster, deadline_micros: u64) -> Result<(), String> {
     let (mut before, mut went_on_micros) = (Vec::new(), 0);
     loop {
         accept_losses(cluster).await;
-        let (unfinished, now_micros) = (unfinished(cluster), laboratory.now_micros());
+        let (unfinished, now_micros) = (unfinished(cluster), simulator.now_micros());
         if unfinished.is_empty() {
             return Ok(());
         }
@@ -151,7 +151,7 @@ async fn wait(laboratory: &Laboratory, cluster: &Cluster, deadline_micros: u64) 
         if unfinished != before {
             (before, went_on_micros) = (unfinished, now_micros);
         }
-        laboratory.sleep_micros(LOOK_MICROS).await;
+        simulator.sleep_micros(LOOK_MICROS).await;
     }
 }
 

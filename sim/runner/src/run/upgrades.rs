@@ -14,7 +14,7 @@ use stormglass_sim_node::Membership;
 use super::members::Operator;
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::{Scenario, VersionPlan};
-use crate::world::{Laboratory, SimulatedTask};
+use crate::world::{SimulatedTask, Simulator};
 
 /// The metadata document that holds the cluster version.
 const VERSION_DOCUMENT: &str = "rules";
@@ -34,24 +34,24 @@ pub(super) fn membership(scenario: &Scenario) -> Membership {
 
 /// The upgrades of a run.
 pub(super) struct Upgrades {
-    laboratory: Laboratory,
+    simulator: Simulator,
     cluster: Cluster,
     plan: VersionPlan,
     task: SimulatedTask<()>,
 }
 
 /// Starts the operator who upgrades the cluster; `None` if the scenario names no version.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, scenario: &Scenario, zero: u64) -> Option<Upgrades> {
+pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, scenario: &Scenario, zero: u64) -> Option<Upgrades> {
     let plan = scenario.version.clone()?;
     let end = zero + scenario.workload.duration_micros;
-    let task = laboratory.spawn(upgrade_on_time(laboratory.clone(), cluster.clone(), plan.clone(), zero, end));
-    Some(Upgrades { laboratory: laboratory.clone(), cluster: cluster.clone(), plan, task })
+    let task = simulator.spawn(upgrade_on_time(simulator.clone(), cluster.clone(), plan.clone(), zero, end));
+    Some(Upgrades { simulator: simulator.clone(), cluster: cluster.clone(), plan, task })
 }
 
-async fn upgrade_on_time(laboratory: Laboratory, cluster: Cluster, plan: VersionPlan, zero: u64, end: u64) {
-    let operator = Operator { laboratory: &laboratory, cluster: &cluster };
+async fn upgrade_on_time(simulator: Simulator, cluster: Cluster, plan: VersionPlan, zero: u64, end: u64) {
+    let operator = Operator { simulator: &simulator, cluster: &cluster };
     for upgrade in plan.upgrades {
-        laboratory.sleep_until_micros(zero + upgrade.at_micros).await;
+        simulator.sleep_until_micros(zero + upgrade.at_micros).await;
         upgrade_to(&operator, upgrade.to, end).await;
     }
 }
@@ -59,7 +59,7 @@ async fn upgrade_on_time(laboratory: Laboratory, cluster: Cluster, plan: Version
 /// Asks for a version until the cluster has it. Returns the last version that it read.
 async fn upgrade_to(operator: &Operator<'_>, wanted: u32, deadline: u64) -> Option<u32> {
     let mut known = None;
-    while operator.laboratory.now_micros() < deadline {
+    while operator.simulator.now_micros() < deadline {
         let documents = operator.read(VERSION_DOCUMENT, deadline).await;
         let Some(version) = documents.get(VERSION_DOCUMENT).and_then(serde_json::Value::as_u64) else { break };
         let version = *known.insert(version as u32);
@@ -68,7 +68,7 @@ async fn upgrade_to(operator: &Operator<'_>, wanted: u32, deadline: u64) -> Opti
         }
         // Refused until every member has announced its build, or if an earlier attempt succeeded and its response was lost.
         if !operator.ask(Command::Rules { version: wanted }, deadline).await {
-            operator.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+            operator.simulator.sleep_micros(10 * LOOK_MICROS).await;
         }
     }
     known
@@ -78,8 +78,8 @@ impl Upgrades {
     /// Completes the upgrades and returns the cluster version, if it can be read. Call it once all faults have ended.
     pub(super) async fn finish(self) -> Option<u32> {
         self.task.join().await.expect("the task is not cancelled");
-        let operator = Operator { laboratory: &self.laboratory, cluster: &self.cluster };
-        upgrade_to(&operator, self.plan.end(), self.laboratory.now_micros() + HEALED_MICROS).await
+        let operator = Operator { simulator: &self.simulator, cluster: &self.cluster };
+        upgrade_to(&operator, self.plan.end(), self.simulator.now_micros() + HEALED_MICROS).await
     }
 }
 

@@ -13,7 +13,7 @@ pub use stormglass_runtime::*;
 pub use self::sites::BUGGIFY_SITES;
 
 /// Runs `body` in a new simulation seeded by `seed`, on its own thread. A panic propagates to the caller.
-pub fn run_sealed<T, F>(seed: u64, body: impl FnOnce(Laboratory) -> F + Send + 'static) -> Sealed<T>
+pub fn run_sealed<T, F>(seed: u64, body: impl FnOnce(Simulator) -> F + Send + 'static) -> Sealed<T>
 where
     F: Future<Output = T>,
     T: Send + 'static,
@@ -25,14 +25,14 @@ where
 pub fn run_sealed_recording<T, F>(
     recording: Recording,
     seed: u64,
-    body: impl FnOnce(Laboratory) -> F + Send + 'static,
+    body: impl FnOnce(Simulator) -> F + Send + 'static,
 ) -> Sealed<T>
 where
     F: Future<Output = T>,
     T: Send + 'static,
 {
-    stormglass_runtime::run_sealed_recording(recording, seed, |laboratory| {
-        laboratory.set_protocol(protocol::protocol());
-        body(laboratory)
+    stormglass_runtime::run_sealed_recording(recording, seed, |simulator| {
+        simulator.set_protocol(protocol::protocol());
+        body(simulator)
     })
 }

@@ -41,6 +41,6 @@ fn path(text: &str) -> &Path {
 }
 
 /// A client that measures and probes.
-fn probe(laboratory: &Laboratory, number: u64) -> ClientWorld {
-    laboratory.client(ClientId(number), None)
+fn probe(simulator: &Simulator, number: u64) -> ClientWorld {
+    simulator.client(ClientId(number), None)
 }

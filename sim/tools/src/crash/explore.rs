@@ -25,7 +25,7 @@ use super::read_only::look_first;
 use super::recover::{Interrupted, Unfit, judge_copied, recover, recover_recording};
 use super::removal::remove_oldest;
 use super::{FileKind, Phase, Settings, State, Violation, caught, fifo, restored};
-use crate::world::{Boundary, DiskSettings, Laboratory, Latency, NodeSettings, SoloMachine, Survivor, run_sealed};
+use crate::world::{Boundary, DiskSettings, Latency, NodeSettings, Simulator, SoloMachine, Survivor, run_sealed};
 
 /// Crash points sampled per plan that is not explored exhaustively. Points with no unsynced data are skipped.
 const CRASHES_A_LIFE: usize = 16;
@@ -81,8 +81,8 @@ pub fn explore(seed: u64, settings: &Settings, watch: &mut dyn FnMut(&State) -> 
 fn workload(seed: u64, plan: &Arc<Plan>, disk: DiskSettings) -> Result<(Log, Vec<Boundary>), String> {
     let plan = Arc::clone(plan);
     let run = caught(move || {
-        run_sealed(seed, async move |laboratory: Laboratory| {
-            let node = laboratory.node(NodeId(1), NodeSettings { disk, ..NodeSettings::default() });
+        run_sealed(seed, async move |simulator: Simulator| {
+            let node = simulator.node(NodeId(1), NodeSettings { disk, ..NodeSettings::default() });
             let ledger = Ledger::new(node.disk().record());
             for life in 0..plan.lives.len() {
                 let (plan, inside) = (Arc::clone(&plan), ledger.clone());

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use crate::scenario::{
     Check, Fault, Occurrence, OperatorPlan, Power, Recoveries, ResolvedFault, Scenario, Times, WayVerdict,
 };
-use crate::world::laboratory_rng;
+use crate::world::simulator_rng;
 
 /// The part of a scenario that can run on real processes.
 #[derive(Debug, Clone)]
@@ -162,7 +162,7 @@ impl RealScenario {
 
     /// The fault schedule of a simulated run with this seed, without the unsupported faults.
     pub(super) fn schedule(&self, seed: u64) -> Vec<Occurrence> {
-        let scheduled = self.whole.schedule(&laboratory_rng(seed).fork(crate::run::FAULTS));
+        let scheduled = self.whole.schedule(&simulator_rng(seed).fork(crate::run::FAULTS));
         let kept = scheduled.into_iter().filter_map(|fault| Some((*self.places.get(&fault.fault)?, fault)));
         kept.map(|(place, fault)| Occurrence { fault: place, injection: killed(fault.injection), ..fault }).collect()
     }

@@ -36,7 +36,7 @@ use self::nodes::Nodes;
 use crate::run::external::{self, ExternalObservations};
 use crate::run::{Progress, Run, workloads};
 use crate::scenario::Scenario;
-use crate::world::laboratory_rng;
+use crate::world::simulator_rng;
 
 /// The name of the node binary.
 const PROGRAM: &str = "stormglass";
@@ -129,7 +129,7 @@ async fn observe(
     let _ending = Ending(nodes.clone());
     links.begin_plan(&plan);
     let clock = WorkloadClock::start();
-    let mut faults = faults::begin(&nodes, &links, &plan, feasible.schedule(seed), (clock, &laboratory_rng(seed)));
+    let mut faults = faults::begin(&nodes, &links, &plan, feasible.schedule(seed), (clock, &simulator_rng(seed)));
     let seen = tokio::join!(
         sessions::run_workload(&nodes, &plan, seed, clock, progress),
         send_commands(&nodes, &plan, seed, clock)
@@ -158,7 +158,7 @@ async fn observe(
 /// Sends the metadata commands that run beside the clients.
 async fn send_commands(nodes: &Nodes, plan: &Scenario, seed: u64, clock: WorkloadClock) {
     let end = plan.workload.duration_micros;
-    for (at_micros, change) in workloads::of(plan).timed_commands(plan, &laboratory_rng(seed)) {
+    for (at_micros, change) in workloads::of(plan).timed_commands(plan, &simulator_rng(seed)) {
         clock.sleep_until(at_micros).await;
         let left = Duration::from_micros(end.saturating_sub(clock.now_micros()));
         // Continue with the next change even if this one times out.

@@ -27,7 +27,7 @@ use crate::run::arrivals::{ARRIVALS, Arrivals, Order};
 use crate::run::sessions::{client_id, refused_early};
 use crate::run::workloads::{self, Asked, Context};
 use crate::scenario::{Scenario, near_node};
-use crate::world::laboratory_rng;
+use crate::world::simulator_rng;
 
 /// What clients saw, by operation.
 #[derive(Default)]
@@ -104,7 +104,7 @@ async fn send_drawn(shared: &Arc<Shared>, sessions: &mut Sessions, seed: u64, pr
     let placement = Placement::new(1, &members, usize::from(plan.cluster.replication), plan.cluster.partition_count)
         .and_then(|placement| placement.in_zones(plan.zones.clone()))
         .expect("validation rejects impossible placements");
-    let mut arrivals = Arrivals::new(laboratory_rng(seed).fork(ARRIVALS), plan);
+    let mut arrivals = Arrivals::new(simulator_rng(seed).fork(ARRIVALS), plan);
     while let Some(at_micros) = arrivals.next_micros() {
         shared.clock.sleep_until(at_micros).await;
         progress.store(at_micros, Ordering::Relaxed);

@@ -130,7 +130,7 @@ impl Keeper {
         }
         machines.values().for_each(Machine::start);
         if self.rng.chance(1, 3) {
-            self.laboratory.sleep_micros(self.rng.within(0..4_000_000)).await;
+            self.simulator.sleep_micros(self.rng.within(0..4_000_000)).await;
             let node = *self.rng.pick(&nodes).expect("a cluster has nodes");
             machines[&node].strike();
             machines[&node].machine.power_loss(Survival::Random);
@@ -139,7 +139,7 @@ impl Keeper {
         if restored.made.excluded.len() + restored.made.replicas_lost > 1 {
             self.accept_losses(&machines).await;
         }
-        let deadline = self.laboratory.now_micros() + REST_MICROS;
+        let deadline = self.simulator.now_micros() + REST_MICROS;
         let keys = self.plan.workload.key_count;
         let first = self.rng.below(u64::from(keys)) as u32;
         for key in (0..keys.min(KEYS_MOST)).map(|key| (first + key) % keys) {
@@ -149,32 +149,32 @@ impl Keeper {
             })?;
             restored.values.insert(key_name(key), value);
         }
-        restored.read_micros = self.laboratory.now_micros() - self.zero;
+        restored.read_micros = self.simulator.now_micros() - self.zero;
         for written in cold {
             let (node, client) = self.clients.pop_first().expect("a cluster has nodes");
             let mut client = client.in_keyspace(&written.name);
-            let (values, failure) = written.read_back(&self.laboratory, &mut client).await;
+            let (values, failure) = written.read_back(&self.simulator, &mut client).await;
             self.clients.insert(node, client);
             restored.cold.push(values);
             failure.map_or(Ok(()), Err)?;
         }
-        let deadline = self.laboratory.now_micros() + REST_MICROS;
+        let deadline = self.simulator.now_micros() + REST_MICROS;
         // A node with a permanently wrong clock rejects writes.
         if self.plan.clocks_in_step() {
             self.write_through_each(deadline).await?;
         }
         while let Err(failure) = self.back_up().await {
-            if self.laboratory.now_micros() >= deadline {
+            if self.simulator.now_micros() >= deadline {
                 return Err(format!("the restored cluster cannot be backed up: {failure}"));
             }
-            self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+            self.simulator.sleep_micros(10 * LOOK_MICROS).await;
         }
         Ok(())
     }
 
     /// Where a backup left out most replicas of a partition, their rebuilds wait for `accept-loss`.
     async fn accept_losses(&mut self, machines: &BTreeMap<NodeId, Machine>) {
-        let deadline = self.laboratory.now_micros() + REST_MICROS;
+        let deadline = self.simulator.now_micros() + REST_MICROS;
         let is_ready = |machine: &Machine| {
             machine.serving().is_some_and(|node| {
                 node.group().is_some_and(|group| {
@@ -183,12 +183,12 @@ impl Keeper {
                 })
             })
         };
-        while !machines.values().all(is_ready) && self.laboratory.now_micros() < deadline {
+        while !machines.values().all(is_ready) && self.simulator.now_micros() < deadline {
             for (node, _) in machines.iter().filter(|(_, machine)| machine.asks_to_accept_loss()) {
                 let client = self.clients.get_mut(node).expect("there is a client for each node");
                 drop(client.metadata(&Request::Change(Command::AcceptLoss { node: *node }), TIMEOUT).await);
             }
-            self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+            self.simulator.sleep_micros(10 * LOOK_MICROS).await;
         }
     }
 
@@ -265,7 +265,7 @@ impl Keeper {
             if attempt < interruptions {
                 let machine = &self.cluster.member(node).machine;
                 drop(machine.start(restore));
-                self.laboratory.sleep_micros(self.rng.within(0..50_000)).await;
+                self.simulator.sleep_micros(self.rng.within(0..50_000)).await;
                 machine.power_loss(Survival::Random);
                 continue;
             }
@@ -290,21 +290,21 @@ impl Keeper {
     /// Reads a key through random nodes, retrying until the deadline.
     async fn read(&mut self, key: u32, deadline: u64) -> Result<Option<String>, String> {
         let workload = workloads::operations(&self.plan);
-        let (laboratory, count) = (self.laboratory.clone(), self.clients.len());
+        let (simulator, count) = (self.simulator.clone(), self.clients.len());
         loop {
             let place = self.rng.below(count as u64) as usize;
             let near = *self.clients.keys().nth(place).expect("there is a client for each node");
             let client = self.clients.remove(&near).expect("it was just found");
             let mut client = client.in_keyspace(workload.keyspace());
-            let now_micros = &|| laboratory.now_micros();
+            let now_micros = &|| simulator.now_micros();
             let read =
                 workloads::Read { key: &key_name(key), way: key, level: Level::All, timeout: TIMEOUT, now_micros };
             let read = workload.read(&mut client, read).await;
             self.clients.insert(near, client);
             match read {
                 Ok(value) => return Ok(value),
-                Err(Failure { reason, .. }) if laboratory.now_micros() >= deadline => return Err(reason),
-                Err(_) => laboratory.sleep_micros(10 * LOOK_MICROS).await,
+                Err(Failure { reason, .. }) if simulator.now_micros() >= deadline => return Err(reason),
+                Err(_) => simulator.sleep_micros(10 * LOOK_MICROS).await,
             }
         }
     }
@@ -314,10 +314,10 @@ impl Keeper {
             let mut client = client.in_keyspace("");
             let (key, value) = (Bytes::from(format!("restored through {node}")), Bytes::from_static(b"restored"));
             while let Err(failure) = client.put(key.clone(), value.clone(), Level::Quorum, TIMEOUT).await.result {
-                if self.laboratory.now_micros() >= deadline {
+                if self.simulator.now_micros() >= deadline {
                     return Err(format!("{node} accepts no writes after the restore: {failure}"));
                 }
-                self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+                self.simulator.sleep_micros(10 * LOOK_MICROS).await;
             }
             self.clients.insert(node, client);
         }

@@ -17,7 +17,7 @@ use crate::check::ledger::{Cause, Clocks};
 use crate::check::soundness::NodeAtRest;
 use crate::run::nodes::Cluster;
 use crate::scenario::{Durability, ResolvedFault, Scenario};
-use crate::world::{DiskFault, DiskImage, FileKind, Laboratory, Skew};
+use crate::world::{DiskFault, DiskImage, FileKind, Simulator, Skew};
 
 /// Nodes get this long to act on a change before their disks are imaged.
 const DELAY_MICROS: u64 = 100_000;
@@ -49,7 +49,7 @@ pub(in crate::run) struct Evidence {
 /// Collects the evidence of one run. Clones share it.
 #[derive(Clone)]
 pub(in crate::run) struct Recorder {
-    laboratory: Laboratory,
+    simulator: Simulator,
     interval_micros: u64,
     syncs_every_write: bool,
     max_clock_offset_micros: u64,
@@ -65,9 +65,9 @@ struct State {
 }
 
 impl Recorder {
-    pub(in crate::run) fn new(laboratory: &Laboratory, plan: &Scenario) -> Self {
+    pub(in crate::run) fn new(simulator: &Simulator, plan: &Scenario) -> Self {
         Self {
-            laboratory: laboratory.clone(),
+            simulator: simulator.clone(),
             interval_micros: plan.workload.duration_micros / SNAPSHOTS_PER_RUN,
             syncs_every_write: plan.cluster.durability == Durability::Always,
             max_clock_offset_micros: plan.cluster.max_clock_offset_micros,
@@ -78,7 +78,7 @@ impl Recorder {
     /// Notices placement changes, and takes a snapshot if one is due.
     pub(in crate::run) fn poll(&self, cluster: &Cluster) {
         self.follow_placement(cluster);
-        if self.lock().due_micros.take_if(|due| *due <= self.laboratory.now_micros()).is_some() {
+        if self.lock().due_micros.take_if(|due| *due <= self.simulator.now_micros()).is_some() {
             self.keep(self.snapshot(cluster));
         }
     }
@@ -171,14 +171,14 @@ impl Recorder {
     fn schedule(&self) {
         let mut state = self.lock();
         let earliest = state.snapshots.last().map_or(0, |last| last.at_micros + self.interval_micros);
-        state.due_micros.get_or_insert(earliest.max(self.laboratory.now_micros() + DELAY_MICROS));
+        state.due_micros.get_or_insert(earliest.max(self.simulator.now_micros() + DELAY_MICROS));
     }
 
     fn snapshot(&self, cluster: &Cluster) -> Snapshot {
         self.follow_placement(cluster);
         let state = self.lock();
         let (placements, corrupt) = (state.placements.clone(), state.corrupt.clone());
-        Snapshot { at_micros: self.laboratory.now_micros(), disks: cluster.disks(), placements, corrupt, loss: None }
+        Snapshot { at_micros: self.simulator.now_micros(), disks: cluster.disks(), placements, corrupt, loss: None }
     }
 
     fn keep(&self, snapshot: Snapshot) {

@@ -26,7 +26,7 @@ use self::documents::Documents;
 use self::session::Session;
 use super::nodes::Cluster;
 use crate::scenario::{DataModel, Scenario};
-use crate::world::{Laboratory, SimulatedTask};
+use crate::world::{SimulatedTask, Simulator};
 
 /// The longest pause between two requests.
 const PAUSE_MICROS: u64 = 60_000;
@@ -50,8 +50,8 @@ pub(super) fn keyspace_name(model: DataModel) -> String {
 
 impl Driver {
     /// The same for every call in a run.
-    fn draw(laboratory: &Laboratory, plan: &Scenario, model: DataModel) -> Self {
-        let rng: Rng = laboratory.rng(&keyspace_name(model));
+    fn draw(simulator: &Simulator, plan: &Scenario, model: DataModel) -> Self {
+        let rng: Rng = simulator.rng(&keyspace_name(model));
         match model {
             DataModel::Cells => Self::Cells(Box::new(Cells::draw(rng, plan))),
             _ => Self::Documents(Box::new(Documents::draw(rng, model == DataModel::Documents))),
@@ -59,9 +59,9 @@ impl Driver {
     }
 }
 
-pub(super) fn create_keyspaces(laboratory: &Laboratory, plan: &Scenario) -> Vec<Command> {
+pub(super) fn create_keyspaces(simulator: &Simulator, plan: &Scenario) -> Vec<Command> {
     let create = |model| {
-        let (kind, conflict) = match Driver::draw(laboratory, plan, model) {
+        let (kind, conflict) = match Driver::draw(simulator, plan, model) {
             Driver::Documents(documents) => documents.keyspace(),
             Driver::Cells(cells) => cells.keyspace(),
         };
@@ -75,11 +75,11 @@ pub(super) fn create_keyspaces(laboratory: &Laboratory, plan: &Scenario) -> Vec<
 pub(super) struct Drivers(Vec<SimulatedTask<(Driver, Session)>>);
 
 /// Sends requests until the workload ends.
-pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, zero: u64) -> Drivers {
+pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Drivers {
     let spawn = |model| {
-        let mut driver = Driver::draw(laboratory, plan, model);
-        let mut session = Session::new(laboratory, cluster, plan, model, zero);
-        laboratory.spawn(async move {
+        let mut driver = Driver::draw(simulator, plan, model);
+        let mut session = Session::new(simulator, cluster, plan, model, zero);
+        simulator.spawn(async move {
             while session.pause(PAUSE_MICROS).await {
                 match &mut driver {
                     Driver::Documents(documents) => Box::pin(documents.step(&mut session)).await,

@@ -16,7 +16,7 @@ use engine::world::Rng;
 use super::super::nodes::{Cluster, LOOK_MICROS};
 use super::{Findings, keyspace_name};
 use crate::scenario::{DataModel, Scenario};
-use crate::world::{ClientWorld, Laboratory};
+use crate::world::{ClientWorld, Simulator};
 
 pub(super) const LEVEL: Level = Level::Quorum;
 pub(super) const TIMEOUT: Duration = Duration::from_millis(500);
@@ -37,7 +37,7 @@ pub(super) struct Interval {
 pub(super) type IsCurrent = Box<dyn Fn(&Keyspaces) -> bool + Send + Sync>;
 
 pub(super) struct Session {
-    pub(super) laboratory: Laboratory,
+    pub(super) simulator: Simulator,
     pub(super) cluster: Cluster,
     pub(super) keyspace: String,
     pub(super) findings: Findings,
@@ -55,22 +55,16 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub(super) fn new(
-        laboratory: &Laboratory,
-        cluster: &Cluster,
-        plan: &Scenario,
-        model: DataModel,
-        zero: u64,
-    ) -> Self {
+    pub(super) fn new(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, model: DataModel, zero: u64) -> Self {
         let keyspace = keyspace_name(model);
         let client = |node: NodeId| {
             let world =
-                laboratory.client(ClientId(FIRST_CLIENT + ((model as u64) << 16) + u64::from(node.0)), Some(node));
+                simulator.client(ClientId(FIRST_CLIENT + ((model as u64) << 16) + u64::from(node.0)), Some(node));
             (node, Client::new(world, node).in_keyspace(&keyspace).without_session())
         };
         let name = keyspace.clone();
         Self {
-            laboratory: laboratory.clone(),
+            simulator: simulator.clone(),
             cluster: cluster.clone(),
             findings: Findings::default(),
             has_true_clocks: plan.keeps_true_time(),
@@ -78,7 +72,7 @@ impl Session {
             node: NodeId(1),
             is_current: Box::new(move |catalog| catalog.get(&name).is_some()),
             is_uncertain: false,
-            rng: laboratory.rng(&keyspace).fork("session"),
+            rng: simulator.rng(&keyspace).fork("session"),
             zero,
             end: zero + plan.workload.duration_micros,
             keyspace,
@@ -88,8 +82,8 @@ impl Session {
     /// Waits, and chooses the node for the next request. Returns false when the time is up or a reply was wrong.
     pub(super) async fn pause(&mut self, most_micros: u64) -> bool {
         loop {
-            self.laboratory.sleep_micros(1 + self.rng.below(most_micros)).await;
-            if self.laboratory.now_micros() >= self.end || self.is_uncertain || !self.findings.wrong.is_empty() {
+            self.simulator.sleep_micros(1 + self.rng.below(most_micros)).await;
+            if self.simulator.now_micros() >= self.end || self.is_uncertain || !self.findings.wrong.is_empty() {
                 return false;
             }
             let current: Vec<NodeId> = self.cluster.nodes().filter(|node| self.has(*node, &self.is_current)).collect();
@@ -102,7 +96,7 @@ impl Session {
 
     /// Allows more requests from now on.
     pub(super) fn prolong(&mut self, micros: u64) {
-        self.end = self.laboratory.now_micros() + micros;
+        self.end = self.simulator.now_micros() + micros;
     }
 
     /// Repeats a read of all data until it succeeds.
@@ -146,11 +140,11 @@ impl Session {
             Err(failure) if !failure.unknown => return false,
             Err(_) => {
                 while !self.cluster.nodes().any(|node| self.has(node, &is_applied)) {
-                    if self.laboratory.now_micros() >= self.end {
+                    if self.simulator.now_micros() >= self.end {
                         self.is_uncertain = true;
                         return false;
                     }
-                    self.laboratory.sleep_micros(LOOK_MICROS).await;
+                    self.simulator.sleep_micros(LOOK_MICROS).await;
                 }
             }
         }
@@ -175,7 +169,7 @@ impl Session {
     }
 
     pub(super) fn wrong(&mut self, what: impl Display) {
-        let seconds = (self.laboratory.now_micros() - self.zero) as f64 / 1e6;
+        let seconds = (self.simulator.now_micros() - self.zero) as f64 / 1e6;
         self.findings.wrong.push(format!("{} through {} at {seconds:.3} s: {what}", self.keyspace, self.node));
     }
 }

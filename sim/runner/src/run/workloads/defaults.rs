@@ -25,7 +25,7 @@ use crate::run::arrivals::Order;
 use crate::run::members;
 use crate::run::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::Scenario;
-use crate::world::{ClientWorld, Laboratory, SimulatedTask};
+use crate::world::{ClientWorld, SimulatedTask, Simulator};
 
 const KEYSPACE: &str = "defaults";
 
@@ -61,20 +61,20 @@ impl Workload for Defaults {
 
     fn begin_changes(
         &self,
-        laboratory: &Laboratory,
+        simulator: &Simulator,
         cluster: &Cluster,
         plan: &Arc<Scenario>,
         zero: u64,
     ) -> Option<SimulatedTask<Vec<String>>> {
         let end = zero + plan.workload.duration_micros;
-        Some(laboratory.spawn(change(laboratory.clone(), cluster.clone(), plan.clone(), end)))
+        Some(simulator.spawn(change(simulator.clone(), cluster.clone(), plan.clone(), end)))
     }
 
     fn check_at_rest<'a>(
         &self,
-        AtRest { laboratory, cluster, plan, is_healthy, .. }: AtRest<'a>,
+        AtRest { simulator, cluster, plan, is_healthy, .. }: AtRest<'a>,
     ) -> Boxed<'a, Vec<String>> {
-        Box::pin(async move { if is_healthy { at_rest(laboratory, cluster, plan).await } else { Vec::new() } })
+        Box::pin(async move { if is_healthy { at_rest(simulator, cluster, plan).await } else { Vec::new() } })
     }
 }
 
@@ -112,21 +112,21 @@ fn at_least(level: &str, replication: usize, rng: &mut Rng) -> String {
 }
 
 /// Alters, creates and drops keyspaces until the workload ends. Returns the violations found.
-async fn change(laboratory: Laboratory, cluster: Cluster, plan: Arc<Scenario>, end: u64) -> Vec<String> {
-    let mut guests = Guests::new(&laboratory, &cluster, &plan, end);
+async fn change(simulator: Simulator, cluster: Cluster, plan: Arc<Scenario>, end: u64) -> Vec<String> {
+    let mut guests = Guests::new(&simulator, &cluster, &plan, end);
     tokio::join!(
-        alter(&laboratory, &cluster, &plan, end),
+        alter(&simulator, &cluster, &plan, end),
         guests.come_and_go(),
-        members::change(&laboratory, &cluster, &plan, end)
+        members::change(&simulator, &cluster, &plan, end)
     );
     guests.wrong
 }
 
-async fn alter(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, end: u64) {
-    let mut rng = laboratory.rng("levels");
+async fn alter(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, end: u64) {
+    let mut rng = simulator.rng("levels");
     loop {
-        laboratory.sleep_micros(rng.within(50_000..1_000_000)).await;
-        if laboratory.now_micros() >= end {
+        simulator.sleep_micros(rng.within(50_000..1_000_000)).await;
+        if simulator.now_micros() >= end {
             return;
         }
         // After a timeout, continue with the next change.
@@ -143,7 +143,7 @@ async fn alter_once(cluster: &Cluster, plan: &Scenario, rng: &mut Rng) -> bool {
 
 /// Creates, uses and drops temporary keyspaces.
 struct Guests {
-    laboratory: Laboratory,
+    simulator: Simulator,
     cluster: Cluster,
     settings: Keyspace,
     end: u64,
@@ -155,10 +155,10 @@ struct Guests {
 }
 
 impl Guests {
-    fn new(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario, end: u64) -> Self {
+    fn new(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, end: u64) -> Self {
         let settings = Keyspace { replication: usize::from(plan.cluster.replication), ..Keyspace::default() };
-        let (laboratory, cluster, rng) = (laboratory.clone(), cluster.clone(), laboratory.rng("guests"));
-        Self { laboratory, cluster, settings, end, rng, last: 1, clients: 0, wrong: Vec::new() }
+        let (simulator, cluster, rng) = (simulator.clone(), cluster.clone(), simulator.rng("guests"));
+        Self { simulator, cluster, settings, end, rng, last: 1, clients: 0, wrong: Vec::new() }
     }
 
     async fn come_and_go(&mut self) {
@@ -168,7 +168,7 @@ impl Guests {
             let value = format!("{name} in life {life}");
             for written in [false, true] {
                 for node in &nodes {
-                    if self.laboratory.now_micros() >= self.end {
+                    if self.simulator.now_micros() >= self.end {
                         return;
                     }
                     let mut client = self.client(*node, &name);
@@ -186,7 +186,7 @@ impl Guests {
                     client.put(Bytes::from(node.to_string()), Bytes::from(value.clone()), None, TIMEOUT).await;
                 }
             }
-            self.laboratory.sleep_micros(self.rng.within(1_000..300_000)).await;
+            self.simulator.sleep_micros(self.rng.within(1_000..300_000)).await;
             // Some nodes learn of the drop later than others and accept writes until then.
             let node = *self.rng.pick(&nodes).expect("a cluster has nodes");
             let mut client = self.client(node, &name);
@@ -202,7 +202,7 @@ impl Guests {
     /// Creates a keyspace, reusing the previous name if that is allowed; `None` at the deadline.
     async fn create(&mut self) -> Option<String> {
         let first = self.last;
-        while self.laboratory.now_micros() < self.end {
+        while self.simulator.now_micros() < self.end {
             let name = format!("guests-{}", self.last);
             let create = Command::CreateKeyspace { name: name.clone(), keyspace: self.settings.clone() };
             match self.cluster.operate(Request::Change(create), TIMEOUT).await {
@@ -211,10 +211,10 @@ impl Guests {
                     self.last += 1;
                     // A node may refuse every name, and without taking any time.
                     if self.last - first > 16 {
-                        self.laboratory.sleep_micros(LOOK_MICROS).await;
+                        self.simulator.sleep_micros(LOOK_MICROS).await;
                     }
                 }
-                _ => self.laboratory.sleep_micros(LOOK_MICROS).await,
+                _ => self.simulator.sleep_micros(LOOK_MICROS).await,
             }
         }
         None
@@ -222,18 +222,18 @@ impl Guests {
 
     async fn drop_keyspace(&self, name: &str) {
         let drop = Command::DropKeyspace { name: name.to_string() };
-        while self.laboratory.now_micros() < self.end {
+        while self.simulator.now_micros() < self.end {
             match self.cluster.operate(Request::Change(drop.clone()), TIMEOUT).await {
                 Some(Ok(_)) => return,
                 Some(Err(failure)) if is_refused(&failure) => return,
-                _ => self.laboratory.sleep_micros(LOOK_MICROS).await,
+                _ => self.simulator.sleep_micros(LOOK_MICROS).await,
             }
         }
     }
 
     fn client(&mut self, node: NodeId, keyspace: &str) -> Client<ClientWorld> {
         self.clients += 1;
-        let world = self.laboratory.client(ClientId(FIRST_CLIENT + self.clients), Some(node));
+        let world = self.simulator.client(ClientId(FIRST_CLIENT + self.clients), Some(node));
         Client::new(world, node).in_keyspace(keyspace).without_session()
     }
 }
@@ -243,25 +243,25 @@ fn is_refused(failure: &Failure) -> bool {
 }
 
 /// After quiescence, checks that every node learns of an altered keyspace and then of a new one. Returns the violations.
-async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) -> Vec<String> {
-    let end = laboratory.now_micros() + REST_MICROS;
-    let mut guests = Guests { clients: 1 << 20, ..Guests::new(laboratory, cluster, plan, end) };
-    let mut rng = laboratory.rng("levels at rest");
-    while !alter_once(cluster, plan, &mut rng).await && laboratory.now_micros() < end {
-        laboratory.sleep_micros(LOOK_MICROS).await;
+async fn at_rest(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> Vec<String> {
+    let end = simulator.now_micros() + REST_MICROS;
+    let mut guests = Guests { clients: 1 << 20, ..Guests::new(simulator, cluster, plan, end) };
+    let mut rng = simulator.rng("levels at rest");
+    while !alter_once(cluster, plan, &mut rng).await && simulator.now_micros() < end {
+        simulator.sleep_micros(LOOK_MICROS).await;
     }
     let mut wrong = Vec::new();
     for node in cluster.nodes() {
         let mut client = guests.client(node, KEYSPACE);
         while let Err(why) = uses_present_levels(cluster, plan, &mut client).await {
-            if laboratory.now_micros() >= end {
+            if simulator.now_micros() >= end {
                 wrong.push(format!("{node} does not apply its keyspace's settings: {why}"));
                 break;
             }
-            laboratory.sleep_micros(LOOK_MICROS).await;
+            simulator.sleep_micros(LOOK_MICROS).await;
         }
     }
-    let end = laboratory.now_micros() + REST_MICROS;
+    let end = simulator.now_micros() + REST_MICROS;
     guests.end = end;
     let Some(name) = guests.create().await else {
         wrong.push("cannot create a keyspace".to_string());
@@ -273,11 +273,11 @@ async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &Scenario) ->
             let read = client.get(Bytes::from_static(REST_KEY), None, TIMEOUT).await;
             // A consistency report shows that the node knows the keyspace and contacted its replicas.
             let (None, Err(failure)) = (read.report, read.result) else { break };
-            if laboratory.now_micros() >= end {
+            if simulator.now_micros() >= end {
                 wrong.push(format!("{node} does not serve the new keyspace `{name}`: {}", failure.reason));
                 break;
             }
-            laboratory.sleep_micros(LOOK_MICROS).await;
+            simulator.sleep_micros(LOOK_MICROS).await;
         }
     }
     wrong

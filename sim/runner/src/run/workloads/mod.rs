@@ -39,7 +39,7 @@ use crate::check::lost_writes::FinalValues;
 use crate::check::removals::{Rewrite, Rewrites};
 use crate::history::{History, OperationKind, Outcome};
 use crate::scenario::{KeyspaceKind, Scenario, WorkloadKind};
-use crate::world::{ClientWorld, Laboratory, SimulatedTask};
+use crate::world::{ClientWorld, SimulatedTask, Simulator};
 
 pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
@@ -135,14 +135,14 @@ pub trait Workload: Sync {
     }
 
     /// Runs before the simulated clients start.
-    fn prepare<'a>(&self, _laboratory: &'a Laboratory, _cluster: &'a Cluster, _deadline: u64) -> Boxed<'a, ()> {
+    fn prepare<'a>(&self, _simulator: &'a Simulator, _cluster: &'a Cluster, _deadline: u64) -> Boxed<'a, ()> {
         Box::pin(async {})
     }
 
     /// Starts the changes that run beside the simulated clients. The task returns the violations that it finds.
     fn begin_changes(
         &self,
-        _laboratory: &Laboratory,
+        _simulator: &Simulator,
         _cluster: &Cluster,
         _plan: &Arc<Scenario>,
         _zero: u64,
@@ -246,7 +246,7 @@ pub struct Read<'a> {
 
 /// A cluster whose replicas have converged.
 pub struct AtRest<'a> {
-    pub(super) laboratory: &'a Laboratory,
+    pub(super) simulator: &'a Simulator,
     pub(super) cluster: &'a Cluster,
     pub(super) plan: &'a Scenario,
     /// Whether no node returns errors.

@@ -10,32 +10,32 @@ use super::*;
 
 /// A small cluster under faults that uses every part of the I/O abstraction and every kind of event.
 fn storm(seed: u64) -> Sealed<()> {
-    storm_with(seed, |_laboratory| ())
+    storm_with(seed, |_simulator| ())
 }
 
-fn storm_with(seed: u64, extra: impl FnOnce(&Laboratory) + Send + 'static) -> Sealed<()> {
-    run_sealed_recording(Recording::last(100_000), seed, async move |laboratory: Laboratory| {
+fn storm_with(seed: u64, extra: impl FnOnce(&Simulator) + Send + 'static) -> Sealed<()> {
+    run_sealed_recording(Recording::last(100_000), seed, async move |simulator: Simulator| {
         let link = LinkSettings { latency: Latency::quantiles(200, 2_000), loss_ppm: 20_000, duplicate_ppm: 50_000 };
-        laboratory.network().set_default_link(link);
+        simulator.network().set_default_link(link);
         let nodes: Vec<SimulatedNode> =
-            [N1, N2, N3].into_iter().map(|id| laboratory.node(id, NodeSettings::default())).collect();
+            [N1, N2, N3].into_iter().map(|id| simulator.node(id, NodeSettings::default())).collect();
         for node in &nodes {
             node.start(gossip);
         }
-        laboratory.sleep_micros(20_000).await;
-        let split = laboratory.network().split(&[vec![peer(N1)], vec![peer(N2), peer(N3)]]);
+        simulator.sleep_micros(20_000).await;
+        let split = simulator.network().split(&[vec![peer(N1)], vec![peer(N2), peer(N3)]]);
         nodes[1].kill();
         nodes[1].start(gossip);
-        laboratory.sleep_micros(20_000).await;
-        laboratory.network().unblock(split);
+        simulator.sleep_micros(20_000).await;
+        simulator.network().unblock(split);
         nodes[2].power_loss(Survival::Random);
         nodes[2].start(gossip);
         nodes[0].clock().step_micros(-5_000);
         nodes[0].pause();
-        laboratory.sleep_micros(5_000).await;
+        simulator.sleep_micros(5_000).await;
         nodes[0].resume();
-        extra(&laboratory);
-        laboratory.sleep_micros(15_000).await;
+        extra(&simulator);
+        simulator.sleep_micros(15_000).await;
     })
 }
 
@@ -89,8 +89,8 @@ fn another_seed_has_other_events() {
 #[test]
 fn the_order_in_which_ready_tasks_run_depends_on_the_seed() {
     let order = |seed| {
-        run_sealed(seed, async |laboratory: Laboratory| {
-            let world = probe(&laboratory, 1);
+        run_sealed(seed, async |simulator: Simulator| {
+            let world = probe(&simulator, 1);
             let (sender, mut receiver) = tokio::sync::mpsc::unbounded_channel();
             for number in 0..8 {
                 let sender = sender.clone();
@@ -112,14 +112,14 @@ fn the_order_in_which_ready_tasks_run_depends_on_the_seed() {
 
 #[test]
 fn an_address_in_an_event_is_caught_by_the_second_run() {
-    let run = || storm_with(1, |laboratory| laboratory.trace("canary", &[Box::leak(Box::new(0_u8)) as *mut u8 as u64]));
+    let run = || storm_with(1, |simulator| simulator.trace("canary", &[Box::leak(Box::new(0_u8)) as *mut u8 as u64]));
     assert_ne!(run().trace, run().trace);
 }
 
 #[test]
 fn a_static_counter_in_an_event_is_caught_by_the_second_run() {
     static RUNS: AtomicU64 = AtomicU64::new(0);
-    let run = || storm_with(1, |laboratory| laboratory.trace("canary", &[RUNS.fetch_add(1, Ordering::Relaxed)]));
+    let run = || storm_with(1, |simulator| simulator.trace("canary", &[RUNS.fetch_add(1, Ordering::Relaxed)]));
     assert_ne!(run().trace, run().trace);
 }
 
@@ -127,7 +127,7 @@ fn a_static_counter_in_an_event_is_caught_by_the_second_run() {
 fn real_time_in_an_event_is_caught_by_the_second_run() {
     let run = || {
         let since_1970 = std::time::UNIX_EPOCH.elapsed().unwrap().as_nanos() as u64;
-        storm_with(1, move |laboratory| laboratory.trace("canary", &[since_1970]))
+        storm_with(1, move |simulator| simulator.trace("canary", &[since_1970]))
     };
     assert_ne!(run().trace, run().trace);
 }
@@ -135,11 +135,11 @@ fn real_time_in_an_event_is_caught_by_the_second_run() {
 #[test]
 fn the_clock_and_the_entropy_of_libc_are_the_same_in_every_run() {
     let run = || {
-        storm_with(1, |laboratory| {
+        storm_with(1, |simulator| {
             let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_nanos() as u64;
             #[allow(clippy::disallowed_types, reason = "this test examines the underlying entropy source")]
             let hash = std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), 7);
-            laboratory.trace("safety net", &[now, hash]);
+            simulator.trace("safety net", &[now, hash]);
         })
     };
     assert_eq!(run().trace, run().trace);

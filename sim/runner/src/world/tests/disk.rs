@@ -13,11 +13,11 @@ use super::*;
 /// Runs `body` as a client with its own disk.
 fn on_a_disk<T: Send + 'static>(
     seed: u64,
-    body: impl AsyncFnOnce(Laboratory, SimulatedDisk) -> T + Send + 'static,
+    body: impl AsyncFnOnce(Simulator, SimulatedDisk) -> T + Send + 'static,
 ) -> T {
-    run_sealed(seed, async move |laboratory: Laboratory| {
-        let disk = probe(&laboratory, 1).disk().clone();
-        body(laboratory, disk).await
+    run_sealed(seed, async move |simulator: Simulator| {
+        let disk = probe(&simulator, 1).disk().clone();
+        body(simulator, disk).await
     })
     .value
 }
@@ -38,7 +38,7 @@ fn kind<T>(result: Result<T, engine::world::DiskError>) -> DiskErrorKind {
 
 #[test]
 fn a_process_reads_its_own_writes_through_any_handle_and_not_past_the_end() {
-    on_a_disk(1, async |_laboratory, disk| {
+    on_a_disk(1, async |_simulator, disk| {
         let file = disk.create(path("log")).await.unwrap();
         assert_eq!(file.append(vec![frame("one"), frame("two")]).await.unwrap(), 0);
         assert_eq!(file.append(vec![frame("three")]).await.unwrap(), 6);
@@ -57,7 +57,7 @@ fn a_process_reads_its_own_writes_through_any_handle_and_not_past_the_end() {
 
 #[test]
 fn names_are_created_renamed_linked_removed_and_listed_and_errors_tell_what_is_wrong() {
-    on_a_disk(1, async |_laboratory, disk| {
+    on_a_disk(1, async |_simulator, disk| {
         disk.create_dir(path("data")).await.unwrap();
         let a = disk.create(path("data/a")).await.unwrap();
         a.append(vec![frame("aaa")]).await.unwrap();
@@ -83,7 +83,7 @@ fn names_are_created_renamed_linked_removed_and_listed_and_errors_tell_what_is_w
 
 #[test]
 fn a_lock_is_exclusive_until_it_is_dropped() {
-    on_a_disk(1, async |_laboratory, disk| {
+    on_a_disk(1, async |_simulator, disk| {
         let lock = disk.lock(path("LOCK")).await.unwrap();
         assert_eq!(kind(disk.lock(path("LOCK")).await), DiskErrorKind::Locked);
         drop(lock);
@@ -94,12 +94,12 @@ fn a_lock_is_exclusive_until_it_is_dropped() {
 
 #[test]
 fn an_abandoned_write_takes_effect_and_poisons_its_handle() {
-    on_a_disk(1, async |laboratory, disk| {
+    on_a_disk(1, async |simulator, disk| {
         let file = disk.create(path("log")).await.unwrap();
         abandon(file.append(vec![frame("half told")])).await;
         assert_eq!(kind(file.append(vec![frame("x")]).await), DiskErrorKind::Poisoned);
         assert_eq!(kind(file.sync().await), DiskErrorKind::Poisoned);
-        laboratory.sleep_micros(1_000_000).await;
+        simulator.sleep_micros(1_000_000).await;
         assert_eq!(file.read_at(0, 99).await.unwrap(), frame("half told"));
         let again = disk.open(path("log"), Access::Append).await.unwrap();
         again.append(vec![frame(", now whole")]).await.unwrap();
@@ -110,7 +110,7 @@ fn an_abandoned_write_takes_effect_and_poisons_its_handle() {
 #[test]
 fn writes_of_one_file_are_reported_in_the_order_of_their_calls() {
     for seed in 0..20 {
-        on_a_disk(seed, async |_laboratory, disk| {
+        on_a_disk(seed, async |_simulator, disk| {
             let file = disk.create(path("log")).await.unwrap();
             let ended = Mutex::new(Vec::new());
             let note = |name: &'static str| ended.lock().unwrap().push(name);
@@ -128,8 +128,8 @@ fn writes_of_one_file_are_reported_in_the_order_of_their_calls() {
 
 #[test]
 fn a_full_disk_refuses_and_reads_on_and_a_failing_one_says_so() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings::default());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings::default());
         let control = node.disk();
         let task = node.start(move |world| async move {
             let file = world.disk().create(path("log")).await.unwrap();
@@ -149,24 +149,24 @@ fn a_full_disk_refuses_and_reads_on_and_a_failing_one_says_so() {
 
 #[test]
 fn a_slow_disk_takes_as_many_times_as_long() {
-    run_sealed(1, async |laboratory: Laboratory| {
+    run_sealed(1, async |simulator: Simulator| {
         let sync = Latency::fixed(100);
         let disk = DiskSettings { sync, append: Latency::fixed(5), slow_factor: 50, ..DiskSettings::default() };
-        let node = laboratory.node(N1, NodeSettings { disk, ..NodeSettings::default() });
+        let node = simulator.node(N1, NodeSettings { disk, ..NodeSettings::default() });
         let world = node.start(|world| async { world });
         let world = world.join().await.unwrap();
         let file = world.disk().create(path("log")).await.unwrap();
-        let before = laboratory.now_micros();
+        let before = simulator.now_micros();
         file.append(vec![frame("x")]).await.unwrap();
         file.sync().await.unwrap();
-        assert_eq!(laboratory.now_micros() - before, 50 * 105);
+        assert_eq!(simulator.now_micros() - before, 50 * 105);
     });
 }
 
 /// Writes a synced and an unsynced part, ends the process with `end`, and returns what the next process reads.
 fn after(seed: u64, end: impl Fn(&SimulatedNode) + Send + 'static) -> (Option<Bytes>, Vec<String>) {
-    run_sealed(seed, async move |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings::default());
+    run_sealed(seed, async move |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings::default());
         let write = node.start(|world| async move {
             let disk = world.disk();
             let log = disk.create(path("log")).await.unwrap();
@@ -236,8 +236,8 @@ fn a_power_loss_keeps_all_that_was_synced_and_any_part_of_the_rest() {
 fn a_rename_that_was_not_synced_leaves_the_old_file_or_the_new_one_and_never_neither() {
     let mut seen = std::collections::BTreeSet::new();
     for seed in 0..60 {
-        let found = run_sealed(seed, async |laboratory: Laboratory| {
-            let node = laboratory.node(N1, NodeSettings::default());
+        let found = run_sealed(seed, async |simulator: Simulator| {
+            let node = simulator.node(N1, NodeSettings::default());
             let write = node.start(|world| async move {
                 let disk = world.disk();
                 for (name, text) in [("CURRENT", "old"), ("CURRENT.new", "new")] {
@@ -260,8 +260,8 @@ fn a_rename_that_was_not_synced_leaves_the_old_file_or_the_new_one_and_never_nei
 #[test]
 fn a_synced_folder_keeps_its_names_and_a_removed_one_does_not_come_back() {
     for seed in 0..40 {
-        run_sealed(seed, async |laboratory: Laboratory| {
-            let node = laboratory.node(N1, NodeSettings::default());
+        run_sealed(seed, async |simulator: Simulator| {
+            let node = simulator.node(N1, NodeSettings::default());
             let write = node.start(|world| async move {
                 let disk = world.disk();
                 disk.create_dir(path("a")).await.unwrap();
@@ -284,8 +284,8 @@ fn a_synced_folder_keeps_its_names_and_a_removed_one_does_not_come_back() {
 
 #[test]
 fn after_a_failed_sync_a_later_one_says_ok_and_the_bytes_are_gone_at_the_next_power_loss() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings::default());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings::default());
         let control = node.disk();
         let write = node.start(move |world| async move {
             let file = world.disk().create(path("log")).await.unwrap();
@@ -318,8 +318,8 @@ fn a_sync_covers_nothing_that_was_appended_after_it_was_called() {
 }
 
 fn on_a_power_loss_during(write: impl AsyncFnOnce(SimulatedFile) + Send + 'static) {
-    run_sealed(1, async move |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings::default());
+    run_sealed(1, async move |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings::default());
         let world = node.start(|world| async { world }).join().await.unwrap();
         let file = world.disk().create(path("log")).await.unwrap();
         world.disk().sync_dir(path("/")).await.unwrap();
@@ -331,7 +331,7 @@ fn on_a_power_loss_during(write: impl AsyncFnOnce(SimulatedFile) + Send + 'stati
 
 #[test]
 fn a_read_during_an_append_sees_its_first_half() {
-    on_a_disk(1, async |_laboratory, disk| {
+    on_a_disk(1, async |_simulator, disk| {
         let file = disk.create(path("log")).await.unwrap();
         let reader = disk.open(path("/log"), Access::Read).await.unwrap();
         file.append(vec![frame("whole ")]).await.unwrap();

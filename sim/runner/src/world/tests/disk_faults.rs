@@ -10,12 +10,12 @@ fn on_a_machine<T: Send + 'static>(
     settings: DiskSettings,
     body: impl AsyncFnOnce(NodeWorld, DiskControl) -> T + Send + 'static,
 ) -> (T, u64, u64) {
-    let run = run_sealed(1, async move |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings { disk: settings, ..NodeSettings::default() });
+    let run = run_sealed(1, async move |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings { disk: settings, ..NodeSettings::default() });
         let world = node.start(|world| async { world }).join().await.unwrap();
-        let before = laboratory.now_micros();
+        let before = simulator.now_micros();
         let value = body(world, node.disk()).await;
-        (value, node.counters().disk.faults_injected, laboratory.now_micros() - before)
+        (value, node.counters().disk.faults_injected, simulator.now_micros() - before)
     });
     run.value
 }
@@ -52,8 +52,8 @@ fn the_append_that_is_to_fail_fails_and_any_part_of_it_has_landed() {
 
 #[test]
 fn the_sync_that_is_to_fail_fails_and_its_bytes_are_gone_at_a_power_loss() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings::default());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings::default());
         let world = node.start(|world| async { world }).join().await.unwrap();
         node.disk().fail_sync_after(1);
         let file = log(&world, "kept").await;
@@ -84,8 +84,8 @@ fn appends_and_syncs_fail_at_their_rate() {
 
 #[test]
 fn a_bit_that_rots_is_read_wrong_and_stays_wrong_after_a_power_loss() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings::default());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings::default());
         let world = node.start(|world| async { world }).join().await.unwrap();
         let file = log(&world, "rot").await;
         file.sync().await.unwrap();
@@ -168,9 +168,9 @@ fn a_stalled_disk_reports_nothing_until_it_is_over() {
 #[test]
 fn a_lying_sync_says_ok_and_keeps_nothing() {
     for (sync_lies, sync_dir_lies) in [(true, false), (false, true)] {
-        run_sealed(1, async move |laboratory: Laboratory| {
+        run_sealed(1, async move |simulator: Simulator| {
             let disk = DiskSettings { sync_lies, sync_dir_lies, ..quick() };
-            let node = laboratory.node(N1, NodeSettings { disk, ..NodeSettings::default() });
+            let node = simulator.node(N1, NodeSettings { disk, ..NodeSettings::default() });
             let world = node.start(|world| async { world }).join().await.unwrap();
             log(&world, "lost").await.sync().await.unwrap();
             world.disk().sync_dir(path("/")).await.unwrap();

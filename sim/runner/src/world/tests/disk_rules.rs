@@ -20,10 +20,10 @@ fn under<T: Send + 'static>(
     hit: Hit,
     body: impl AsyncFnOnce(NodeWorld, SimulatedNode) -> T + Send + 'static,
 ) -> (T, u64) {
-    run_sealed(1, async move |laboratory: Laboratory| {
-        let node = laboratory.node(N1, quick());
+    run_sealed(1, async move |simulator: Simulator| {
+        let node = simulator.node(N1, quick());
         let world = node.start(|world| async { world }).join().await.unwrap();
-        let rule = node.disk().put_up(DiskRule { fault, file, hit }, laboratory.rng("rule"));
+        let rule = node.disk().put_up(DiskRule { fault, file, hit }, simulator.rng("rule"));
         let value = body(world, node.clone()).await;
         (value, node.disk().take_down(rule))
     })
@@ -126,8 +126,8 @@ fn syncs_of_files_and_of_folders_lie_when_told_to() {
 
 #[test]
 fn a_disk_mounted_for_reading_takes_no_change_and_forgets_what_was_not_synced() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, quick());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, quick());
         let world = node.start(|world| async { world }).join().await.unwrap();
         let (log, clean) = (file(&world, WAL, "kept").await, file(&world, TABLE, "clean").await);
         for synced in [&log, &clean] {
@@ -150,8 +150,8 @@ fn a_disk_mounted_for_reading_takes_no_change_and_forgets_what_was_not_synced() 
 
 #[test]
 fn rot_flips_one_bit_in_each_of_so_many_bytes_of_a_kind_and_nowhere_else() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, quick());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, quick());
         let world = node.start(|world| async { world }).join().await.unwrap();
         let zeros = "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0";
         let (_log, _table) = (file(&world, WAL, zeros).await, file(&world, TABLE, zeros).await);
@@ -168,8 +168,8 @@ fn rot_flips_one_bit_in_each_of_so_many_bytes_of_a_kind_and_nowhere_else() {
 
 #[test]
 fn a_disk_comes_back_as_its_copy_was_or_with_nothing_and_no_process_may_be_there() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, quick());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, quick());
         let world = node.start(|world| async { world }).join().await.unwrap();
         let log = file(&world, WAL, "old").await;
         let copy = node.disk().copy();
@@ -191,8 +191,8 @@ fn a_disk_comes_back_as_its_copy_was_or_with_nothing_and_no_process_may_be_there
 #[test]
 #[should_panic(expected = "is replaced while a process runs")]
 fn nobody_pulls_a_disk_from_under_a_process() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, quick());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, quick());
         let _world = node.start(|world| async { world }).join().await.unwrap();
         node.disk().replace(None);
     });

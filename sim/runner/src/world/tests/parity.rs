@@ -86,8 +86,8 @@ fn on_the_real_disk(runtime: &Runtime, operations: &[Operation]) -> Vec<Answer> 
 
 fn on_the_sealed_disk(operations: &[Operation]) -> Vec<Answer> {
     let operations = operations.to_vec();
-    let run = run_sealed(1, async move |laboratory: Laboratory| {
-        let world = probe(&laboratory, 1);
+    let run = run_sealed(1, async move |simulator: Simulator| {
+        let world = probe(&simulator, 1);
         world.disk().create_dir(path("/root")).await.unwrap();
         perform(world.disk(), path("/root"), &operations).await
     });

@@ -40,8 +40,8 @@ async fn busy(world: NodeWorld, completed_after_death: Arc<AtomicU64>, dead: Arc
 #[test]
 fn calls_of_a_dead_process_never_complete_and_change_nothing_for_the_next() {
     for seed in 0..100 {
-        run_sealed(seed, async move |laboratory: Laboratory| {
-            let node = laboratory.node(N1, NodeSettings::default());
+        run_sealed(seed, async move |simulator: Simulator| {
+            let node = simulator.node(N1, NodeSettings::default());
             let completed = Arc::new(AtomicU64::new(0));
             let dead = Arc::new(Mutex::new(false));
             let leaked = Arc::new(Mutex::new(None));
@@ -50,7 +50,7 @@ fn calls_of_a_dead_process_never_complete_and_change_nothing_for_the_next() {
                 *leak.lock().unwrap() = Some(world.clone());
                 busy(world, counter, flag)
             });
-            laboratory.sleep_micros(2_000 + seed * 17).await;
+            simulator.sleep_micros(2_000 + seed * 17).await;
             *dead.lock().unwrap() = true;
             let casualties = node.kill();
             assert!(casualties.tasks >= 9, "{casualties:?}");
@@ -65,7 +65,7 @@ fn calls_of_a_dead_process_never_complete_and_change_nothing_for_the_next() {
             });
             let world = leaked.lock().unwrap().take().unwrap();
             world.network().send(peer(N1), frame("from beyond"));
-            let ghost = laboratory.spawn(async move { world.disk().create(path("ghost")).await.map(|_file| ()) });
+            let ghost = simulator.spawn(async move { world.disk().create(path("ghost")).await.map(|_file| ()) });
             next.join().await.unwrap();
             let after: Vec<_> = (0..8).map(|number| node.disk().content(path(&format!("file {number}")))).collect();
             assert_eq!(before, after);
@@ -86,8 +86,8 @@ fn a_process_begins_only_when_the_last_task_of_the_one_before_is_gone() {
         }
     }
     for seed in 0..50 {
-        run_sealed(seed, async |laboratory: Laboratory| {
-            let node = laboratory.node(N1, NodeSettings::default());
+        run_sealed(seed, async |simulator: Simulator| {
+            let node = simulator.node(N1, NodeSettings::default());
             let alive = Arc::new(AtomicU64::new(0));
             for _ in 0..4 {
                 let counter = Arc::clone(&alive);
@@ -115,36 +115,36 @@ fn a_process_begins_only_when_the_last_task_of_the_one_before_is_gone() {
 
 #[test]
 fn joining_a_task_of_a_killed_process_says_cancelled() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings::default());
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings::default());
         let task = node.start(|_world| std::future::pending::<()>());
-        laboratory.sleep_micros(10).await;
+        simulator.sleep_micros(10).await;
         node.kill();
         assert_eq!(task.join().await, Err(TaskEnd::Cancelled));
         assert_eq!(node.kill(), Casualties::default(), "a dead process is not killed again");
-        assert_eq!(laboratory.counters().kills, 1);
+        assert_eq!(simulator.counters().kills, 1);
     });
 }
 
 #[test]
 fn a_paused_process_does_nothing_while_time_and_frames_go_on() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let node = laboratory.node(N1, NodeSettings::default());
-        laboratory.network().set_default_link(LinkSettings::reliable(Latency::fixed(100)));
-        let world = probe(&laboratory, 1);
+    run_sealed(1, async |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings::default());
+        simulator.network().set_default_link(LinkSettings::reliable(Latency::fixed(100)));
+        let world = probe(&simulator, 1);
         node.start(|world| async move {
             loop {
                 let (from, frame) = world.network().recv().await;
                 world.network().send(from, frame);
             }
         });
-        laboratory.sleep_micros(10).await;
+        simulator.sleep_micros(10).await;
         node.pause();
         world.network().send(peer(N1), frame("are you there?"));
-        laboratory.sleep_until_micros(5_000).await;
+        simulator.sleep_until_micros(5_000).await;
         node.resume();
         world.network().recv().await;
-        assert_eq!(laboratory.now_micros(), 5_100);
+        assert_eq!(simulator.now_micros(), 5_100);
         node.pause();
         node.kill();
         node.resume();
@@ -154,23 +154,23 @@ fn a_paused_process_does_nothing_while_time_and_frames_go_on() {
 
 #[test]
 fn an_ended_client_takes_its_tasks_along() {
-    run_sealed(1, async |laboratory: Laboratory| {
-        let world = probe(&laboratory, 1);
+    run_sealed(1, async |simulator: Simulator| {
+        let world = probe(&simulator, 1);
         let task = world.tasks().spawn("waiting", std::future::pending::<()>());
-        laboratory.end_client(ClientId(1));
+        simulator.end_client(ClientId(1));
         assert_eq!(task.join().await, Err(TaskEnd::Cancelled));
-        laboratory.end_client(ClientId(1));
-        laboratory.end_client(ClientId(2));
+        simulator.end_client(ClientId(1));
+        simulator.end_client(ClientId(2));
     });
 }
 
 #[test]
 fn random_streams_differ_by_node_start_and_label_and_agree_otherwise() {
     let draws = |seed| {
-        run_sealed(seed, async |laboratory: Laboratory| {
+        run_sealed(seed, async |simulator: Simulator| {
             let mut draws = Vec::new();
             for id in [N1, N2] {
-                let node = laboratory.node(id, NodeSettings::default());
+                let node = simulator.node(id, NodeSettings::default());
                 for _ in 0..2 {
                     let drawn = node.start(|world| async move {
                         assert_eq!(world.rng("a").next_u64(), world.rng("a").next_u64());
@@ -194,9 +194,9 @@ fn random_streams_differ_by_node_start_and_label_and_agree_otherwise() {
 
 /// Three busy nodes, each holding a megabyte that would leak if the run were not torn down.
 fn a_run_with_ballast(seed: u64) {
-    run_sealed(seed, async |laboratory: Laboratory| {
+    run_sealed(seed, async |simulator: Simulator| {
         for id in [N1, N2, N3] {
-            let node = laboratory.node(id, NodeSettings::default());
+            let node = simulator.node(id, NodeSettings::default());
             let (completed, dead) = (Arc::new(AtomicU64::new(0)), Arc::new(Mutex::new(false)));
             node.start(move |world| async move {
                 let ballast = vec![1_u8; 1 << 20];
@@ -204,7 +204,7 @@ fn a_run_with_ballast(seed: u64) {
                 drop(ballast);
             });
         }
-        laboratory.sleep_micros(3_000).await;
+        simulator.sleep_micros(3_000).await;
     });
 }
 
@@ -239,15 +239,15 @@ fn many_runs_end_at_the_memory_they_began_with() {
 #[test]
 #[should_panic(expected = "what the node says")]
 fn a_panic_of_a_process_comes_out_of_the_run_though_others_are_in_the_middle_of_their_calls() {
-    run_sealed(1, async move |laboratory: Laboratory| {
+    run_sealed(1, async move |simulator: Simulator| {
         let (completed, dead) = (Arc::new(AtomicU64::new(0)), Arc::new(Mutex::new(false)));
-        laboratory.node(N1, NodeSettings::default()).start(move |world| busy(world, completed, dead));
-        let node = laboratory.node(NodeId(2), NodeSettings::default());
+        simulator.node(N1, NodeSettings::default()).start(move |world| busy(world, completed, dead));
+        let node = simulator.node(NodeId(2), NodeSettings::default());
         node.start(|world| async move {
             let _file = world.disk().create(path("open")).await.unwrap();
             world.clock().sleep_until(world.clock().now() + Duration::from_millis(3)).await;
             panic!("what the node says");
         });
-        laboratory.sleep_micros(1_000_000).await;
+        simulator.sleep_micros(1_000_000).await;
     });
 }

@@ -19,7 +19,7 @@ use super::{BY_GROUP, BY_ITEM, KEYSPACE, PAGE, patches};
 use crate::run::nodes::{Cluster, LOOK_MICROS};
 use crate::run::workloads::AtRest;
 use crate::run::workloads::values::key_name;
-use crate::world::{ClientWorld, Laboratory};
+use crate::world::{ClientWorld, Simulator};
 
 /// The timeout for index builds after quiescence.
 const BUILD_MICROS: u64 = 30_000_000;
@@ -37,19 +37,19 @@ const CLIENT_AT_REST: u64 = 1 << 45;
 const TRIES: u32 = 3;
 
 /// Returns the violations.
-pub(super) async fn check(AtRest { laboratory, cluster, plan, is_readable, .. }: AtRest<'_>) -> Vec<String> {
-    let mut wrong = indexes_and_schema(laboratory, cluster).await;
+pub(super) async fn check(AtRest { simulator, cluster, plan, is_readable, .. }: AtRest<'_>) -> Vec<String> {
+    let mut wrong = indexes_and_schema(simulator, cluster).await;
     // The error of the replica that breaks a quorum is a failure itself, unless its disk was damaged.
     if is_readable {
-        let found = misshaped(laboratory, cluster, plan.workload.key_count).await;
+        let found = misshaped(simulator, cluster, plan.workload.key_count).await;
         wrong.extend(found.into_iter().map(|(node, fault)| format!("after a migration, {node}: {fault}")));
     }
     wrong
 }
 
 /// Waits for index builds, then checks every node's indexes and schema enforcement. Returns the violations.
-async fn indexes_and_schema(laboratory: &Laboratory, cluster: &Cluster) -> Vec<String> {
-    let (deadline, mut wrong) = (laboratory.now_micros() + BUILD_MICROS, Vec::new());
+async fn indexes_and_schema(simulator: &Simulator, cluster: &Cluster) -> Vec<String> {
+    let (deadline, mut wrong) = (simulator.now_micros() + BUILD_MICROS, Vec::new());
     for node in cluster.nodes() {
         loop {
             match compare(cluster, node, Duration::from_secs(5)).await {
@@ -57,7 +57,7 @@ async fn indexes_and_schema(laboratory: &Laboratory, cluster: &Cluster) -> Vec<S
                     wrong.extend(faults.first().map(|fault| format!("the indexes of {node}: {fault}")));
                     break;
                 }
-                Some(Ok(None)) if laboratory.now_micros() < deadline => laboratory.sleep_micros(LOOK_MICROS).await,
+                Some(Ok(None)) if simulator.now_micros() < deadline => simulator.sleep_micros(LOOK_MICROS).await,
                 Some(Ok(None)) => {
                     wrong.push(format!("the indexes of {node}: the build did not finish"));
                     break;
@@ -67,12 +67,12 @@ async fn indexes_and_schema(laboratory: &Laboratory, cluster: &Cluster) -> Vec<S
             }
         }
     }
-    let deadline = laboratory.now_micros() + SCHEMA_MICROS;
-    while laboratory.now_micros() < deadline && !ask(cluster, set_schema()).await {
-        laboratory.sleep_micros(LOOK_MICROS).await;
+    let deadline = simulator.now_micros() + SCHEMA_MICROS;
+    while simulator.now_micros() < deadline && !ask(cluster, set_schema()).await {
+        simulator.sleep_micros(LOOK_MICROS).await;
     }
     for node in cluster.nodes().filter(|node| cluster.member(*node).serving().is_some()) {
-        let world = laboratory.client(ClientId(CLIENT_AT_REST + u64::from(node.0)), Some(node));
+        let world = simulator.client(ClientId(CLIENT_AT_REST + u64::from(node.0)), Some(node));
         let mut client = Client::new(world, node).in_keyspace(KEYSPACE).without_session();
         let mut found_wrong = misfound(&mut client).await;
         for _ in 1..TRIES {
@@ -82,7 +82,7 @@ async fn indexes_and_schema(laboratory: &Laboratory, cluster: &Cluster) -> Vec<S
             }
         }
         wrong.extend(found_wrong.map(|fault| format!("through {node} {fault}")));
-        if takes_misfits(&mut client, laboratory, deadline).await {
+        if takes_misfits(&mut client, simulator, deadline).await {
             wrong.push(format!("{node} accepts documents that do not match the schema"));
         }
     }
@@ -115,32 +115,32 @@ async fn misfound(client: &mut Client<ClientWorld>) -> Option<String> {
 }
 
 /// Whether a node still accepts schema violations at the deadline.
-async fn takes_misfits(client: &mut Client<ClientWorld>, laboratory: &Laboratory, deadline: u64) -> bool {
+async fn takes_misfits(client: &mut Client<ClientWorld>, simulator: &Simulator, deadline: u64) -> bool {
     let misfit = Bytes::from(json!({ patches::NOTE: 1 }).to_string());
     loop {
         let put =
             client.put(Bytes::from_static(b"misfit"), misfit.clone(), Level::Quorum, Duration::from_secs(1)).await;
-        let is_late = laboratory.now_micros() >= deadline;
+        let is_late = simulator.now_micros() >= deadline;
         match put.result {
             Err(failure) if failure.code() == ErrorCode::SchemaViolation => return false,
             // Other checks cover nodes that do not respond.
             result if is_late => return result.is_ok(),
-            _ => laboratory.sleep_micros(LOOK_MICROS).await,
+            _ => simulator.sleep_micros(LOOK_MICROS).await,
         }
     }
 }
 
 /// Nodes that hold a document in the wrong schema version after the backfill. Some runs first roll the finished migration back.
-async fn misshaped(laboratory: &Laboratory, cluster: &Cluster, keys: u32) -> BTreeMap<String, String> {
-    let turns_round = laboratory.rng("undone late").chance(1, 4);
-    let mut state = rewritten(laboratory, cluster, turns_round, |_| true).await;
+async fn misshaped(simulator: &Simulator, cluster: &Cluster, keys: u32) -> BTreeMap<String, String> {
+    let turns_round = simulator.rng("undone late").chance(1, 4);
+    let mut state = rewritten(simulator, cluster, turns_round, |_| true).await;
     if turns_round && matches!(&state, Ok(Some(done)) if !done.is_undone) {
         let undo = Command::Migrate { keyspace: KEYSPACE.to_string(), step: MigrationStep::Undo };
-        let deadline = laboratory.now_micros() + RESHAPE_MICROS;
-        while !ask(cluster, undo.clone()).await && laboratory.now_micros() < deadline {
-            laboratory.sleep_micros(LOOK_MICROS).await;
+        let deadline = simulator.now_micros() + RESHAPE_MICROS;
+        while !ask(cluster, undo.clone()).await && simulator.now_micros() < deadline {
+            simulator.sleep_micros(LOOK_MICROS).await;
         }
-        state = rewritten(laboratory, cluster, false, |state| state.is_undone).await;
+        state = rewritten(simulator, cluster, false, |state| state.is_undone).await;
     }
     let wanted = match state {
         Ok(Some(done)) => {
@@ -175,13 +175,13 @@ async fn misshaped(laboratory: &Laboratory, cluster: &Cluster, keys: u32) -> BTr
 
 /// Waits for the backfill to finish, using only node states that satisfy `counts`; `None` if no migration is open.
 async fn rewritten(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     until_done: bool,
     counts: impl Fn(&MigrationState) -> bool,
 ) -> Result<Option<MigrationState>, String> {
     // There are no more writes, so a document that two further passes miss will never be rewritten.
-    let (deadline, mut enough) = (laboratory.now_micros() + RESHAPE_MICROS, None);
+    let (deadline, mut enough) = (simulator.now_micros() + RESHAPE_MICROS, None);
     loop {
         let mut states = Vec::new();
         for serving in cluster.nodes().filter_map(|node| cluster.member(node).serving()) {
@@ -197,10 +197,10 @@ async fn rewritten(
         }
         match () {
             () if states.is_empty() => return Ok(None),
-            () if laboratory.now_micros() >= deadline => {
+            () if simulator.now_micros() >= deadline => {
                 return Err(format!("the backfill did not finish: {states:?}"));
             }
-            () => laboratory.sleep_micros(20 * LOOK_MICROS).await,
+            () => simulator.sleep_micros(20 * LOOK_MICROS).await,
         }
     }
 }

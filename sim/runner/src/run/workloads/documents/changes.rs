@@ -17,7 +17,7 @@ use serde_json::json;
 use super::{BY_GROUP, BY_ITEM, BY_KEY, KEYSPACE, lists, patches};
 use crate::run::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::Scenario;
-use crate::world::Laboratory;
+use crate::world::Simulator;
 
 /// The lifetime of the `by-group` index in runs that recreate it.
 const REMADE_MICROS: u64 = 500_000;
@@ -34,17 +34,17 @@ const CLIENT_MEANWHILE: u64 = 3 << 45;
 const WRITERS_MEANWHILE: u64 = 12;
 
 /// Whether the run starts without indexes.
-fn begins_without(laboratory: &Laboratory) -> bool {
-    laboratory.rng("first index").chance(1, 2)
+fn begins_without(simulator: &Simulator) -> bool {
+    simulator.rng("first index").chance(1, 2)
 }
 
 /// In half of the runs, creates the `by-key` index before the workload starts.
-pub(super) async fn prepare(laboratory: &Laboratory, cluster: &Cluster, deadline: u64) {
-    if begins_without(laboratory) {
+pub(super) async fn prepare(simulator: &Simulator, cluster: &Cluster, deadline: u64) {
+    if begins_without(simulator) {
         return;
     }
-    while laboratory.now_micros() < deadline && !ask(cluster, index_by_key()).await {
-        laboratory.sleep_micros(LOOK_MICROS).await;
+    while simulator.now_micros() < deadline && !ask(cluster, index_by_key()).await {
+        simulator.sleep_micros(LOOK_MICROS).await;
     }
 }
 
@@ -88,47 +88,47 @@ fn from_none(duration: u64, steps: Vec<(u64, Command)>) -> Vec<(u64, Command)> {
 
 /// Runs the index, schema and migration changes and the list workload. Returns violations in the lists and the indexes.
 pub(super) async fn change_all(
-    laboratory: Laboratory,
+    simulator: Simulator,
     cluster: Cluster,
     plan: std::sync::Arc<Scenario>,
     zero: u64,
 ) -> Vec<String> {
     let duration = plan.workload.duration_micros;
     let (indexes, lists) = tokio::join!(
-        change_indexes(&laboratory, &cluster, (zero, duration)),
-        lists::append(&laboratory, &cluster, zero + duration)
+        change_indexes(&simulator, &cluster, (zero, duration)),
+        lists::append(&simulator, &cluster, zero + duration)
     );
     let indexes = indexes.into_iter().map(|(node, fault)| format!("an index that {node} dropped: {fault}"));
     indexes.chain(lists).collect()
 }
 
 async fn change_indexes(
-    laboratory: &Laboratory,
+    simulator: &Simulator,
     cluster: &Cluster,
     (zero, duration): (u64, u64),
 ) -> BTreeMap<String, String> {
     let mut wrong = BTreeMap::new();
-    let (again, back) = (laboratory.rng("indexes").chance(1, 2), laboratory.rng("migrations").chance(1, 2));
+    let (again, back) = (simulator.rng("indexes").chance(1, 2), simulator.rng("migrations").chance(1, 2));
     let mut steps = changes(duration, again, back);
-    if begins_without(laboratory) {
+    if begins_without(simulator) {
         steps = from_none(duration, steps);
     }
     steps.push((duration / 5, set_schema()));
     steps.sort_by_key(|(at, _)| *at);
     for (at, step) in steps {
-        laboratory.sleep_until_micros(zero + at).await;
-        if begins_without(laboratory) && step == index_by_key() {
-            write_meanwhile(laboratory, cluster, at);
+        simulator.sleep_until_micros(zero + at).await;
+        if begins_without(simulator) && step == index_by_key() {
+            write_meanwhile(simulator, cluster, at);
         }
         if matches!(&step, Command::DropIndex { name, .. } if name == BY_GROUP) {
             compare_all(cluster, &mut wrong).await;
         }
-        while !ask(cluster, step.clone()).await && laboratory.now_micros() < zero + duration {
-            laboratory.sleep_micros(LOOK_MICROS).await;
+        while !ask(cluster, step.clone()).await && simulator.now_micros() < zero + duration {
+            simulator.sleep_micros(LOOK_MICROS).await;
         }
         if matches!(&step, Command::CreateIndex { name, .. } if name == BY_ITEM) {
             // Compare now, because the next write of a document would add its missing index entries.
-            laboratory.sleep_micros(BUILT_MICROS).await;
+            simulator.sleep_micros(BUILT_MICROS).await;
             compare_all(cluster, &mut wrong).await;
         }
     }
@@ -136,12 +136,12 @@ async fn change_indexes(
 }
 
 /// Rewrites some documents while the first index is built. A write that started before the index existed may finish after the backfill.
-fn write_meanwhile(laboratory: &Laboratory, cluster: &Cluster, at: u64) {
+fn write_meanwhile(simulator: &Simulator, cluster: &Cluster, at: u64) {
     for (writer, node) in (0..WRITERS_MEANWHILE).zip(cluster.nodes().collect::<Vec<_>>().into_iter().cycle()) {
-        let (laboratory, id) = (laboratory.clone(), ClientId(CLIENT_MEANWHILE + at * WRITERS_MEANWHILE + writer));
-        drop(laboratory.clone().spawn(async move {
+        let (simulator, id) = (simulator.clone(), ClientId(CLIENT_MEANWHILE + at * WRITERS_MEANWHILE + writer));
+        drop(simulator.clone().spawn(async move {
             let mut client =
-                Client::new(laboratory.client(id, Some(node)), node).in_keyspace(KEYSPACE).without_session();
+                Client::new(simulator.client(id, Some(node)), node).in_keyspace(KEYSPACE).without_session();
             // Outside the ranges that the group queries and the scans cover.
             let name = format!("early-{writer}");
             let document = Bytes::from(json!({ "of": name, "group": -1 }).to_string());
@@ -149,7 +149,7 @@ fn write_meanwhile(laboratory: &Laboratory, cluster: &Cluster, at: u64) {
                 let (key, document) = (Bytes::from(name.clone()), document.clone());
                 let _ = client.put(key, document, Level::Quorum, Duration::from_millis(100)).await;
             }
-            laboratory.end_client(id);
+            simulator.end_client(id);
         }));
     }
 }

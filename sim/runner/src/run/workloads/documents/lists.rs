@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 
 use super::KEYSPACE;
 use crate::run::nodes::Cluster;
-use crate::world::{ClientWorld, Laboratory};
+use crate::world::{ClientWorld, Simulator};
 
 const FIRST_CLIENT: u64 = 1 << 47;
 const CLIENTS: u64 = 3;
@@ -55,12 +55,12 @@ struct Ledger {
 type Shared = Arc<Mutex<Ledger>>;
 
 /// Appends until `end` and returns the violations found.
-pub(super) async fn append(laboratory: &Laboratory, cluster: &Cluster, end: u64) -> Vec<String> {
+pub(super) async fn append(simulator: &Simulator, cluster: &Cluster, end: u64) -> Vec<String> {
     let ledger = Shared::default();
     let clients = (0..CLIENTS).map(|client| {
-        let (laboratory, ledger, cluster) = (laboratory.clone(), ledger.clone(), cluster.clone());
-        let rng = laboratory.rng("lists").fork(&client.to_string());
-        laboratory.clone().spawn(async move { serve(&laboratory, (client, &cluster), rng, &ledger, end).await })
+        let (simulator, ledger, cluster) = (simulator.clone(), ledger.clone(), cluster.clone());
+        let rng = simulator.rng("lists").fork(&client.to_string());
+        simulator.clone().spawn(async move { serve(&simulator, (client, &cluster), rng, &ledger, end).await })
     });
     for client in clients.collect::<Vec<_>>() {
         let _ = client.join().await;
@@ -72,14 +72,14 @@ fn lock(ledger: &Shared) -> std::sync::MutexGuard<'_, Ledger> {
     ledger.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-async fn serve(laboratory: &Laboratory, (number, cluster): (u64, &Cluster), mut rng: Rng, ledger: &Shared, end: u64) {
+async fn serve(simulator: &Simulator, (number, cluster): (u64, &Cluster), mut rng: Rng, ledger: &Shared, end: u64) {
     let nodes: Vec<NodeId> = cluster.nodes().collect();
     let id = ClientId(FIRST_CLIENT + number);
     let near = nodes[number as usize % nodes.len()];
-    let mut client = Client::new(laboratory.client(id, Some(near)), near).in_keyspace(KEYSPACE).without_session();
+    let mut client = Client::new(simulator.client(id, Some(near)), near).in_keyspace(KEYSPACE).without_session();
     loop {
-        laboratory.sleep_micros(rng.below(PAUSE_MICROS_MOST)).await;
-        if laboratory.now_micros() >= end {
+        simulator.sleep_micros(rng.below(PAUSE_MICROS_MOST)).await;
+        if simulator.now_micros() >= end {
             break;
         }
         client.ask_node(*rng.pick(&nodes).unwrap_or(&near));
@@ -88,7 +88,7 @@ async fn serve(laboratory: &Laboratory, (number, cluster): (u64, &Cluster), mut 
         let outcome = add(&mut client, cluster, (list, entry), timeout, ledger).await;
         lock(ledger).entries.insert(entry, outcome);
     }
-    laboratory.end_client(id);
+    simulator.end_client(id);
 }
 
 /// Reads a list, checks it, and appends an entry.

@@ -36,7 +36,7 @@ use crate::history::{OperationKind, Outcome};
 use crate::run::arrivals::Order;
 use crate::run::nodes::Cluster;
 use crate::scenario::Scenario;
-use crate::world::{Laboratory, SimulatedTask};
+use crate::world::{SimulatedTask, Simulator};
 
 const KEYSPACE: &str = "documents";
 
@@ -72,18 +72,18 @@ impl Workload for Documents {
         true
     }
 
-    fn prepare<'a>(&self, laboratory: &'a Laboratory, cluster: &'a Cluster, deadline: u64) -> Boxed<'a, ()> {
-        Box::pin(changes::prepare(laboratory, cluster, deadline))
+    fn prepare<'a>(&self, simulator: &'a Simulator, cluster: &'a Cluster, deadline: u64) -> Boxed<'a, ()> {
+        Box::pin(changes::prepare(simulator, cluster, deadline))
     }
 
     fn begin_changes(
         &self,
-        laboratory: &Laboratory,
+        simulator: &Simulator,
         cluster: &Cluster,
         plan: &Arc<Scenario>,
         zero: u64,
     ) -> Option<SimulatedTask<Vec<String>>> {
-        Some(laboratory.spawn(changes::change_all(laboratory.clone(), cluster.clone(), plan.clone(), zero)))
+        Some(simulator.spawn(changes::change_all(simulator.clone(), cluster.clone(), plan.clone(), zero)))
     }
 
     fn first_commands(&self) -> Vec<Command> {
