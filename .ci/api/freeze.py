@@ -154,6 +154,9 @@ class Program:
                 required.append(f"type {member['name']}{declared} = {applied(source, content)}{clause};")
             elif content["value"] is None:
                 required.append(f"const {member['name']}: {self.syntax.type(content['type'])} = {source};")
+        implementations = filter(None, map(self.crate.item, trait["implementations"]))
+        if any("generic" in one["inner"]["impl"]["for"] for one in implementations):
+            return  # A blanket implementation leaves no room for a user's.
         declared, _ = syntax.generics(trait["generics"], extra=extra)
         clause = f" where Self: {self.syntax.bounds(trait['bounds'])}"
         self._add(f"struct Own<T>(T); impl{declared} {name} for Own<This>{clause} {{ {' '.join(required)} }}")

@@ -13,6 +13,7 @@ PUBLIC_MODULES = (
     "std::panic",
     "tokio::runtime",
     "tokio::sync::oneshot",
+    "tokio::io",
     "tokio::net",
     "prost::encoding",
 )

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from names import Crate, Names, Node
+from names import Crate, Names, Node, Unnameable
 
 
 def variant(node: Node) -> tuple[str, Node]:
@@ -80,6 +80,8 @@ class Syntax:
                 return f"{name}: {self.bounds(bounds)}"
             case {"lifetime": name}:
                 return self.lifetime(name)
+            case {"const": {"expr": "{ _ }"}}:
+                raise Unnameable("a computed constant")
             case {"const": {"expr": expression}}:
                 return str(expression)
         return self.type(node["type"])

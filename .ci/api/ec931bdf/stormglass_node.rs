@@ -1237,7 +1237,6 @@ const _: () = { async fn f(a0: tokio::net::TcpStream, a1: stormglass_node::world
 const _: () = { fn f(v: stormglass_node::world::real::Channel) -> impl std::marker::Send { v } };
 const _: () = { fn f(v: &stormglass_node::world::real::Channel) { match v { stormglass_node::world::real::Channel { .. } => {  } } } };
 use stormglass_node::world::real::Duplex as _;
-const _: () = { struct Own<T>(T); impl<This: stormglass_node::world::real::Duplex> stormglass_node::world::real::Duplex for Own<This> where Self: tokio::AsyncRead + tokio::AsyncWrite + std::marker::Send + std::marker::Unpin {  } };
 use stormglass_node::world::real::Ending as _;
 const _: () = { fn f(a0: (impl std::string::ToString)) -> stormglass_node::world::real::Ending { <stormglass_node::world::real::Ending>::unauthenticated(a0) } };
 const _: () = { fn f<'this>(a0: &'this stormglass_node::world::real::Ending) -> bool { <stormglass_node::world::real::Ending>::is_unauthenticated(a0) } };
@@ -1264,7 +1263,7 @@ const _: () = { fn f(v: stormglass_node::world::real::LinkStatistics) -> impl st
 const _: () = { fn f(v: &stormglass_node::world::real::LinkStatistics) { match v { stormglass_node::world::real::LinkStatistics { address: a0, connected: a1, connections: a2, attempts_failed: a3, last_ending: a4, queue: a5 } => { let _: *const std::string::String = a0; let _: *const bool = a1; let _: *const u64 = a2; let _: *const u64 = a3; let _: *const std::option::Option<stormglass_node::world::real::Ending> = a4; let _: *const stormglass_node::world::real::QueueStatistics = a5; } } } };
 use stormglass_node::world::real::MeteredStream as _;
 const _: () = { fn f<'this>(a0: &'this stormglass_node::world::real::MeteredStream) -> &'this tokio::net::TcpStream { <stormglass_node::world::real::MeteredStream>::socket(a0) } };
-const _: () = { fn f(v: stormglass_node::world::real::MeteredStream) -> impl std::marker::Send + std::marker::Sync + std::fmt::Debug + tokio::AsyncRead + tokio::AsyncWrite { v } };
+const _: () = { fn f(v: stormglass_node::world::real::MeteredStream) -> impl std::marker::Send + std::marker::Sync + std::fmt::Debug + tokio::io::AsyncRead + tokio::io::AsyncWrite { v } };
 const _: () = { fn f(v: &stormglass_node::world::real::MeteredStream) { match v { stormglass_node::world::real::MeteredStream { .. } => {  } } } };
 use stormglass_node::world::real::NetworkEvent as _;
 const _: () = { fn f(v: stormglass_node::world::real::NetworkEvent) -> impl std::marker::Send + std::marker::Sync + std::fmt::Debug + std::clone::Clone + std::fmt::Display { v } };

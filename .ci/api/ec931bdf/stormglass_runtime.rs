@@ -282,7 +282,7 @@ const _: () = { fn f(v: stormglass_runtime::SoloWorld) -> impl std::marker::Send
 const _: () = { fn f(v: &stormglass_runtime::SoloWorld) { match v { stormglass_runtime::SoloWorld { .. } => {  } } } };
 use stormglass_runtime::Stream as _;
 const _: () = { fn f<'this>(a0: &'this stormglass_runtime::Stream) -> stormglass_world::Peer { <stormglass_runtime::Stream>::peer(a0) } };
-const _: () = { fn f(v: stormglass_runtime::Stream) -> impl std::marker::Send + std::marker::Sync + std::fmt::Debug + std::ops::Drop + tokio::AsyncRead + tokio::AsyncWrite { v } };
+const _: () = { fn f(v: stormglass_runtime::Stream) -> impl std::marker::Send + std::marker::Sync + std::fmt::Debug + std::ops::Drop + tokio::io::AsyncRead + tokio::io::AsyncWrite { v } };
 const _: () = { fn f(v: &stormglass_runtime::Stream) { match v { stormglass_runtime::Stream { .. } => {  } } } };
 use stormglass_runtime::Survival as _;
 const _: () = { fn f(v: stormglass_runtime::Survival) -> impl std::marker::Send + std::marker::Sync + std::fmt::Debug + std::clone::Clone + std::marker::Copy + std::cmp::PartialEq + std::cmp::Eq + std::default::Default { v } };
