@@ -2,7 +2,7 @@ name: reads at one return stale values while two nodes of five are cut off
 about: >-
   At ONE, a write and a read each involve a single replica, and since 1 + 1 is not more than 3 they need not intersect.
   During a partition each side keeps serving its own data, so clients read values that the other side overwrote long
-  ago. In exchange, both sides stay available. See quorum-reads-stay-fresh-under-the-same-partition for the same
+  ago. In exchange, both sides stay available. See consistency-quorum-fresh-reads for the same
   partition at quorum.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }

@@ -2,7 +2,7 @@ name: quorum reads stay fresh while two nodes of five are cut off
 about: >-
   With W + R > N, two of three replicas store each write and two answer each read, so at least one has the latest value.
   Each key is served on the side with two of its three replicas, and the other side rejects requests. In
-  one-returns-stale-reads-under-partition the same partition causes stale reads; here it costs availability instead, and
+  consistency-one-stale-reads the same partition causes stale reads; here it costs availability instead, and
   only for clients on a key's minority side.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128, metadata: true }

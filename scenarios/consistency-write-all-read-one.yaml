@@ -2,7 +2,7 @@ name: reads at one see writes at all, which fail while a replica is down
 about: >-
   This is one extreme of R + W > N: every replica stores every write, so a read of any single replica is fresh. Writers
   bear the cost: while one replica of a key is down, writes to that key fail, and reads continue. See
-  reading-from-all-finds-what-one-replica-took for the other extreme. Cassandra calls these levels ALL and ONE.
+  consistency-write-one-read-all for the other extreme. Cassandra calls these levels ALL and ONE.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -3,7 +3,7 @@ about: >-
   With a sync every half second, an acknowledgement means only that a quorum has the write in memory. Replication covers
   the crash of one node, but a power loss on all nodes loses everything since each node's last sync, acknowledged or
   not. Several well-known databases default to this; NATS 2.12 lost 131,418 of 930,005 acknowledged messages in this
-  way. See all-nodes-lose-power-at-once for the same failure at `always`.
+  way. See durability-cluster-power-loss for the same failure at `always`.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: interval 500ms, memtable_bytes: 1048576, metadata: true }
 # A backup just before the power loss would flush every write.

@@ -2,7 +2,7 @@ name: power loss everywhere loses acknowledged writes at durability none
 about: >-
   Without a sync, an acknowledgement means only that the write is in three page caches. When all nodes lose power at
   once, replication does not help, because every copy is volatile. The scenario expects lost writes, to show the limits
-  of `none`. See all-nodes-lose-power-at-once for the same power loss at `always`, and kill-nine-loses-nothing-at-none
+  of `none`. See durability-cluster-power-loss for the same power loss at `always`, and durability-none-kill
   for a process kill at `none`.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, memtable_bytes: 1048576, metadata: true }

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   Acknowledgements are counted per message. A duplicated frame lets one replica form a quorum.
 check: lost writes; stale reads; linearizable
-campaign: storm fuzz scenarios/an-acknowledgement-that-arrives-twice-counts-once.yaml
+campaign: storm fuzz scenarios/network-duplicate-ack.yaml
 edits:
   - item: WriteOperation::on_answer
     replace: |-

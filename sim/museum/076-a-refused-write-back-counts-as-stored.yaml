@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   Any response to a write-back counts as success, even if the replica was overloaded or its disk failed.
 check: monotonic reads; linearizable
-campaign: storm fuzz scenarios/a-replica-that-refuses-a-write-back-has-not-stored-it.yaml
+campaign: storm fuzz scenarios/repair-write-back-rejected.yaml
 edits:
   - item: stored
     replace: |-

@@ -6,7 +6,7 @@ mechanism: >-
   A restarted node numbers its requests from one. Late responses to the previous process match new requests, and other
   nodes treat its writes as duplicates.
 check: stale reads; lost writes; availability
-campaign: storm fuzz scenarios/a-reply-to-an-earlier-process-is-ignored.yaml
+campaign: storm fuzz scenarios/network-stale-reply.yaml
 edits:
   - item: Coordinator::new
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   The limit on future timestamps is 1,000 times too large. A replica accepts timestamps minutes ahead, and each shadows
   all writes until that time.
 check: availability of requests that must be rejected; lost writes
-campaign: storm fuzz scenarios/a-first-write-with-a-wrong-clock-is-refused-by-the-replicas.yaml
+campaign: storm fuzz scenarios/clock-wrong-first-write.yaml
 edits:
   - item: HybridClock::too_far_ahead
     replace: |-

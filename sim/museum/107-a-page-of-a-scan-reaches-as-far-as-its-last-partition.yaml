@@ -7,7 +7,7 @@ mechanism: >-
   appear in no page.
 check: >-
   a scan, page by page, returns every key that was there all the time
-campaign: storm fuzz scenarios/a-page-ends-where-the-first-of-its-partitions-was-cut.yaml
+campaign: storm fuzz scenarios/scan-page-boundary.yaml
 edits:
   - item: Replica::scan
     replace: |-

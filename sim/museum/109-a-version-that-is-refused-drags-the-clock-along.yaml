@@ -7,7 +7,7 @@ mechanism: >-
   (the node's clock has stepped back) is correctly rejected. But later timestamps must exceed the rejected one, so the
   node rejects all writes until its wall clock catches up.
 check: a node whose clock agrees with the others accepts writes; a rejected write changes nothing
-campaign: storm fuzz scenarios/a-rejected-future-version-does-not-advance-the-clock.yaml
+campaign: storm fuzz scenarios/clock-rejected-future-version.yaml
 edits:
   - item: HybridClock::next
     replace: |-

@@ -8,7 +8,7 @@ mechanism: >-
   old version.
 check: >-
   once a read at a quorum or above returned a version, no later one returns an older version
-campaign: storm fuzz scenarios/a-read-at-all-writes-back-what-one-replica-has.yaml
+campaign: storm fuzz scenarios/repair-write-back-at-all.yaml
 edits:
   - item: ReadOperation::holders_required
     replace: |-

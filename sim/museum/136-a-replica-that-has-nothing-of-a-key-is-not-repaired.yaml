@@ -5,7 +5,7 @@ mechanism: >-
   replica that missed a key's only write (partition, replaced disk) never gets it while the others respond first. Its
   reads at `one` find no value, and the key is lost if the others are.
 check: read repair updates every replica that returned a stale version
-campaign: storm fuzz scenarios/a-read-repairs-a-replica-that-lacks-the-key.yaml
+campaign: storm fuzz scenarios/repair-read-missing-key.yaml
 edits:
   - item: ReadOperation::repair_of
     replace: |-

@@ -7,7 +7,7 @@ mechanism: >-
   power loss in between, the documents lack changes whose entries are gone. Needs a crash within one sync of a
   compaction.
 check: a node restarts with its previous state
-campaign: storm fuzz scenarios/a-power-loss-during-log-compaction-keeps-the-metadata.yaml
+campaign: storm fuzz scenarios/metadata-log-compaction-crash.yaml
 edits:
   - item: Store::open
     replace: |-

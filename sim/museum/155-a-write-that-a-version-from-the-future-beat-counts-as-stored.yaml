@@ -6,7 +6,7 @@ mechanism: >-
   Replicas with a newer version report the write as superseded, which counts as stored. But that version was
   acknowledged earlier, and a slow clock gave the new write a lower timestamp.
 check: lost writes; stale reads
-campaign: storm fuzz scenarios/a-first-write-with-a-wrong-clock-is-refused-by-the-replicas.yaml
+campaign: storm fuzz scenarios/clock-wrong-first-write.yaml
 edits:
   - item: Coordinator::drive_write
     replace: |-

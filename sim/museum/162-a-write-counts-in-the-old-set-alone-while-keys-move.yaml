@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   While partitions move, a write is acknowledged by a quorum of the current owners. All new owners may have missed it.
 check: lost writes; stale reads
-campaign: storm fuzz scenarios/a-move-loses-no-write-without-hints-or-repair.yaml
+campaign: storm fuzz scenarios/rebalance-without-hints.yaml
 edits:
   - item: Configuration::is_written
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   The replica that runs the repair sends the others their missing rows, but does not fetch its own.
 check: unhealed
-campaign: storm fuzz scenarios/what-a-node-has-missed-it-gets-without-being-read.yaml
+campaign: storm fuzz scenarios/repair-anti-entropy.yaml
 edits:
   - item: Coordinator::make_equal
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   The responding replicas agree that all have a tombstone, and the replica that was down resurrects the deleted row (as
   in Cassandra after gc_grace_seconds).
 check: resurrections
-campaign: storm fuzz scenarios/deletions-wait-for-a-replica-that-misses-whole-passes-of-repair.yaml
+campaign: storm fuzz scenarios/tombstone-gc-waits-for-replica.yaml
 edits:
   - item: Coordinator::settle
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A long-delayed write-back finds neither a newer row nor a tombstone, and is stored.
 check: resurrections
-campaign: storm fuzz scenarios/what-was-long-on-its-way-undoes-no-deletion.yaml
+campaign: storm fuzz scenarios/tombstone-delayed-write.yaml
 edits:
   - item: Replica::take_distinct
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   Repair resumes after the key at which the last page ended, so one row per page is never compared.
 check: unhealed
-campaign: storm fuzz scenarios/what-a-node-has-missed-it-gets-without-being-read.yaml
+campaign: storm fuzz scenarios/repair-anti-entropy.yaml
 edits:
   - item: Replica::rows_of
     replace: |-

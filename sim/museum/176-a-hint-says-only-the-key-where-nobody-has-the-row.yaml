@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A coordinator without a replica records only the missed key, and has no row to replay when the node returns.
 check: missing rows
-campaign: storm fuzz scenarios/what-a-node-misses-is-kept-for-it.yaml
+campaign: storm fuzz scenarios/hints-handoff.yaml
 edits:
   - item: FollowUps::remember
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   Hints are deleted on any response, including an overload rejection (Cassandra: hints were deleted after a failed
   delivery).
 check: missing rows
-campaign: storm fuzz scenarios/what-a-node-misses-is-kept-for-it.yaml
+campaign: storm fuzz scenarios/hints-handoff.yaml
 edits:
   - item: HintReplay::tell
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   The replica that accepts a write replaces all siblings, as if the client had read them.
 check: lost writes
-campaign: storm fuzz scenarios/carts-lose-nothing-that-was-put-in.yaml
+campaign: storm fuzz scenarios/siblings-cart-additions.yaml
 edits:
   - item: Siblings::update
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A read returns the row with the latest write, and omits siblings that only other replicas have.
 check: stale reads
-campaign: storm fuzz scenarios/carts-lose-nothing-that-was-put-in.yaml
+campaign: storm fuzz scenarios/siblings-cart-additions.yaml
 edits:
   - item: ReadOperation::on_row
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   Merging two rows keeps every value in either, including one that the other had replaced.
 check: converged
-campaign: storm fuzz scenarios/carts-lose-nothing-that-was-put-in.yaml
+campaign: storm fuzz scenarios/siblings-cart-additions.yaml
 edits:
   - item: Siblings::merge
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A read returns once its consistency level is met, even if the client has seen a newer version.
 check: monotonic reads
-campaign: storm fuzz scenarios/a-client-that-remembers-never-goes-back.yaml
+campaign: storm fuzz scenarios/consistency-session-guarantees.yaml
 edits:
   - item: ReadOperation::is_recent
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A put does not record its version in the session, so a later read below quorum can return an older one.
 check: read your writes
-campaign: storm fuzz scenarios/a-client-that-remembers-never-goes-back.yaml
+campaign: storm fuzz scenarios/consistency-session-guarantees.yaml
 edits:
   - item: Client::put_knowing
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   The first replica stores the new value before the others are contacted. If too many of them are known to be down, the
   client gets not applied. The value appears anyway, and twice if the client retried.
 check: refused write appears
-campaign: storm fuzz scenarios/a-thing-that-was-refused-is-in-no-cart.yaml
+campaign: storm fuzz scenarios/siblings-rejected-write.yaml
 edits:
   - item: SiblingWrite::attempt
     replace: |-

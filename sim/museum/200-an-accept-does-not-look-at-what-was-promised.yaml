@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   A replica accepts a ballot lower than it has promised if its own row is older. Two overlapping proposers both succeed.
 check: linearizable
-campaign: storm fuzz scenarios/of-two-who-change-the-same-value-one-is-told-so.yaml
+campaign: storm fuzz scenarios/cas-conflicting-writes.yaml
 edits:
   - item: Acceptor::accept
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   An inverted comparison makes a proposer pick the row with the lowest ballot, which undoes later writes.
 check: linearizable; stale reads; resurrections
-campaign: storm fuzz scenarios/of-two-who-change-the-same-value-one-is-told-so.yaml
+campaign: storm fuzz scenarios/cas-conflicting-writes.yaml
 edits:
   - item: Proposer::newest
     replace: |-

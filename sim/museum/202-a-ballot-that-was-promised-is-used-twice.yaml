@@ -5,7 +5,7 @@ mechanism: >-
   A proposer that gets no response leaves its ballot to the node's next proposer, which proposes a different value with
   it. Replicas that accepted the first value acknowledge the second as a duplicate.
 check: linearizable
-campaign: storm fuzz scenarios/a-read-returns-what-is-there-to-stay.yaml
+campaign: storm fuzz scenarios/cas-read-committed-value.yaml
 edits:
   - item: Last::take
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   A read returns the newest row in a majority, even if only one replica has it. A later read that misses that replica
   returns an older row.
 check: linearizable
-campaign: storm fuzz scenarios/a-read-returns-what-is-there-to-stay.yaml
+campaign: storm fuzz scenarios/cas-read-committed-value.yaml
 edits:
   - item: Coordinator::look
     replace: |-

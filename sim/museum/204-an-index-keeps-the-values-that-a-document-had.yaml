@@ -5,7 +5,7 @@ mechanism: >-
   Index entries for the new version are added, but the old ones stay. Queries then visit rows that no longer have the
   value.
 check: comes to rest
-campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 edits:
   - item: Replica::with_changed_entries
     replace: |-

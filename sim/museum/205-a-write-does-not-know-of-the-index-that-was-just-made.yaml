@@ -5,7 +5,7 @@ mechanism: >-
   A write reads the index catalogue, and another index is created before the write is stored. The index build has
   already passed the row.
 check: comes to rest
-campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
+campaign: storm fuzz scenarios/documents-index-recreate.yaml
 edits:
   - item: Replica::with_changed_entries
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   An index build reads a page of rows, clients change some, and the entries for the old values are stored after those
   for the new ones.
 check: comes to rest
-campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
+campaign: storm fuzz scenarios/documents-index-recreate.yaml
 edits:
   - item: Replica::build_page
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   An index serves queries as soon as it exists. Documents that the build has not reached are missing.
 check: stale_reads
-campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
+campaign: storm fuzz scenarios/documents-index-recreate.yaml
 edits:
   - item: Replica::scan_index
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   During a write, replicas have a document at different index positions. When re-read, it belongs at neither position
   and is omitted from both.
 check: linearizable
-campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 edits:
   - item: Coordinator::scan_in_epoch
     replace: |-

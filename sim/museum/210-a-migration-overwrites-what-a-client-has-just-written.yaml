@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   The backfill reads a document, a client writes it, and the backfill restores the old version in the new schema.
 check: lost_writes
-campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 edits:
   - item: Backfill::reshape_page
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   A client reads a document in the new schema and uses it in a condition. The old schema is still stored, so the write
   is rejected although nothing changed.
 check: refused only if need be
-campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
+campaign: storm fuzz scenarios/documents-index-recreate.yaml
 edits:
   - item: is_served_as
     replace: |-

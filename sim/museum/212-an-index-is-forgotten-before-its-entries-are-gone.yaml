@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   Dropping an index removes it from the catalogue first. A node that stops at that point leaks the entries.
 check: comes to rest
-campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
+campaign: storm fuzz scenarios/documents-index-recreate.yaml
 edits:
   - item: Replica::drop_index
     replace: |-

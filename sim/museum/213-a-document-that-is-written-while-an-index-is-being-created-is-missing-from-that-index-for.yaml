@@ -6,7 +6,7 @@ mechanism: >-
   A replica reads the index catalogue, computes the entries, and stores the row without requiring an unchanged
   catalogue. If an index is created in between and its build has just passed the key, the row never gets an entry.
 check: each replica's indexes are compared with its rows before they are dropped
-campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
+campaign: storm fuzz scenarios/documents-index-recreate.yaml
 blind: true
 edits:
   - item: Replica::with_changed_entries

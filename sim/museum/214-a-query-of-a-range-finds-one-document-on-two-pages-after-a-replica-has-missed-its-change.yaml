@@ -7,7 +7,7 @@ mechanism: >-
   another page. If one replica still has the old value, the document is returned out of order here and again in the
   correct page.
 check: query pages are in value order
-campaign: storm fuzz scenarios/documents-that-move-are-found.yaml
+campaign: storm fuzz scenarios/documents-index-rebalance.yaml
 blind: true
 edits:
   - item: Coordinator::scan_in_epoch

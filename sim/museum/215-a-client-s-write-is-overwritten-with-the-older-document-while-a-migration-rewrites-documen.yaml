@@ -7,7 +7,7 @@ mechanism: >-
   acknowledged in between is lost, or a deleted document returns.
 check: >-
   unknown: written without knowledge of the checks
-campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 blind: true
 edits:
   - item: Backfill::reshape_page

@@ -7,7 +7,7 @@ mechanism: >-
   it. When a finished migration is rolled back, the leader considers it finished and rewrites nothing. Once it is
   closed, readers get the new schema.
 check: replicas have the most recently requested schema version
-campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 blind: true
 edits:
   - item: Migrations::status

@@ -6,7 +6,7 @@ mechanism: >-
   Rows that arrive by streaming are stored without index entries. If the index is already built, or its build has passed
   the partition, the entries are never added. Once enough replicas are moved or replaced, queries miss those documents.
 check: each replica's indexes are compared with its rows
-campaign: storm fuzz scenarios/documents-that-move-are-found.yaml
+campaign: storm fuzz scenarios/documents-index-rebalance.yaml
 blind: true
 edits:
   - item: Replica::take_distinct

@@ -7,7 +7,7 @@ mechanism: >-
   must be re-read, but the mutant checks this only for the last column. If one replica missed a deletion and the other
   an older cell, that acknowledged cell is omitted.
 check: stale reads of cells
-campaign: storm fuzz scenarios/deleted-cells-stay-deleted-where-that-was-missed.yaml
+campaign: storm fuzz scenarios/columns-missed-delete.yaml
 blind: true
 edits:
   - item: merge

@@ -7,7 +7,7 @@ mechanism: >-
   never gets it by repair. Together with a new disk, which also lacks tombstones, it forms a majority that returns the
   deleted cell.
 check: replicas reported as in sync are equal
-campaign: storm fuzz scenarios/deleted-cells-stay-deleted-where-that-was-missed.yaml
+campaign: storm fuzz scenarios/columns-missed-delete.yaml
 blind: true
 edits:
   - item: Replica::leave_out_dropped

@@ -6,7 +6,7 @@ mechanism: >-
   A tombstone on only one of the queried replicas decides the result, but is not written back. If its write failed
   partway, the next read of the other replicas returns the cell.
 check: what was found deleted stays so for later reads
-campaign: storm fuzz scenarios/deleted-cells-stay-deleted-where-that-was-missed.yaml
+campaign: storm fuzz scenarios/columns-missed-delete.yaml
 blind: true
 edits:
   - item: merge

@@ -5,7 +5,7 @@ mechanism: >-
   Cell expiry is decided by the coordinator's clock instead of the majority's. If that clock was frozen or stepped back,
   the node returns expired cells that other nodes no longer show.
 check: expired cells are not returned
-campaign: storm fuzz scenarios/cells-follow-no-single-clock.yaml
+campaign: storm fuzz scenarios/columns-clock-skew.yaml
 blind: true
 edits:
   - item: CellReader::cells_in_epoch

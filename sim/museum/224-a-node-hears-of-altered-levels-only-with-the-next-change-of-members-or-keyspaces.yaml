@@ -5,7 +5,7 @@ mechanism: >-
   The commands that trigger a reload of keyspaces omit the one that alters settings. Requests without a level get the
   old default until a keyspace is created or dropped, or the node restarts.
 check: it comes to rest
-campaign: storm fuzz scenarios/requests-without-a-level-get-that-of-their-keyspace.yaml
+campaign: storm fuzz scenarios/keyspace-default-levels.yaml
 edits:
   - item: Metadata::apply_entry
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   A write without a level gets the keyspace's read level. This is harmless if both are equal. With reads at one and
   writes at all, most reads miss an acknowledged write.
 check: no stale reads
-campaign: storm fuzz scenarios/requests-without-a-level-get-that-of-their-keyspace.yaml
+campaign: storm fuzz scenarios/keyspace-default-levels.yaml
 edits:
   - item: NodeContext::resolve_named
     replace: |-

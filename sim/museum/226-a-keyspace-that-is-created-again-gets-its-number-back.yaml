@@ -6,7 +6,7 @@ mechanism: >-
   A keyspace recreated under the same name gets its old id, which prefixes its keys. Rows that some nodes have not yet
   removed, or that were written through a node unaware of the drop, appear in the new keyspace.
 check: it comes to rest
-campaign: storm fuzz scenarios/a-new-keyspace-has-nothing-of-a-dropped-one.yaml
+campaign: storm fuzz scenarios/keyspace-drop-and-recreate.yaml
 edits:
   - item: Metadata::create_keyspace
     replace: |-

@@ -4,7 +4,7 @@ mechanism: >-
   A rebuilding or receiving node lists the partitions of every keyspace at the start. Its sources reject requests for a
   keyspace dropped since, and it retries indefinitely, which blocks all other moves.
 check: it comes to rest
-campaign: storm fuzz scenarios/a-new-keyspace-has-nothing-of-a-dropped-one.yaml
+campaign: storm fuzz scenarios/keyspace-drop-and-recreate.yaml
 edits:
   - item: keyspace_dropped
     replace: |-

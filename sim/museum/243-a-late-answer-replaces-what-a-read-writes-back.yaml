@@ -6,7 +6,7 @@ mechanism: >-
   During a write-back, a late response with a newer row replaces the result. Replicas that acknowledge the older row are
   counted for the newer one.
 check: linearizable
-campaign: storm fuzz scenarios/an-answer-that-comes-during-a-write-back-is-not-returned.yaml
+campaign: storm fuzz scenarios/repair-write-back-late-reply.yaml
 blind: true
 edits:
   - item: ReadOperation::on_row

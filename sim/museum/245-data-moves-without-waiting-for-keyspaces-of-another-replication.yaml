@@ -5,7 +5,7 @@ mechanism: >-
   Only replica sets for the cluster's replication factor are considered. The move does not wait for a node that gains a
   partition under another factor. That node serves data that it lacks, and the old replica deletes its rows.
 check: lost_writes
-campaign: storm fuzz scenarios/operators-who-change-their-minds-lose-nothing.yaml
+campaign: storm fuzz scenarios/rebalance-aborted-moves.yaml
 blind: true
 edits:
   - item: Metadata::arrivals

@@ -6,7 +6,7 @@ mechanism: >-
   Any record of a streamed partition counts, whatever its epoch. A node that crashes while a move is aborted keeps its
   records but deletes the rows.
 check: lost_writes
-campaign: storm fuzz scenarios/operators-who-change-their-minds-lose-nothing.yaml
+campaign: storm fuzz scenarios/rebalance-aborted-moves.yaml
 blind: true
 edits:
   - item: Plan::resume

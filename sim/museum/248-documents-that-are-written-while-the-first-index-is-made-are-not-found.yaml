@@ -5,7 +5,7 @@ origin: >-
 mechanism: >-
   A write that finds no index returns early, without requiring an unchanged catalogue when it is stored.
 check: indexes
-campaign: storm fuzz scenarios/documents-written-while-their-first-index-is-made-are-found.yaml
+campaign: storm fuzz scenarios/documents-first-index.yaml
 blind: true
 edits:
   - item: Replica::with_changed_entries

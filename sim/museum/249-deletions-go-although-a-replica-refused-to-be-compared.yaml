@@ -5,7 +5,7 @@ mechanism: >-
   Purging requires only that every replica responded. A replica that rejected a page, or cannot read its rows, has
   responded but is not in sync.
 check: resurrections
-campaign: storm fuzz scenarios/what-cannot-be-compared-lets-no-deletion-go.yaml
+campaign: storm fuzz scenarios/tombstone-gc-unreadable-replica.yaml
 blind: true
 edits:
   - item: AntiEntropy::make_equal

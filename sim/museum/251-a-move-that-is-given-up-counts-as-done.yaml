@@ -5,7 +5,7 @@ mechanism: >-
   Aborting ends the step as if all targets had finished streaming. Nodes own partitions for which they have partial data
   or none.
 check: comes to rest
-campaign: storm fuzz scenarios/operators-who-change-their-minds-lose-nothing.yaml
+campaign: storm fuzz scenarios/rebalance-aborted-moves.yaml
 edits:
   - item: Metadata::give_up_moving
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   Shutdown leaves the tail of the WAL in the page cache. The next start finds it, unless the machine lost power in
   between.
 check: stale_reads
-campaign: storm fuzz scenarios/a-node-that-is-told-to-stop-leaves-nothing-unsynced.yaml
+campaign: storm fuzz scenarios/crash-graceful-shutdown.yaml
 edits:
   - item: Committer::close
     replace: |-

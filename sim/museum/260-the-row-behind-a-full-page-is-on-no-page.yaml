@@ -5,7 +5,7 @@ mechanism: >-
   When nodes own different partitions, their combined responses exceed a page. The page ends at the first row that does
   not fit, and the next page starts after that row.
 check: comes to rest
-campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 edits:
   - item: merge
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   The saved position is the first unindexed row, but is treated as the last indexed one. A partition that fits in one
   step is fully indexed.
 check: comes to rest
-campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
+campaign: storm fuzz scenarios/documents-index-recreate.yaml
 edits:
   - item: Replica::build_page
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   A page that hits the row limit returns a continuation, but one that hits the byte limit does not. Test documents are
   too small to reach it.
 check: linearizable
-campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
+campaign: storm fuzz scenarios/documents-index-recreate.yaml
 edits:
   - item: Replica::scan_index
     replace: |-

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   The two lists are zipped, which stops at the end of the shorter one.
 check: phantom_reads
-campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 edits:
   - item: Json::is_same
     replace: |-

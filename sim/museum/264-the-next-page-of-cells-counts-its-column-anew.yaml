@@ -6,7 +6,7 @@ mechanism: >-
   The request for the next page omits how many newer cells the reader already has, so it returns that many extra cells,
   which are too old.
 check: stale_reads
-campaign: storm fuzz scenarios/rows-in-order-are-found-from-both-ends-wherever-a-page-ends.yaml
+campaign: storm fuzz scenarios/scan-ordered-rows.yaml
 edits:
   - item: merge
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   One replica accepts a linearizable write, and too many others reject it. The client gets not applied. The next
   proposer finds the accepted row and must complete it.
 check: phantom reads; linearizable
-campaign: storm fuzz scenarios/what-was-refused-for-certain-never-appears.yaml
+campaign: storm fuzz scenarios/cas-not-applied.yaml
 edits:
   - item: Agreement::failed
     replace: |-

@@ -5,7 +5,7 @@ mechanism: >-
   The acknowledging node's hint stores only the key, since the node has the row. The partition then moves away, the new
   owner streams from the replica that lacks the row, and the hint has nothing to replay.
 check: lost_writes
-campaign: storm fuzz scenarios/what-one-replica-has-alone-outlives-its-move.yaml
+campaign: storm fuzz scenarios/rebalance-sole-copy.yaml
 edits:
   - item: FollowUps::remember
     replace: |-

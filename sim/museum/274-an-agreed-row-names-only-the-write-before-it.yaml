@@ -5,7 +5,7 @@ mechanism: >-
   A row lists the preceding writes so that an interrupted proposer can find its own. The mutant lists only the direct
   predecessor, but claims to cover the last ten seconds.
 check: linearizable; phantom reads
-campaign: storm fuzz scenarios/one-key-under-twenty-writers-stays-one-register.yaml
+campaign: storm fuzz scenarios/consistency-contended-key.yaml
 blind: true
 edits:
   - item: Agreed::after

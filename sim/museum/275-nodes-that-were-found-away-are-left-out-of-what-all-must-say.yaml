@@ -5,7 +5,7 @@ mechanism: >-
   Replicas found down earlier in a repair pass are excluded for later partitions, and no longer block the proof that all
   replicas are in sync.
 check: comes to rest; converged
-campaign: storm fuzz scenarios/deletions-wait-for-a-replica-that-misses-whole-passes-of-repair.yaml
+campaign: storm fuzz scenarios/tombstone-gc-waits-for-replica.yaml
 blind: true
 edits:
   - item: AntiEntropy::make_equal

@@ -4,7 +4,7 @@ origin: >-
 mechanism: >-
   The result of each client's last request is kept for deduplication, except for unconditional writes of a setting.
 check: linearizable; stale_reads; lost_writes
-campaign: storm fuzz scenarios/a-late-copy-of-a-change-does-not-undo-the-next-one.yaml
+campaign: storm fuzz scenarios/metadata-duplicate-proposal.yaml
 blind: true
 edits:
   - item: Metadata::apply_entry

@@ -5,7 +5,7 @@ mechanism: >-
   The replica that accepts a write removes the local siblings covered by the client's causal context, but does not
   record that the context also covers other replicas' siblings.
 check: resurrections
-campaign: storm fuzz scenarios/what-is-taken-out-of-a-cart-stays-out.yaml
+campaign: storm fuzz scenarios/siblings-cart-removals.yaml
 blind: true
 edits:
   - item: Siblings::update

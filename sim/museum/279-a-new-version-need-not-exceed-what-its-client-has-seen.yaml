@@ -5,7 +5,7 @@ origin: >-
 mechanism: >-
   The session token is used only if the coordinator has no version of the key.
 check: nothing replaced returns
-campaign: storm fuzz scenarios/what-a-client-has-replaced-stays-replaced.yaml
+campaign: storm fuzz scenarios/consistency-causal-overwrite.yaml
 blind: true
 edits:
   - item: Coordinator::begin_write

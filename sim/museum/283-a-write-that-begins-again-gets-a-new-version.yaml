@@ -5,7 +5,7 @@ mechanism: >-
   A write that is retried in a newer epoch gets a new version. Its first attempt may already have been read and
   overwritten, and the retry wins over the newer write.
 check: linearizable
-campaign: storm fuzz scenarios/keys-that-all-want-stay-in-order-while-data-moves.yaml
+campaign: storm fuzz scenarios/rebalance-hot-keys.yaml
 blind: true
 edits:
   - item: TimestampedWrite::attempt

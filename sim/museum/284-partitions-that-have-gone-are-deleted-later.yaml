@@ -6,7 +6,7 @@ mechanism: >-
   The rows of departed partitions are deleted five seconds later, using the old placement. A partition that has returned
   in the meantime loses its streamed rows.
 check: lost writes; linearizable
-campaign: storm fuzz scenarios/data-moves-while-everything-fails.yaml
+campaign: storm fuzz scenarios/rebalance-under-faults.yaml
 blind: true
 edits:
   - item: Release::run

@@ -5,7 +5,7 @@ mechanism: >-
   A replica that does not respond within half of the timeout is skipped, and the next one creates the value. If the
   first also stored it, there are two siblings, and a client that removes one does not know of the other.
 check: resurrections
-campaign: storm fuzz scenarios/what-is-taken-out-of-a-cart-stays-out.yaml
+campaign: storm fuzz scenarios/siblings-cart-removals.yaml
 blind: true
 edits:
   - item: Coordinator::begin_update

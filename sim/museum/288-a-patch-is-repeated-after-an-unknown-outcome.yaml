@@ -5,7 +5,7 @@ mechanism: >-
   A patch gives each attempt a third of its timeout. After an attempt with an unknown outcome, it
   sends the patch again.
 check: comes to rest
-campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 blind: true
 edits:
   - item: Client::patch

@@ -3,7 +3,7 @@ origin: a Stormglass bug in 161a69c
 mechanism: >-
   A clock that jumps ahead for a moment removes cells that have not expired.
 check: durability
-campaign: storm run a-clock-that-jumps-ahead-for-a-moment-removes-no-cell
+campaign: storm run columns-clock-jump
 edits:
   - item: Replica::reclaimer
     replace: |-

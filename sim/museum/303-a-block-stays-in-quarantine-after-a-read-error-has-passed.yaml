@@ -3,7 +3,7 @@ origin: the quarantine of corrupt blocks in this design
 mechanism: >-
   An intact block that had one short read is rejected until the node restarts.
 check: comes to rest
-campaign: storm run a-read-error-that-passes-leaves-no-block-in-quarantine
+campaign: storm run corruption-transient-read-error
 edits:
   - item: Maintenance::heal
     replace: |-

@@ -4,7 +4,7 @@ mechanism: >-
   A replica that applies an update while the epoch changes replies only that the epoch is outdated. The coordinator retries
   on another replica, and the value gets two dots. A client that replaces the one it has read sees the other come back.
 check: resurrections
-campaign: storm fuzz a-sibling-write-that-overlaps-an-epoch-change-gets-one-dot
+campaign: storm fuzz siblings-epoch-change
 edits:
   - item: serve_replica
     replace: |-

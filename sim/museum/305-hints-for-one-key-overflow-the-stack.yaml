@@ -3,7 +3,7 @@ origin: a bug of 161a69c
 mechanism: >-
   A replica recurses once for each further version of a key in a page of hints.
 check: no crash
-campaign: storm fuzz thousands-of-hints-for-one-key-are-replayed
+campaign: storm fuzz hints-hot-key
 edits:
   - item: Replica::take
     replace: |-

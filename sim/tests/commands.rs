@@ -59,7 +59,7 @@ fn missing_files_and_bad_usage_end_with_two() {
 
 #[test]
 fn a_run_whose_expectation_fails_ends_with_one_and_says_what_was_seen() {
-    let text = std::fs::read_to_string(scenario("one-returns-stale-reads-under-partition.yaml")).unwrap();
+    let text = std::fs::read_to_string(scenario("consistency-one-stale-reads.yaml")).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("hopeful.yaml");
     std::fs::write(&file, text.replace("stale_reads: \">= 1\"", "stale_reads: 0")).unwrap();
@@ -85,7 +85,7 @@ fn a_run_in_which_nothing_happened_is_vacuous() {
 
 #[test]
 fn the_last_line_gives_virtual_over_wall_time_and_json_has_it_too() {
-    let file = scenario("a-cut-off-minority-refuses.yaml");
+    let file = scenario("network-minority-partition.yaml");
     let printed = String::from_utf8(storm(&["run", &file, "--seed", "42"]).stdout).unwrap();
     let last = printed.lines().last().unwrap();
     let words: Vec<&str> = last.split(' ').collect();
@@ -104,7 +104,7 @@ fn the_last_line_gives_virtual_over_wall_time_and_json_has_it_too() {
 fn a_report_is_written_as_markdown_pictures_json_and_history() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("out");
-    let file = scenario("a-cut-off-minority-refuses.yaml");
+    let file = scenario("network-minority-partition.yaml");
     let output = storm(&["run", &file, "--seed", "42", "--out", out.to_str().unwrap()]);
     assert!(output.status.success());
     for name in ["report.md", "report.json", "timeline.svg", "latency.svg", "history.jsonl"] {
@@ -119,7 +119,7 @@ fn a_report_is_written_as_markdown_pictures_json_and_history() {
 
 #[test]
 fn a_campaign_names_the_seeds_that_do_not_hold() {
-    let text = std::fs::read_to_string(scenario("one-returns-stale-reads-under-partition.yaml")).unwrap();
+    let text = std::fs::read_to_string(scenario("consistency-one-stale-reads.yaml")).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("hopeful.yaml");
     std::fs::write(&file, text.replace("stale_reads: \">= 1\"", "stale_reads: 0")).unwrap();

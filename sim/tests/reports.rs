@@ -21,7 +21,7 @@ fn printed(output: &Output) -> String {
 fn a_run_is_shown_with_every_operation_and_the_messages_that_were_asked_for() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().to_str().unwrap();
-    let file = scenario("a-cut-off-minority-refuses.yaml");
+    let file = scenario("network-minority-partition.yaml");
     let output = storm(&["report", "run", &file, "--seed", "42", "--out", out, "--messages", "5s..5100ms", "--json"]);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let told: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -40,7 +40,7 @@ fn a_run_is_shown_with_every_operation_and_the_messages_that_were_asked_for() {
 #[test]
 fn a_run_with_a_report_directory_has_a_page_too() {
     let folder = tempfile::tempdir().unwrap();
-    let file = scenario("one-returns-stale-reads-under-partition.yaml");
+    let file = scenario("consistency-one-stale-reads.yaml");
     let output = storm(&["run", &file, "--seed", "42", "--out", folder.path().to_str().unwrap()]);
     assert!(output.status.success(), "{}", printed(&output));
     let page = fs::read_to_string(folder.path().join("report.html")).unwrap();

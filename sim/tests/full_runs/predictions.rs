@@ -39,12 +39,10 @@ fn foretold(config: &str, scenario: &str) -> AmplificationFacts {
 
 #[test]
 fn writes_stall_as_predicted_and_the_first_suggested_change_helps() {
-    let leveled =
-        foretold("leveled-on-a-slow-disk.yaml", "leveled-compaction-that-outruns-its-disk-holds-writers-back.yaml");
+    let leveled = foretold("leveled-on-a-slow-disk.yaml", "compaction-leveled-slow-disk.yaml");
     assert_eq!(leveled.changes[0].change, "tiered compaction");
     let held_back = |facts: &AmplificationFacts| facts.budget.as_ref().map(|budget| budget.held_back_seconds > 0.0);
     assert_eq!(held_back(&leveled), Some(true));
-    let tiered =
-        foretold("tiered-on-a-slow-disk.yaml", "tiered-compaction-on-the-same-slow-disk-lets-writers-pass.yaml");
+    let tiered = foretold("tiered-on-a-slow-disk.yaml", "compaction-tiered-slow-disk.yaml");
     assert_eq!(held_back(&tiered), Some(false));
 }

@@ -77,8 +77,8 @@ pub(crate) enum Command {
     is rejected (exit code 2). The seed determines the requests and faults, but not their timing on the machine, so runs \
     differ.\n\n\
     Examples:\n  \
-    storm run a-cut-off-minority-refuses --seed 42\n  \
-    storm run a-cut-off-minority-refuses --real"
+    storm run network-minority-partition --seed 42\n  \
+    storm run network-minority-partition --real"
 )]
 pub(crate) struct Run {
     /// A file, a library scenario (see `storm list`), or `swarm` to generate a scenario from the seed.
