@@ -57,7 +57,7 @@ pub(crate) enum Command {
     ReplicaSets(crate::replica_sets::ReplicaSets),
     /// Predict the write, read and space amplification of a workload under a compaction strategy.
     Amplify(crate::amplify::Amplify),
-    /// List the scenario library, one line each.
+    /// List the scenario library by topic.
     List(List),
     /// Write a standalone HTML report on a run, a campaign, quorum trade-offs or amplification.
     #[command(after_help = "Example:\n  storm report run standard --seed 42 --out out/run")]

@@ -12,6 +12,7 @@
 
 mod anchor;
 mod child;
+mod compat;
 mod directed;
 mod finder;
 mod items;
