@@ -85,6 +85,7 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
         "engine/src/world/",
         "engine/src/open.rs",
         "cluster/node/src/world/",
+        "cluster/node/src/compat/ending.rs",
         "cluster/real-node/",
         "cluster/server/",
         "cluster/commands/",

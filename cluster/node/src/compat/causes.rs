@@ -1,4 +1,5 @@
-//! Causes that released errors state only in their message. Their codes are general ones, which programs already branch on.
+//! Causes that released errors state only in their message.
+//! Their codes are general ones, which programs already branch on.
 
 /// Whether a failure is the system's answer to the load, to other clients or to a level that the placement rules out. It then says
 /// nothing about the health of the nodes.

@@ -171,7 +171,7 @@ impl ErrorCode {
     }
 
     /// Appends this code to a message.
-    pub(crate) fn attach(self, message: &str) -> String {
+    pub(super) fn attach(self, message: &str) -> String {
         format!("{message} [{self}]")
     }
 

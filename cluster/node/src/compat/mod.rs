@@ -5,7 +5,7 @@
 //!
 //! | file | released | working |
 //! |---|---|---|
-//! | `failure.rs`, `world/real/compat.rs` | `Failure`, `Completed`, codes as a suffix | `Error`, `Reported` |
+//! | `failure.rs`, `ending.rs` | `Failure`, `Completed`, codes as a suffix | `Error`, `Reported` |
 //! | `causes.rs` | contention and overload, which only a message states | |
 //! | `wire.rs`, `frames.rs` | `Body`, `ReplicaReply` | `Message` |
 //! | `requests.rs`, `replies.rs` | several requests in one body, `ClientReply` | `api` |
@@ -15,6 +15,7 @@
 
 pub(crate) mod causes;
 pub(crate) mod client;
+mod ending;
 pub(crate) mod failure;
 pub(crate) mod frames;
 mod group;

@@ -16,7 +16,6 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module implements the real network")]
 
 mod close_reason;
-mod compat;
 mod connection;
 mod frame;
 mod guard;

@@ -1,8 +1,8 @@
 //! The error code of a refused connection.
-//! [`Ending`] cannot gain a variant, and older nodes send a refusal as text, so the code is a suffix as in `compat/failure.rs`.
+//! [`Ending`] cannot gain a variant, and older nodes send a refusal as text, so the code is a suffix as in `failure.rs`.
 
-use super::Ending;
 use crate::outcome::{Error, ErrorCode};
+use crate::world::real::Ending;
 
 impl Ending {
     /// A failure of TLS or of authentication.
