@@ -50,7 +50,8 @@ class Program:
             self._constant(self.syntax, path, content)
         elif kind == "trait":
             self._trait(path, content)
-        elif kind == "type_alias":
+        elif kind == "type_alias" and not any("type" in one["kind"] for one in parameters(content["generics"])):
+            # An alias with type parameters is left out, because it does not state the bounds that its target needs.
             declared, clause = self.syntax.generics(content["generics"])
             target = self.syntax.type(content["type"])
             self._add(f"fn f{declared}(v: *const {applied(path, content)}) -> *const {target}{clause} {{ v }}")
@@ -169,6 +170,8 @@ class Program:
         # An opaque result needs a concrete type: that of the wrapped implementation.
         forwarded = ", ".join("any()" if one == "self" else one for one in names)
         body = f"{source}{turbofish(function)}({forwarded})" if "(impl " in output else "any()"
+        if "Future<" in output and "(Self," in output:
+            body = "async { any() }"  # That of the wrapped implementation would yield the wrong `Self`.
         return (
             f"{'async ' * function['header']['is_async']}fn {name}{declared}({typed}) -> {output}{clause} {{ {body} }}"
         )

@@ -16,6 +16,7 @@ PUBLIC_MODULES = (
     "tokio::io",
     "tokio::net",
     "prost::encoding",
+    "serde::de",
 )
 FACADES = {"core": "std", "alloc": "std", "serde_core": "serde", "clap_builder": "clap"}
 

@@ -21,7 +21,7 @@ const _: () = { async fn f<'this, W: stormglass_server::members::Dial>(a0: &'thi
 const _: () = { fn f<W: stormglass_server::members::Dial>(a0: stormglass_node::client::Client<W>, a1: std::time::Duration) -> stormglass_server::admin::Admin<W> { <stormglass_server::admin::Admin<W>>::new(a0, a1) } };
 const _: () = { fn f<W: stormglass_server::members::Dial>(a0: stormglass_server::admin::Admin<W>) -> stormglass_node::client::Client<W> { <stormglass_server::admin::Admin<W>>::into_client(a0) } };
 const _: () = { async fn f<'this, W: stormglass_server::members::Dial>(a0: &'this mut stormglass_server::admin::Admin<W>, a1: stormglass_node::metadata::Command) -> std::result::Result<u64, stormglass_server::Error> { <stormglass_server::admin::Admin<W>>::commit(a0, a1).await } };
-const _: () = { async fn f<'this, W: stormglass_server::members::Dial, T: serde::DeserializeOwned>(a0: &'this mut stormglass_server::admin::Admin<W>, a1: &str) -> std::result::Result<std::option::Option<T>, stormglass_server::Error> { <stormglass_server::admin::Admin<W>>::record::<T>(a0, a1).await } };
+const _: () = { async fn f<'this, W: stormglass_server::members::Dial, T: serde::de::DeserializeOwned>(a0: &'this mut stormglass_server::admin::Admin<W>, a1: &str) -> std::result::Result<std::option::Option<T>, stormglass_server::Error> { <stormglass_server::admin::Admin<W>>::record::<T>(a0, a1).await } };
 const _: () = { async fn f<'this, W: stormglass_server::members::Dial>(a0: &'this mut stormglass_server::admin::Admin<W>) -> std::result::Result<bool, stormglass_server::Error> { <stormglass_server::admin::Admin<W>>::is_upgraded(a0).await } };
 const _: () = { async fn f<'this, W: stormglass_server::members::Dial>(a0: &'this mut stormglass_server::admin::Admin<W>) -> std::result::Result<(), stormglass_server::Error> { <stormglass_server::admin::Admin<W>>::require_upgrade(a0).await } };
 const _: () = { async fn f<'this, W: stormglass_server::members::Dial>(a0: &'this mut stormglass_server::admin::Admin<W>) -> std::result::Result<stormglass_server::admin::Reachable<W>, stormglass_server::Error> { <stormglass_server::admin::Admin<W>>::nodes(a0).await } };
@@ -47,7 +47,6 @@ const _: () = { fn f(a0: stormglass_server::admin::KindName) -> &'static str { <
 const _: () = { fn f(v: stormglass_server::admin::KindName) -> impl std::marker::Send + std::marker::Sync + std::fmt::Debug + std::clone::Clone + std::marker::Copy + std::cmp::PartialEq + std::cmp::Eq { v } };
 const _: () = { fn f(v: &stormglass_server::admin::KindName) { match v { stormglass_server::admin::KindName::Kv {  } => {  } stormglass_server::admin::KindName::Document {  } => {  } stormglass_server::admin::KindName::Wide {  } => {  } stormglass_server::admin::KindName::Registered { 0: a0 } => { let _: *const &'static str = a0; } } } };
 use stormglass_server::admin::Reachable as _;
-const _: () = { fn f<W>(v: *const stormglass_server::admin::Reachable<W>) -> *const (std::collections::BTreeMap<stormglass_world::NodeId, stormglass_node::client::Client<W>>, std::vec::Vec<stormglass_world::NodeId>,) { v } };
 use stormglass_server::admin::schema as _;
 const _: () = { fn f(a0: std::vec::Vec<u8>, a1: bool) -> std::result::Result<stormglass_node::metadata::KeyspaceSchema, std::string::String> { stormglass_server::admin::schema(a0, a1) } };
 use stormglass_server::diagnostics as _;
@@ -86,7 +85,7 @@ const _: () = { async fn f<W: stormglass_server::members::Dial>(a0: stormglass_s
 use stormglass_server::members as _;
 use stormglass_server::members::Dial as _;
 const _: () = { fn f<This: stormglass_server::members::Dial>(a0: &str) -> (impl std::future::Future<Output = std::result::Result<(This, stormglass_world::NodeId,), stormglass_server::Error>> + std::marker::Send) { <This as stormglass_server::members::Dial>::dial(a0) } };
-const _: () = { struct Own<T>(T); impl<This: stormglass_server::members::Dial> stormglass_server::members::Dial for Own<This> where Self: stormglass_world::ClusterWorld { fn dial(a0: &str) -> (impl std::future::Future<Output = std::result::Result<(Self, stormglass_world::NodeId,), stormglass_server::Error>> + std::marker::Send) { <This as stormglass_server::members::Dial>::dial(a0) } } };
+const _: () = { struct Own<T>(T); impl<This: stormglass_server::members::Dial> stormglass_server::members::Dial for Own<This> where Self: stormglass_world::ClusterWorld { fn dial(a0: &str) -> (impl std::future::Future<Output = std::result::Result<(Self, stormglass_world::NodeId,), stormglass_server::Error>> + std::marker::Send) { async { any() } } } };
 use stormglass_server::members::Roster as _;
 const _: () = { fn f<'this>(a0: &'this stormglass_server::members::Roster) -> (impl std::iter::Iterator<Item = stormglass_world::NodeId>) { <stormglass_server::members::Roster>::nodes(a0) } };
 const _: () = { async fn f<W: stormglass_world::ClusterWorld>(a0: &mut stormglass_node::client::Client<W>, a1: std::time::Duration) -> std::result::Result<stormglass_server::members::Roster, stormglass_server::Error> { <stormglass_server::members::Roster>::read::<W>(a0, a1).await } };

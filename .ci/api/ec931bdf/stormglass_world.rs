@@ -202,7 +202,7 @@ const _: () = { struct Own<T>(T); impl<This: stormglass_world::Network> stormgla
 use stormglass_world::network::NodeId as _;
 use stormglass_world::NodeId as _;
 const _: () = { fn f(v: stormglass_world::NodeId) -> impl std::marker::Send + std::marker::Sync + std::fmt::Debug + std::clone::Clone + std::marker::Copy + std::cmp::PartialEq + std::cmp::Eq + std::cmp::PartialOrd + std::cmp::Ord + std::hash::Hash + serde::Serialize + std::fmt::Display + std::convert::TryFrom<std::string::String> + std::str::FromStr { v } };
-const _: () = { fn f<'de>(v: stormglass_world::NodeId) -> impl serde::Deserialize<'de> { v } };
+const _: () = { fn f<'de>(v: stormglass_world::NodeId) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: std::string::String) -> impl std::convert::From<stormglass_world::NodeId> { v } };
 const _: () = { fn f(v: &stormglass_world::NodeId) { match v { stormglass_world::NodeId { 0: a0 } => { let _: *const u16 = a0; } } } };
 use stormglass_world::network::Peer as _;
@@ -215,7 +215,7 @@ const _: () = { fn f(a0: &str) -> std::result::Result<u64, std::string::String> 
 use stormglass_world::quantity::count as _;
 const _: () = { fn f(a0: &str) -> std::result::Result<u64, std::string::String> { stormglass_world::quantity::count(a0) } };
 use stormglass_world::quantity::deserialize_bytes as _;
-const _: () = { fn f<'d, D: serde::Deserializer<'d>>(a0: D) -> std::result::Result<u64, D::Error> { stormglass_world::quantity::deserialize_bytes::<D>(a0) } };
+const _: () = { fn f<'d, D: serde::de::Deserializer<'d>>(a0: D) -> std::result::Result<u64, D::Error> { stormglass_world::quantity::deserialize_bytes::<D>(a0) } };
 use stormglass_world::quantity::format_bytes as _;
 const _: () = { fn f(a0: u64) -> std::string::String { stormglass_world::quantity::format_bytes(a0) } };
 use stormglass_world::rng as _;
