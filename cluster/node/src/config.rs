@@ -14,6 +14,7 @@
 //! partitions: 64                # equal ring ranges, a power of two; immutable      (default 64)
 //!
 //! # in both:
+//! cluster: 798f6b567a29b359     # never bootstrap, and join no other cluster        (optional)
 //! advertise: db1.example:7101   # where other nodes reach this one                  (optional)
 //! durability: always            # always | interval 10ms | none                     (default always)
 //! wal_segment_bytes: 64MiB      # approximate size of a WAL segment                 (default 64MiB, at least 1024)
@@ -93,6 +94,8 @@ pub struct ServeConfig {
     pub node: NodeConfig,
     /// The `host:port` to listen on.
     pub listen: String,
+    /// The id of the only cluster that the node may belong to.
+    pub cluster: Option<u64>,
     /// Whether `advertise` is set; see [`Node::advertise`](crate::node::Node::advertise).
     pub is_advertised: bool,
     /// The `host:port` of the HTTP API.
@@ -248,6 +251,12 @@ impl ServeConfig {
         Ok(Self {
             node: config,
             listen,
+            cluster: raw
+                .cluster
+                .as_deref()
+                .map(parse_cluster_id)
+                .transpose()
+                .map_err(|reason| field("cluster", reason))?,
             is_advertised,
             http: raw.http,
             http_origins: raw.http_origins.unwrap_or_default(),
@@ -299,6 +308,12 @@ pub fn parse_durability(text: &str) -> Result<Durability, String> {
         ["interval", interval] => Ok(Durability::Interval(parse_duration(interval)?)),
         _ => Err(format!("invalid durability `{text}`: expected always, interval 10ms, or none")),
     }
+}
+
+/// Reads a cluster id, as `stormglass cluster status` prints it.
+pub fn parse_cluster_id(text: &str) -> Result<u64, String> {
+    let id = u64::from_str_radix(text, 16).ok().filter(|id| *id != 0);
+    id.ok_or_else(|| "expected 16 hexadecimal digits, as in `stormglass cluster status`".to_string())
 }
 
 /// Reads the name of a compaction strategy.

@@ -36,7 +36,7 @@ use crate::coordinator::Coordinator;
 use crate::kinds;
 use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
-use crate::metadata::{CLUSTER_VERSION, Founding, Group};
+use crate::metadata::{CLUSTER_VERSION, Founding, Group, Ties};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Epochs, GcWatermarks, LoadError, NodeTime, Replica};
@@ -106,9 +106,27 @@ impl<W: ClusterWorld> Node<W> {
     /// Opens a node that gets its cluster state from the metadata group: from its disk, from `founding` if the disk has none, or from the
     /// cluster that adds it. A node that has lost its disk must not bootstrap again.
     pub async fn start_in_group(world: W, config: NodeConfig, founding: Option<&Founding>) -> Result<Self, StartError> {
+        Self::start_unlisted(world, config, founding, 0).await
+    }
+
+    async fn start_unlisted(
+        world: W,
+        config: NodeConfig,
+        founding: Option<&Founding>,
+        pinned: u64,
+    ) -> Result<Self, StartError> {
         let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
         claim(&opened.0, &config.data, &ownership::of_group(config.node)).await?;
-        Self::join(world, config, opened, founding).await
+        Self::join(world, config, opened, founding, pinned).await
+    }
+
+    /// Opens a node as `stormglass serve` does. With a `cluster` id, it never bootstraps and belongs to no other cluster.
+    pub async fn start_as_configured(world: W, config: NodeConfig, cluster: Option<u64>) -> Result<Self, StartError> {
+        let pinned = cluster.unwrap_or(0);
+        match config.is_in_group {
+            true => Self::start_unlisted(world, config, None, pinned).await,
+            false => Self::start_listed(world, config, (BTreeMap::new(), CLUSTER_VERSION), pinned).await,
+        }
     }
 
     /// Opens a node whose configuration lists the members. They bootstrap the cluster together once; after that the metadata group controls
@@ -134,11 +152,20 @@ impl<W: ClusterWorld> Node<W> {
         zones: BTreeMap<NodeId, String>,
         cluster_version: u32,
     ) -> Result<Self, StartError> {
+        Self::start_listed(world, config, (zones, cluster_version), 0).await
+    }
+
+    async fn start_listed(
+        world: W,
+        config: NodeConfig,
+        (zones, cluster_version): (BTreeMap<NodeId, String>, u32),
+        pinned: u64,
+    ) -> Result<Self, StartError> {
         let placement = config.placement()?;
         let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
         let before = ownership::claim_by_file(&opened.0, &config, &placement).await?;
         let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
-        let node = Self::join(world, config, opened, founding.as_ref()).await?;
+        let node = Self::join(world, config, opened, founding.as_ref(), pinned).await?;
         let config = &node.context().config;
         let group = node.group().expect("`join` starts the metadata group");
         if founding.is_some() {
@@ -155,14 +182,23 @@ impl<W: ClusterWorld> Node<W> {
         config: NodeConfig,
         (db, recovery): (Db<W>, Recovery),
         founding: Option<&Founding>,
+        pinned: u64,
     ) -> Result<Self, StartError> {
+        let stored = placement_record::load(&db).await?;
+        let founding = founding.filter(|_| stored.is_none());
         let group = Group::start(world.clone(), config.node, &config.data, founding).await?;
         group.read_addresses(config.nodes.clone());
         if group.is_restored() {
             placement_record::forget(&db).await?;
         }
-        let stored = placement_record::load(&db).await?;
-        let stored = stored.filter(|stored| stored.cluster() == group.view().status.cluster);
+        let stored = stored.filter(|_| !group.is_restored());
+        let cluster = group.view().status.cluster;
+        if let Err(error) = ownership::check_pinned(&config, pinned, (cluster, group.follows_at_start())) {
+            group.close().await?;
+            return Err(error);
+        }
+        group.tie(Ties { rows: stored.as_ref().map_or(0, Placement::cluster), pinned });
+        let stored = stored.filter(|stored| stored.cluster() == cluster);
         let stored_epoch = stored.as_ref().map_or(0, Placement::epoch);
         stored.into_iter().for_each(|stored| group.adopt_placement(stored));
         let placement = group.placement();

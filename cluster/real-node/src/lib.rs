@@ -15,10 +15,6 @@ use stormglass_node::world::real::RealClusterWorld;
 pub type Starting = Pin<Box<dyn Future<Output = Result<Node<RealClusterWorld>, StartError>> + Send>>;
 
 /// Opens a node as its configuration says: it bootstraps a cluster with the listed members, or waits to be added to one.
-pub fn start(world: RealClusterWorld, config: NodeConfig) -> Starting {
-    if config.is_in_group {
-        Box::pin(Node::start_in_group(world, config, None))
-    } else {
-        Box::pin(Node::start_by_file(world, config))
-    }
+pub fn start(world: RealClusterWorld, config: NodeConfig, cluster: Option<u64>) -> Starting {
+    Box::pin(Node::start_as_configured(world, config, cluster))
 }

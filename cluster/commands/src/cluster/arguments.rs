@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use stormglass_node::config::parse_duration;
+use stormglass_node::config::{parse_cluster_id, parse_duration};
 use stormglass_node::world::NodeId;
 
 use crate::arguments::Asked;
@@ -57,17 +57,18 @@ pub(crate) enum Cluster {
         disks. If the voters will return, wait. If their disks are lost, run this against a node that still has its own. \
         That node becomes the metadata group, readmits the others with new disks, and rebuilds them from the surviving \
         data. Membership and setting changes that only the lost nodes had are discarded. Run `cluster rejoin` \
-        against every other node that kept its disk.\n\n\
+        against every other node that kept its disk. The command is refused if a reachable node has later metadata.\n\n\
         If the nodes were restored from backups, the one with the latest metadata continues with those that are \
         running.\n\n\
         Example:\n  \
-        stormglass cluster recover --node 10.0.0.1:7101"
+        stormglass cluster recover --dry-run --node 10.0.0.1:7101"
     )]
-    Recover(Asked),
+    Recover(Recover),
     /// Move a surviving node into the cluster that `cluster recover` formed on another node.
     #[command(
         after_help = "A node that kept its disk stays in the old cluster until you run this against it. It keeps its rows, and \
-        takes the new cluster's metadata. `cluster recover` prints the id, and so does the node's log.\n\n\
+        takes the new cluster's metadata. `cluster recover` prints the id, and so does the node's log. The command is refused if the node \
+                      has metadata changes that the new cluster lacks.\n\n\
         Example:\n  \
         stormglass cluster rejoin 798f6b567a29b359 --node 10.0.0.2:7101"
     )]
@@ -296,10 +297,25 @@ pub(crate) struct OfNode {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct Recover {
+    /// Check that this node may recover, say what it would discard, and change nothing.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) asked: Asked,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Rejoin {
     /// The id of the recovered cluster.
-    #[arg(value_name = "CLUSTER", value_parser = super::rejoin::cluster_id)]
+    #[arg(value_name = "CLUSTER", value_parser = parse_cluster_id)]
     pub(crate) cluster: u64,
+    /// List the metadata changes that rejoining would discard, and change nothing.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// Rejoin although this node has metadata changes that the cluster lacks. DATA LOSS: also the keyspaces that they created.
+    #[arg(long, conflicts_with = "dry_run")]
+    pub(crate) discard_changes: bool,
     #[command(flatten)]
     pub(crate) asked: Asked,
 }

@@ -7,7 +7,7 @@ pub(crate) mod durability;
 pub(crate) mod metadata;
 mod ok_to_stop;
 mod rebalance;
-mod rejoin;
+mod recovery;
 pub mod repair;
 mod restore;
 mod status;
@@ -61,23 +61,8 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             ))
         }
         Cluster::Upgrade(asked) => durability::upgrade(asked, json).await,
-        Cluster::Recover(asked) => {
-            let mut client = connect(&asked.address).await?;
-            client.metadata(&Request::Recover, asked.timeout).await?;
-            let own = status_of(&mut client, asked.timeout).await?;
-            let cluster = format!("{:016x}", own.cluster);
-            let node = own.node;
-            let text =
-                format!("recovered the metadata on {node} as cluster {cluster}; see `stormglass cluster status`");
-            print(&if json { json!({ "cluster": cluster, "node": node }).to_string() } else { text });
-            if !json {
-                say(&format!(
-                    "unless this is a restore drill: on each other node that kept its disk, run `stormglass cluster rejoin {cluster}`"
-                ));
-            }
-            Ok(ExitCode::SUCCESS)
-        }
-        Cluster::Rejoin(rejoin) => rejoin::rejoin(rejoin, json).await,
+        Cluster::Recover(recover) => recovery::recover(recover, json).await,
+        Cluster::Rejoin(rejoin) => recovery::rejoin(rejoin, json).await,
         Cluster::Move(Move { member, to, asked }) => {
             let known: Option<Member> = document(&format!("member/{member}"), asked).await?;
             let instead_of = known.map_or_else(String::new, |known| known.address);
@@ -196,7 +181,14 @@ async fn add(add: &Add, json: bool) -> Result<ExitCode, Failed> {
     if !members(&mut client, asked.timeout).await?.contains_key(member) {
         check_newcomer(&mut client, *member, listens, *unchecked, asked).await?;
     }
-    change(added(*member, listens, zone), asked, json).await
+    let done = change(added(*member, listens, zone), asked, json).await?;
+    if !json && let Ok(own) = status_of(&mut client, STATUS).await {
+        say(&format!(
+            "put `cluster: {:016x}` into every node's configuration,\nso that none starts a new cluster on an empty disk",
+            own.cluster
+        ));
+    }
+    Ok(done)
 }
 
 /// The metadata command that adds a node.

@@ -113,7 +113,7 @@ async fn open(
             tracing::info!("{signal}: {name} is stopping during startup");
             return Ok(Ended::Exit(ExitCode::SUCCESS));
         }
-        node = stormglass_real_node::start(world.clone(), config) => node?,
+        node = stormglass_real_node::start(world.clone(), config, file.cluster) => node?,
     };
     let _attached = security.as_ref().map(|security| security.attach(&node));
     file.backups.iter().for_each(|folder| node.keep_backups_in(folder));

@@ -15,9 +15,10 @@ use super::security::{self, RawSecurity};
 /// The prefix of the environment variables that override keys.
 pub const VARIABLE_PREFIX: &str = "STORMGLASS_SERVE_";
 
-const KEYS: [&str; 21] = [
+const KEYS: [&str; 22] = [
     "node",
     "data",
+    "cluster",
     "listen",
     "advertise",
     "nodes",
@@ -47,6 +48,8 @@ const STRUCTURED: [&str; 5] = ["nodes", "http_origins", "end_with_input", "json"
 pub(super) struct RawConfig {
     pub(super) node: Option<String>,
     pub(super) data: Option<PathBuf>,
+    #[serde(default, deserialize_with = "even_if_empty")]
+    pub(super) cluster: Option<String>,
     pub(super) listen: Option<String>,
     #[serde(default, deserialize_with = "even_if_empty")]
     pub(super) advertise: Option<String>,
@@ -96,7 +99,7 @@ impl RawConfig {
         let value = if STRUCTURED.contains(&key) { value.to_string() } else { serde_json::json!(value).to_string() };
         let text = format!("{}{key}: {value}", if nested.is_some() { "security:\n  " } else { "" });
         let other: Self = serde_yaml::from_str(&text).map_err(|error| crate::text::yaml_fault(&text, &error).1)?;
-        overlay!(self, other, node data listen advertise nodes replication partitions durability wal_segment_bytes);
+        overlay!(self, other, node data cluster listen advertise nodes replication partitions durability wal_segment_bytes);
         overlay!(self, other, memory_bytes memtable_bytes compaction max_clock_offset request_timeout);
         overlay!(self, other, http http_origins backups hints end_with_input json);
         if let Some(other) = other.security {

@@ -175,13 +175,27 @@ pub enum Request {
     /// Makes this node leave its cluster for one that was recovered from it. The node keeps its rows.
     Rejoin {
         cluster: u64,
+        mode: RejoinMode,
     },
     /// Forces a new single-voter group from this node's state, after permanent quorum loss.
     Recover,
+    /// Fails if [`Request::Recover`] would, and otherwise returns the status. It changes nothing.
+    CheckRecovery,
     /// Transfers leadership to another voter.
     Transfer {
         to: NodeId,
     },
+}
+
+/// What [`Request::Rejoin`] does about metadata changes that the recovered cluster lacks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RejoinMode {
+    /// It fails if there are any.
+    Refuse,
+    /// It returns their history records, and does not rejoin.
+    List,
+    Discard,
 }
 
 impl Request {
@@ -189,7 +203,12 @@ impl Request {
     pub(super) fn is_local(&self) -> bool {
         matches!(
             self,
-            Self::Status | Self::Bootstrap(_) | Self::Rejoin { .. } | Self::Recover | Self::Read { stale: true, .. }
+            Self::Status
+                | Self::Bootstrap(_)
+                | Self::Rejoin { .. }
+                | Self::Recover
+                | Self::CheckRecovery
+                | Self::Read { stale: true, .. }
         )
     }
 }

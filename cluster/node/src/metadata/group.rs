@@ -10,6 +10,7 @@
 //! A change is applied at most once, however often it is retried. If the request times out after a leader may have accepted it,
 //! the outcome is `unknown`.
 
+mod identity;
 mod rollback;
 mod task;
 
@@ -85,6 +86,7 @@ struct Shared<W: ClusterWorld> {
     /// Whether a configuration file lists the cluster's nodes. `waits_for` says why there is no cluster yet.
     has_file: AtomicBool,
     waits_for: ArcSwapOption<String>,
+    out_of_service: ArcSwapOption<String>,
     /// The current listen address and the one in the metadata, if the node has moved.
     moved: ArcSwapOption<(String, String)>,
     /// Whether this node's disk has lost log entries that it acknowledged.
@@ -98,6 +100,7 @@ struct Shared<W: ClusterWorld> {
     starts: AtomicU64,
     /// Whether the node started from a restored backup that had not rejoined a cluster yet.
     is_restored: bool,
+    follows_at_start: u64,
     /// Whether the member has stopped because it could not write.
     has_disk_failed: AtomicBool,
     is_advertised: AtomicBool,
@@ -166,6 +169,7 @@ impl<W: ClusterWorld> Group<W> {
             exchanges,
             has_file: AtomicBool::new(false),
             waits_for: ArcSwapOption::empty(),
+            out_of_service: ArcSwapOption::empty(),
             moved: ArcSwapOption::empty(),
             is_rolled_back: AtomicBool::new(false),
             rollback_bell: Notify::new(),
@@ -174,6 +178,7 @@ impl<W: ClusterWorld> Group<W> {
             lineage: participant.lineage().clone(),
             starts: AtomicU64::new(starts),
             is_restored,
+            follows_at_start: participant.metadata().follows(),
             has_disk_failed: AtomicBool::new(false),
             is_advertised: AtomicBool::new(false),
         });

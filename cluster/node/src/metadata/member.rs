@@ -10,6 +10,7 @@
 //! the applied index. `effects.rs` performs the work, and `transitions.rs` replaces the log. Every other file has one job and its state.
 
 mod addresses;
+mod affiliation;
 mod bootstrap;
 mod contacts;
 mod effects;
@@ -23,6 +24,7 @@ mod requests;
 mod restored;
 mod rollback;
 mod routes;
+mod survivors;
 mod transitions;
 mod writer;
 
@@ -35,6 +37,8 @@ use engine::world::Clock;
 use tokio::sync::oneshot;
 
 use self::addresses::Addresses;
+use self::affiliation::Affiliation;
+pub(crate) use self::affiliation::Ties;
 use self::bootstrap::Bootstrap;
 pub(crate) use self::bootstrap::ConfiguredNodes;
 use self::contacts::Contacts;
@@ -46,6 +50,7 @@ pub(super) use self::requests::Caller;
 use self::requests::{Requests, read_page, transfer_leadership};
 use self::restored::Restored;
 use self::rollback::Rollbacks;
+use self::survivors::Survivors;
 use self::transitions::Pending;
 use self::writer::Writer;
 use super::command::{Command, Request, Response};
@@ -77,6 +82,8 @@ pub(super) enum Event {
     Identity(NodeId, IdentityReply, Responder),
     /// This disk is a stale copy: discard its state and return a new disk id.
     ResetDisk(oneshot::Sender<u64>),
+    /// What ties the node to a cluster even if it has no metadata.
+    Ties(Ties),
     /// The cluster's members, from the configuration file.
     Bootstrap(ConfiguredNodes),
     /// The addresses from the configuration file, including this node's own.
@@ -116,7 +123,9 @@ pub(super) struct Participant<W: ClusterWorld> {
     contacts: Contacts,
     leadership: Leadership,
     addresses: Addresses,
+    affiliation: Affiliation,
     bootstrap: Bootstrap,
+    survivors: Survivors,
     /// Until a node that was restored from a backup belongs to a cluster again.
     restored: Option<Restored>,
     successors: Successors,
@@ -159,7 +168,9 @@ impl<W: ClusterWorld> Participant<W> {
             contacts,
             leadership: Leadership::new(if is_hasty { 8 } else { COMPARED_EVERY }),
             addresses: Addresses::new(found.listened),
+            affiliation: Affiliation::new(local.now()),
             bootstrap: Bootstrap::default(),
+            survivors: Survivors::default(),
             restored,
             successors: Successors::default(),
             rollbacks: Rollbacks::new(&found.acknowledged),
@@ -189,11 +200,8 @@ impl<W: ClusterWorld> Participant<W> {
             Event::Message(from, message, acknowledgements) => self.hear(from, *message, &acknowledgements),
             Event::Identity(from, identity, responder) => self.hear_identity(from, identity, responder),
             Event::ResetDisk(done) => self.pending.reset = Some(done),
-            Event::Bootstrap(nodes) => {
-                self.bootstrap.configure(nodes);
-                // A node that is alone in its file can bootstrap at once.
-                self.pending.bootstrap_automatically(self.bootstrap.tick(&mut self.local));
-            }
+            Event::Ties(ties) => self.affiliation.ties = ties,
+            Event::Bootstrap(nodes) => self.bootstrap.configure(nodes),
             Event::Addresses(addresses) => self.addresses.configure(&self.local, addresses),
             Event::Advertise => self.addresses.advertise(),
             Event::Request(request, caller) => self.serve(*request, caller),
@@ -209,7 +217,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
         if message.follows != 0 && message.follows == local.identity.cluster {
             if self.restored.is_none() {
-                self.successors.hear(message.cluster, from, local.now());
+                self.successors.hear(message.cluster, from, acknowledgements.recovered_from, local.now());
             } else if message.to_disk == local.identity.disk {
                 // It addresses the disk id that the restore chose, so it has met this node since.
                 local.identity.cluster = message.cluster;
@@ -219,7 +227,13 @@ impl<W: ClusterWorld> Participant<W> {
         if let Some(restored) = self.restored.as_mut().filter(|_| message.said.is_some()) {
             restored.hear_live_member(from);
         }
-        let is_known = message.cluster == local.identity.cluster || local.identity.cluster == 0;
+        let is_known = match local.identity.cluster {
+            0 => {
+                self.affiliation.hear(from, message.cluster, local.now());
+                self.affiliation.admits(message.cluster, message.follows)
+            }
+            cluster => cluster == message.cluster,
+        };
         if message.to_disk != local.identity.disk || !is_known || message.said.is_none() {
             // Above all, a leader must learn that a disk it counts on is gone.
             return self.send_identity(from, &message);
@@ -248,11 +262,17 @@ impl<W: ClusterWorld> Participant<W> {
 
     /// Tells the sender of a probe or a misaddressed message who is really here.
     fn send_identity(&self, to: NodeId, message: &GroupMessage) {
-        let Identity { cluster, disk } = self.local.identity;
+        let disk = self.local.identity.disk;
+        let cluster = match self.local.identity.cluster {
+            0 => self.affiliation.reported_to(message.cluster, message.follows, self.local.now()),
+            cluster => cluster,
+        };
         let founding = if message.cluster == 0 { self.bootstrap.record.clone() } else { Bytes::new() };
         let restored = self.restored.as_ref().map(Restored::to_wire);
         let identity = IdentityReply { cluster, disk, speaks: SPEAK_VERSION, founding, restored };
-        self.local.send(to, Message::Identity(identity, self.addresses.responder(&self.local, to, message)));
+        let state = survivors::own_state(&self.local, &self.contacts, to).filter(|_| !self.is_provisional());
+        let responder = Responder { state, ..self.addresses.responder(&self.local, to, message) };
+        self.local.send(to, Message::Identity(identity, responder));
     }
 
     fn hear_identity(&mut self, from: NodeId, identity: IdentityReply, responder: Responder) {
@@ -261,6 +281,9 @@ impl<W: ClusterWorld> Participant<W> {
             return;
         }
         let peer = PeerIdentity { cluster: identity.cluster, disk: identity.disk, speaks: identity.speaks };
+        if let Some(state) = responder.state {
+            self.survivors.hear(&self.local, from, peer, state);
+        }
         self.addresses.hear_response(&self.local, from, peer.disk, responder, self.restored.is_some());
         if let Some(restored) = &mut self.restored {
             restored.hear_identity(from, self.local.now(), peer, identity.restored);
@@ -281,7 +304,11 @@ impl<W: ClusterWorld> Participant<W> {
         match request {
             Request::Status => caller.respond(Response::Done(Answer::Status(Box::new(self.status())))),
             Request::Bootstrap(founding) => self.pending.bootstrap = Some((founding, Some(caller.reply))),
-            Request::Rejoin { cluster } => self.pending.rejoin = Some((cluster, caller.reply)),
+            Request::Rejoin { cluster, mode } => self.pending.rejoin = Some((cluster, mode, caller.reply)),
+            Request::CheckRecovery => {
+                let status = || Response::Done(Answer::Status(Box::new(self.status())));
+                caller.respond(self.check_recovery().map_or_else(Response::Rejected, |()| status()));
+            }
             Request::Recover => self.pending.recovery = Some(caller.reply),
             Request::Read { prefix, after, stale: true } => caller.respond(read_page(local, &prefix, &after)),
             _ if !local.machine.is_leader() => {
@@ -306,9 +333,11 @@ impl<W: ClusterWorld> Participant<W> {
 
     pub(super) fn tick(&mut self) {
         let local = &mut self.local;
-        self.pending.bootstrap_automatically(self.bootstrap.tick(local));
+        self.pending.bootstrap_automatically(self.bootstrap.tick(local, &self.affiliation));
         if self.restored.is_some() {
             local.other_members().for_each(|node| local.probe_disk((node, 0), self.addresses.announced(local), 0));
+        } else {
+            self.survivors.tick(local, &self.contacts, &self.addresses.announced(local));
         }
         self.addresses.tick(local, &self.contacts);
         self.rollbacks.tick(local);
@@ -340,10 +369,18 @@ impl<W: ClusterWorld> Participant<W> {
         if is_unknown { None } else { local.metadata.placement() }
     }
 
-    /// What a node without a cluster waits for, if it has a file or was restored.
+    /// What a node without a cluster waits for, if it has a file, rows or a backup.
     pub(super) fn waits_for(&self) -> Option<String> {
         let restored = self.restored.as_ref().map(|restored| restored.waits_for(&self.local));
-        restored.or_else(|| self.bootstrap.waits_for(&self.local))
+        let local = &self.local;
+        let tied =
+            || self.affiliation.forbids_bootstrap(local.node, 0, local.now()).filter(|_| local.identity.cluster == 0);
+        restored.or_else(tied).or_else(|| self.bootstrap.waits_for(local))
+    }
+
+    /// Why this member must not count as ready, if the metadata group gives a reason.
+    pub(super) fn out_of_service(&self) -> Option<String> {
+        self.survivors.is_removed.then(|| "the node was removed from the cluster; stop it".to_string())
     }
 
     /// The current address and the recorded one, if the node has moved away from the recorded one.

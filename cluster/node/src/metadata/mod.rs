@@ -13,6 +13,7 @@
 //!   handover     pending sources and accepted losses        replication  replication factor changes
 //!   stored_text  frozen text of stored results              error_codes  error codes of rejections
 //!   principals   users, their grants and token digests      command      commands, requests and responses
+//!   succession   the cluster id, and recovery from another
 //! ```
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
@@ -40,6 +41,7 @@ mod state;
 mod steps;
 mod store;
 mod stored_text;
+mod succession;
 mod table;
 mod version;
 mod voters;
@@ -50,7 +52,7 @@ pub use group::{Group, View};
 pub(crate) use handover::{PLACEMENT_PREFIX, SetSources};
 pub use keyspaces::Keyspaces;
 pub use kinds::{Index, KeyspaceSchema, Kind};
-pub(crate) use member::ConfiguredNodes;
+pub(crate) use member::{ConfiguredNodes, Ties};
 pub(crate) use migrations::MigrationOrigin;
 pub use migrations::{Migration, MigrationStep, Turn};
 pub use outcome::{Done, Refused};

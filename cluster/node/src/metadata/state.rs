@@ -20,6 +20,7 @@ use super::outcome::{Done, Reason, Refused, StoredChange};
 use super::rebalance::{OWNERS, arrangement, weight_of};
 use super::records::{ExpectedSetting, Founding, Member, Plan, Setting};
 use super::stored_text;
+use super::succession::Cluster;
 use super::table::{Table, Unreadable};
 use super::version::{newest_supported, record_version};
 use crate::Feature;
@@ -37,12 +38,6 @@ const REMEMBERED_ENTRIES: u64 = 1 << 17;
 /// For how many entries the change history is kept.
 const HISTORY_ENTRIES: u64 = 16_384;
 
-/// Keyspace ids skipped when a cluster is recovered from one node's state.
-const KEYSPACES_UNHEARD_OF: u32 = 1 << 10;
-
-/// Epochs skipped in such a recovery. In a linearizable keyspace, a row from a future epoch could not be overwritten.
-const EPOCHS_UNHEARD_OF: u64 = 1 << 10;
-
 /// Size limit of the metadata in bytes. Above it, commands that add data are rejected, but removals are not.
 const BYTES_MAX: usize = 64 << 20;
 
@@ -56,25 +51,6 @@ fn check_address(address: &str) -> Result<(), Refused> {
     let is_address =
         address.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
     if is_address { Ok(()) } else { Err(Refused::BadAddress(address.to_string())) }
-}
-
-/// The cluster-wide record.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Cluster {
-    id: u64,
-    /// The cluster that this one was recovered from after quorum loss.
-    #[serde(default, skip_serializing_if = "is_none")]
-    follows: u64,
-    /// Client results up to this log index have expired.
-    #[serde(default)]
-    forgotten: u64,
-    /// The highest keyspace id assigned.
-    #[serde(default)]
-    pub(super) keyspaces: u32,
-}
-
-fn is_none(cluster: &u64) -> bool {
-    *cluster == 0
 }
 
 /// A client's last result, kept to deduplicate retries.
@@ -136,7 +112,7 @@ impl Metadata {
         let plan = Plan { epoch: 1, replication: founding.replication, partitions: founding.partitions, nodes };
         placement(&plan, Arrangement::default())?;
         let mut table = Table::default();
-        table.put("cluster".to_string(), &Cluster { id: founding.cluster, follows: 0, forgotten: 0, keyspaces: 0 });
+        table.put("cluster".to_string(), &Cluster::new(founding.cluster));
         for (node, member) in &founding.members {
             table.put(format!("member/{node}"), member);
         }
@@ -167,18 +143,6 @@ impl Metadata {
     /// The cluster that this one was recovered from; 0 for none.
     pub(super) fn follows(&self) -> u64 {
         self.follows
-    }
-
-    /// Switches to a new cluster id and a fresh epoch, for recovery.
-    pub(super) fn follow(&mut self, id: u64) {
-        let Some(before) = self.table.get::<Cluster>("cluster") else { return };
-        // Rows may exist for keyspaces that this node never learned of, so their ids must not be reused.
-        let keyspaces = before.keyspaces.saturating_add(KEYSPACES_UNHEARD_OF);
-        self.table.put("cluster".to_string(), &Cluster { id, follows: before.id, keyspaces, ..before });
-        if let Some(plan) = self.plan.clone() {
-            self.put_plan(&Plan { epoch: plan.epoch + EPOCHS_UNHEARD_OF, ..plan });
-        }
-        self.refresh_caches();
     }
 
     /// Every node of the cluster.

@@ -72,6 +72,8 @@ features! {
     AddressSwaps = 3, "swapping addresses";
     /// The log holds commands in their own form, so it can hold those that no earlier release has.
     NativeCommands = 4, "this metadata command";
+    /// A recovered cluster records where the old log ended, so that a survivor can tell what it would discard by rejoining.
+    RecoveryPoints = 4, "comparing the logs of survivors";
     /// Nodes send each other requests that name their type.
     TypedRequests = 4, "this request between nodes";
 }

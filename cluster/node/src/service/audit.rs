@@ -28,7 +28,10 @@ impl Request {
         let (target, is_polled) = match self {
             Self::Metadata(request) => match &**request {
                 command::Request::Change(command) => return Some(command_action(command)),
-                command::Request::Status | command::Request::Read { .. } => return None,
+                command::Request::Status
+                | command::Request::Read { .. }
+                | command::Request::CheckRecovery
+                | command::Request::Rejoin { mode: command::RejoinMode::List, .. } => return None,
                 command::Request::Transfer { to } => (to.to_string(), false),
                 command::Request::Bootstrap(_) | command::Request::Rejoin { .. } | command::Request::Recover => {
                     (String::new(), false)

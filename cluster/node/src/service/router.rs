@@ -61,7 +61,7 @@ impl Request {
                 command::Request::Status => ("metadata_status", Need::Authentication),
                 command::Request::Read { prefix, .. } => ("read_metadata", Need::of_prefix(prefix)),
                 command::Request::Bootstrap(_) | command::Request::Rejoin { .. } => ("bootstrap", Need::ClusterAdmin),
-                command::Request::Recover => ("recover", Need::ClusterAdmin),
+                command::Request::Recover | command::Request::CheckRecovery => ("recover", Need::ClusterAdmin),
                 command::Request::Transfer { .. } => ("transfer_leadership", Need::ClusterAdmin),
                 command::Request::Change(command) => {
                     return check(

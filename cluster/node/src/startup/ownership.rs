@@ -69,6 +69,18 @@ pub(crate) async fn claim_by_file<W: World>(
     }
 }
 
+/// Rejects the metadata of another cluster than the one that the configuration names, or its successor. 0 stands for none.
+pub(crate) fn check_pinned(config: &NodeConfig, pinned: u64, (cluster, follows): (u64, u64)) -> Result<(), StartError> {
+    if cluster == 0 || [0, cluster, follows].contains(&pinned) {
+        return Ok(());
+    }
+    Err(StartError::OtherOwner {
+        directory: config.data.display().to_string(),
+        found: format!("cluster {cluster:016x}"),
+        expected: format!("cluster {pinned:016x}, which the `cluster` key names"),
+    })
+}
+
 /// Records that a metadata group now manages this directory's placement.
 pub(crate) async fn join_group<W: World>(db: &Db<W>, node: NodeId) -> Result<(), StartError> {
     db.put(system_key(b"owner"), of_group(node)).await?;

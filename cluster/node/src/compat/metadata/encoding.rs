@@ -17,7 +17,7 @@ use super::{Command, Proposal, Reply, Request};
 use crate::Feature;
 use crate::access::Principal;
 use crate::cells::Family;
-use crate::metadata::command::{self, Command as Working, Response};
+use crate::metadata::command::{self, Command as Working, RejoinMode, Response};
 use crate::metadata::{Keyspace, SetSources};
 use crate::outcome::Error;
 use crate::world::NodeId;
@@ -171,7 +171,9 @@ impl From<Request> for command::Request {
             Request::Change(command) => Self::Change(command.into()),
             Request::Read { prefix, after, stale } => Self::Read { prefix, after, stale },
             Request::Status => Self::Status,
-            Request::Found(founding) if founding.members.is_empty() => Self::Rejoin { cluster: founding.cluster },
+            Request::Found(founding) if founding.members.is_empty() => {
+                Self::Rejoin { cluster: founding.cluster, mode: RejoinMode::Refuse }
+            }
             Request::Found(founding) => Self::Bootstrap(founding),
             Request::Recover => Self::Recover,
             Request::Transfer { to } => Self::Transfer { to },
@@ -179,11 +181,13 @@ impl From<Request> for command::Request {
     }
 }
 
-/// A command that no release has.
+/// A request that no release has.
 #[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Unreleased {
-    command: Working,
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+enum Unreleased {
+    Command(Working),
+    Rejoin { cluster: u64, mode: RejoinMode },
+    CheckRecovery {},
 }
 
 fn json(value: &impl Serialize) -> Bytes {
@@ -194,20 +198,27 @@ pub(crate) fn encode_request(request: command::Request) -> Bytes {
     json(&match request {
         command::Request::Change(command) => match released_command(command.clone()) {
             Some(released) => Request::Change(released),
-            None => return json(&Unreleased { command }),
+            None => return json(&Unreleased::Command(command)),
         },
         command::Request::Read { prefix, after, stale } => Request::Read { prefix, after, stale },
         command::Request::Status => Request::Status,
         command::Request::Bootstrap(founding) => Request::Found(founding),
-        command::Request::Rejoin { cluster } => Request::rejoin(cluster),
+        command::Request::Rejoin { cluster, mode: RejoinMode::Refuse } => Request::rejoin(cluster),
+        command::Request::Rejoin { cluster, mode } => return json(&Unreleased::Rejoin { cluster, mode }),
+        command::Request::CheckRecovery => return json(&Unreleased::CheckRecovery {}),
         command::Request::Recover => Request::Recover,
         command::Request::Transfer { to } => Request::Transfer { to },
     })
 }
 
 pub(crate) fn decode_request(json: &[u8]) -> serde_json::Result<command::Request> {
-    if json.starts_with(br#"{"command":"#) {
-        return serde_json::from_slice(json).map(|Unreleased { command }| command::Request::Change(command));
+    let names: [&[u8]; 3] = [br#"{"command":"#, br#"{"rejoin":"#, br#"{"check_recovery":"#];
+    if names.iter().any(|name| json.starts_with(name)) {
+        return serde_json::from_slice(json).map(|request| match request {
+            Unreleased::Command(command) => command::Request::Change(command),
+            Unreleased::Rejoin { cluster, mode } => command::Request::Rejoin { cluster, mode },
+            Unreleased::CheckRecovery {} => command::Request::CheckRecovery,
+        });
     }
     serde_json::from_slice::<Request>(json).map(Into::into)
 }
@@ -297,7 +308,7 @@ mod tests {
         for (request, golden) in [
             (command::Request::Status, r#""status""#),
             (
-                command::Request::Rejoin { cluster: 87 },
+                command::Request::Rejoin { cluster: 87, mode: RejoinMode::Refuse },
                 r#"{"found":{"cluster":87,"members":{},"replication":0,"partitions":0}}"#,
             ),
             (change(Working::GiveUpMoving), r#"{"change":"give_up_moving"}"#),

@@ -12,7 +12,6 @@
 //! announcer's absence, one of which may be the leader.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use super::contacts::Contacts;
 use super::local::Local;
@@ -22,9 +21,6 @@ use crate::config::is_wildcard;
 use crate::metadata::Member;
 use crate::wire::{GroupMessage, Responder};
 use crate::world::{ClusterWorld, Network, NodeId};
-
-/// How long a member goes without hearing from a leader before it considers the configured addresses.
-const LOST: Duration = Duration::from_secs(1);
 
 /// Addresses known from sources other than the metadata.
 #[derive(Debug, Default)]
@@ -137,7 +133,7 @@ impl Addresses {
             true => local.members.iter().map(peer).collect(),
             false => BTreeMap::new(),
         };
-        Responder { to_disk: message.from_disk, address: self.announced(local), peers }
+        Responder { to_disk: message.from_disk, address: self.announced(local), peers, state: None }
     }
 
     /// Handles a response to a probe, from the process with this disk.
@@ -212,7 +208,7 @@ impl Addresses {
     pub(super) fn tick<W: ClusterWorld>(&mut self, local: &Local<W>, contacts: &Contacts) {
         let now = local.now();
         let Self { of_file, routes, .. } = self;
-        let is_lost = !local.machine.is_leader() && contacts.without_leader(now) > LOST;
+        let is_lost = contacts.is_lost(local);
         if is_lost {
             for (node, address) in of_file.iter().filter(|(node, _)| **node != local.node) {
                 if let Some(member) = local.members.get(node)

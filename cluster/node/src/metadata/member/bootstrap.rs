@@ -6,12 +6,13 @@
 //! ```
 //!
 //! Only the node with the lowest id bootstraps, so one file cannot produce two clusters. An empty node whose peers belong to a cluster
-//! may have lost its disk. It does not bootstrap, but waits to be readmitted or added.
+//! may have lost its disk. It does not bootstrap, but waits to be readmitted or added. So does one that `affiliation.rs` ties to a cluster.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+use super::affiliation::Affiliation;
 use super::local::Local;
 use crate::config::is_wildcard;
 use crate::message::Message;
@@ -115,19 +116,28 @@ impl Bootstrap {
         let from_file = self.from_file.as_ref().filter(|_| local.identity.cluster == 0)?;
         match from_file.decide(local.node, local.identity.disk) {
             Step::Wait(reason) => Some(reason),
-            Step::Bootstrap(_) => None,
+            Step::Bootstrap(_) => Some(format!("{} is about to bootstrap the cluster", local.node)),
         }
     }
 
     /// Probes the other nodes in the file. Returns the cluster to bootstrap, if this node is responsible.
-    pub(super) fn tick<W: ClusterWorld>(&mut self, local: &mut Local<W>) -> Option<Founding> {
+    pub(super) fn tick<W: ClusterWorld>(
+        &mut self,
+        local: &mut Local<W>,
+        affiliation: &Affiliation,
+    ) -> Option<Founding> {
         if local.identity.cluster != 0 {
             self.from_file = None;
         }
-        let from_file = self.from_file.as_ref()?;
+        let now = local.now();
+        let from_file =
+            self.from_file.as_ref().filter(|_| affiliation.forbids_bootstrap(local.node, 0, now).is_none())?;
         let ConfiguredNodes { addresses, replication, partitions, .. } = &from_file.file;
         for node in addresses.keys().filter(|node| **node != local.node) {
             local.probe_disk((*node, 0), addresses[&local.node].clone(), 0);
+        }
+        if !affiliation.has_listened(now) {
+            return None;
         }
         let Step::Bootstrap(members) = from_file.decide(local.node, local.identity.disk) else { return None };
         let founding =
@@ -170,9 +180,16 @@ impl Bootstrap {
 }
 
 /// The response to a bootstrap request that this node must not execute.
-pub(super) fn refusal<W: ClusterWorld>(local: &Local<W>, founding: &Founding) -> Option<Response> {
+pub(super) fn refusal<W: ClusterWorld>(
+    local: &Local<W>,
+    affiliation: &Affiliation,
+    founding: &Founding,
+) -> Option<Response> {
     let node = local.node;
     match local.identity.cluster {
+        0 if let Some(reason) = affiliation.forbids_bootstrap(node, founding.cluster, local.now()) => {
+            Some(Response::rejected(ErrorCode::InvalidState, reason))
+        }
         0 if founding.members.get(&node).is_some_and(|member| member.disk == local.identity.disk) => None,
         0 => Some(Response::rejected(
             ErrorCode::Conflict,

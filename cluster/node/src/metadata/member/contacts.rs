@@ -13,6 +13,9 @@ use crate::world::{ClusterWorld, NodeId};
 /// A member that is silent for this long counts as down.
 const DOWN_AFTER: Duration = Duration::from_secs(3);
 
+/// A member that has heard from no leader for this long looks for the others by itself.
+const LOST_AFTER: Duration = Duration::from_secs(1);
+
 pub(super) struct Contacts {
     pub(super) started: Instant,
     /// When each node was last heard from, and the disk of its last request, which responses are addressed to.
@@ -61,6 +64,11 @@ impl Contacts {
     /// The time since a leader was last heard from, or since the start.
     pub(super) fn without_leader(&self, now: Instant) -> Duration {
         now.saturating_since(self.leader.map_or(self.started, |(_, at)| at))
+    }
+
+    /// Whether this member neither leads nor has heard from a leader recently.
+    pub(super) fn is_lost<W: ClusterWorld>(&self, local: &Local<W>) -> bool {
+        !local.machine.is_leader() && self.without_leader(local.now()) > LOST_AFTER
     }
 
     /// Notes when and why this node became the leader.

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 
 use engine::world::{Clock, Instant, Rng};
 
+use crate::compat::metadata::decode_entry;
 use crate::message::{Header, Message};
 use crate::metadata::records::Member;
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
-use crate::raft::{Machine, Outputs, Settings, Stored};
-use crate::wire::{Acknowledgements, GroupMessage, StateHash};
+use crate::raft::{Body, Machine, Outputs, Settings, Stored};
+use crate::wire::{Acknowledgements, GroupMessage, LogPosition, StateHash};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 pub(super) struct Local<W: ClusterWorld> {
@@ -37,6 +38,25 @@ impl<W: ClusterWorld> Local<W> {
 
     pub(super) fn state_hash(&self) -> StateHash {
         StateHash { index: self.applied, hash: self.metadata.hash() }
+    }
+
+    pub(super) fn log_position(&self) -> LogPosition {
+        let log = self.machine.log();
+        LogPosition { term: log.last_term(), index: log.last_index() }
+    }
+
+    /// The metadata after every entry of the log, committed or not. A lost quorum may have committed any of them.
+    pub(super) fn metadata_at_end_of_log(&self) -> Metadata {
+        let mut metadata = self.metadata.clone();
+        let log = self.machine.log();
+        for entry in (self.applied + 1..=log.last_index()).map_while(|index| log.entry(index)) {
+            if let Body::Command(command) = &entry.body {
+                let Ok(proposal) = decode_entry(command, metadata.version()) else { break };
+                // A rejected command has no effect, as on every other member.
+                let _ = metadata.apply_entry(entry.index, &proposal);
+            }
+        }
+        metadata
     }
 
     /// Replaces the Raft state.
@@ -67,6 +87,7 @@ impl<W: ClusterWorld> Local<W> {
     pub(super) fn probe_disk(&self, (node, to_disk): (NodeId, u64), address: String, follows: u64) {
         let Identity { cluster, disk: from_disk } = self.identity;
         let probe = GroupMessage { cluster, from_disk, to_disk, term: 0, address, follows, said: None };
-        self.send(node, Message::Raft(Box::new(probe), Acknowledgements::default()));
+        let recovered_from = if follows == 0 { None } else { self.metadata.recovered_from() };
+        self.send(node, Message::Raft(Box::new(probe), Acknowledgements { recovered_from, ..Default::default() }));
     }
 }

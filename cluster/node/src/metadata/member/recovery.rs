@@ -14,8 +14,10 @@ use std::time::Duration;
 use super::contacts::Contacts;
 use super::local::Local;
 use super::rejoin::Successors;
+use super::survivors::Survivors;
 use crate::outcome::{Error, ErrorCode};
 use crate::raft::{HardState, Membership, Snapshot, Stored};
+use crate::wire::{LogPosition, PeerState};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Time allowed for an election. Recovering sooner could replace a healthy group.
@@ -31,11 +33,23 @@ fn count_voters(membership: &Membership, is_up: impl Fn(NodeId) -> bool) -> (usi
     (alive, voters.len(), alive > 0 && membership.is_quorum(is_up))
 }
 
-/// Fails if a recovery on this node could replace a healthy group, or split the cluster.
+/// Why a recovery from a log that ends at `own` would discard what another reachable member knows.
+fn better_survivor(own: LogPosition, others: impl Iterator<Item = (NodeId, PeerState)>) -> Option<String> {
+    let (node, state) = others.max_by_key(|(node, state)| (state.has_leader, state.log, std::cmp::Reverse(*node)))?;
+    if state.has_leader {
+        return Some(format!(
+            "the metadata group does not need recovery: {node} has a leader, which this node does not reach"
+        ));
+    }
+    (state.log > own).then(|| format!("{node} has later metadata than this node; run the command on {node}"))
+}
+
+/// Fails if a recovery on this node could replace a healthy group, split the cluster, or discard what another survivor knows.
 pub(super) fn check<W: ClusterWorld>(
     local: &Local<W>,
     contacts: &Contacts,
     successors: &Successors,
+    survivors: &Survivors,
 ) -> Result<(), Error> {
     let (alive, voters, has_quorum) =
         count_voters(&local.machine.status().membership, |node| !contacts.is_silent(local, node));
@@ -51,6 +65,8 @@ pub(super) fn check<W: ClusterWorld>(
         (ErrorCode::InvalidState, message)
     } else if let Some(advice) = successors.forbids_recovery(local.now()) {
         (ErrorCode::InvalidState, advice)
+    } else if let Some(advice) = better_survivor(local.log_position(), survivors.present(local.now())) {
+        (ErrorCode::InvalidState, advice)
     } else if contacts.without_leader(local.now()) < ELECTION {
         (ErrorCode::Conflict, "a leader election may still be in progress; retry in a few seconds".to_string())
     } else {
@@ -64,8 +80,11 @@ pub(super) fn start_alone<W: ClusterWorld>(local: &mut Local<W>) {
     let status = local.machine.status();
     local.identity.cluster = local.new_id();
     local.is_identity_unsaved = true;
-    local.metadata.follow(local.identity.cluster);
-    local.applied = status.last_index.max(local.applied) + GAP;
+    // A restored node has discarded its log.
+    let end = LogPosition { index: status.last_index.max(local.applied), ..local.log_position() };
+    local.metadata = local.metadata_at_end_of_log();
+    local.metadata.follow(local.identity.cluster, end);
+    local.applied = end.index + GAP;
     let term = status.term + 1;
     let membership = Membership::settled([local.node], []);
     let snapshot = Snapshot { index: local.applied, term, membership, data: local.metadata.encode() };
@@ -75,6 +94,17 @@ pub(super) fn start_alone<W: ClusterWorld>(local: &mut Local<W>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_most_up_to_date_survivor_recovers() {
+        let at = |term, index| LogPosition { term, index };
+        let peer = |node, log, has_leader| (NodeId(node), PeerState { log, has_leader, ..PeerState::default() });
+        let advice = |others: &[(NodeId, PeerState)]| better_survivor(at(2, 9), others.iter().copied());
+        assert_eq!(advice(&[]), None);
+        assert_eq!(advice(&[peer(2, at(2, 9), false), peer(3, at(1, 20), false)]), None);
+        assert!(advice(&[peer(2, at(2, 10), false), peer(3, at(3, 9), false)]).unwrap().ends_with("on n3"));
+        assert!(advice(&[peer(2, at(1, 1), true)]).unwrap().contains("n2 has a leader"));
+    }
 
     #[test]
     fn a_group_that_lost_its_quorum_while_removing_the_lost_voters_needs_recovery() {

@@ -11,9 +11,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use engine::world::Instant;
+use serde_json::Value;
 
+use super::local::Local;
+use crate::Feature;
+use crate::metadata::outcome::for_clients;
 use crate::outcome::{Error, ErrorCode};
-use crate::world::NodeId;
+use crate::wire::LogPosition;
+use crate::world::{ClusterWorld, NodeId};
 
 /// A successor that has been silent for this long is forgotten.
 const SILENCE: Duration = Duration::from_secs(5);
@@ -23,6 +28,8 @@ const SILENCE: Duration = Duration::from_secs(5);
 pub(super) struct Successors {
     /// By cluster id: the node that last made contact, and when.
     heard: BTreeMap<u64, (NodeId, Instant)>,
+    /// Where the log ended from which the latest of them was recovered, with its id.
+    recovered_from: Option<(u64, LogPosition)>,
     /// Whether the new cluster id is still to be stored. It is written with the first snapshot, so it never meets the old log.
     pub(super) is_joining: bool,
 }
@@ -33,7 +40,8 @@ impl Successors {
     }
 
     /// Handles a message from a cluster that follows this node's, and advises the operator once.
-    pub(super) fn hear(&mut self, cluster: u64, from: NodeId, now: Instant) {
+    pub(super) fn hear(&mut self, cluster: u64, from: NodeId, recovered_from: Option<LogPosition>, now: Instant) {
+        self.recovered_from = recovered_from.map(|end| (cluster, end)).or(self.recovered_from);
         if self.note(cluster, from, now) {
             tracing::warn!("{}", advice(cluster, from));
         }
@@ -51,6 +59,29 @@ impl Successors {
         Err(Error::not_applied(ErrorCode::InvalidState, message))
     }
 
+    /// The history records of the changes that this member has and `cluster` lacks. Below cluster version 4 they are unknown.
+    pub(super) fn changes_lost<W: ClusterWorld>(
+        &self,
+        local: &Local<W>,
+        cluster: u64,
+    ) -> Result<BTreeMap<String, Value>, Error> {
+        let Some((_, end)) = self.recovered_from.filter(|(of, _)| *of == cluster) else {
+            if !local.metadata.supports(Feature::RecoveryPoints) {
+                return Ok(BTreeMap::new());
+            }
+            let message = format!(
+                "{} cannot tell which of its metadata changes cluster {cluster:016x} lacks; retry, or add --discard-changes",
+                local.node
+            );
+            return Err(Error::not_applied(ErrorCode::InvalidState, message));
+        };
+        // Entries of a later term have replaced those of the other log. A restored cluster had no log, and so no term.
+        let shared = if end.term == 0 { end.index } else { local.machine.log().last_within(end.index, end.term).0 };
+        let metadata = local.metadata_at_end_of_log();
+        let record = |name: String| Some((name.clone(), for_clients(&name, metadata.table.get(&name)?)));
+        Ok(metadata.changes_after(shared).into_iter().filter_map(record).collect())
+    }
+
     /// Returns whether this successor is new.
     fn note(&mut self, cluster: u64, from: NodeId, now: Instant) -> bool {
         self.heard.retain(|_, (_, at)| now.saturating_since(*at) < SILENCE);
@@ -66,6 +97,16 @@ impl Successors {
     pub(super) fn forbids_recovery(&self, now: Instant) -> Option<String> {
         self.present(now).next().map(|(cluster, node)| advice(cluster, node))
     }
+}
+
+/// The refusal to rejoin, if that would discard changes.
+pub(super) fn refusal(own: NodeId, cluster: u64, changes_lost: usize) -> Option<Error> {
+    let message = format!(
+        "{own} has metadata changes that cluster {cluster:016x} lacks ({changes_lost}); rejoining discards them, and the rows of \
+         keyspaces that they created. List them with --dry-run. To keep them, see the runbook \"Lost quorum of voters\"; to give \
+         them up, add --discard-changes"
+    );
+    (changes_lost > 0).then(|| Error::not_applied(ErrorCode::InvalidState, message))
 }
 
 fn advice(cluster: u64, node: NodeId) -> String {

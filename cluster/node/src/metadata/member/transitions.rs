@@ -3,14 +3,14 @@
 
 use tokio::sync::oneshot;
 
-use super::rejoin::Successors;
+use super::rejoin::{self, Successors};
 use super::{Participant, Stopped, bootstrap, recovery};
-use crate::metadata::command::Response;
+use crate::metadata::command::{RejoinMode, Response};
 use crate::metadata::group::begin;
 use crate::metadata::records::{Answer, Founding};
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
-use crate::outcome::ErrorCode;
+use crate::outcome::{Error, ErrorCode};
 use crate::raft::{Outputs, Stored};
 use crate::world::ClusterWorld;
 
@@ -20,7 +20,7 @@ pub(super) struct Pending {
     /// No caller waits for an automatic one.
     pub(super) bootstrap: Option<(Founding, Option<oneshot::Sender<Response>>)>,
     pub(super) recovery: Option<oneshot::Sender<Response>>,
-    pub(super) rejoin: Option<(u64, oneshot::Sender<Response>)>,
+    pub(super) rejoin: Option<(u64, RejoinMode, oneshot::Sender<Response>)>,
     /// The disk is a stale copy. The caller gets the new disk id.
     pub(super) reset: Option<oneshot::Sender<u64>>,
     /// Requests that have changed the cluster id. Their callers read it next, so the reply waits until the status is published.
@@ -49,7 +49,7 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) async fn bootstrap(&mut self) -> Result<(), Stopped> {
         let Some((founding, reply)) = self.pending.bootstrap.take() else { return Ok(()) };
         self.finish_write().await?;
-        if let Some(response) = bootstrap::refusal(&self.local, &founding) {
+        if let Some(response) = bootstrap::refusal(&self.local, &self.affiliation, &founding) {
             respond(reply, response);
             return Ok(());
         }
@@ -70,14 +70,17 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
+    pub(super) fn check_recovery(&self) -> Result<(), Error> {
+        match &self.restored {
+            Some(restored) => restored.check_recovery(&self.local),
+            None => recovery::check(&self.local, &self.contacts, &self.successors, &self.survivors),
+        }
+    }
+
     pub(super) async fn recover(&mut self) -> Result<(), Stopped> {
         let Some(reply) = self.pending.recovery.take() else { return Ok(()) };
         self.finish_write().await?;
-        let allowed = match &self.restored {
-            Some(restored) => restored.check_recovery(&self.local),
-            None => recovery::check(&self.local, &self.contacts, &self.successors),
-        };
-        match allowed {
+        match self.check_recovery() {
             Ok(()) => {
                 self.start_alone().await?;
                 self.pending.done.push(reply);
@@ -109,10 +112,10 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     pub(super) async fn rejoin(&mut self) -> Result<(), Stopped> {
-        let Some((cluster, reply)) = self.pending.rejoin.take() else { return Ok(()) };
+        let Some((cluster, mode, reply)) = self.pending.rejoin.take() else { return Ok(()) };
         if cluster == 0 || cluster != self.local.identity.cluster {
-            if let Err(error) = self.successors.check(self.local.node, cluster, self.local.now()) {
-                respond(Some(reply), Response::NotStarted(error));
+            if let Some(response) = self.instead_of_rejoining(cluster, mode) {
+                respond(Some(reply), response);
                 return Ok(());
             }
             self.finish_write().await?;
@@ -125,6 +128,22 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
+    /// The response to a request that must not rejoin, or does not ask to.
+    fn instead_of_rejoining(&self, cluster: u64, mode: RejoinMode) -> Option<Response> {
+        let local = &self.local;
+        if let Err(error) = self.successors.check(local.node, cluster, local.now()) {
+            return Some(Response::NotStarted(error));
+        }
+        match (mode, self.successors.changes_lost(local, cluster)) {
+            (RejoinMode::Discard, _) => None,
+            (_, Err(error)) => Some(Response::NotStarted(error)),
+            (RejoinMode::List, Ok(documents)) => {
+                Some(Response::Done(Answer::Documents { applied: local.applied, documents }))
+            }
+            (RejoinMode::Refuse, Ok(lost)) => rejoin::refusal(local.node, cluster, lost.len()).map(Response::Rejected),
+        }
+    }
+
     /// Discards the Raft state and rejoins as a new disk. The original may have voted or acknowledged entries since it was copied.
     pub(super) async fn reset_disk(&mut self) -> Result<(), Stopped> {
         let Some(done) = self.pending.reset.take() else { return Ok(()) };
@@ -133,6 +152,7 @@ impl<W: ClusterWorld> Participant<W> {
         let disk = self.local.new_id();
         self.writer.store.reset_disk(disk, documents).await?;
         self.discard_log(Stored::default());
+        self.affiliation.ties.rows = self.local.identity.cluster;
         self.local.identity = Identity { cluster: 0, disk };
         self.local.metadata = Metadata::default();
         self.local.applied = 0;

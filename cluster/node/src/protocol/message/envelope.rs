@@ -11,7 +11,10 @@ use prost::Message as _;
 
 use super::{Call, EncodedReply, EncodedRequest, Header, Message, Return, SenderState};
 use crate::compat::frames;
-use crate::wire::{Acknowledgement, Acknowledgements, Body, MalformedMessage, Responder, SPEAK_VERSION, StateHash};
+use crate::wire::{
+    Acknowledgement, Acknowledgements, Body, LogPosition, MalformedMessage, PeerState, Responder, SPEAK_VERSION,
+    StateHash,
+};
 
 #[derive(Clone, PartialEq, prost::Message)]
 struct Envelope {
@@ -58,6 +61,10 @@ struct Envelope {
     is_sender_detached: bool,
     #[prost(message, repeated, tag = "108")]
     snapshot_history: Vec<StateHash>,
+    #[prost(message, optional, tag = "109")]
+    responder_state: Option<PeerState>,
+    #[prost(message, optional, tag = "110")]
+    recovered_from: Option<LogPosition>,
 }
 
 impl Message {
@@ -89,6 +96,7 @@ impl Message {
                     envelope.acknowledged_disks = acknowledgements.disks;
                     envelope.leader_state = acknowledgements.leader;
                     envelope.snapshot_history = acknowledgements.history;
+                    envelope.recovered_from = acknowledgements.recovered_from;
                 }
             }
             Self::Identity(identity, responder) => {
@@ -96,6 +104,7 @@ impl Message {
                 envelope.responds_to_disk = responder.to_disk;
                 envelope.responder_address = responder.address;
                 envelope.responder_peers = responder.peers;
+                envelope.responder_state = responder.state;
             }
             other => envelope.released = frames::into_body(other),
         }
@@ -128,6 +137,7 @@ impl Message {
                     disks: envelope.acknowledged_disks,
                     leader: envelope.leader_state,
                     history: envelope.snapshot_history,
+                    recovered_from: envelope.recovered_from,
                 };
             }
             Self::Identity(_, responder) => {
@@ -135,6 +145,7 @@ impl Message {
                     to_disk: envelope.responds_to_disk,
                     address: envelope.responder_address,
                     peers: envelope.responder_peers,
+                    state: envelope.responder_state,
                 };
             }
             _ => {}

@@ -37,7 +37,8 @@ fn replica_replies_keep_their_released_frames() {
 
 #[test]
 fn what_accompanies_a_message_keeps_its_released_tags() {
-    let responder = Responder { to_disk: 7, address: "h".to_string(), peers: [(2, "p".to_string())].into() };
+    let responder =
+        Responder { to_disk: 7, address: "h".to_string(), peers: [(2, "p".to_string())].into(), state: None };
     let identity = Message::Identity(Default::default(), responder);
     is_golden(
         Header::default(),
@@ -49,7 +50,7 @@ fn what_accompanies_a_message_keeps_its_released_tags() {
     let disks = vec![Acknowledgement::new(NodeId(1), 0, 3)];
     let raft = Message::Raft(
         Box::default(),
-        Acknowledgements { cluster: 0, disks, leader: Some(state), history: vec![state] },
+        Acknowledgements { cluster: 0, disks, leader: Some(state), history: vec![state], recovered_from: None },
     );
     is_golden(
         Header::default(),

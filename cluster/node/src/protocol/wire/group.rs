@@ -240,6 +240,8 @@ pub(crate) struct Responder {
     pub(crate) address: String,
     /// For a member that has moved: where the responder reaches each member, by number.
     pub(crate) peers: BTreeMap<u32, String>,
+    /// `None` from a node without a cluster.
+    pub(crate) state: Option<super::PeerState>,
 }
 
 /// The highest committed index that disks have acknowledged. It is sent with a [`GroupMessage`], and stored.
@@ -256,6 +258,9 @@ pub(crate) struct Acknowledgements {
     /// With the last chunk of a snapshot: the states that led to it. Not stored.
     #[prost(message, repeated, tag = "108")]
     pub(crate) history: Vec<StateHash>,
+    /// In a probe from a recovered cluster: the end of the log that it was recovered from. Not stored.
+    #[prost(message, optional, tag = "110")]
+    pub(crate) recovered_from: Option<super::LogPosition>,
 }
 
 /// The hash of a member's metadata at an applied index.
@@ -286,7 +291,7 @@ impl Acknowledgement {
 
 impl Acknowledgements {
     pub(crate) fn is_empty(&self) -> bool {
-        self.disks.is_empty() && self.leader.is_none() && self.history.is_empty()
+        self.disks.is_empty() && self.leader.is_none() && self.history.is_empty() && self.recovered_from.is_none()
     }
 
     /// Each node, disk and index, without invalid node ids.

@@ -7,7 +7,9 @@ mod group;
 mod messages;
 mod operators;
 mod replicas;
+mod survival;
 
+pub(crate) use self::survival::{LogPosition, Mark, PeerState};
 pub use cells::*;
 pub use documents::*;
 pub(crate) use group::{Acknowledgement, Acknowledgements, Responder, StateHash};

@@ -75,7 +75,8 @@ impl TcpSettings {
             inbox_frames_max: 4_096,
             inbox_bytes_max: 32 * 1024 * 1024,
             backoff_least: Duration::from_millis(50),
-            backoff_most: Duration::from_secs(2),
+            // A node with an empty disk listens for half a second before it bootstraps.
+            backoff_most: Duration::from_millis(250),
             on_event: None,
         }
     }

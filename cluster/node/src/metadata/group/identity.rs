@@ -1,0 +1,25 @@
+//! What the rest of the node tells its member about where it belongs, and learns about that.
+//! The member decides (`member/affiliation.rs`, `member/survivors.rs`).
+
+use std::sync::Arc;
+
+use super::Group;
+use crate::metadata::member::{Event, Ties};
+use crate::world::ClusterWorld;
+
+impl<W: ClusterWorld> Group<W> {
+    /// Call before the member receives any message.
+    pub(crate) fn tie(&self, ties: Ties) {
+        let _ = self.shared.inbox.try_send(Event::Ties(ties));
+    }
+
+    /// The cluster that this node's was recovered from; 0 for none.
+    pub(crate) fn follows_at_start(&self) -> u64 {
+        self.shared.follows_at_start
+    }
+
+    /// Why the node has no place in the cluster, although it has the metadata.
+    pub(crate) fn out_of_service(&self) -> Option<Arc<String>> {
+        self.shared.out_of_service.load_full()
+    }
+}
