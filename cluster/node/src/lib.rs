@@ -9,7 +9,8 @@
 //!   background     workers (streaming, anti-entropy, hinted handoff, failure detection, scrubbing)
 //!   replication    replication (last-write-wins, siblings, CASPaxos), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model (the trait that kinds implement)
-//!   algorithms     register (CASPaxos), repair (Merkle trees), hints, transfer (streaming plans), healing, swim
+//!   algorithms     register (CASPaxos), repair (Merkle trees), hints, transfer (streaming plans), healing, swim,
+//!                  witness (rollback detection)
 //!   metadata       metadata (members, placement, keyspaces), raft (a pure state machine)
 //!   foundations    protocol (messages, errors, features, ring, replica sets), model (versions, documents, cells),
 //!                  access (grants), telemetry, world (the network), config
@@ -57,6 +58,7 @@ mod swim;
 mod telemetry;
 pub use stormglass_text as text;
 pub mod transfer;
+mod witness;
 mod workers;
 pub mod world;
 

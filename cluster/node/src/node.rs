@@ -46,7 +46,7 @@ use crate::service::{Admission, Incoming, ReplicaService, ReplyTo, Service};
 pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;
 use crate::startup::ownership::{self, Before};
-use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, placement_record};
+use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, begin_run, placement_record};
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 /// The polling interval while draining requests.
@@ -208,7 +208,10 @@ impl<W: ClusterWorld> Node<W> {
             epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);
         }
         let (watermarks, time) = times(&world, &db, &config).await?;
-        Ok(Self::assemble(world, config, (db, recovery), placement, (epochs, watermarks, time), Some(group)))
+        let disk = group.view().status.disk;
+        let node = Self::assemble(world, config, (db, recovery), placement, (epochs, watermarks, time), Some(group));
+        begin_run(node.context(), disk, node.recovery.sequence.0).await;
+        Ok(node)
     }
 
     fn assemble(

@@ -14,6 +14,7 @@ mod handler;
 mod migrations;
 mod peers;
 mod register;
+mod witness;
 
 pub(crate) use self::admin::*;
 pub(crate) use self::batch::*;
@@ -23,6 +24,7 @@ pub(crate) use self::handler::{Call, Handler};
 pub(crate) use self::migrations::MigrationReportRequest;
 pub use self::migrations::{MigrationReport, Unconverted};
 pub(crate) use self::register::*;
+pub(crate) use self::witness::*;
 use crate::backup::{BackupReply, BackupRequest};
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata::{Answer, command};
@@ -63,4 +65,5 @@ codec::table! {
     NodeBackup: wire::ClientBackup => wire::BackupState;
     ClusterBackup: Box<BackupRequest> => (BackupReply, wire::BackupState);
     Maintenance: MaintenanceRequest => MaintenanceReply;
+    ExchangeMarks: ExchangeMarks => MarksSeen, tag 2;
 }

@@ -26,6 +26,7 @@ use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
 use crate::rpc::Exchanges;
 use crate::swim::DownNodes;
+use crate::witness::Witness;
 use crate::world::{ClusterWorld, NodeId};
 
 /// See the module.
@@ -37,6 +38,7 @@ pub(crate) struct NodeContext<W: ClusterWorld> {
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) down: Arc<DownNodes>,
     pub(crate) access: access::Access,
+    pub(crate) witness: Witness,
     /// The requests that this node has sent to the services of others.
     pub(crate) forwarded: Exchanges<EncodedReply>,
     /// The coordinator of the default keyspace.
@@ -58,6 +60,7 @@ impl<W: ClusterWorld> NodeContext<W> {
             metrics: coordinator.metrics().clone(),
             down: coordinator.gone().clone(),
             access: access::Access::default(),
+            witness: Witness::default(),
             forwarded: Exchanges::new(coordinator.world().rng("forwarded requests").next_u64()),
             coordinator: ArcSwap::from_pointee(coordinator),
             of_keyspaces: Coordinators::new(models),

@@ -355,7 +355,8 @@ impl<W: ClusterWorld> Coordinator<W> {
             return;
         }
         let header = Header::to_replica(exchange.number(), &self.placement).with_sender(lineage.sender_state());
-        let frame = Message::Replica(request.clone()).encode(header);
+        let mark = if request.is_write() { self.replica.mark() } else { None };
+        let frame = Message::Replica(request.clone()).encode(Header { mark, ..header });
         let buggify = self.world.buggify();
         let first = if buggify.fires("replicas are asked in another order") { to.len() / 2 } else { 0 };
         for node in to[first..].iter().chain(&to[..first]) {

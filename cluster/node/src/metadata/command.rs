@@ -43,6 +43,8 @@ pub enum Command {
     MoveNode { node: NodeId, address: String, instead_of: String },
     /// Records a new incarnation of a disk. A repeated incarnation number reveals a stale copy.
     DiskStarted { node: NodeId, disk: u64, starts: u64, by: u64, speaks: u32 },
+    /// Rebuilds a disk in place, because it has lost writes that it acknowledged. `former` is a new id for the disk that it was.
+    DiskRolledBack { node: NodeId, disk: u64, former: u64 },
     /// Reports that a new disk has been rebuilt, without the sources in `unread`.
     DiskFilled { node: NodeId, disk: u64, epoch: u64, unread: Vec<SetSources> },
     /// Sets a node's weight.
@@ -108,6 +110,7 @@ impl Command {
             Self::DiskFilled { unread, .. } | Self::PartitionsFilled { unread, .. } if !unread.is_empty() => {
                 Some(Feature::Handover)
             }
+            Self::DiskRolledBack { .. } => Some(Feature::Witnesses),
             Self::CaughtUp { .. } => Some(Feature::Handover),
             Self::SetReplication { .. } | Self::Resize { .. } => Some(Feature::ReplicationChanges),
             Self::Truncate { .. } | Self::ReleaseName { .. } => Some(Feature::Truncation),

@@ -153,6 +153,19 @@ impl Metadata {
         Ok(Done::Started(node, starts))
     }
 
+    /// Treats a disk as the replacement of the one that it was. It keeps its id and its vote: if every node lost its latest writes, new
+    /// ids would leave none with the metadata.
+    pub(super) fn disk_rolled_back(&mut self, node: NodeId, disk: u64, former: u64) -> Result<Done, Refused> {
+        if self.member(node)?.disk != disk || [0, disk].contains(&former) {
+            return Err(Refused::OtherDisk(node));
+        }
+        if self.plan().is_none_or(|plan| !plan.nodes.contains(&node)) {
+            return Ok(Done::NewDisk(node));
+        }
+        self.begin_epoch(node, NewDisk { disk, instead_of: former })?;
+        Ok(Done::Filling(node))
+    }
+
     /// Ends the rebuild of a new disk, which holds all its replicas as of `epoch`.
     pub(super) fn disk_filled(
         &mut self,

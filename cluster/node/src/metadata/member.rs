@@ -12,6 +12,7 @@
 mod addresses;
 mod affiliation;
 mod bootstrap;
+mod clearance;
 mod contacts;
 mod effects;
 mod forks;
@@ -41,6 +42,7 @@ use self::affiliation::Affiliation;
 pub(crate) use self::affiliation::Ties;
 use self::bootstrap::Bootstrap;
 pub(crate) use self::bootstrap::ConfiguredNodes;
+pub(crate) use self::clearance::Clearance;
 use self::contacts::Contacts;
 use self::forks::Forks;
 use self::leadership::Leadership;
@@ -57,6 +59,7 @@ use super::command::{Command, Request, Response};
 use super::records::{Answer, GroupStatus, Member, PeerIdentity};
 use super::state::{Diverged, Metadata};
 use super::store::{Found, Identity, Store};
+use crate::Feature;
 use crate::message::Message;
 use crate::outcome::{Error, ErrorCode};
 use crate::raft::{Machine, Outputs, Settings};
@@ -90,6 +93,7 @@ pub(super) enum Event {
     Addresses(BTreeMap<NodeId, String>),
     /// This node's configured address is one that its peers can reach.
     Advertise,
+    Clearance(Clearance),
     Request(Box<Request>, Caller),
     /// Persist all applied state, before a backup copies the disk: a restored node discards its log.
     Persist(oneshot::Sender<()>),
@@ -123,6 +127,7 @@ pub(super) struct Participant<W: ClusterWorld> {
     contacts: Contacts,
     leadership: Leadership,
     addresses: Addresses,
+    clearance: Clearance,
     affiliation: Affiliation,
     bootstrap: Bootstrap,
     survivors: Survivors,
@@ -168,6 +173,7 @@ impl<W: ClusterWorld> Participant<W> {
             contacts,
             leadership: Leadership::new(if is_hasty { 8 } else { COMPARED_EVERY }),
             addresses: Addresses::new(found.listened),
+            clearance: Clearance::default(),
             affiliation: Affiliation::new(local.now()),
             bootstrap: Bootstrap::default(),
             survivors: Survivors::default(),
@@ -194,6 +200,14 @@ impl<W: ClusterWorld> Participant<W> {
         self.rollbacks.is_rolled_back || self.restored.is_some() || self.successors.is_joining
     }
 
+    /// Whether this process may be a copy of the member, and so takes no part in Raft.
+    pub(super) fn is_held_back(&self) -> bool {
+        self.clearance != Clearance::Cleared
+            && self.restored.is_none()
+            && self.local.metadata.supports(Feature::Witnesses)
+            && self.addresses.moved(&self.local).is_some()
+    }
+
     /// Processes an event. `carry_out` performs the resulting work.
     pub(super) fn take(&mut self, event: Event) {
         match event {
@@ -203,6 +217,7 @@ impl<W: ClusterWorld> Participant<W> {
             Event::Ties(ties) => self.affiliation.ties = ties,
             Event::Bootstrap(nodes) => self.bootstrap.configure(nodes),
             Event::Addresses(addresses) => self.addresses.configure(&self.local, addresses),
+            Event::Clearance(clearance) => self.clearance = clearance,
             Event::Advertise => self.addresses.advertise(),
             Event::Request(request, caller) => self.serve(*request, caller),
             Event::Persist(done) => self.awaiting_persistence.push(done),
@@ -254,7 +269,9 @@ impl<W: ClusterWorld> Participant<W> {
         self.rollbacks.hear(local, &message);
         let is_provisional = self.is_provisional();
         self.forks.compare_with_leader(&self.local, &message, acknowledgements, is_provisional);
-        if let Some(message) = self.rollbacks.filter(message).filter(|_| self.forks.differs_at().is_none()) {
+        if let Some(message) =
+            self.rollbacks.filter(message, self.is_held_back()).filter(|_| self.forks.differs_at().is_none())
+        {
             let outputs = self.local.machine.receive(message);
             self.local.outputs.and_then(outputs);
         }
@@ -262,6 +279,9 @@ impl<W: ClusterWorld> Participant<W> {
 
     /// Tells the sender of a probe or a misaddressed message who is really here.
     fn send_identity(&self, to: NodeId, message: &GroupMessage) {
+        if self.clearance == Clearance::Withdrawn {
+            return;
+        }
         let disk = self.local.identity.disk;
         let cluster = match self.local.identity.cluster {
             0 => self.affiliation.reported_to(message.cluster, message.follows, self.local.now()),
@@ -332,6 +352,10 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     pub(super) fn tick(&mut self) {
+        if self.clearance == Clearance::Withdrawn {
+            return;
+        }
+        let is_held_back = self.is_held_back();
         let local = &mut self.local;
         self.pending.bootstrap_automatically(self.bootstrap.tick(local, &self.affiliation));
         if self.restored.is_some() {
@@ -342,6 +366,9 @@ impl<W: ClusterWorld> Participant<W> {
         self.addresses.tick(local, &self.contacts);
         self.rollbacks.tick(local);
         self.forks.tick(local);
+        if is_held_back {
+            return;
+        }
         let outputs = local.machine.tick(&mut local.rng);
         local.outputs.and_then(outputs);
         let address = self.addresses.announced(local);
@@ -380,7 +407,18 @@ impl<W: ClusterWorld> Participant<W> {
 
     /// Why this member must not count as ready, if the metadata group gives a reason.
     pub(super) fn out_of_service(&self) -> Option<String> {
-        self.survivors.is_removed.then(|| "the node was removed from the cluster; stop it".to_string())
+        let node = self.local.node;
+        match (self.clearance, self.moved()) {
+            _ if self.survivors.is_removed => Some("the node was removed from the cluster; stop it".to_string()),
+            (Clearance::Withdrawn, Some((address, _))) => Some(format!(
+                "this is an outdated copy of {node}, which is registered at another address; stop it, or if the original is gone for \
+                 good, run `stormglass cluster move {node} {address}`"
+            )),
+            (Clearance::Pending, Some(_)) if self.is_held_back() => {
+                Some(format!("{node} has a new address, and waits for another member to confirm that it is not a copy"))
+            }
+            _ => None,
+        }
     }
 
     /// The current address and the recorded one, if the node has moved away from the recorded one.

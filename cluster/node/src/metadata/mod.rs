@@ -52,7 +52,7 @@ pub use group::{Group, View};
 pub(crate) use handover::{PLACEMENT_PREFIX, SetSources};
 pub use keyspaces::Keyspaces;
 pub use kinds::{Index, KeyspaceSchema, Kind};
-pub(crate) use member::{ConfiguredNodes, Ties};
+pub(crate) use member::{Clearance, ConfiguredNodes, Ties};
 pub(crate) use migrations::MigrationOrigin;
 pub use migrations::{Migration, MigrationStep, Turn};
 pub use outcome::{Done, Refused};

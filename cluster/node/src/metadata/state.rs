@@ -305,6 +305,7 @@ impl Metadata {
             Command::DiskStarted { node, disk, starts, by, speaks } => {
                 self.disk_started(*node, *disk, (*starts, *by), *speaks)
             }
+            Command::DiskRolledBack { node, disk, former } => self.disk_rolled_back(*node, *disk, *former),
             Command::DiskFilled { node, disk, epoch, unread } => self.disk_filled(*node, *disk, *epoch, unread),
             Command::AcceptLoss { node } => self.accept_loss(*node),
             Command::Weigh { node, percent } => self.weigh(*node, *percent),

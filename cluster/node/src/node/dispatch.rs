@@ -13,7 +13,7 @@ use crate::kinds::wide::CellReclaimer;
 use crate::service::{Incoming, ReplyTo};
 use crate::workers::{
     AntiEntropy, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, HintReplay, HintWriter,
-    PrincipalCheck, Streaming, TimeWriter, WorkerStatus, spawn,
+    MarkExchange, MarkWriter, PrincipalCheck, Streaming, TimeWriter, WorkerStatus, spawn,
 };
 use crate::world::{ClientId, ClusterWorld, Peer};
 
@@ -45,6 +45,8 @@ impl<W: ClusterWorld> Dispatch for Parts<W> {
             spawn(world, DroppedKeyspaces::new(context().db(), group.clone()));
             spawn(world, EpochKeeper::new(context(), group.clone()));
             spawn(world, DiskCheck::new(context(), group.clone()));
+            spawn(world, MarkExchange::new(context(), group.clone()));
+            spawn(world, MarkWriter { context: context() });
             if !self.context.config.nodes.is_empty() {
                 spawn(world, AddressReporter::new(context(), group.clone()));
             }

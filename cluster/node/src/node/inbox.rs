@@ -80,6 +80,7 @@ impl<W: ClusterWorld> Inbox<W> {
         if context.down.has(node) && [0, context.cluster_and_epoch().0].contains(&header.cluster) {
             context.down.is_there(node, context.world.clock().now());
         }
+        header.mark.into_iter().for_each(|mark| context.witness.marks().note(node, mark));
         let is_ours = || context.observe_epoch(node, header.cluster, header.epoch);
         match (message, &context.group) {
             (Message::Replica(request), _) => self.replicas.submit(node, header, request),

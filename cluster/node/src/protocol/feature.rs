@@ -74,6 +74,8 @@ features! {
     NativeCommands = 4, "this metadata command";
     /// A recovered cluster records where the old log ended, so that a survivor can tell what it would discard by rejoining.
     RecoveryPoints = 4, "comparing the logs of survivors";
+    /// Nodes remember how far the others have acknowledged writes, and a disk that holds less is rebuilt in place.
+    Witnesses = 4, "detecting a snapshot by its rows";
     /// Nodes send each other requests that name their type.
     TypedRequests = 4, "this request between nodes";
 }

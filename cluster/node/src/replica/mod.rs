@@ -9,6 +9,7 @@
 //! newer, which makes writes idempotent. Equal stamps are resolved by the greater bytes, identically on every replica.
 
 mod acceptor;
+mod acknowledged;
 mod admission;
 mod cells;
 mod compare;
@@ -40,13 +41,16 @@ use bytes::Bytes;
 use engine::world::{Clock, WallTime, World};
 use engine::{Batch, Db, Expected};
 
+use crate::Feature;
 use crate::data_model::{DataModel, KeyValue};
 use crate::metrics::Metrics;
 use crate::outcome::ErrorCode;
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
 use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, merge};
+use crate::wire::Mark;
 use crate::world::NodeId;
+use acknowledged::Acknowledged;
 use admission::Load;
 use failures::Failures;
 
@@ -158,6 +162,7 @@ pub(crate) struct Parts<W: World> {
     is_another: Arc<AtomicBool>,
     placement: Arc<Placement>,
     epochs: Arc<Epochs>,
+    acknowledged: Arc<Acknowledged>,
     /// The start time if the node may lose unsynced writes; otherwise 0.
     life: u64,
     max_clock_offset: Duration,
@@ -194,6 +199,7 @@ impl<W: World> Replica<W> {
             is_another,
             placement,
             epochs,
+            acknowledged: Arc::default(),
             life,
             max_clock_offset,
             failures: Arc::default(),
@@ -259,6 +265,22 @@ impl<W: World> Replica<W> {
         &self.epochs
     }
 
+    pub(crate) fn acknowledged(&self) -> &Acknowledged {
+        &self.acknowledged
+    }
+
+    /// The mark for a frame to another node.
+    pub(crate) fn mark(&self) -> Option<Mark> {
+        self.acknowledged.mark().filter(|_| self.placement.supports(Feature::Witnesses))
+    }
+
+    /// Call after a write. Without syncs for every write, [`Self::sync_relaxed_writes`] advances the mark instead.
+    fn note_written(&self) {
+        if self.life == 0 {
+            self.acknowledged.raise(self.db.snapshot().sequence().0);
+        }
+    }
+
     /// Waits until the replica may serve in the epoch of its placement.
     pub(crate) async fn enter(&self) -> Result<(), Refusal> {
         let epoch = self.placement.epoch();
@@ -267,8 +289,9 @@ impl<W: World> Replica<W> {
         }
         // Boxed to keep the future of every request small.
         Box::pin(async {
-            // A sole replica cannot be stale relative to another.
-            if self.placement.replication() > 1 {
+            // A sole replica cannot be stale relative to another, but other nodes can tell that it has lost writes.
+            let has_witnesses = self.placement.members().len() > 1 && self.placement.supports(Feature::Witnesses);
+            if self.placement.replication() > 1 || has_witnesses {
                 self.epochs.confirmed(self.world.clock()).await?;
             }
             self.epochs.enter(epoch, self.world.clock()).await
@@ -306,7 +329,10 @@ impl<W: World> Replica<W> {
         if self.life == 0 {
             return Ok(());
         }
-        self.db.sync().await.map_err(|error| Refusal::of_write(&error))
+        let written = self.db.snapshot().sequence();
+        self.db.sync().await.map_err(|error| Refusal::of_write(&error))?;
+        self.acknowledged.raise(written.0);
+        Ok(())
     }
 
     /// The GC clock (`gc_clock.rs`), in microseconds since 1970.

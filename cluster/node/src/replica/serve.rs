@@ -39,6 +39,7 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: Repli
     let is_probe = matches!(request, ReplicaRequest::Probe);
     if replica.newer_epoch().is_none() {
         let is_update = matches!(request, ReplicaRequest::Update(_));
+        let is_write = request.is_write();
         let held = match &request {
             ReplicaRequest::Put(put) => put.key.len() + put.row.len(),
             ReplicaRequest::Vote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
@@ -48,6 +49,9 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: Repli
             (Ok(_held), Ok(())) => answer_replica(replica, request).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
+        if is_write && answer.is_ok() {
+            replica.note_written();
+        }
         has_made_dot = is_update && answer.as_ref().err().is_none_or(|refusal| refusal.may_have_applied);
     }
     if let Some(newer) = replica.newer_epoch().filter(|_| !has_made_dot) {

@@ -39,7 +39,7 @@ impl<W: World> Replica<W> {
             let entry = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
             // Read the generation after the row, which may just have been rebuilt.
             let generation = generation::read(&self.db, partition).await.map_err(|error| Refusal::of_read(&error))?;
-            let life = self.life + generation;
+            let life = (self.life + generation).wrapping_add(self.acknowledged.actor());
             let actor = Actor { node: self.node, disk: self.disk.load(std::sync::atomic::Ordering::Acquire), life };
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
             let mut siblings = held.and_then(|held| held.siblings).map(|held| *held).unwrap_or_default();

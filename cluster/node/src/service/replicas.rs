@@ -21,6 +21,7 @@ use crate::outcome::{Error, ErrorCode};
 use crate::replica::{is_point_read, outdated, serve_replica};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::rpc::RecentRequests;
+use crate::wire::Mark;
 use crate::workers::Repairs;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
@@ -53,13 +54,15 @@ impl<W: ClusterWorld> ReplicaService<W> {
         let refuses = context.world.buggify().fires_one_in(50, "a replica refuses although it has room");
         let slot = match self.admission.admit_replica(refuses, &context.metrics) {
             Ok(slot) => slot,
-            Err(failure) => return self.reply(from, header.request, self.refusal(failure)),
+            Err(failure) => return self.reply(from, header.request, self.refusal(failure), None),
         };
         let service = self.clone();
         let is_brief = is_point_read(&request);
+        let is_write = request.is_write();
         let serving = async move {
             let reply = service.serve(from, header, request).await.unwrap_or_else(|failure| service.refusal(failure));
-            service.reply(from, header.request, reply);
+            let mark = if is_write { service.context.coordinator().replica().mark() } else { None };
+            service.reply(from, header.request, reply, mark);
             drop(slot);
         };
         match is_brief {
@@ -134,10 +137,10 @@ impl<W: ClusterWorld> ReplicaService<W> {
         ReplicaReply { refused: Some(failure), wall_micros, ..Default::default() }
     }
 
-    fn reply(&self, to: NodeId, request: u64, reply: ReplicaReply) {
+    fn reply(&self, to: NodeId, request: u64, reply: ReplicaReply, mark: Option<Mark>) {
         let (cluster, epoch) = self.context.cluster_and_epoch();
         // Advertise a newer epoch, so that the coordinator fetches its placement and retries.
-        let header = Header::new(request, (cluster, epoch.max(reply.newer_epoch)));
+        let header = Header { mark, ..Header::new(request, (cluster, epoch.max(reply.newer_epoch))) };
         let sender = self.context.group.as_ref().and_then(|group| group.lineage().sender_state());
         self.context
             .world

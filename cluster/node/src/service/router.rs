@@ -56,6 +56,7 @@ impl Request {
             Self::NodeBackup(backup) if backup.number == 0 => ("backup_status", Need::Monitor),
             Self::Repair(_) => ("repair", Need::ClusterAdmin),
             Self::NodeBackup(_) | Self::ClusterBackup(_) => ("backup", Need::ClusterAdmin),
+            Self::ExchangeMarks(_) => ("exchange_marks", Need::ClusterAdmin),
             Self::Maintenance(_) => ("maintenance", Need::ClusterAdmin),
             Self::Metadata(request) => match &**request {
                 command::Request::Status => ("metadata_status", Need::Authentication),
@@ -76,7 +77,7 @@ impl Request {
 
     pub(super) fn class(&self) -> Class {
         match self {
-            Self::NodeStatus(_) | Self::IndexStatus(_) | Self::SystemTable(_) => Class::Status,
+            Self::NodeStatus(_) | Self::IndexStatus(_) | Self::SystemTable(_) | Self::ExchangeMarks(_) => Class::Status,
             Self::Hot(_) | Self::Repair(_) | Self::NodeBackup(_) | Self::ClusterBackup(_) | Self::Maintenance(_) => {
                 Class::Control
             }
@@ -142,6 +143,7 @@ impl<W: ClusterWorld> Handlers<W> {
             Request::Metadata(request) => Box::pin(dispatch(&self.admin, call, request)).await,
             Request::Repair(request) => Box::pin(dispatch(&self.admin, call, request)).await,
             Request::Maintenance(request) => Box::pin(dispatch(&self.admin, call, request)).await,
+            Request::ExchangeMarks(request) => Box::pin(dispatch(&*self.admin.context, call, request)).await,
             Request::NodeBackup(request) => Box::pin(dispatch(&self.backups, call, request)).await,
             Request::ClusterBackup(request) => Box::pin(dispatch(&self.backups, call, request)).await,
         }

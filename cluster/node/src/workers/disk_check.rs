@@ -10,12 +10,14 @@
 //! Nor must a node whose metadata has diverged, so the confirmation also waits for a comparison with the leader's.
 //!
 //! A snapshot taken since the last start has the current incarnation. It is replaced likewise, at any time, if another member shows
-//! that it lacks log entries that the disk acknowledged.
+//! that it lacks log entries that the disk acknowledged. If it lacks only rows, `disk_check/rows.rs` has it rebuilt in place.
+
+mod rows;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::Clock;
+use engine::world::{Clock, Rng};
 use serde::de::DeserializeOwned;
 
 use super::incarnation::Incarnation;
@@ -23,7 +25,7 @@ use super::{Next, Worker};
 use crate::Feature;
 use crate::context::NodeContext;
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Answer, Group, Member, Started};
+use crate::metadata::{Answer, Clearance, Group, Member, Started};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::SPEAK_VERSION;
 use crate::world::ClusterWorld;
@@ -79,12 +81,34 @@ pub(crate) struct DiskCheck<W: ClusterWorld> {
     start: Option<Incarnation>,
     /// Whether the group has recorded this incarnation and address.
     is_done: bool,
+    clearance: Clearance,
+    /// Generates ids for runs and former disks.
+    ids: Rng,
 }
 
 impl<W: ClusterWorld> DiskCheck<W> {
     pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
         let client = context.world.rng("started").next_u64();
-        Self { context, group, client, number: 1, moves: 0, pause: PAUSE, start: None, is_done: false }
+        let ids = context.world.rng("rollbacks");
+        Self {
+            context,
+            group,
+            client,
+            ids,
+            clearance: Clearance::Pending,
+            number: 1,
+            moves: 0,
+            pause: PAUSE,
+            start: None,
+            is_done: false,
+        }
+    }
+
+    async fn incarnation(&mut self) -> Incarnation {
+        match self.start.filter(|start| start.disk == self.group.view().status.disk) {
+            Some(start) => start,
+            None => *self.start.insert(begin(&self.context, &self.group, self.client).await),
+        }
     }
 
     /// Reports a changed listen address, if there is one.
@@ -138,6 +162,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
         // Stop serving as the old disk before the new id is known.
         self.context.coordinator().replica().becomes(NO_DISK);
         if let Some(disk) = self.group.reset_disk().await {
+            self.renew(disk).await;
             self.context.coordinator().replica().becomes(disk);
             self.number += 1;
         }
@@ -168,15 +193,20 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
         tokio::select! {
             biased;
             () = self.group.rolled_back() => {}
+            () = self.context.witness.contradicted() => {}
             () = self.group.knows_epoch(1), if !self.is_done => {}
+        }
+        if self.context.witness.is_contradicted() {
+            self.context.coordinator().replica().epochs().wait_for_group(self.context.world.clock().now());
+            self.is_done = false;
+        }
+        if !self.may_take_address().await {
+            return Next::Sleep(PAUSE);
         }
         if self.group.is_rolled_back() {
             return self.replace_rolled_back().await;
         }
-        let start = match self.start.filter(|start| start.disk == self.group.view().status.disk) {
-            Some(start) => start,
-            None => *self.start.insert(begin(&self.context, &self.group, self.client).await),
-        };
+        let start = self.incarnation().await;
         let is_known_here = self.report_address().await.is_ok();
         let node = self.context.config.node;
         let Incarnation { disk, number: starts, token: by, .. } = start;
@@ -199,11 +229,15 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
                 () = self.group.rolled_back() => return Next::Continue,
                 () = self.group.matches_leader() => {}
             }
+            if !self.check_rows(disk).await {
+                return Next::Sleep(PAUSE);
+            }
             self.context.coordinator().replica().epochs().is_known();
             // If the write fails, the next start announces this incarnation again.
             let _ = Incarnation { is_recorded: true, ..start }.store(&self.context.db()).await;
             // The node may have learned its listen address only just now.
             if is_known_here && self.group.moved().is_none() && self.confirm_advertised().await {
+                self.set_clearance(Clearance::Cleared).await;
                 self.is_done = true;
                 return Next::Continue;
             }

@@ -8,6 +8,7 @@
 //! | `streaming.rs` | rebuilds this node's replicas, and receives moving partitions |
 //! | `placement_record.rs`, `release.rs` | persists each epoch; deletes partitions that were handed over |
 //! | `disk_check.rs` | detects a stale copy of the disk at startup |
+//! | `witness.rs` | exchanges and stores how far each node has acknowledged writes |
 //! | `maintenance.rs`, `healing.rs` | reclaims space, scrubs tables, rebuilds corrupt blocks |
 //! | `timekeeping.rs` | compares clocks after a jump, and stores the time reached |
 //! | `principal_check.rs` | confirms that no revocation was missed |
@@ -29,6 +30,7 @@ mod recheck;
 mod release;
 mod streaming;
 mod timekeeping;
+mod witness;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,6 +47,7 @@ pub(crate) use self::placement_record::EpochKeeper;
 pub(crate) use self::principal_check::PrincipalCheck;
 pub(crate) use self::streaming::{Streaming, StreamingStatus};
 pub(crate) use self::timekeeping::{ClockComparison, TimeWriter};
+pub(crate) use self::witness::{MarkExchange, MarkWriter, begin_run};
 use crate::context::NodeContext;
 use crate::hints::Hints;
 use crate::wire::Fact;

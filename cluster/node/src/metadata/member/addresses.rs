@@ -103,7 +103,9 @@ impl Addresses {
             return true;
         }
         if member.address == address {
-            if self.routes.forget_guesses(|node| node == from) {
+            if self.routes.forget_guesses(|node| node == from)
+                || (is_member && self.routes.return_to_recorded(from, local.now()))
+            {
                 self.reach_members(local);
             }
             return true;

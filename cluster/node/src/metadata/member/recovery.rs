@@ -50,6 +50,7 @@ pub(super) fn check<W: ClusterWorld>(
     contacts: &Contacts,
     successors: &Successors,
     survivors: &Survivors,
+    is_held_back: bool,
 ) -> Result<(), Error> {
     let (alive, voters, has_quorum) =
         count_voters(&local.machine.status().membership, |node| !contacts.is_silent(local, node));
@@ -57,7 +58,7 @@ pub(super) fn check<W: ClusterWorld>(
         (ErrorCode::NoCluster, "this node does not belong to a cluster; run the command on a member".to_string())
     } else if successors.is_joining {
         (ErrorCode::InvalidState, "this node is joining a recovered cluster; restart it to cancel that".to_string())
-    } else if local.machine.is_leader() || has_quorum {
+    } else if local.machine.is_leader() || (has_quorum && !is_held_back) {
         let message = format!(
             "the metadata group does not need recovery: {alive} of {voters} voters are up; if some have just failed, retry in a few \
              seconds"

@@ -74,11 +74,11 @@ impl Rollbacks {
         self.is_rolled_back |= local.machine.is_rolled_back(message);
     }
 
-    /// What the Raft machine may see of a message. A member that was rolled back neither votes nor commits. It only tracks the
+    /// What the Raft machine may see of a message. A member that was rolled back, or is held back, neither votes nor commits. It only tracks the
     /// leader, through which the node reports its address before it takes a new disk id.
-    pub(super) fn filter(&self, message: Message) -> Option<Message> {
+    pub(super) fn filter(&self, message: Message, is_held_back: bool) -> Option<Message> {
         match message.body {
-            _ if !self.is_rolled_back => Some(message),
+            _ if !self.is_rolled_back && !is_held_back => Some(message),
             MessageBody::Heartbeat { round, .. } => {
                 Some(Message { body: MessageBody::Heartbeat { committed: 0, round }, ..message })
             }

@@ -1,7 +1,7 @@
 //! Chooses the address at which to reach a member, when there is another candidate than the recorded one. No I/O.
 //!
 //! ```text
-//!   n3 announces h:9 ─▶ probe n3 at the recorded h:3 ─┬─ a response as h:3   the announcer is a copy: ignore it
+//!   n3 announces h:9 ─▶ probe n3 at the recorded h:3 ─┬─ a response as h:3   the announcer is a copy: ignore it while it runs
 //!                                                     ├─ a response as h:9   one process with two addresses: h:3 works
 //!                                                     ╰─ none for 3 s        use h:9, until that is silent for 10 s
 //! ```
@@ -39,6 +39,9 @@ struct Candidate {
     /// The recorded address when the candidate appeared.
     instead_of: String,
     is_used: bool,
+    /// Whether another process has responded at the recorded address for as long as a challenge takes. It is then never used.
+    is_copy: bool,
+    first_offered: Instant,
     offered: Instant,
     /// The last response at the address in use, or when its trial began.
     responded: Instant,
@@ -64,6 +67,8 @@ impl Routes {
                     source,
                     instead_of: recorded.to_string(),
                     is_used: false,
+                    is_copy: false,
+                    first_offered: now,
                     offered: now,
                     responded: now,
                     responds_as: String::new(),
@@ -79,7 +84,21 @@ impl Routes {
         let is_news = known.responds_as != responds_as;
         (known.responded, known.responds_as) = (now, responds_as);
         let is_copy = known.source == Source::Member && !known.is_used && known.responds_as != known.address;
+        known.is_copy |= is_copy && now.saturating_since(known.first_offered) >= CHALLENGE;
         (is_news && is_copy).then_some(&known.address)
+    }
+
+    /// Handles a message from the process at the recorded address. Returns whether a detour to another process has ended.
+    pub(super) fn return_to_recorded(&mut self, node: NodeId, now: Instant) -> bool {
+        let Some(known) =
+            self.candidates.get_mut(&node).filter(|known| known.is_used && known.source == Source::Member)
+        else {
+            return false;
+        };
+        known.is_used = false;
+        known.responded = now;
+        known.responds_as.clear();
+        true
     }
 
     /// Whether the process that announces `address` is the one that this node's frames reach.
@@ -119,7 +138,7 @@ impl Routes {
             if known.is_used {
                 return silence < TRIAL;
             }
-            if silence >= CHALLENGE {
+            if silence >= CHALLENGE && !known.is_copy {
                 (known.is_used, known.responded) = (true, now);
                 known.responds_as.clear();
             }

@@ -4,7 +4,7 @@
 use tokio::sync::oneshot;
 
 use super::rejoin::{self, Successors};
-use super::{Participant, Stopped, bootstrap, recovery};
+use super::{Clearance, Participant, Stopped, bootstrap, recovery};
 use crate::metadata::command::{RejoinMode, Response};
 use crate::metadata::group::begin;
 use crate::metadata::records::{Answer, Founding};
@@ -73,7 +73,9 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) fn check_recovery(&self) -> Result<(), Error> {
         match &self.restored {
             Some(restored) => restored.check_recovery(&self.local),
-            None => recovery::check(&self.local, &self.contacts, &self.successors, &self.survivors),
+            None => {
+                recovery::check(&self.local, &self.contacts, &self.successors, &self.survivors, self.is_held_back())
+            }
         }
     }
 
@@ -105,6 +107,7 @@ impl<W: ClusterWorld> Participant<W> {
             self.local.metadata.know_restored(&disks);
         }
         recovery::start_alone(&mut self.local);
+        self.clearance = Clearance::Cleared;
         self.leadership.reset();
         self.forks.reset();
         self.reload_members();
@@ -123,6 +126,7 @@ impl<W: ClusterWorld> Participant<W> {
             self.discard_log(Stored { hard_state: self.local.machine.stored().0, ..Stored::default() });
             self.local.identity.cluster = cluster;
             self.successors = Successors::joining();
+            self.clearance = Clearance::Cleared;
         }
         self.pending.done.push(reply);
         Ok(())

@@ -33,7 +33,8 @@ pub(crate) struct Actor {
     pub(crate) node: NodeId,
     /// The disk id.
     pub(crate) disk: u64,
-    /// Changes whenever it may have forgotten its own dots: at each start without synced writes, and when it deletes the partition.
+    /// Changes whenever it may have forgotten its own dots: at each start without synced writes or without proof (`witness/runs.rs`),
+    /// and when it deletes the partition.
     pub(crate) life: u64,
 }
 

@@ -12,7 +12,7 @@ use prost::Message as _;
 use super::{Call, EncodedReply, EncodedRequest, Header, Message, Return, SenderState};
 use crate::compat::frames;
 use crate::wire::{
-    Acknowledgement, Acknowledgements, Body, LogPosition, MalformedMessage, PeerState, Responder, SPEAK_VERSION,
+    Acknowledgement, Acknowledgements, Body, LogPosition, MalformedMessage, Mark, PeerState, Responder, SPEAK_VERSION,
     StateHash,
 };
 
@@ -65,12 +65,14 @@ struct Envelope {
     responder_state: Option<PeerState>,
     #[prost(message, optional, tag = "110")]
     recovered_from: Option<LogPosition>,
+    #[prost(message, optional, tag = "111")]
+    mark: Option<Mark>,
 }
 
 impl Message {
     /// The frame of this message.
     pub(crate) fn encode(self, header: Header) -> Bytes {
-        let Header { request, cluster, epoch, keyspace, sender } = header;
+        let Header { request, cluster, epoch, keyspace, sender, mark } = header;
         let (keyspace, replication) = keyspace.unwrap_or_default();
         let mut envelope = Envelope {
             version: SPEAK_VERSION,
@@ -81,6 +83,7 @@ impl Message {
             replication: replication as u32,
             sender_state: sender.map(|sender| sender.state),
             is_sender_detached: sender.is_some_and(|sender| sender.is_detached),
+            mark,
             ..Envelope::default()
         };
         match self {
@@ -123,6 +126,7 @@ impl Message {
             epoch: envelope.epoch,
             keyspace: (envelope.keyspace != 0).then_some((envelope.keyspace, envelope.replication as usize)),
             sender: envelope.sender_state.map(|state| SenderState { state, is_detached: envelope.is_sender_detached }),
+            mark: envelope.mark,
         };
         let mut message = match (envelope.call, envelope.returned, envelope.released) {
             (Some(call), ..) => Self::Request(EncodedRequest::Typed(call)),

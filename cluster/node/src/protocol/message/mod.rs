@@ -17,7 +17,9 @@ use bytes::Bytes;
 pub(crate) use self::call::{Call, EncodedReply, EncodedRequest, Return};
 pub(crate) use self::replica::{IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::ring::{DATA_KEYSPACE, Placement};
-use crate::wire::{Acknowledgements, GroupMessage, IdentityReply, MetadataAsk, MetadataReply, Responder, StateHash};
+use crate::wire::{
+    Acknowledgements, GroupMessage, IdentityReply, Mark, MetadataAsk, MetadataReply, Responder, StateHash,
+};
 
 /// What a frame says.
 #[derive(Debug, Clone, PartialEq)]
@@ -58,6 +60,8 @@ pub(crate) struct Header {
     /// The keyspace id and replication factor of a replica request; `None` for the default keyspace.
     pub(crate) keyspace: Option<(u32, usize)>,
     pub(crate) sender: Option<SenderState>,
+    /// With a write or its acknowledgement: how far the sender's own replica has come.
+    pub(crate) mark: Option<Mark>,
 }
 
 impl Header {

@@ -40,6 +40,17 @@ pub(crate) enum ReplicaRequest {
     Hints(ReplicaHints),
 }
 
+impl ReplicaRequest {
+    /// Whether the reply acknowledges something that the replica has stored.
+    pub(crate) fn is_write(&self) -> bool {
+        match self {
+            Self::Put(_) | Self::Update(_) | Self::Heal(_) | Self::Settle(_) | Self::Hints(_) => true,
+            Self::Vote(vote) => vote.ballot.is_some() || vote.row.is_some(),
+            _ => false,
+        }
+    }
+}
+
 /// Reads a page of rows from all partitions that the replica holds, including tombstones.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct ScanRequest {

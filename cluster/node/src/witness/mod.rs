@@ -1,0 +1,96 @@
+//! Detects a data directory that was put back from a snapshot: other nodes have seen it acknowledge more than it holds. No I/O.
+//!
+//! ```text
+//!   n3, run a ── every reply to a write: a is at sequence 900 ──▶ the coordinator, and soon the voters, which store the mark
+//!   n3 restarts: a ended at 800 ── what have you seen? ──▶ n1: a at 900        n3 was rolled back, and is rebuilt
+//! ```
+//!
+//! Marks are kept outside the metadata log, where one entry every few seconds would soon push the operators' changes out of the
+//! history. `workers/witness.rs` exchanges and stores them, and `workers/disk_check.rs` acts on the result.
+
+mod marks;
+mod runs;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use tokio::sync::Notify;
+
+pub(crate) use self::marks::Marks;
+pub(crate) use self::runs::Runs;
+use crate::wire::Mark;
+use crate::world::NodeId;
+
+/// What this node has seen of the others, and what they have seen of it.
+#[derive(Debug, Default)]
+pub(crate) struct Witness {
+    marks: Mutex<Marks>,
+    own: Mutex<Comparison>,
+    contradiction: Notify,
+}
+
+/// This disk's history, and how far it has been compared with the other nodes' marks.
+#[derive(Debug, Default)]
+pub(crate) struct Comparison {
+    pub(crate) runs: Runs,
+    /// The nodes that have answered this process, each with the latest mark that it was sent.
+    answered: BTreeMap<NodeId, Option<Mark>>,
+    is_contradicted: bool,
+}
+
+impl Witness {
+    pub(crate) fn marks(&self) -> MutexGuard<'_, Marks> {
+        self.marks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn own(&self) -> MutexGuard<'_, Comparison> {
+        self.own.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Compares the marks that `from` has `seen` with this disk, which is at `current` now. `sent` went with the question.
+    pub(crate) fn hear(&self, from: NodeId, sent: Option<Mark>, seen: &[Mark], current: u64) {
+        let mut own = self.own();
+        own.answered.insert(from, sent);
+        if seen.iter().any(|mark| own.runs.is_contradicted_by(*mark, current)) {
+            own.is_contradicted = true;
+            self.contradiction.notify_one();
+        }
+    }
+
+    pub(crate) fn is_contradicted(&self) -> bool {
+        self.own().is_contradicted
+    }
+
+    /// Waits until [`Self::is_contradicted`]. Only one task may wait.
+    pub(crate) async fn contradicted(&self) {
+        while !self.is_contradicted() {
+            self.contradiction.notified().await;
+        }
+    }
+}
+
+impl Comparison {
+    pub(crate) fn has_answered(&self, node: NodeId) -> bool {
+        self.answered.contains_key(&node)
+    }
+
+    /// Whether a node is known to have seen `mark`.
+    pub(crate) fn has_seen(&self, node: NodeId, mark: Option<Mark>) -> bool {
+        self.answered.get(&node) == Some(&mark)
+    }
+
+    /// Begins a new history, because the disk is rebuilt.
+    pub(crate) fn renew(&mut self, disk: u64, run: u64) {
+        self.runs = Runs::renewed(disk, run);
+        self.is_contradicted = false;
+    }
+}
+
+/// The nodes that `own` keeps informed of its mark. A restart needs a majority of the voters, so it reaches one of them.
+pub(crate) fn keepers(own: NodeId, voters: &[NodeId], members: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
+    let mut keepers: BTreeSet<NodeId> = voters.iter().copied().filter(|voter| *voter != own).collect();
+    if keepers.is_empty() {
+        keepers.extend(members.filter(|member| *member != own).take(2));
+    }
+    keepers
+}

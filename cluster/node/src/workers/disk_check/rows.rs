@@ -1,0 +1,128 @@
+//! Compares this disk with what the other nodes have seen it acknowledge (`witness`), before it serves or changes its address.
+//!
+//! A witness that does not respond in time is asked again for as long as the node runs, so a rollback can also be found later.
+
+use std::time::Duration;
+
+use engine::world::Clock;
+
+use super::{DiskCheck, REQUEST_TIMEOUT};
+use crate::Feature;
+use crate::coordinator::majority;
+use crate::metadata::command::{Command, Request};
+use crate::metadata::{Answer, Clearance, GroupStatus, Member, Started};
+use crate::workers::witness::publish_run;
+use crate::world::{ClusterWorld, NodeId};
+
+/// How long to wait for all witnesses. A member that is down delays a start by this much.
+const GRACE: Duration = Duration::from_millis(300);
+const POLL: Duration = Duration::from_millis(5);
+
+impl<W: ClusterWorld> DiskCheck<W> {
+    /// Waits until all other members have answered, one has contradicted this disk, or time is up. Returns those that are silent.
+    async fn silent_witnesses(&self, status: &GroupStatus) -> Vec<NodeId> {
+        let witness = &self.context.witness;
+        let clock = self.context.world.clock();
+        let deadline = clock.now() + GRACE;
+        loop {
+            let is_silent = |node: &NodeId| {
+                let own = witness.own();
+                *node != status.node && !own.runs.is_first() && !own.has_answered(*node)
+            };
+            let silent: Vec<NodeId> = status.disks.keys().copied().filter(is_silent).collect();
+            if silent.is_empty() || witness.is_contradicted() || clock.now() >= deadline {
+                return silent;
+            }
+            self.context.sleep(POLL).await;
+        }
+    }
+
+    /// Whether the disk may serve as the placement says. One that has lost rows is first marked for a rebuild.
+    pub(super) async fn check_rows(&mut self, disk: u64) -> bool {
+        let mut silent = Vec::new();
+        if self.group.placement().supports(Feature::Witnesses) {
+            let status = self.group.view().status.clone();
+            silent = self.silent_witnesses(&status).await;
+            if self.context.witness.is_contradicted() {
+                return self.rebuild_in_place(disk).await;
+            }
+            if status.voters.iter().filter(|voter| !silent.contains(voter)).count() < majority(status.voters.len()) {
+                return false;
+            }
+        }
+        if self.context.witness.own().runs.trim() {
+            publish_run(&self.context).await;
+        }
+        let actor = self.context.witness.own().runs.actor(silent.is_empty());
+        self.context.coordinator().replica().acknowledged().set_actor(actor);
+        true
+    }
+
+    /// Returns false if it must be retried.
+    async fn rebuild_in_place(&mut self, disk: u64) -> bool {
+        let former = self.ids.next_u64();
+        let command = Command::DiskRolledBack { node: self.context.config.node, disk, former };
+        let answer = self.group.execute(Request::Change(command), (former, 1), REQUEST_TIMEOUT).await;
+        let Ok(Answer::Changed { index }) = answer else { return false };
+        // Until then the node would serve in the epoch in which it counts as complete.
+        while self.group.view().status.applied < index {
+            if self.group.is_rolled_back() {
+                return false;
+            }
+            self.context.sleep(POLL).await;
+        }
+        tracing::warn!(
+            "the data directory was rolled back; it lacks writes that it acknowledged, and is rebuilt from the other replicas"
+        );
+        self.renew(disk).await;
+        true
+    }
+
+    /// Forgets the runs before a rebuild.
+    pub(super) async fn renew(&mut self, disk: u64) {
+        self.context.witness.own().renew(disk, self.ids.next_u64());
+        publish_run(&self.context).await;
+    }
+
+    /// Whether this process may act as the member. An outdated copy at another address than the recorded one may not.
+    pub(super) async fn may_take_address(&mut self) -> bool {
+        let Some(moved) = self.group.moved().filter(|_| self.group.placement().supports(Feature::Witnesses)) else {
+            return true;
+        };
+        if self.clearance == Clearance::Pending && self.group.is_held_back() {
+            let status = self.group.view().status.clone();
+            let silent = self.silent_witnesses(&status).await;
+            let has_leader_answered =
+                status.leader.is_some_and(|leader| self.context.witness.own().has_answered(leader));
+            if !silent.is_empty() && silent.len() + 1 >= status.disks.len() && !has_leader_answered {
+                return false;
+            }
+            if !self.context.witness.is_contradicted() {
+                // The group may need its vote to elect the leader that is asked below.
+                self.set_clearance(Clearance::Cleared).await;
+            }
+        }
+        let Some(recorded) = self.read_own::<Member>("member").await else { return false };
+        let start = self.incarnation().await;
+        let is_stale = |known: Started| known.is_later(start.disk, start.number, start.token);
+        let is_outdated = self.context.witness.is_contradicted()
+            || self.group.is_rolled_back()
+            || recorded.disk != start.disk
+            || self.read_own::<Started>("start").await.is_some_and(is_stale);
+        let may = recorded.address == moved.0 || !is_outdated;
+        self.set_clearance(if may { Clearance::Cleared } else { Clearance::Withdrawn }).await;
+        may
+    }
+
+    pub(super) async fn set_clearance(&mut self, clearance: Clearance) {
+        if std::mem::replace(&mut self.clearance, clearance) == clearance {
+            return;
+        }
+        if clearance == Clearance::Withdrawn {
+            tracing::error!(
+                "the data directory is an outdated copy of a member that is registered at another address; it does not serve"
+            );
+        }
+        self.group.set_clearance(clearance).await;
+    }
+}

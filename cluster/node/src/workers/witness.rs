@@ -1,0 +1,140 @@
+//! Exchanges marks with the other nodes, and stores theirs and this disk's runs (`witness`).
+//!
+//! ```text
+//!   after a start      every member is asked until it has answered once
+//!   after own writes   the voters are told, so that the mark outlasts the coordinators that saw it
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use engine::Db;
+use engine::world::{Tasks, World};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{Next, Worker};
+use crate::Feature;
+use crate::api::ExchangeMarks;
+use crate::context::NodeContext;
+use crate::metadata::Group;
+use crate::replica::system_key;
+use crate::witness::{Runs, keepers};
+use crate::world::{ClusterWorld, NodeId};
+
+const RUNS: &[u8] = b"runs";
+const MARKS: &[u8] = b"marks";
+
+const EXCHANGE_INTERVAL: Duration = Duration::from_millis(200);
+const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// A node that the failure detector counts as down is asked in one round of this many.
+const ROUNDS_IF_DOWN: u64 = 10;
+
+const STORE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Also `None` if the record is unreadable: that only loses evidence.
+async fn load<W: World, T: DeserializeOwned>(db: &Db<W>, name: &[u8]) -> Option<T> {
+    serde_json::from_slice(&db.get(&system_key(name)).await.ok()??.value).ok()
+}
+
+/// A failure only loses evidence, and a node with a full disk must still serve reads.
+async fn store<W: World>(db: &Db<W>, name: &[u8], record: &(impl Serialize + Sync)) {
+    let record = serde_json::to_vec(record).expect("marks serialize to JSON");
+    if db.put(system_key(name), record).await.is_ok() {
+        let _ = db.sync().await;
+    }
+}
+
+/// Records the start of this process, whose engine has `recovered` this sequence number. Call before it serves.
+pub(crate) async fn begin_run<W: ClusterWorld>(context: &NodeContext<W>, disk: u64, recovered: u64) {
+    let db = context.db();
+    let marks = load(&db, MARKS).await.unwrap_or_default();
+    let runs = Runs::started(load(&db, RUNS).await, disk, recovered, context.world.rng("run").next_u64());
+    *context.witness.marks() = marks;
+    context.witness.own().runs = runs;
+    publish_run(context).await;
+}
+
+/// Stores this disk's runs, and lets the replica write as the current one.
+pub(super) async fn publish_run<W: ClusterWorld>(context: &NodeContext<W>) {
+    let runs = context.witness.own().runs.clone();
+    store(&context.db(), RUNS, &runs).await;
+    let coordinator = context.coordinator();
+    coordinator.replica().acknowledged().set_run(runs.current);
+    coordinator.replica().acknowledged().set_actor(runs.actor(true));
+}
+
+pub(crate) struct MarkExchange<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    group: Group<W>,
+    round: u64,
+}
+
+impl<W: ClusterWorld> MarkExchange<W> {
+    pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
+        Self { context, group, round: 0 }
+    }
+
+    fn due(&self) -> Vec<NodeId> {
+        let context = &self.context;
+        let node = context.config.node;
+        let mark = context.coordinator().replica().mark();
+        let status = &self.group.view().status;
+        let keepers = keepers(node, &status.voters, status.disks.keys().copied());
+        // The leader may have joined while this node was away.
+        let members =
+            status.disks.keys().chain(status.leader.iter().filter(|leader| !status.disks.contains_key(leader)));
+        let own = context.witness.own();
+        let is_due = |other: &NodeId| match own.has_answered(*other) {
+            true => keepers.contains(other) && !own.has_seen(*other, mark),
+            false => !own.runs.is_first() || (keepers.contains(other) && mark.is_some()),
+        };
+        let may_ask =
+            |other: &NodeId| *other != node && (self.round.is_multiple_of(ROUNDS_IF_DOWN) || !context.down.has(*other));
+        members.copied().filter(may_ask).filter(is_due).collect()
+    }
+}
+
+async fn exchange<W: ClusterWorld>(context: Arc<NodeContext<W>>, node: NodeId) {
+    let mark = context.coordinator().replica().mark();
+    if let Some(reply) = context.call_node(node, ExchangeMarks { mark }, EXCHANGE_TIMEOUT).await
+        && let Ok(seen) = reply.result
+    {
+        context.witness.hear(node, mark, &seen.marks, context.coordinator().replica().acknowledged().sequence());
+    }
+}
+
+impl<W: ClusterWorld> Worker for MarkExchange<W> {
+    const NAME: &str = "mark exchange";
+
+    async fn step(&mut self) -> Next {
+        let placement = self.group.placement();
+        if !placement.supports(Feature::Witnesses) {
+            self.group.knows_epoch(placement.epoch() + 1).await;
+            return Next::Continue;
+        }
+        for node in self.due() {
+            drop(self.context.world.tasks().spawn("marks", exchange(self.context.clone(), node)));
+        }
+        self.round += 1;
+        Next::Sleep(EXCHANGE_INTERVAL)
+    }
+}
+
+/// Stores the other nodes' marks while they change.
+pub(crate) struct MarkWriter<W: ClusterWorld> {
+    pub(crate) context: Arc<NodeContext<W>>,
+}
+
+impl<W: ClusterWorld> Worker for MarkWriter<W> {
+    const NAME: &str = "stored marks";
+
+    async fn step(&mut self) -> Next {
+        let unsaved = self.context.witness.marks().take_unsaved();
+        if let Some(marks) = unsaved {
+            store(&self.context.db(), MARKS, &marks).await;
+        }
+        Next::Sleep(STORE_INTERVAL)
+    }
+}
