@@ -61,10 +61,14 @@ pub enum Command {
     SetReplication { keyspace: String, replication: usize },
     /// Begins the step that takes keyspaces to their target replication factors.
     Resize { after_epoch: u64 },
+    /// Begins the step that empties all draining nodes, and lowers the replication factors that need them.
+    Shrink { after_epoch: u64, to: BTreeMap<PartitionId, NodeId> },
     /// Aborts the moves in progress.
     GiveUpMoving,
     /// Lets a new disk serve without a complete rebuild. Data held only by the old disk is lost.
     AcceptLoss { node: NodeId },
+    /// Ends an accepted loss, because the node has returned with its disk.
+    Reinstate { node: NodeId },
     /// Raises the cluster version for all later entries.
     Rules { version: u32 },
     /// Replaces the placement plan.
@@ -111,6 +115,7 @@ impl Command {
                 Some(Feature::Handover)
             }
             Self::DiskRolledBack { .. } => Some(Feature::Witnesses),
+            Self::Shrink { .. } | Self::Reinstate { .. } => Some(Feature::RemovingDeadNodes),
             Self::CaughtUp { .. } => Some(Feature::Handover),
             Self::SetReplication { .. } | Self::Resize { .. } => Some(Feature::ReplicationChanges),
             Self::Truncate { .. } | Self::ReleaseName { .. } => Some(Feature::Truncation),

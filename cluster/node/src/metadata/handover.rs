@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::outcome::{Done, Refused};
 use super::records::Plan;
 use super::state::Metadata;
+use crate::Feature;
 use crate::ring::{Backlogs, Factor, Handover, KeyspaceGroup, PartitionId, Placement};
 use crate::world::NodeId;
 
@@ -142,7 +143,8 @@ impl Metadata {
         }
     }
 
-    /// Expires accepted losses once the transfers that needed them have ended. Call after every command.
+    /// Expires accepted losses once the transfers that needed them have ended; from cluster version 4, only with the membership.
+    /// Call after every command.
     pub(super) fn expire_abandoned(&mut self) {
         let abandoned = self.arrangement.handover.iter().flat_map(|handover| &handover.abandoned);
         let expired: Vec<NodeId> = abandoned.copied().filter(|node| !self.may_block_transfers(*node)).collect();
@@ -158,7 +160,8 @@ impl Metadata {
 
     fn may_block_transfers(&self, node: NodeId) -> bool {
         let is_rebuilding = self.arrangement.new_disks.values().any(|new| new.instead_of != 0);
-        self.member(node).is_ok_and(|member| member.is_draining || is_rebuilding || self.has_step())
+        let lasts = self.supports(Feature::RemovingDeadNodes);
+        self.member(node).is_ok_and(|member| lasts || member.is_draining || is_rebuilding || self.has_step())
     }
 
     /// Removes the hand-over state that only a dropped keyspace needed.

@@ -13,7 +13,7 @@
 //!   handover     pending sources and accepted losses        replication  replication factor changes
 //!   stored_text  frozen text of stored results              error_codes  error codes of rejections
 //!   principals   users, their grants and token digests      command      commands, requests and responses
-//!   succession   the cluster id, and recovery from another
+//!   succession   the cluster id, and recovery               shrink       removal of dead or needed nodes
 //! ```
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
@@ -37,6 +37,7 @@ mod principals;
 mod rebalance;
 mod records;
 mod replication;
+mod shrink;
 mod state;
 mod steps;
 mod store;

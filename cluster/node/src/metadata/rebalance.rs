@@ -179,14 +179,20 @@ impl Metadata {
         if member.is_draining { 0 } else { self.table.get(&weight_of(node)).unwrap_or(WEIGHT_USUAL) }
     }
 
+    pub(super) fn weights(&self, includes_new: bool) -> BTreeMap<NodeId, u32> {
+        let members = self.members();
+        // A node that has never been contacted cannot receive partitions yet.
+        let is_known = |(node, member): &(&NodeId, &Member)| {
+            includes_new || member.disk != 0 || self.plan().is_some_and(|plan| plan.nodes.contains(node))
+        };
+
+        members.iter().filter(is_known).map(|(node, member)| (*node, self.weight(*node, member))).collect()
+    }
+
     /// The next partitions to move and their new owners: the whole plan if `is_all`, otherwise one step of it.
     pub fn next_moves(&self, balance: Balance, is_all: bool) -> Vec<(PartitionId, NodeId)> {
         let (Some(plan), Some(placement)) = (self.plan(), self.placement()) else { return Vec::new() };
-        let members = self.members();
-        // A node that has never been contacted cannot receive partitions yet.
-        let is_known = |(node, member): &(&NodeId, &Member)| is_all || member.disk != 0 || plan.nodes.contains(node);
-        let weights: BTreeMap<NodeId, u32> =
-            members.iter().filter(is_known).map(|(node, member)| (*node, self.weight(*node, member))).collect();
+        let weights = self.weights(is_all);
         // The highest replication factor sets the minimum number of nodes.
         let most = self.replications().last().copied().unwrap_or(plan.replication);
         if balance.is_paused || weights.values().filter(|weight| **weight > 0).count() < most {
@@ -202,24 +208,27 @@ impl Metadata {
     pub(super) fn next_step(&self) -> Option<Command> {
         let balance = self.balance();
         let members = self.members();
-        if let Some(Step { moving, awaited, .. }) = self.table.get(STEP) {
-            // Never move partitions to a draining node.
-            let is_vain = moving.values().any(|to| members.get(to).is_none_or(|member| member.is_draining));
-            // A resize must not keep a node from being replaced.
-            let is_vain = is_vain || (moving.is_empty() && !self.may_resize());
-            // A node that was awaited only for a keyspace that has been dropped would never report.
-            let is_vain = is_vain || (!moving.is_empty() && self.awaits_idle_node(&moving, &awaited));
-            return (is_vain || self.is_any_filling(&awaited)).then_some(Command::GiveUpMoving);
+        if self.has_step() {
+            return self.is_step_futile().then_some(Command::GiveUpMoving);
+        }
+        let is_leaving = members.values().any(|member| member.is_draining);
+        if is_leaving
+            && !balance.is_paused
+            && let Some(shrink) = self.next_shrink()
+        {
+            return Some(shrink);
         }
         if let Some(resize) = self.next_resize().filter(|_| !balance.is_paused) {
             return Some(resize);
         }
-        let is_leaving = members.values().any(|member| member.is_draining);
         if balance.is_paused || !(balance.evenly || is_leaving) {
             return None;
         }
         let to: BTreeMap<PartitionId, NodeId> = self.next_moves(balance, false).into_iter().collect();
-        if self.arrivals(&to).is_ok_and(|awaited| self.is_any_filling(&awaited)) {
+        if self
+            .arrivals(&to)
+            .is_ok_and(|awaited| self.is_any_filling(&awaited) || !awaited.is_disjoint(&self.lost_for_good()))
+        {
             return None;
         }
         match (to.is_empty(), balance.evenly) {
@@ -230,6 +239,19 @@ impl Metadata {
             (true, true) => Some(Command::Balance(Balance::default())),
             (true, false) => None,
         }
+    }
+
+    /// Whether the step in progress should be aborted.
+    pub(super) fn is_step_futile(&self) -> bool {
+        let Some(Step { moving, awaited, .. }) = self.table.get(STEP) else { return false };
+        let members = self.members();
+        // Never move partitions to a draining node.
+        let is_vain = moving.values().any(|to| members.get(to).is_none_or(|member| member.is_draining));
+        // A resize must not keep a node from being replaced.
+        let is_vain = is_vain || (moving.is_empty() && !self.may_resize());
+        // A node that was awaited only for a keyspace that has been dropped would never report.
+        let is_vain = is_vain || (!moving.is_empty() && self.awaits_idle_node(&moving, &awaited));
+        is_vain || self.is_any_filling(&awaited) || !awaited.is_disjoint(&self.lost_for_good())
     }
 
     fn awaits_idle_node(&self, moving: &BTreeMap<PartitionId, NodeId>, awaited: &BTreeSet<NodeId>) -> bool {

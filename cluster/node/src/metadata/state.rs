@@ -317,6 +317,8 @@ impl Metadata {
             Command::CaughtUp { node, epoch, read } => self.caught_up(*node, *epoch, read),
             Command::SetReplication { keyspace, replication } => self.set_replication(keyspace, *replication),
             Command::Resize { after_epoch } => self.begin_resize(*after_epoch),
+            Command::Shrink { after_epoch, to } => self.begin_shrink(*after_epoch, to),
+            Command::Reinstate { node } => self.end_accepted_loss(*node),
             Command::GiveUpMoving => self.give_up_moving(),
             Command::Rules { version } => self.upgrade(*version),
             Command::Place { after_epoch, nodes, replication } => self.place(*after_epoch, nodes, *replication),
@@ -389,7 +391,7 @@ impl Metadata {
             return Err(Refused::DrainsAlready(node));
         }
         let left = self.members().values().filter(|member| !member.is_draining).count() - 1;
-        let replication = self.replications().into_iter().chain(self.targets().into_values()).max().unwrap_or(1);
+        let replication = self.members_needed();
         if left < replication {
             return Err(Refused::TooFewLeft { node, left, replication });
         }

@@ -76,6 +76,10 @@ features! {
     RecoveryPoints = 4, "comparing the logs of survivors";
     /// Nodes remember how far the others have acknowledged writes, and a disk that holds less is rebuilt in place.
     Witnesses = 4, "detecting a snapshot by its rows";
+    /// Dead nodes leave without spare machines: an accepted loss lasts, and a drain can lower the replication factor with it.
+    RemovingDeadNodes = 4, "removing dead nodes without a replacement";
+    /// A new member can have the address of the member that it replaces.
+    ReplacementInPlace = 4, "replacing a node at the same address";
     /// Nodes send each other requests that name their type.
     TypedRequests = 4, "this request between nodes";
 }

@@ -76,6 +76,9 @@ impl Leadership {
         self.choose_voters(local, contacts);
         let mut commands = Vec::new();
         commands.extend(self.once_applied(local, |this| this.readmission(local)));
+        commands.extend(
+            self.once_applied(local, |_| local.metadata.next_reinstatement(|node| !contacts.is_silent(local, node))),
+        );
         commands.extend(self.once_applied(local, |_| local.metadata.next_step()));
         commands.extend(self.once_applied(local, |_| {
             let is_due = !local.metadata.supports(Feature::ResultCodes);
