@@ -77,6 +77,9 @@ const LOG_ENTRIES_MAX: u64 = 8_192;
 /// Number of entries between comparisons of the members' state hashes.
 const COMPARED_EVERY: u64 = 1_024;
 
+/// How long a voter may be silent before a learner takes its vote. A restart takes less.
+const DEAD_AFTER: Duration = Duration::from_secs(60);
+
 /// An input to the member.
 pub(super) enum Event {
     /// A message from another member.
@@ -171,7 +174,11 @@ impl<W: ClusterWorld> Participant<W> {
             writer: Writer::new(store, if is_hasty { 8 } else { LOG_ENTRIES_MAX }),
             requests: Requests::default(),
             contacts,
-            leadership: Leadership::new(if is_hasty { 8 } else { COMPARED_EVERY }),
+            leadership: if is_hasty {
+                Leadership::new(8, DEAD_AFTER / 15)
+            } else {
+                Leadership::new(COMPARED_EVERY, DEAD_AFTER)
+            },
             addresses: Addresses::new(found.listened),
             clearance: Clearance::default(),
             affiliation: Affiliation::new(local.now()),

@@ -27,11 +27,13 @@ const BEHIND_MAX: u64 = 64;
 
 /// The next membership change towards the desired voters; `None` if none is needed.
 ///
-/// `strangers` are the members that lost their disks. A member that `is_silent` is never promoted.
+/// `strangers` are the members that lost their disks. A member that `is_silent` is never promoted. A voter that `is_dead` gives
+/// its vote to a learner, if one is ready.
 pub(super) fn next_membership(
     members: &BTreeMap<NodeId, Member>,
     strangers: &BTreeSet<NodeId>,
     is_silent: impl Fn(NodeId) -> bool,
+    is_dead: impl Fn(NodeId) -> bool,
     status: &Status,
 ) -> Option<Membership> {
     let now = &status.membership;
@@ -44,10 +46,13 @@ pub(super) fn next_membership(
     let has_log = |node: &NodeId| status.held.get(node).is_some_and(|held| held + BEHIND_MAX >= status.last_index);
     let stays = |node: &&NodeId| !members[node].is_draining;
     // Prefer current voters, to avoid needless changes.
-    let voting: Vec<NodeId> = usable.iter().filter(stays).filter(|node| now.voters.contains(node)).copied().collect();
+    let mut voting: Vec<NodeId> =
+        usable.iter().filter(stays).filter(|node| now.voters.contains(node)).copied().collect();
     // In an idle group, a learner still has the log long after it has died.
     let is_ready = |node: &&NodeId| !now.voters.contains(node) && has_log(node) && !is_silent(**node);
-    let ready = usable.iter().filter(stays).filter(is_ready).copied();
+    let ready: Vec<NodeId> = usable.iter().filter(stays).filter(is_ready).copied().collect();
+    let replaced: Vec<NodeId> = voting.iter().copied().filter(|voter| is_dead(*voter)).take(ready.len()).collect();
+    voting.retain(|voter| !replaced.contains(voter));
     let mut candidates: Vec<NodeId> = voting.iter().copied().chain(ready).collect();
     let mut most = odd(members.keys().filter(stays).count().min(VOTERS_MAX));
     let staying = most.min(candidates.len());
@@ -152,9 +157,20 @@ mod tests {
     }
 
     fn next(members: &BTreeMap<NodeId, Member>, strangers: &[u16], status: &Status) -> Option<(Vec<u16>, Vec<u16>)> {
-        let next = next_membership(members, &set(strangers), |_| false, status)?;
+        let next = next_membership(members, &set(strangers), |_| false, |_| false, status)?;
         let numbers = |nodes: BTreeSet<NodeId>| nodes.into_iter().map(|node| node.0).collect();
         Some((numbers(next.voters), numbers(next.learners)))
+    }
+
+    #[test]
+    fn a_dead_voter_is_replaced_only_by_a_learner_that_is_up() {
+        let status = status(&[1, 2, 3], &[4], &[(2, 1_000), (3, 1_000), (4, 1_000)]);
+        let voters = |dead: &[u16]| {
+            let is_dead = |node: NodeId| dead.contains(&node.0);
+            next_membership(&members(&[1, 2, 3, 4]), &set(&[]), is_dead, is_dead, &status).map(|next| next.voters)
+        };
+        assert_eq!(voters(&[3]), Some(set(&[1, 2, 4])));
+        assert_eq!(voters(&[3, 4]), None);
     }
 
     #[test]
@@ -188,7 +204,9 @@ mod tests {
         let mut all = members(&[1, 2, 3, 4]);
         let held = [(2, 1_000), (3, 1_000), (4, 1_000)];
         let voters = |all: &BTreeMap<NodeId, Member>, strangers: &[u16], status: Status| {
-            next_membership(all, &set(strangers), |node| node.0 == 3, &status).unwrap_or(status.membership).voters
+            next_membership(all, &set(strangers), |node| node.0 == 3, |_| false, &status)
+                .unwrap_or(status.membership)
+                .voters
         };
         assert_eq!(voters(&all, &[4], status(&[1, 2, 4], &[3], &held)), set(&[1, 2]), "n4 lost its disk");
         assert_eq!(voters(&all, &[], status(&[1, 2], &[3, 4], &held)), set(&[1, 2, 4]), "n4 is back");
@@ -210,7 +228,7 @@ mod tests {
         let held: Vec<(u16, u64)> = (1..=9).map(|node| (node, 1_000)).collect();
         let crowded = Status { leader: Some(NodeId(3)), ..status(&[1, 2, 3, 4, 5], &[6, 7, 8, 9], &held) };
         assert_eq!(next(&nine, &[], &crowded).unwrap().0, [1, 3, 4, 5, 7], "the leader stays");
-        let without_c = next_membership(&nine, &set(&[]), |node| node.0 >= 7, &crowded);
+        let without_c = next_membership(&nine, &set(&[]), |node| node.0 >= 7, |_| false, &crowded);
         assert_eq!(without_c, None, "a zone that is down gets no vote");
         nine.get_mut(&NodeId(9)).unwrap().speaks = 4;
         assert_eq!(founders(&nine).voters, set(&[1, 2, 3, 4, 5]), "as an older founder computes them");

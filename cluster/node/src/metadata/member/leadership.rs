@@ -2,6 +2,9 @@
 //! A member that answers with another disk is readmitted. Nodes of other clusters are left alone.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
+
+use engine::world::Instant;
 
 use super::contacts::Contacts;
 use super::local::Local;
@@ -18,18 +21,29 @@ pub(super) struct Leadership {
     compared_index: u64,
     /// Number of entries between those comparisons.
     compared_every: u64,
+    /// A voter that is silent for this long gives its vote to a learner.
+    dead_after: Duration,
+    /// Only a leader hears from every member.
+    leads_since: Option<Instant>,
     /// The reported identity of members whose disk or cluster differs from the recorded one.
     pub(super) mismatches: BTreeMap<NodeId, PeerIdentity>,
 }
 
 impl Leadership {
-    pub(super) fn new(compared_every: u64) -> Self {
-        Self { awaited_index: 0, compared_index: 0, compared_every, mismatches: BTreeMap::new() }
+    pub(super) fn new(compared_every: u64, dead_after: Duration) -> Self {
+        Self {
+            awaited_index: 0,
+            compared_index: 0,
+            compared_every,
+            dead_after,
+            leads_since: None,
+            mismatches: BTreeMap::new(),
+        }
     }
 
     /// Forgets everything, because the log was replaced.
     pub(super) fn reset(&mut self) {
-        *self = Self::new(self.compared_every);
+        *self = Self::new(self.compared_every, self.dead_after);
     }
 
     /// Handles the identity that a member reported. Returns the command that records its first disk.
@@ -60,8 +74,10 @@ impl Leadership {
     ) -> Vec<Command> {
         if !local.machine.is_leader() {
             self.mismatches.clear();
+            self.leads_since = None;
             return Vec::new();
         }
+        self.leads_since.get_or_insert(local.now());
         for (node, member) in &local.members {
             if *node != local.node && (member.disk == 0 || self.mismatches.contains_key(node)) {
                 local.probe(*node, address.to_string(), local.metadata.follows());
@@ -106,8 +122,11 @@ impl Leadership {
     fn choose_voters<W: ClusterWorld>(&self, local: &mut Local<W>, contacts: &Contacts) {
         let replaced = self.new_disks(local).map(|(node, _)| node).collect();
         let is_silent = |node| contacts.is_silent(local, node);
+        let has_led_long = self.leads_since.is_some_and(|since| local.now().saturating_since(since) >= self.dead_after);
+        let is_dead =
+            |node| has_led_long && node != local.node && !contacts.has_heard(node, self.dead_after, local.now());
         // If a change is in progress or the leader is new, the next tick retries.
-        if let Some(next) = next_membership(&local.members, &replaced, is_silent, &local.machine.status())
+        if let Some(next) = next_membership(&local.members, &replaced, is_silent, is_dead, &local.machine.status())
             && let Ok(outputs) = local.machine.change(next)
         {
             local.outputs.and_then(outputs);
