@@ -15,7 +15,7 @@ use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Balance, Command, Planned, Request};
+use stormglass_node::metadata::{Balance, Command, Planned, Request, command};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
@@ -74,8 +74,11 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     if !before.contains_key(new) {
         check_newcomer(&mut client, *new, listens, *unchecked, asked).await?;
         // The new node joins the old node's zone.
-        let add = added(*new, listens, &before[old].zone);
-        client.metadata(&Request::Change(add), asked.timeout).await?;
+        let add = match before[old].address == *listens {
+            true => command::Command::AddReplacement { node: *new, of: *old },
+            false => added(*new, listens, &before[old].zone).into(),
+        };
+        client.administer(command::Request::Change(add), asked.timeout).await?;
         say(&format!("added {new}; waiting for it to join"));
         let is_met = wait_for(MEETING, async || {
             members(&mut client, asked.timeout).await.ok()?.get(new).filter(|member| member.disk != 0).map(drop)

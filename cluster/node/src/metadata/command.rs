@@ -27,6 +27,8 @@ pub enum Command {
     AddNode { node: NodeId, address: String },
     /// Adds a member in a zone.
     AddNodeInZone { node: NodeId, address: String, zone: String },
+    /// Adds a member with the address and the zone of `of`, which is down.
+    AddReplacement { node: NodeId, of: NodeId },
     /// Sets the zone of a node that holds no partitions.
     SetZone { node: NodeId, zone: String },
     /// Starts draining a node.
@@ -116,6 +118,7 @@ impl Command {
             }
             Self::DiskRolledBack { .. } => Some(Feature::Witnesses),
             Self::Shrink { .. } | Self::Reinstate { .. } => Some(Feature::RemovingDeadNodes),
+            Self::AddReplacement { .. } => Some(Feature::ReplacementInPlace),
             Self::CaughtUp { .. } => Some(Feature::Handover),
             Self::SetReplication { .. } | Self::Resize { .. } => Some(Feature::ReplicationChanges),
             Self::Truncate { .. } | Self::ReleaseName { .. } => Some(Feature::Truncation),

@@ -293,6 +293,7 @@ impl Metadata {
         match command {
             Command::AddNode { node, address } => self.add_node(*node, address),
             Command::AddNodeInZone { node, address, zone } => self.add_node_in_zone(*node, address, zone),
+            Command::AddReplacement { node, of } => self.add_replacement(*node, *of),
             Command::SetZone { node, zone } => self.set_zone(*node, zone),
             Command::DrainNode { node } => self.drain_node(*node),
             Command::ResumeNode { node } => self.resume_node(*node),

@@ -60,6 +60,17 @@ impl Metadata {
         Ok(Done::AddedInZone(node, address.to_string(), zone.to_string()))
     }
 
+    /// A connection names the node that it expects, so the old member counts as down while the new one has its address.
+    pub(super) fn add_replacement(&mut self, node: NodeId, of: NodeId) -> Result<Done, Refused> {
+        let Member { address, zone, .. } = self.member(of)?;
+        if let Ok(member) = self.member(node) {
+            return Err(Refused::NodeExists(node, member.address));
+        }
+        self.table.put(format!("member/{node}"), &Member { address: address.clone(), ..Member::default() });
+        self.put_zone(node, &zone)?;
+        Ok(Done::Added(node, address))
+    }
+
     pub(super) fn set_zone(&mut self, node: NodeId, zone: &str) -> Result<Done, Refused> {
         check_zone(zone)?;
         if self.member(node)?.zone != zone {

@@ -31,6 +31,10 @@ pub(super) fn check<W: ClusterWorld>(
         Command::AcceptLoss { node } if is_up(*node) && local.metadata.filling(*node).is_err() => {
             refused(ErrorCode::InvalidState, format!("no loss to accept: {node} is up and is not being rebuilt"))
         }
+        Command::AddReplacement { of, .. } if is_up(*of) => refused(
+            ErrorCode::Conflict,
+            format!("{of} still responds at that address; stop it, and retry in a few seconds"),
+        ),
         Command::RemoveNode { node } if membership.is_voter(*node) => {
             let remaining: BTreeSet<NodeId> = membership.voters.iter().copied().filter(|voter| voter != node).collect();
             let up = remaining.iter().filter(|voter| is_up(**voter)).count();
