@@ -19,8 +19,11 @@ use crate::world::{ClusterWorld, NodeId};
 /// The reasons why writes would fail, each with a remedy.
 #[derive(Debug, Default)]
 pub(crate) struct Obstacles {
-    /// Those of the node itself, and of the default keyspace.
-    pub(crate) general: Vec<String>,
+    /// Those of the node itself.
+    pub(crate) own: Vec<String>,
+    pub(crate) of_default_keyspace: Option<String>,
+    /// Whether no partition of any keyspace has enough replicas.
+    pub(crate) is_cut_off: bool,
     pub(crate) of_named_keyspaces: Vec<String>,
     /// Counted once per keyspace.
     pub(crate) partitions_without_quorum: usize,
@@ -33,6 +36,8 @@ struct Tally {
     coordinator: NodeId,
     able: BTreeSet<NodeId>,
     lacking: Vec<(Demand, Vec<PartitionId>)>,
+    /// Whether the responses have satisfied a partition.
+    has_met_any: bool,
     newer_epoch: Option<u64>,
 }
 
@@ -45,16 +50,24 @@ impl Tally {
             let partitions = partitions.collect();
             (demand, partitions)
         };
-        Self { coordinator, lacking: demands.into_iter().map(unmet).collect(), able, newer_epoch: None }
+        Self {
+            coordinator,
+            lacking: demands.into_iter().map(unmet).collect(),
+            able,
+            has_met_any: false,
+            newer_epoch: None,
+        }
     }
 
     fn count(&mut self, node: NodeId) {
         self.able.insert(node);
         for (demand, partitions) in &mut self.lacking {
+            let before = partitions.len();
             partitions.retain(|partition| {
                 !(demand.placement().concerned(*partition).contains(&node)
                     && demand.is_met(*partition, self.coordinator, &self.able))
             });
+            self.has_met_any |= partitions.len() < before;
         }
     }
 
@@ -68,7 +81,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     pub(crate) async fn obstacles(&self, keyspaces: &Keyspaces, patience: Duration) -> Obstacles {
         let mut obstacles = Obstacles::default();
         let own = self.replica.takes_writes();
-        obstacles.general.extend(own.as_ref().err().map(|refusal| refusal.reason.clone()));
+        obstacles.own.extend(own.as_ref().err().map(|refusal| refusal.reason.clone()));
         let deadline = self.world.clock().now() + patience;
         if self.placement.members() == [self.node] {
             // On a single node, the local checks cover everything.
@@ -77,18 +90,20 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut tally = Tally::new(self.node, Demand::of_writes(&self.placement, keyspaces));
         let causes = self.probe(&mut tally, own.is_ok(), patience).await;
         obstacles.newer_epoch = tally.newer_epoch;
+        obstacles.is_cut_off = !tally.has_met_any;
         let why = if causes.is_empty() { String::new() } else { format!(": {}", causes.join("; ")) };
         for shortfall in tally.lacking.iter().filter_map(|(demand, partitions)| demand.short_of(partitions.len())) {
             obstacles.partitions_without_quorum += shortfall.partitions * shortfall.keyspaces.len().max(1);
             match shortfall.keyspaces.is_empty() {
-                true => obstacles.general.push(format!("{shortfall}{why}")),
+                true => obstacles.of_default_keyspace = Some(format!("{shortfall}{why}")),
                 false => obstacles.of_named_keyspaces.push(format!("{shortfall}{why}")),
             }
         }
         // Like a write at `quorum`, wait for a majority to confirm the clock.
-        let needs_confirmation = obstacles.general.is_empty() && self.placement.replication() > 1;
+        let needs_confirmation =
+            obstacles.own.is_empty() && obstacles.of_default_keyspace.is_none() && self.placement.replication() > 1;
         let clock = if needs_confirmation { self.know_clock(deadline).await } else { self.check_clock() };
-        obstacles.general.extend(clock.err().map(|failure| failure.message));
+        obstacles.own.extend(clock.err().map(|failure| failure.message));
         obstacles
     }
 
@@ -113,11 +128,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         tokio::pin!(deadline);
         while !tally.is_complete() {
             let silent = asked.iter().filter(|node| !tally.able.contains(node) && !refused.contains_key(*node));
+            // A readiness probe has a short timeout, and must not spend it on nodes that are known to be down.
+            let is_awaited = silent.clone().any(|node| !(tally.has_met_any && self.gone.has(*node)));
             let silent: Vec<String> = silent.map(|node| format!("{node} does not respond")).collect();
             let answer = tokio::select! {
                 biased;
-                answer = exchange.reply(), if !silent.is_empty() => Some(answer),
-                () = &mut deadline, if !silent.is_empty() => None,
+                answer = exchange.reply(), if is_awaited => Some(answer),
+                () = &mut deadline, if is_awaited => None,
                 else => None,
             };
             let Some((node, reply)) = answer else {

@@ -14,7 +14,7 @@ use engine::world::{DiskError, DiskErrorKind};
 use engine::{Db, Error, Options};
 
 use super::Node;
-use crate::metadata::{FOLDER, Group, Keyspaces};
+use crate::metadata::{FOLDER, Group};
 use crate::vitals::Vitals;
 use crate::world::ClusterWorld;
 
@@ -24,13 +24,14 @@ impl<W: ClusterWorld> Node<W> {
         self.parts.service.handlers.monitor.vitals(timeout).await
     }
 
-    /// Checks that the node serves its replicas and can write to the default keyspace. It waits up to `timeout` for the other replicas.
+    /// Checks that the node serves its replicas and can write to some keyspace at that keyspace's level. It waits up to `timeout`
+    /// for the other replicas.
     ///
     /// # Errors
     ///
     /// The reason why it is not ready.
     pub async fn check_ready(&self, timeout: Duration) -> Result<(), String> {
-        let health = self.parts.service.handlers.monitor.health(&Keyspaces::default(), timeout).await;
+        let health = self.parts.service.handlers.monitor.health(&self.keyspaces(), timeout).await;
         health.not_ready().map_or(Ok(()), Err)
     }
 

@@ -3,7 +3,7 @@
 //! ```text
 //!   NodeStatus { probe 0 }    entries, immediately, even under overload
 //!   NodeStatus { probe 1s }   entries, then can_write: yes | no, and why not: engine, disk, clock, replicas, cluster
-//!                             and ready: yes | no, and why not: the same without named keyspaces, or a rebuild
+//!                             and ready: yes | no, and why not: a fault of its own, or no keyspace with enough replicas
 //! ```
 
 use std::sync::Arc;
@@ -44,15 +44,25 @@ pub(crate) struct Health {
 impl Health {
     /// The reasons why the node cannot write to every keyspace; empty if it can.
     pub(super) fn obstacles(&self) -> Vec<String> {
-        [&self.obstacles.general[..], &self.obstacles.of_named_keyspaces].concat()
+        let Obstacles { own, of_default_keyspace, of_named_keyspaces, .. } = &self.obstacles;
+        own.iter().chain(of_default_keyspace).chain(of_named_keyspaces).cloned().collect()
     }
 
-    /// Why the node is not ready. Named keyspaces do not count: one that lacks a quorum lacks it on all nodes, and a load balancer would
-    /// then take the healthy keyspaces offline too.
+    /// Why the node is not ready. One partition that it can write to is enough: a partition that lacks a quorum lacks it on all nodes,
+    /// and a load balancer would then take the healthy ones offline too.
     pub(crate) fn not_ready(&self) -> Option<String> {
-        let reasons: Vec<&str> =
-            self.out_of_service.iter().chain(&self.obstacles.general).map(String::as_str).collect();
-        (!reasons.is_empty()).then(|| reasons.join("; "))
+        self.reasons(self.obstacles.is_cut_off)
+    }
+
+    /// Why the node does not serve, or cannot write to all of the default keyspace. It may then miss writes.
+    pub(super) fn not_in_quorums(&self) -> Option<String> {
+        self.reasons(true)
+    }
+
+    fn reasons(&self, with_quorums: bool) -> Option<String> {
+        let Obstacles { own, of_default_keyspace, .. } = &self.obstacles;
+        let reasons = self.out_of_service.iter().chain(own).chain(of_default_keyspace.iter().filter(|_| with_quorums));
+        Some(reasons.map(String::as_str).collect::<Vec<_>>().join("; ")).filter(|reasons| !reasons.is_empty())
     }
 }
 
@@ -128,6 +138,7 @@ impl<W: ClusterWorld> Monitor<W> {
         let db = coordinator.replica().db();
         let mut facts = status::facts(&context.config, placement, db, self.disk_fault(), &context.metrics);
         facts.extend(self.workers.facts());
+        facts.extend(self.out_of_service().map(|value| Fact { name: "out_of_service".to_string(), value }));
         let ignored = coordinator.replica().time().ignored_micros(context.world.clock());
         let jump =
             || Fact { name: "clock_jump".to_string(), value: format!("{:+.1} s, ignored", ignored as f64 / 1e6) };
@@ -146,6 +157,14 @@ impl<W: ClusterWorld> Monitor<W> {
     pub(crate) async fn health(&self, keyspaces: &Keyspaces, timeout: Duration) -> Health {
         let space = self.space().await;
         let obstacles = self.obstacles(keyspaces, space, timeout).await;
+        Health { obstacles, out_of_service: self.out_of_service(), space }
+    }
+
+    /// Why this member's replicas do not serve.
+    fn out_of_service(&self) -> Option<String> {
+        if let Some(reason) = self.context.group.as_ref().and_then(Group::out_of_service) {
+            return Some(reason.to_string());
+        }
         let coordinator = self.context.coordinator();
         let out_of_service = match self.workers.streaming.progress() {
             Some(progress) if coordinator.replica().is_rebuilding() => {
@@ -158,11 +177,11 @@ impl<W: ClusterWorld> Monitor<W> {
             out_of_service.or_else(|| awaits_vote.then(|| "the node is not a metadata voter yet".to_string()));
         let unconfirmed = || "the node cannot check credentials until it reaches the metadata leader".to_string();
         let out_of_service = out_of_service.or_else(|| self.context.confirmed_principals().is_none().then(unconfirmed));
-        Health { obstacles, out_of_service: out_of_service.filter(|_| coordinator.placement().epoch() > 0), space }
+        out_of_service.filter(|_| coordinator.placement().epoch() > 0)
     }
 
     async fn obstacles(&self, keyspaces: &Keyspaces, space: Option<Space>, timeout: Duration) -> Obstacles {
-        let only = |failure: Error| Obstacles { general: vec![failure.message.to_string()], ..Obstacles::default() };
+        let only = |failure: Error| Obstacles { own: vec![failure.message.to_string()], ..Obstacles::default() };
         // Take a request slot as a write would: without one, writes are rejected.
         let _slot = match self.admission.check_running().and_then(|()| self.admission.client_slot()) {
             Ok(slot) => slot,
@@ -194,7 +213,7 @@ impl<W: ClusterWorld> Monitor<W> {
                 None => break obstacles,
             }
         };
-        obstacles.general.splice(..0, [stopped, of_metadata, full].into_iter().flatten());
+        obstacles.own.splice(..0, [stopped, of_metadata, full].into_iter().flatten());
         obstacles
     }
 

@@ -103,6 +103,7 @@ impl<W: ClusterWorld> Monitor<W> {
             "obstacles": obstacles,
             "ready": not_ready.is_none(),
             "not_ready_reason": not_ready,
+            "not_in_quorums_reason": health.not_in_quorums(),
             "epoch": placement.epoch(),
             "members": placement.members().iter().map(ToString::to_string).collect::<Vec<_>>(),
             "replication": placement.replication(),

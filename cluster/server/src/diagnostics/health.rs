@@ -36,7 +36,7 @@ impl NodeSummary {
     pub(super) fn ready(&self) -> Result<&Value, String> {
         let summary = self.summary.as_ref().map_err(|error| format!("is unreachable: {error}"))?;
         let reason = match summary["ready"].as_bool() {
-            Some(true) => summary["engine_state"].as_str(),
+            Some(true) => summary["engine_state"].as_str().or(summary["not_in_quorums_reason"].as_str()),
             Some(false) => summary["not_ready_reason"].as_str().or(Some("no reason reported")),
             // Builds without readiness.
             None => (summary["engine_state"].as_str().or(summary["filling"].as_str()))
