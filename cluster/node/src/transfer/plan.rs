@@ -235,8 +235,8 @@ impl Plan {
             Some(Setback::Refused(reason)) => format!("{source}: {reason}"),
             Some(Setback::Silent) if self.placement.handover().is_some_and(Handover::is_resizing) => {
                 format!(
-                    "{source} is not responding; start it, or cancel the change by setting the old replication \
-                         factor"
+                    "{source} is not responding; start it, cancel the change by setting the old replication factor, or \
+                         follow the runbook \"Dead node\""
                 )
             }
             Some(Setback::Silent) if self.placement.supports(Feature::Handover) => {

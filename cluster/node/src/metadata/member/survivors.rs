@@ -13,6 +13,9 @@ use crate::metadata::records::PeerIdentity;
 use crate::wire::PeerState;
 use crate::world::{ClusterWorld, NodeId};
 
+/// A leader that returns at once with an empty disk must be called while it still listens.
+const PROBING_AFTER: Duration = Duration::from_millis(250);
+
 /// Probes in one tick.
 const PROBES_MAX: usize = 5;
 
@@ -41,11 +44,12 @@ pub(super) fn own_state<W: ClusterWorld>(local: &Local<W>, contacts: &Contacts, 
 impl Survivors {
     /// `address` is the one that this node announces.
     pub(super) fn tick<W: ClusterWorld>(&mut self, local: &Local<W>, contacts: &Contacts, address: &str) {
-        if !contacts.is_lost(local) {
+        if local.machine.is_leader() || contacts.without_leader(local.now()) < PROBING_AFTER {
             *self = Self::default();
             return;
         }
-        self.is_removed |= !local.members.is_empty() && !local.members.contains_key(&local.node);
+        self.is_removed |=
+            contacts.is_lost(local) && !local.members.is_empty() && !local.members.contains_key(&local.node);
         let others: Vec<NodeId> = local.other_members().filter(|_| !self.is_removed).collect();
         for _ in 0..others.len().min(PROBES_MAX) {
             local.probe(others[self.probes_sent % others.len()], address.to_string(), 0);
