@@ -51,6 +51,8 @@ pub(super) struct Slot {
     pub(super) moves: u16,
     /// Its address, in runs that route frames by address.
     pub(super) address: Option<String>,
+    /// Whether its file lists no other node, as that of a node which began alone.
+    pub(super) lists_only_itself: bool,
     /// Whether it recovers from disk failures by itself (`reopening.rs`).
     pub(super) reopens: bool,
     /// Whether it enforces access control (`access.rs`).
@@ -110,6 +112,10 @@ impl Machine {
         (own.failure, own.is_corrupt, own.is_released) = (None, false, false);
         let is_secured = own.is_secured;
         own.address.iter().for_each(|address| self.machine.listen_at(address.clone()));
+        if own.lists_only_itself {
+            config.nodes.clear();
+            config.replication = 1;
+        }
         drop(own);
         config.nodes.insert(config.node, self.address());
         let gc_grace = self.gc_grace;

@@ -21,6 +21,7 @@ mod cold;
 mod compat;
 mod credentials;
 mod detail;
+mod disasters;
 #[doc(hidden)]
 pub mod external;
 mod facts;
@@ -178,6 +179,8 @@ struct Observed {
     access: Option<access::Record>,
     /// The result of restoring a backup, if one was made.
     restored: Restored,
+    /// What the disasters after the workload showed, if the scenario has any.
+    disasters: Option<disasters::Outcome>,
     /// The final cluster version; read only if the scenario names a version.
     cluster_version: Option<u32>,
     /// When faults and features were active, and which nodes ran.
@@ -377,12 +380,14 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
         answers,
         cluster_version,
         restored: Restored::default(),
+        disasters: None,
         timeline: cluster.activity.take(),
         probes: probes.take(),
         messages: simulator.take_messages(),
         zero_micros: zero,
     };
-    // Must come last, because it stops all nodes.
+    // These must come last, because they stop all nodes. A scenario has only one of them.
+    observed.disasters = disasters::run(&simulator, &cluster, &plan, is_whole).await;
     observed.restored = backups::restore(keeping, rests, &observed).await;
     observed
 }

@@ -9,6 +9,7 @@
 //!   comes to rest                   after healing, every node serves, every key is readable at `all`, and replicas converge;
 //!                                   a node with damaged data may return errors
 //!   answers to operators            monitoring output was correct (`monitoring`), if it was queried
+//!   disaster recovery               no unannounced loss in the disasters after the workload (`disasters`), if there are any
 //!   backup                          a restored cluster has the expected data (`backups`), if a backup was taken
 //!   fault budget                    the guarantees that remain after the damage hold (`budget`)
 //!   metadata agrees                 one leader per term and one state per log index, if there is a metadata group
@@ -89,6 +90,7 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Judged {
     expectations.extend(monitoring::judge(&observed.answers));
     expectations.extend(observed.access.as_ref().map(super::access::judge));
     expectations.extend(backups::judge(plan, observed));
+    expectations.extend(observed.disasters.as_ref().map(super::disasters::judge));
     expectations.push(budget::keep(plan, observed, (&found.lost_writes, &found.stale, &found.replaced)));
     expectations.push(enough(plan, observed));
     let verdict = verdict(expectations.iter().map(|expectation| expectation.held));

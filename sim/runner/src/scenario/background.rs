@@ -4,6 +4,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::plan::{ClusterPlan, Durability};
+
 /// A grace period with which tombstones are purged within a run, and which still outlasts its requests.
 pub(crate) const SHORT_GC_GRACE_MICROS: u64 = 4_000_000;
 
@@ -84,9 +86,18 @@ pub struct OperatorPlan {
     /// Whether nodes enforce access control, while a principal's grants and tokens keep changing.
     #[serde(default)]
     pub access: bool,
+    /// Whether disasters follow the workload, each with mistakes and then the runbooks.
+    #[serde(default)]
+    pub disasters: bool,
 }
 
 impl OperatorPlan {
+    /// A restore needs the nodes as the workload left them, and without synced writes a rollback looks like a power loss.
+    pub(crate) fn allows_disasters(self, cluster: &ClusterPlan) -> bool {
+        let is_durable = cluster.durability == Durability::Always;
+        cluster.metadata && cluster.node_count >= 3 && is_durable && self.backups == Some(false) && !self.access
+    }
+
     /// Whether frames are routed by address instead of by identity.
     pub fn uses_addresses(self) -> bool {
         self.clone || self.swaps_addresses

@@ -118,6 +118,7 @@ pub(super) struct Operator {
     pub(super) clone: Option<Text>,
     pub(super) swap_addresses: Option<Text>,
     pub(super) access: Option<Text>,
+    pub(super) disasters: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

@@ -171,10 +171,16 @@ fn cold_keyspace(ColdKeyspace { kind, replication }: &ColdKeyspace) -> String {
 }
 
 fn operator(
-    OperatorPlan { backups, foreign_node, accepts_loss, reopens, clone, swaps_addresses, access }: OperatorPlan,
+    OperatorPlan { backups, foreign_node, accepts_loss, reopens, clone, swaps_addresses, access, disasters }: OperatorPlan,
 ) -> String {
     let backups = backups.map(|backups| field("backups", backups));
-    let rare = [("reopens", reopens), ("clone", clone), ("swap_addresses", swaps_addresses), ("access", access)];
+    let rare = [
+        ("reopens", reopens),
+        ("clone", clone),
+        ("swap_addresses", swaps_addresses),
+        ("access", access),
+        ("disasters", disasters),
+    ];
     let rare = rare.into_iter().filter(|(_, is_set)| *is_set).map(|(key, _)| field(key, true));
     map(backups
         .into_iter()

@@ -2,10 +2,13 @@
 //!
 //! Each choice is written into the plan, so a saved scenario means the same with every seed. What a theme has chosen stays.
 
+use cluster::metadata::CLUSTER_VERSION;
 use engine::world::Rng;
 
 use crate::fault::dice::one_of;
-use crate::scenario::{ColdKeyspace, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario};
+use crate::scenario::{
+    ColdKeyspace, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario, damage,
+};
 use crate::world::BUGGIFY_SITES;
 
 pub(super) fn draw(plan: &mut Scenario, rng: &Rng) {
@@ -29,6 +32,17 @@ pub(super) fn draw(plan: &mut Scenario, rng: &Rng) {
     }
     let loses_disks = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
     plan.operator.accepts_loss |= has_group && loses_disks && rng.fork("loss").chance(3, 4);
+}
+
+/// Whether the workload leaves a cluster that is fit for disasters, and whose members reach an empty founder while it listens.
+pub(super) fn bears_disasters(plan: &Scenario) -> bool {
+    let is_undamaged = plan.faults.iter().all(|fault| damage(plan, &fault.action).is_none());
+    let is_quick = plan.network.latency.p99_micros <= 100_000 && plan.network.loss_ppm <= 50_000;
+    let is_upgraded = plan
+        .version
+        .as_ref()
+        .is_none_or(|version| version.upgrades.last().is_some_and(|last| last.to == CLUSTER_VERSION));
+    plan.operator.allows_disasters(&plan.cluster) && is_undamaged && is_quick && is_upgraded && plan.clocks_in_step()
 }
 
 /// Activates one site in four, so that sites do not mask each other.

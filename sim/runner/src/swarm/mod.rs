@@ -8,6 +8,7 @@
 //!        ─▶ themes    occasionally, timed combinations of faults that threaten durability
 //!        ─▶ background GC grace period, buggify sites, cold keyspaces, data models, backups
 //!        ─▶ versions  occasionally, an earlier cluster version and its upgrades
+//!        ─▶ disasters often, after the workload, if it leaves an undamaged cluster
 //!        ─▶ expectations: what levels, damage and clocks guarantee ─▶ a plan that can be saved as a file
 //!   corpus   coverage-guided mutation of scenarios that reached new states
 //! ```
@@ -69,6 +70,7 @@ fn generate(seed: u64) -> Scenario {
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
     background::draw(&mut plan, &rng.fork("extras"));
     versions::draw(&mut plan, &mut rng.fork("versions"));
+    plan.operator.disasters = rng.fork("disasters").chance(1, 2);
     complete(plan)
 }
 
@@ -85,6 +87,7 @@ pub fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
 fn complete(mut plan: Scenario) -> Scenario {
     agreement::keep_to_what_a_group_bears(&mut plan);
     versions::raise_to_safe(&mut plan);
+    plan.operator.disasters &= background::bears_disasters(&plan);
     if !expectations::keeps_models(&plan) {
         plan.models.clear();
     }

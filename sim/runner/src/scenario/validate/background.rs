@@ -78,6 +78,7 @@ impl Validator {
             clone: self.value(&raw.clone, false, truth),
             swaps_addresses: self.value(&raw.swap_addresses, false, truth),
             access: self.value(&raw.access, false, truth),
+            disasters: self.value(&raw.disasters, false, truth),
         };
         let path = FieldPath::root().key("operator");
         if operator.uses_addresses() && cluster.node_count < 3 {
@@ -88,6 +89,10 @@ impl Validator {
             && !cluster.metadata
         {
             self.refuse(path.clone(), Contradiction::NoMetadataGroup);
+        }
+        if operator.disasters && !operator.allows_disasters(cluster) {
+            let reason = "it needs a metadata group, three nodes, `durability: always` and `backups: false`, and rules out `access`";
+            self.refuse(path.key("disasters"), Contradiction::MeansNothing { key: "disasters", reason });
         }
         if operator.foreign_node && operator.backups != Some(true) {
             let (key, reason) = ("foreign_node", "it affects only backups; set `backups: true`");

@@ -1,0 +1,199 @@
+//! The disasters, each with what precedes it.
+//! A node that has lost its disk may start with a file that lists only itself, as the first node of a cluster that has grown does.
+
+use std::path::Path;
+
+use cluster::world::NodeId;
+use engine::world::{Disk, Rng, TaskHandle as _, World};
+
+use super::{Drill, SECOND, Step};
+use crate::fault::dice::one_of;
+use crate::run::setup::{DATA, settings};
+
+/// Time for the voters to learn how far a node has come, and for a restarted node to ask them.
+const WITNESS_MICROS: u64 = 3 * SECOND;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Disaster {
+    /// Some nodes, up to all but one, lose their data directory or its metadata folder.
+    LostDisks,
+    /// Every node loses its metadata folder, which is found again later.
+    LostMetadata,
+    /// A minority is put back from snapshots of the running nodes.
+    Rollback,
+    /// A snapshot runs at another address while the original restarts slowly.
+    Copy,
+    /// Some nodes never return, and there are no spares.
+    DeadNodes,
+}
+
+impl Disaster {
+    pub(super) fn draw(rng: &mut Rng) -> Self {
+        use Disaster::{Copy, DeadNodes, LostDisks, LostMetadata, Rollback};
+        one_of(rng, &[LostDisks, LostDisks, LostDisks, LostMetadata, Rollback, Rollback, Copy, DeadNodes])
+    }
+
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::LostDisks => "lost disks",
+            Self::LostMetadata => "lost metadata",
+            Self::Rollback => "rollback",
+            Self::Copy => "copy",
+            Self::DeadNodes => "dead nodes",
+        }
+    }
+}
+
+impl Drill<'_> {
+    pub(super) async fn strike(&mut self, disaster: Disaster) -> Step {
+        self.write(8).await;
+        let mut nodes = self.nodes.clone();
+        self.rng.shuffle(&mut nodes);
+        match disaster {
+            Disaster::LostDisks | Disaster::DeadNodes => self.lose(nodes, disaster == Disaster::DeadNodes).await,
+            Disaster::LostMetadata => self.lose_all_metadata().await,
+            Disaster::Rollback => self.roll_back(nodes).await,
+            Disaster::Copy => self.run_copy(nodes[0]).await,
+        }
+    }
+
+    /// Writes, perhaps to a new keyspace, and perhaps while `laggard` is down.
+    async fn go_on_without(&mut self, laggard: NodeId) -> Step {
+        if self.rng.chance(2, 3) {
+            self.stop(laggard).await;
+            self.wait(WITNESS_MICROS).await?;
+        }
+        if self.rng.chance(1, 2) {
+            self.create_keyspace().await;
+        }
+        self.write(12).await;
+        self.wait(WITNESS_MICROS).await?;
+        for node in self.nodes.clone() {
+            self.survey(node).await;
+        }
+        Ok(())
+    }
+
+    async fn lose(&mut self, nodes: Vec<NodeId>, is_for_good: bool) -> Step {
+        let (victims, survivors) = nodes.split_at(self.rng.within(1..nodes.len() as u64) as usize);
+        self.go_on_without(survivors[0]).await?;
+        let voters = self.voters().await?;
+        self.round.is_quorum_lost = 2 * voters.iter().filter(|voter| victims.contains(voter)).count() >= voters.len();
+        self.round.damaged.extend(victims);
+        for node in victims.iter().copied() {
+            self.stop(node).await;
+            if is_for_good {
+                self.note(format!("{node} is dead"));
+                self.nodes.retain(|other| *other != node);
+                self.round.dead.insert(node);
+            } else if self.rng.chance(1, 4) {
+                self.delete_metadata(node).await;
+            } else {
+                self.note(format!("{node} loses its disk"));
+                self.cluster.member(node).machine.disk().replace(None);
+            }
+        }
+        // No node can tell that its cluster exists while all other members are down.
+        if survivors.len() == 1 && !self.is_running(survivors[0]) {
+            self.start(survivors[0]);
+            self.wait(WITNESS_MICROS).await?;
+        }
+        for node in victims.iter().copied().filter(|_| !is_for_good) {
+            self.cluster.member(node).lock().lists_only_itself = self.rng.chance(1, 2);
+            let delay = one_of(&mut self.rng, &[0, SECOND / 10, 2 * SECOND]);
+            self.wait(delay).await?;
+            self.start(node);
+        }
+        self.wait(2 * SECOND).await?;
+        self.make_mistakes().await
+    }
+
+    async fn voters(&self) -> Step<Vec<NodeId>> {
+        self.metadata().await?;
+        Ok(self.leader().map(|leader| leader.voters).unwrap_or_default())
+    }
+
+    async fn delete_metadata(&mut self, node: NodeId) {
+        self.note(format!("{node} loses its metadata folder"));
+        let machine = &self.cluster.member(node).machine;
+        let deleting = machine.start(|world| async move {
+            let disk = world.disk();
+            let folder = Path::new(DATA).join("metadata");
+            for entry in disk.list(&folder).await? {
+                disk.remove(&folder.join(entry.name)).await?;
+            }
+            disk.sync_dir(&folder).await
+        });
+        deleting.join().await.expect("the task is not cancelled").expect("the disk is healthy");
+        machine.kill();
+    }
+
+    async fn lose_all_metadata(&mut self) -> Step {
+        let nodes = self.nodes.clone();
+        let mut disks = Vec::new();
+        for node in nodes.iter().copied() {
+            self.stop(node).await;
+            disks.push(self.cluster.member(node).machine.disk().copy());
+        }
+        for node in nodes.iter().copied() {
+            self.delete_metadata(node).await;
+            self.start(node);
+        }
+        self.wait(2 * SECOND).await?;
+        self.make_mistakes().await?;
+        for (node, disk) in nodes.into_iter().zip(disks) {
+            self.cluster.kill(node);
+            self.note(format!("{node} gets its metadata folder back"));
+            self.cluster.member(node).machine.disk().replace(Some(&disk));
+        }
+        Ok(())
+    }
+
+    async fn roll_back(&mut self, nodes: Vec<NodeId>) -> Step {
+        let most = self.voters().await?.len().saturating_sub(1) / 2;
+        let (victims, others) = nodes.split_at(self.rng.within(1..most.max(1) as u64 + 1) as usize);
+        self.note(format!("snapshots of {victims:?}"));
+        let snapshots: Vec<_> = victims.iter().map(|node| self.cluster.member(*node).machine.disk().copy()).collect();
+        self.go_on_without(others[0]).await?;
+        self.round.damaged.extend(victims);
+        for (node, snapshot) in victims.iter().copied().zip(snapshots) {
+            self.stop(node).await;
+            self.note(format!("{node} is rolled back"));
+            self.cluster.member(node).machine.disk().replace(Some(&snapshot));
+            self.start(node);
+        }
+        self.wait(WITNESS_MICROS).await?;
+        // The witness may leave now, and the node that missed the same writes may return.
+        self.start(others[0]);
+        if self.rng.chance(1, 2) {
+            self.stop(others[1]).await;
+        }
+        self.wait(WITNESS_MICROS).await?;
+        self.write(12).await;
+        self.make_mistakes().await
+    }
+
+    async fn run_copy(&mut self, node: NodeId) -> Step {
+        let original = self.cluster.member(node);
+        let snapshot = original.machine.disk().copy();
+        self.note(format!("a snapshot of {node}"));
+        self.write(12).await;
+        let address = format!("copy-{}-of-{node}:7101", self.simulator.now_micros());
+        let copy = original.twin(self.simulator.twin(node, settings(self.scenario, node)), address);
+        copy.machine.disk().replace(Some(&snapshot));
+        copy.start();
+        self.note("it starts at another address".to_string());
+        self.wait(2 * WITNESS_MICROS).await?;
+        self.write_through(copy.serving(), 6).await;
+        self.write(6).await;
+        self.stop(node).await;
+        self.wait(2 * WITNESS_MICROS).await?;
+        self.write_through(copy.serving(), 6).await;
+        self.start(node);
+        self.wait(WITNESS_MICROS).await?;
+        self.note("the copy stops".to_string());
+        copy.forget();
+        copy.machine.kill();
+        Ok(())
+    }
+}
