@@ -30,12 +30,23 @@ pub(super) async fn checkpoint<W: World>(core: &Arc<Core<W>>, directory: &Path) 
     disk.create_dir(directory).await?;
     let held = core.manifest.lock().await;
     let state = held.as_ref().ok_or(Error::ReadOnly)?.state.clone();
+    check_prefix(core, &state)?;
     for table in state.shape.newest_first().flat_map(|(_, run)| run.iter()) {
         let name = table_name(table.facts.number);
         disk.link(&core.directory.join(&name), &directory.join(&name)).await?;
     }
     drop(held);
     seal(disk, directory, state).await
+}
+
+/// Fails if the tables may lack rows whose tombstone is only in the WAL. The caller holds the manifest lock.
+fn check_prefix<W: World>(core: &Core<W>, state: &VersionState) -> Result<(), Error> {
+    match &core.trouble().unflushed_deletions {
+        Some(deleted) if deleted.newest > state.last_sequence => {
+            Err(Error::OutOfSpace { cause: Arc::clone(&deleted.cause) })
+        }
+        _ => Ok(()),
+    }
 }
 
 /// A manifest state and its tables, pinned so that they stay readable after compaction unlinks them.
@@ -49,6 +60,7 @@ pub(super) async fn hold<W: World>(core: &Arc<Core<W>>) -> Result<Held<W>, Error
     core.check_writable()?;
     let manifest = core.manifest.lock().await;
     let state = manifest.as_ref().ok_or(Error::ReadOnly)?.state.clone();
+    check_prefix(core, &state)?;
     // The table set changes only under the manifest lock, so this view matches `state`.
     let tables = core.view.load_full().tables().cloned().collect();
     Ok(Held { state, tables })

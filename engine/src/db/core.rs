@@ -116,6 +116,8 @@ pub(super) struct Trouble {
     pub(super) out_of_space: Option<Arc<DiskError>>,
     /// There is no space for the WAL or the manifest either.
     pub(super) full_disk: Option<Arc<DiskError>>,
+    /// Deletions that the tables may reflect before their tombstones are flushed.
+    pub(super) unflushed_deletions: Option<super::reclaim::UnflushedDeletions>,
     /// The error of the last failed job.
     pub(super) last_failure: Option<Error>,
     /// The number of failed flushes.

@@ -16,8 +16,9 @@ use std::time::Duration;
 
 use super::core::{Core, FileOf, Frozen};
 use super::watch::watched;
-use crate::compaction::{Input, Output, OutputPlan, Surroundings, rewrite};
+use crate::compaction::{Input, Output, OutputPlan, Surroundings, Survivors, rewrite};
 use crate::error::Error;
+use crate::format::properties::Tally;
 use crate::merge::Stripes;
 use crate::merge::retain::Readers;
 use crate::shape::{Added, Edit};
@@ -82,8 +83,16 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
     }
     let began = core.world.clock().now();
     let mut job = Job::new(core);
-    let input = Input { cursor: frozen.memtable.cursor(), tombstones: &tombstones, readers: &readers, plan: &plan };
-    let made = rewrite(core.world.disk(), input, &mut job).await;
+    let deleted = core.trouble().unflushed_deletions.clone();
+    let mut omitted = Tally::default();
+    let made = if let Some(deleted) = &deleted {
+        let cursor = Survivors::new(frozen.memtable.cursor(), &deleted.ranges, &mut omitted);
+        let input = Input { cursor, tombstones: &tombstones, readers: &readers, plan: &plan };
+        rewrite(core.world.disk(), input, &mut job).await
+    } else {
+        let input = Input { cursor: frozen.memtable.cursor(), tombstones: &tombstones, readers: &readers, plan: &plan };
+        rewrite(core.world.disk(), input, &mut job).await
+    };
     let (outputs, books) = match made {
         Ok(Some(made)) => made,
         Ok(None) => return job.undo().await,
@@ -92,7 +101,7 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
             return Err(error);
         }
     };
-    let opened = match books.check(frozen.memtable.usage().entries, books.hash_in) {
+    let opened = match books.check(frozen.memtable.usage().entries - omitted.entries, books.hash_in) {
         Ok(()) => open_outputs(core, outputs).await,
         Err(error) => Err(error),
     };
@@ -111,6 +120,7 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
         job.undo_unless_named().await;
         return Err(error);
     }
+    core.trouble().unflushed_deletions.take_if(|deleted| deleted.newest <= frozen.last);
     core.counters.flushes.add(0, &books);
     core.pressure.flushed(books.bytes_out, core.world.clock().now().saturating_since(began));
     core.pressure.let_go(core, frozen.memtable.allocated_bytes() as u64, began);

@@ -7,7 +7,8 @@
 //!   a sixteenth of the memtable is deleted       flushed, which releases its WAL segments
 //! ```
 //!
-//! Only tombstones that every snapshot sees count. They are flushed first, because checkpoints and backups hold only tables.
+//! Only tombstones that every snapshot sees count. They are flushed first, because checkpoints and backups hold only tables. On a
+//! disk without space for that, they are synced in the WAL instead: see [`UnflushedDeletions`].
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,7 +33,7 @@ use crate::merge::{Fragments, Stripes};
 use crate::shape::{Added, Edit, HasFacts, Place, Shape, TableFacts};
 use crate::table::{CursorSettings, table_name};
 use crate::version::OpenTable;
-use crate::world::{Clock, TaskHandle, Tasks, World};
+use crate::world::{Clock, DiskError, TaskHandle, Tasks, World};
 
 /// At most this many bytes are rewritten for each byte freed.
 const AMPLIFICATION_MAX: u64 = 16;
@@ -50,6 +51,16 @@ type Open<W> = Arc<OpenTable<FileOf<W>>>;
 struct Measured {
     memtable: Option<Sequence>,
     tables: BTreeMap<u64, Sequence>,
+}
+
+/// Range tombstones that are durable in the WAL, and whose space is freed before they are flushed. Flushes omit what they delete. Until
+/// they are flushed, the tables alone are no prefix of the writes, so no checkpoint is taken.
+#[derive(Debug, Clone)]
+pub(super) struct UnflushedDeletions {
+    pub(super) ranges: Arc<Fragments>,
+    pub(super) newest: Sequence,
+    /// Why they could not be flushed.
+    pub(super) cause: Arc<DiskError>,
 }
 
 /// Frees the disk space of deleted ranges: see [`Db::reclaimer`].
@@ -95,11 +106,18 @@ impl<W: World> Reclaimer<W> {
         let frees_log =
             newest > self.measured.memtable && frees_enough(view.memtable.cursor(), &in_memory, bytes).await?;
         let is_unflushed = !in_memory.is_empty() || !view.frozen.is_empty();
+        let mut no_space = core.trouble().out_of_space.clone().filter(|_| !view.frozen.is_empty());
         drop(view);
-        if frees_log || (is_unflushed && !chosen.is_empty()) {
-            self.db.flush().await?;
+        if no_space.is_none() && (frees_log || (is_unflushed && !chosen.is_empty())) {
+            match self.db.flush().await {
+                Err(Error::OutOfSpace { cause }) => no_space = Some(cause),
+                flushed => flushed?,
+            }
         }
-        self.measured.memtable = newest;
+        match no_space {
+            Some(cause) => self.rely_on_log(&deleted, cause).await?,
+            None => self.measured.memtable = newest,
+        }
         // Removals come first: they free space for the rewrites.
         chosen.sort_unstable();
         for (_, number) in chosen {
@@ -107,6 +125,17 @@ impl<W: World> Reclaimer<W> {
             core.world.clock().sleep_until(core.world.clock().now() + PAUSE).await;
         }
         result
+    }
+
+    /// Makes the tombstones durable without a flush.
+    async fn rely_on_log(&self, ranges: &Arc<Fragments>, cause: Arc<DiskError>) -> Result<(), Error> {
+        let Some(newest) = ranges.iter().map(|tombstone| tombstone.sequence).max() else { return Ok(()) };
+        self.db.sync().await?;
+        let mut trouble = self.db.core.trouble();
+        if trouble.unflushed_deletions.as_ref().is_none_or(|known| known.newest < newest) {
+            trouble.unflushed_deletions = Some(UnflushedDeletions { ranges: Arc::clone(ranges), newest, cause });
+        }
+        Ok(())
     }
 
     async fn is_due(&mut self, open: &Open<W>, deleted: &Fragments, horizon: Sequence) -> Result<bool, Error> {

@@ -16,15 +16,18 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use tokio::sync::oneshot;
 
+use super::Db;
 use super::batch::Batch;
 use super::commit::{self, Request};
 use super::core::Core;
 use super::flush::RETRY_AFTER;
 use crate::error::Error;
+use crate::format::Sequence;
 use crate::format::operation::OperationRef;
 use crate::table::table_number;
 use crate::version::{ManifestContent, VersionEdit};
@@ -44,6 +47,28 @@ const WRITE_BYTES: u64 = 16 * 1024;
 
 /// Bytes written to the reserve between syncs.
 const SYNC_BYTES: u64 = 1024 * 1024;
+
+/// How often, and at which interval, a write that may use the reserve is repeated. A flush or a compaction that does not fit takes all free
+/// space until it fails.
+const RESERVE_RETRIES: u32 = 20;
+const RESERVE_RETRY_AFTER: Duration = Duration::from_millis(30);
+
+impl<W: World> Db<W> {
+    /// Like [`Db::write`], but also accepted on a full disk while the reserved space lasts. For the small records that an application must
+    /// store before it can delete data.
+    #[doc(hidden)]
+    pub async fn write_using_reserve(&self, batch: Batch) -> Result<Sequence, Error> {
+        let batch = batch.as_deletion();
+        let clock = self.core.world.clock();
+        for _ in 0..RESERVE_RETRIES {
+            match self.write(batch.clone()).await {
+                Err(Error::OutOfSpace { .. }) => clock.sleep_until(clock.now() + RESERVE_RETRY_AFTER).await,
+                written => return written,
+            }
+        }
+        self.write(batch).await
+    }
+}
 
 /// The size of the reserve file in a directory listing.
 pub(super) fn reserve_bytes(entries: &Directory) -> u64 {

@@ -148,3 +148,41 @@ fn a_corrupt_block_fails_reads_until_its_range_is_replaced() {
         });
     }
 }
+
+#[test]
+fn a_full_disk_frees_a_deleted_range_that_it_cannot_flush() {
+    for rows_in_tables in [2_000, 0] {
+        run(async {
+            let world = world();
+            let (db, _) = world.open(options()).await.expect("it opens");
+            write(&db, 0..rows_in_tables, 1).await;
+            db.flush().await.expect("a flush");
+            write(&db, 2_000..4_000, 1).await;
+            let kept = write(&db, 4_000..4_010, 1).await;
+            crate::support::settle().await;
+            world.disk().leave_room(Some(50_000));
+            assert!(matches!(db.flush().await, Err(Error::OutOfSpace { .. })));
+            delete(&db, 0, 4_000).await;
+            db.reclaimer().run().await.expect("a pass");
+            assert_holds(&after_power_loss(&world).await, &kept).await;
+            db.flush().await.expect("the survivors fit");
+            crate::support::settle().await;
+            assert!(db.statistics().wal_bytes + db.statistics().table_bytes() < 100_000);
+            assert_holds(&db, &kept).await;
+            assert_holds(&after_power_loss(&world).await, &kept).await;
+        });
+    }
+}
+
+#[test]
+fn a_full_disk_accepts_a_record_that_may_use_the_reserve() {
+    run(async {
+        let world = world();
+        let (db, _) = world.open(options()).await.expect("it opens");
+        crate::support::settle().await;
+        world.disk().leave_room(Some(0));
+        assert!(matches!(db.put("row", "value").await, Err(Error::OutOfSpace { .. })));
+        db.write_using_reserve(Batch::new().put("record", "value")).await.expect("the reserve has room");
+        assert!(after_power_loss(&world).await.get(b"record").await.expect("a read").is_some());
+    });
+}

@@ -54,7 +54,7 @@ impl Steps {
         }
     }
 
-    /// Writes the batches in order, syncing each.
+    /// Writes the batches in order, syncing each. They may use the disk's reserve, because freeing space takes a metadata change.
     pub(super) fn write<W: World>(
         mut self,
         db: Db<W>,
@@ -62,7 +62,7 @@ impl Steps {
         self.next();
         async move {
             for batch in self.before {
-                db.write(batch).await?;
+                db.write_using_reserve(batch).await?;
             }
             Ok(())
         }

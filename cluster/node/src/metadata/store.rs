@@ -177,7 +177,7 @@ impl<W: World> Store<W> {
         found.starts += 1;
         let orphans = found.take_pieces()?;
         let batch = Batch::new().put("starts", found.starts.to_be_bytes());
-        db.write(orphans.into_iter().fold(batch, Batch::delete)).await?;
+        db.write_using_reserve(orphans.into_iter().fold(batch, Batch::delete)).await?;
         if found.applied < found.stored.snapshot.index {
             // Only some of the documents were written.
             found.metadata.replace(&found.stored.snapshot.data)?;
@@ -267,7 +267,7 @@ impl<W: World> Store<W> {
 
     /// Persists the listen address.
     pub(super) async fn keep_address(&self, listens: &str) -> Result<(), engine::Error> {
-        self.db.put("listened", listens).await.map(drop)
+        self.db.write_using_reserve(Batch::new().put("listened", listens)).await.map(drop)
     }
 
     /// Erases the Raft state and metadata, and stores a new disk id.
@@ -279,7 +279,7 @@ impl<W: World> Store<W> {
         let batch = (first..next).fold(batch, |batch, index| batch.delete(log_key(index)));
         let batch = (0..pieces).fold(batch.delete("pieces"), |batch, piece| batch.delete(piece_key(of, piece)));
         let batch = documents.iter().fold(batch, |batch, name| batch.delete(format!("state/{name}")));
-        self.db.write(batch).await.map(drop)
+        self.db.write_using_reserve(batch).await.map(drop)
     }
 
     pub(super) async fn close(&self) -> Result<(), engine::Error> {

@@ -61,7 +61,7 @@ pub(crate) use indexes::{IndexUsage, Work as IndexWork, catalogue_key, forget_en
 pub(crate) use inventory::range_of;
 pub use keys::readable_key;
 pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};
-pub(crate) use owner::{OF_GROUP, is_of_group, system_key};
+pub(crate) use owner::{OF_GROUP, is_of_group, store_system_record, system_key};
 pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
 pub(crate) use serve::{is_point_read, outdated, serve_replica};

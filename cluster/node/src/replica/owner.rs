@@ -5,8 +5,8 @@
 //! ```
 
 use bytes::Bytes;
-use engine::Db;
 use engine::world::World;
+use engine::{Batch, Db};
 
 use super::{SYSTEM_KEYSPACE, engine_key};
 use crate::ring::PartitionId;
@@ -17,6 +17,13 @@ pub(crate) const OF_GROUP: &str = "in a cluster with a metadata group";
 /// The engine key of a system record.
 pub(crate) fn system_key(name: &[u8]) -> Bytes {
     engine_key(SYSTEM_KEYSPACE, PartitionId(0), name)
+}
+
+/// Writes and syncs a system record, whatever the durability setting. On a full disk it uses the reserve, so it is for the small and rare
+/// records without which the node could not serve reads or free space.
+pub(crate) async fn store_system_record<W: World>(db: &Db<W>, name: &[u8], value: &[u8]) -> Result<(), engine::Error> {
+    db.write_using_reserve(Batch::new().put(system_key(name), value)).await?;
+    db.sync().await
 }
 
 /// Whether the data is that of a node whose cluster has a metadata group.

@@ -57,7 +57,7 @@ async fn forget<W: World>(db: &Db<W>, keyspace: u32) -> Result<(), engine::Error
     if !page.entries.is_empty() || db.get(&catalogue_key(keyspace)).await?.is_some() {
         let batch = forget_promises_of_keyspace(keyspace, Batch::new().delete_range(from, Some(&until)));
         let batch = forget_entries_of_keyspace(keyspace, batch);
-        db.write(GcWatermarks::forget_keyspace(keyspace, batch)).await?;
+        db.write_using_reserve(GcWatermarks::forget_keyspace(keyspace, batch)).await?;
     }
     Ok(())
 }

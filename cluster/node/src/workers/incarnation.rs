@@ -8,7 +8,7 @@ use engine::Db;
 use engine::world::World;
 use serde::{Deserialize, Serialize};
 
-use crate::replica::system_key;
+use crate::replica::{store_system_record, system_key};
 
 const NAME: &[u8] = b"start";
 
@@ -44,8 +44,7 @@ impl Incarnation {
     }
 
     pub(super) async fn store<W: World>(&self, db: &Db<W>) -> Result<(), engine::Error> {
-        db.put(system_key(NAME), serde_json::to_vec(self).expect("an incarnation serializes to JSON")).await?;
-        db.sync().await
+        store_system_record(db, NAME, &serde_json::to_vec(self).expect("an incarnation serializes to JSON")).await
     }
 }
 

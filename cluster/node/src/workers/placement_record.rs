@@ -17,7 +17,7 @@ use super::release::Release;
 use super::{Next, Worker, streaming};
 use crate::context::NodeContext;
 use crate::metadata::{Group, Plan, placement};
-use crate::replica::system_key;
+use crate::replica::{store_system_record, system_key};
 use crate::replica_set::NewDisk;
 use crate::ring::{Arrangement, Handover, PartitionId, Placement};
 use crate::startup::StartError;
@@ -63,9 +63,9 @@ async fn keep<W: World>(db: &Db<W>, placement: &Placement) -> Result<(), engine:
     let plan = Plan { epoch, replication, partitions, nodes: placement.members().to_vec() };
     let Arrangement { owners, moving, new_disks, zones, handover } = placement.arrangement();
     let record = Record { cluster: placement.cluster(), plan, owners, moving, new_disks, zones, handover };
-    db.put(system_key(NAME), serde_json::to_vec(&record).expect("the placement record serializes to JSON")).await?;
+    let record = serde_json::to_vec(&record).expect("the placement record serializes to JSON");
     // Sync regardless of the durability setting: a streaming source must never serve an older epoch again.
-    db.sync().await
+    store_system_record(db, NAME, &record).await
 }
 
 /// Persists each new epoch, after which the replica may serve in it.

@@ -155,5 +155,5 @@ async fn delete<W: World>(replica: &Replica<W>, range @ (keyspace, partition): R
     }
     let batch = generation::advance(db, partition, Batch::new().delete_range(from, Some(&until))).await?;
     let batch = forget_entries(keyspace, partition, forget_promises(keyspace, partition, batch));
-    db.write(watermarks.forget(range, batch)).await.map(drop)
+    db.write_using_reserve(watermarks.forget(range, batch)).await.map(drop)
 }
