@@ -68,7 +68,8 @@ impl<W: ClusterWorld> FollowUps<W> {
         let present = (passes > 0).then(|| self.context.coordinator_for(placement.keyspace())).flatten();
         let holders_now = present.map(|coordinator| coordinator.placement().concerned(partition).into_owned());
         let nodes: BTreeSet<NodeId> = missed.into_iter().chain(holders_now.into_iter().flatten()).collect();
-        for node in nodes.into_iter().filter(|node| *node != own || (passes > 0 && !has_row)) {
+        // This node's own replica may have refused the write like any other.
+        for node in nodes.into_iter().filter(|node| *node != own || !has_row) {
             // A slice would hold the whole request until the hint is on disk.
             let (key, row) = (Bytes::copy_from_slice(&key), (passes > 0 || !has_row).then(|| row.clone()));
             let hint = Hint { keyspace: placement.keyspace(), key, row, passes };
