@@ -10,6 +10,9 @@
 //! Admission is decided by a hash of the write's stamp, so all replicas shed the same writes and the admitted ones reach a quorum.
 //! Otherwise each of three replicas would spend half its work on writes that fail. A disk that is slow without queueing, such as one with
 //! 100 ms syncs, is detected from writes that start on an idle disk and is allowed more time.
+//!
+//! A stall looks like overload until it ends. So for the first second, a write that is not admitted is deferred instead of shed: it waits
+//! in memory, where it costs the disk nothing, and asks again.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -38,6 +41,12 @@ const WATCHED: Duration = Duration::from_secs(1);
 
 /// Up to this many writes in progress do not count as a queue, however late they are: shedding would not speed up a slow sync.
 const QUEUE_LEAST: usize = 8;
+
+/// For this long after the first write that is not admitted, writes are deferred instead of shed.
+const GRACE: Duration = Duration::from_secs(1);
+
+/// A deferred write asks again after this long.
+pub(super) const DEFERRAL: Duration = Duration::from_millis(25);
 
 /// The approximate averaging window for rates.
 const MEMORY: Duration = Duration::from_millis(500);
@@ -68,6 +77,15 @@ struct Share {
     quickest: Quickest,
     /// When a write was last seen to be late.
     late_at: Option<Instant>,
+    congestion: Congestion,
+}
+
+/// The latest period in which some writes were not admitted.
+#[derive(Debug, Default)]
+struct Congestion {
+    since: Instant,
+    /// When it is over, unless another write is turned away before.
+    until: Instant,
 }
 
 /// The Paxos prepares in progress. A coordinator repeats its prepare during a slow sync, which is no sign of more demand.
@@ -128,8 +146,12 @@ impl Load {
     /// Admits a write, unless the disk is overloaded and the write is outside the admitted share.
     pub(crate) fn take(&self, stamp: Stamp, now: Instant) -> Result<Taken, Refusal> {
         let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
-        share.asked.count(now);
         let taken = share.taken(now);
+        if lot(stamp) >= taken && share.defers(now) {
+            return Err(Refusal { is_deferral: true, ..Refusal::definite("the replica's disk is stalled") });
+        }
+        // A deferred write asks many times, and counts once.
+        share.asked.count(now);
         if lot(stamp) >= taken {
             let percent = taken * 100 / ALL;
             return Err(self.reject(&format!("the replica's disk is overloaded and admits {percent}% of writes")));
@@ -175,6 +197,16 @@ impl Share {
         if let Some(key_hash) = prepare {
             self.prepares.remove(key_hash);
         }
+    }
+
+    /// Whether a write that is not admitted now may ask again.
+    fn defers(&mut self, now: Instant) -> bool {
+        let since = if now < self.congestion.until { self.congestion.since } else { now };
+        let is_hung = self.began.front().is_some_and(|oldest| now.saturating_since(*oldest) > YOUNG + GRACE);
+        let defers = !is_hung && now.saturating_since(since) < GRACE;
+        // A stall is over once no deferred write is left. Overload has pauses, which must not renew the grace period.
+        self.congestion = Congestion { since, until: now + if defers { 4 * DEFERRAL } else { WATCHED } };
+        defers
     }
 
     /// The share of writes to admit now, out of [`ALL`].
@@ -319,6 +351,42 @@ mod tests {
         let shed = later.iter().filter(|write| write.is_err()).count() as u64;
         assert!(shed > 80);
         assert_eq!(load.metrics.replica_overloaded.load(std::sync::atomic::Ordering::Relaxed), shed);
+    }
+
+    /// Offers writes for five seconds to a disk with syncs of 5 ms, none of which ends during `stalls`. Returns how many are shed.
+    fn shed_during(asked_a_second: u64, stalls: &[std::ops::Range<u64>]) -> u64 {
+        let load = Load::new(Arc::default());
+        let mut asking: BTreeMap<u64, Vec<Stamp>> = BTreeMap::new();
+        for micros in (0..5_000_000).step_by(1_000_000 / asked_a_second as usize) {
+            asking.entry(micros / 1_000).or_default().push(Stamp { time: micros << 12, node: NodeId(1) });
+        }
+        let mut waiting = Vec::new();
+        let mut syncing: Vec<Taken> = Vec::new();
+        for millis in 0..7_000 {
+            let now = Instant::from_micros(millis * 1_000);
+            if millis % 5 == 0 && !stalls.iter().any(|stall| stall.contains(&millis)) {
+                std::mem::replace(&mut syncing, std::mem::take(&mut waiting)).into_iter().for_each(|it| it.done(now));
+            }
+            for stamp in asking.remove(&millis).unwrap_or_default() {
+                match load.take(stamp, now) {
+                    Ok(taken) => waiting.push(taken),
+                    Err(refusal) if refusal.is_deferral => {
+                        asking.entry(millis + DEFERRAL.as_millis() as u64).or_default().push(stamp);
+                    }
+                    Err(_) => {}
+                }
+            }
+        }
+        assert!(asking.is_empty(), "no write is deferred for ever");
+        load.metrics.replica_overloaded.load(std::sync::atomic::Ordering::Relaxed)
+    }
+
+    #[test]
+    fn stalls_of_half_a_second_shed_nothing_and_a_long_one_does() {
+        for asked_a_second in [40, 160, 5_000] {
+            assert_eq!(shed_during(asked_a_second, &[500..1_000, 1_500..2_000, 2_500..3_000]), 0, "{asked_a_second}/s");
+            assert!(shed_during(asked_a_second, &[200..700, 1_000..4_000]) > 2 * asked_a_second);
+        }
     }
 
     #[test]

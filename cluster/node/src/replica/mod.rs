@@ -91,6 +91,8 @@ pub(crate) struct Refusal {
     pub(crate) may_have_applied: bool,
     /// Whether stored data is unreadable, which is also logged for the operator.
     pub(crate) is_damage: bool,
+    /// Whether admission control asks to repeat the request shortly. `serve.rs` does so, and the coordinator never sees this refusal.
+    pub(crate) is_deferral: bool,
     /// Set if the request itself is at fault.
     pub(crate) code: Option<ErrorCode>,
     /// A human-readable description.
@@ -120,7 +122,7 @@ impl Origin {
 
 impl Refusal {
     pub(crate) fn definite(reason: impl Into<String>) -> Self {
-        Self { may_have_applied: false, is_damage: false, code: None, reason: reason.into() }
+        Self { may_have_applied: false, is_damage: false, is_deferral: false, code: None, reason: reason.into() }
     }
 
     fn invalid(code: ErrorCode, reason: impl Into<String>) -> Self {

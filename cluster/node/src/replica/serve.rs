@@ -3,8 +3,9 @@
 //! The epoch is checked before and after the work; see `epochs.rs`.
 
 use bytes::Bytes;
-use engine::world::World;
+use engine::world::{Clock, World};
 
+use super::admission::DEFERRAL;
 use super::{Origin, Refusal, Replica, ReplicaPage};
 use crate::message::{ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::outcome::{Error, ErrorCode};
@@ -46,7 +47,7 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: Repli
             _ => 0,
         };
         answer = match (replica.load().hold(held), replica.enter().await) {
-            (Ok(_held), Ok(())) => answer_replica(replica, request).await,
+            (Ok(_held), Ok(())) => answer_once_admitted(replica, request).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
         if is_write && answer.is_ok() {
@@ -66,6 +67,30 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: Repli
     });
     let Readings { wall, guarded } = replica.time().read(replica.world().clock());
     ReplicaReply { wall_micros: guarded.micros, unguarded_micros: is_probe.then_some(wall.micros), ..reply }
+}
+
+/// Repeats a write for as long as admission control defers it. A deferred write has changed nothing, and all its checks run again.
+async fn answer_once_admitted<W: World>(
+    replica: &Replica<W>,
+    request: ReplicaRequest,
+) -> Result<ReplicaReply, Refusal> {
+    let may_be_deferred =
+        matches!(request, ReplicaRequest::Put(_) | ReplicaRequest::Update(_) | ReplicaRequest::Vote(_));
+    let clock = replica.world().clock();
+    let mut attempt = request;
+    loop {
+        let repetition = may_be_deferred.then(|| attempt.clone());
+        match (answer_replica(replica, attempt).await, repetition) {
+            (Err(refusal), Some(repetition)) if refusal.is_deferral => {
+                clock.sleep_until(clock.now() + DEFERRAL).await;
+                if replica.newer_epoch().is_some() {
+                    return Err(refusal);
+                }
+                attempt = repetition;
+            }
+            (answer, _) => return answer,
+        }
+    }
 }
 
 async fn answer_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
