@@ -99,6 +99,21 @@ fn pages_lead_to_the_next_one_until_the_end() {
 }
 
 #[test]
+fn a_small_page_passes_over_tombstones() {
+    let served = Served::new();
+    for number in 0..30 {
+        assert_eq!(served.ask(&format!("DELETE /v1/keys/job{number}"), b"").0, 200);
+    }
+    for key in ["next", "overnext"] {
+        assert_eq!(served.ask(&format!("PUT /v1/keys/{key}"), b"x").0, 200);
+    }
+    let (_, page) = served.json("GET /v1/keys?limit=1", b"");
+    assert!(page["rows"][0]["key"] == "next" && page["rows"][1].is_null(), "{page}");
+    let (_, page) = served.json(&format!("GET {}", page["next"].as_str().unwrap()), b"");
+    assert_eq!(page["rows"][0]["key"], "overnext");
+}
+
+#[test]
 fn invalid_requests_are_rejected_as_not_applied() {
     let served = Served::new();
     served.keyspace("users", "linearizable");

@@ -35,6 +35,9 @@ use crate::world::{ClusterWorld, NodeId};
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
 const CONCURRENT_READS: usize = 128;
 
+/// After a page without a live row, the coordinator reads one that is this many times larger.
+const PAGE_GROWTH: usize = 4;
+
 /// The order and filter of a scan through a secondary index.
 pub(crate) trait ScanOrder: std::fmt::Debug + Send + Sync {
     /// The user key of the row at a position.
@@ -117,18 +120,39 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Reads one page.
     pub(crate) async fn scan(&self, listing: &Listing, level: Level, timeout: Duration) -> Tried<Listed> {
         let mut newer_epoch = None;
-        let result = self.scan_in_epoch(listing, level, timeout, &mut newer_epoch).await;
+        let halfway = self.world.clock().now() + timeout / 2;
+        let result = match self.scan_in_epoch(listing, listing.limit, (level, timeout), &mut newer_epoch).await {
+            Ok(page) if page.rows.is_empty() => Ok(Box::pin(self.skip_dead_rows(listing, page, level, halfway)).await),
+            result => result,
+        };
         Tried { completed: Reported { result, report: None }, newer_epoch }
     }
 
+    /// Continues an empty page until it has a row. Tombstones and expired rows count towards a replica's limit, so a client with a small
+    /// limit would otherwise need a request for every few of them. After a failure or the deadline, the page ends where it has got to.
+    async fn skip_dead_rows(&self, listing: &Listing, mut page: Listed, level: Level, deadline: Instant) -> Listed {
+        let mut wider = listing.clone();
+        while let Some(next) = page.next.clone().filter(|_| page.rows.is_empty()) {
+            let timeout = deadline.saturating_since(self.world.clock().now());
+            if timeout.is_zero() {
+                break;
+            }
+            wider.from = next;
+            wider.limit = (wider.limit * PAGE_GROWTH).min(MAX_SCAN_ROWS);
+            let Ok(more) = self.scan_in_epoch(&wider, listing.limit, (level, timeout), &mut None).await else { break };
+            page = Listed { sent: page.sent + more.sent, read_again: page.read_again + more.read_again, ..more };
+        }
+        page
+    }
+
+    /// Examines up to `listing.limit` keys, and returns up to `limit` rows.
     async fn scan_in_epoch(
         &self,
         listing: &Listing,
-        level: Level,
-        timeout: Duration,
+        limit: usize,
+        (level, timeout): (Level, Duration),
         newer_epoch: &mut Option<u64>,
     ) -> Result<Listed, Error> {
-        let limit = listing.limit;
         if limit == 0 || limit > MAX_SCAN_ROWS {
             return Err(Error::invalid_request(format!(
                 "invalid page size {limit}: expected 1 to {MAX_SCAN_ROWS} rows"
