@@ -170,6 +170,16 @@ fn a_dropped_keyspace_is_restored_under_its_own_name() {
 }
 
 #[test]
+fn expired_rows_are_not_counted_as_written() {
+    let cluster = Cluster::new(1, 4, "");
+    cluster.run("keyspace create jobs\nput z live --keyspace jobs");
+    (0..6).for_each(|job| _ = cluster.run(&format!("put job{job} done --ttl 1s --keyspace jobs")));
+    cluster.run("cluster backup");
+    wait_until("the jobs expire", || cluster.run("scan --keyspace jobs").lines().count() == 1);
+    expect(&cluster.restore(&cluster, "--keyspace jobs --as copy"), 0, "1 row written, 6 expired");
+}
+
+#[test]
 fn options_that_do_not_fit_are_refused() {
     let cluster = Cluster::new(1, 4, "");
     cluster.run("keyspace create a\nkeyspace create b --conflict siblings\ncluster backup");

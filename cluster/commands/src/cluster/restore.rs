@@ -186,6 +186,7 @@ fn summary(progress: &Progress) -> String {
     let counts = [
         (progress.unchanged, "unchanged"),
         (progress.kept, "kept with another value"),
+        (progress.expired, "expired"),
         (progress.rejected, "REJECTED"),
         (u64::from(progress.partitions_skipped), skipped),
     ];

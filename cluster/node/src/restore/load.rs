@@ -30,6 +30,7 @@ enum Outcome {
     Written,
     Unchanged,
     Kept,
+    Expired,
     Rejected(String),
 }
 
@@ -101,6 +102,7 @@ impl<'a, C: Clock> Loader<'a, C> {
                     Outcome::Written => progress.written += 1,
                     Outcome::Unchanged => progress.unchanged += 1,
                     Outcome::Kept => progress.kept += 1,
+                    Outcome::Expired => progress.expired += 1,
                     Outcome::Rejected(reason) => {
                         progress.rejected += 1;
                         rejections.push(format!("{} rejected {reason}", describe_keyspace(&progress.keyspace)));
@@ -156,7 +158,8 @@ impl<'a, C: Clock> Loader<'a, C> {
         let timeout = self.retry.timeout;
         let current = self.read(client, key).await?;
         // An expired row replaces nothing, like a deleted one. Where the key is absent, the cluster's clock decides.
-        let overwrites = self.overwrites && !has_expired(*expires, || self.retry.clock.wall());
+        let seems_expired = has_expired(*expires, || self.retry.clock.wall());
+        let overwrites = self.overwrites && !seems_expired;
         let is_same_expiry = current.expires.map(|time| time.micros) == expires.map(NonZeroU64::get);
         let (values, mut context) = match decide(wanted, &current.values, overwrites) {
             Action::Keep => return Ok(Outcome::Kept),
@@ -176,7 +179,8 @@ impl<'a, C: Clock> Loader<'a, C> {
                 client.put_knowing(key.clone(), value, std::mem::take(&mut context), level, timeout).await.result?;
             }
         }
-        Ok(Outcome::Written)
+        let is_expired = seems_expired && self.read(client, key).await?.values.is_empty();
+        Ok(if is_expired { Outcome::Expired } else { Outcome::Written })
     }
 
     async fn read<W: ClusterWorld>(&self, client: &mut Client<W>, key: &Bytes) -> Result<Entry, Failure> {

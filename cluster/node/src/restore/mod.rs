@@ -92,6 +92,8 @@ pub struct Progress {
     pub unchanged: u64,
     /// Rows that had another value and kept it.
     pub kept: u64,
+    /// Rows whose TTL has passed since the backup.
+    pub expired: u64,
     /// Rows that the cluster does not accept. The restore is incomplete unless this is 0.
     pub rejected: u64,
 }
