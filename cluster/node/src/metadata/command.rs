@@ -89,6 +89,8 @@ pub enum Command {
     SetSchema { keyspace: String, schema: Option<KeyspaceSchema> },
     /// Starts or controls a document migration.
     Migrate { keyspace: String, step: MigrationStep },
+    /// Gives a keyspace that has had no migration the schema version of a backup. `migrations` also counts those that were undone.
+    RestoreSchemaVersion { keyspace: String, version: u32, migrations: u32 },
     /// Removes an index.
     DropIndex { keyspace: String, name: String },
     /// Changes the settings of a keyspace.
@@ -125,6 +127,7 @@ impl Command {
             Self::CreateKeyspaceOfModel { .. } => Some(Feature::NamedModels),
             Self::AlterFamilies { at_micros: Some(_), .. } => Some(Feature::RetentionHistory),
             Self::SetPrincipal { .. } => Some(Feature::Principals),
+            Self::RestoreSchemaVersion { .. } => Some(Feature::RestoredSchemaVersions),
             _ => None,
         }
     }
@@ -142,6 +145,7 @@ impl Command {
             | Self::DropIndex { keyspace, .. }
             | Self::SetSchema { keyspace, .. }
             | Self::Migrate { keyspace, .. }
+            | Self::RestoreSchemaVersion { keyspace, .. }
             | Self::Truncate { keyspace }
             | Self::ReleaseName { keyspace, .. } => Some(keyspace),
             // The default keyspace's replication factor is the cluster's.

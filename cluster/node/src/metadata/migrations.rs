@@ -143,6 +143,34 @@ impl Metadata {
         }
         Ok(Done::Migrated(keyspace.to_string(), number, step.turn()))
     }
+
+    /// Stores the record that the last closed migration of the backed-up keyspace has left.
+    pub(super) fn restore_schema_version(
+        &mut self,
+        index: u64,
+        keyspace: &str,
+        version: u32,
+        migrations: u32,
+    ) -> Result<Done, Refused> {
+        self.existing(keyspace)?;
+        if self.keyspaces().kind(keyspace) != Kind::Document {
+            return Err(Refused::NotDocuments(keyspace.to_string()));
+        }
+        let has_version = self.keyspaces().last_migration(keyspace).is_some();
+        if has_version || version > migrations || !(1..u32::MAX / 2).contains(&migrations) {
+            return Err(Refused::BadChanges);
+        }
+        let closed =
+            Migration { id: index, number: migrations, is_undone: version < migrations, ..Migration::default() };
+        let origin = MigrationOrigin { tag: index, old_version: version.min(migrations - 1) };
+        self.table.put(format!("migration/{keyspace}"), &closed);
+        self.table.put(format!("origin/{keyspace}"), &origin);
+        // Start an epoch, so that nodes that still accept version 0 cannot reach a quorum.
+        if let Some(plan) = self.plan().cloned() {
+            self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
+        }
+        Ok(Done::KeyspaceChanged(keyspace.to_string()))
+    }
 }
 
 impl MigrationStep {
@@ -153,6 +181,37 @@ impl MigrationStep {
             Self::Resume => Turn::Resumed,
             Self::Undo => Turn::Undone,
             Self::Close => Turn::Closed,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::metadata::{Founding, Keyspace, Member};
+    use crate::wire::SPEAK_VERSION;
+    use crate::world::NodeId;
+
+    #[test]
+    fn the_next_migration_starts_from_a_restored_schema_version() {
+        for (version, migrations) in [(0, 1), (1, 3), (3, 3)] {
+            let member = Member { address: "h:1".to_string(), disk: 1, speaks: SPEAK_VERSION, ..Member::default() };
+            let founding =
+                Founding { cluster: 7, members: [(NodeId(1), member)].into(), replication: 1, partitions: 1 };
+            let mut metadata = Metadata::found(&founding).unwrap();
+            let keyspace = Keyspace { replication: 1, conflict: Conflict::Linearizable, ..Keyspace::default() };
+            metadata.create_keyspace_of_kind(2, "users", &keyspace, &Kind::Document).unwrap();
+            let reloaded = |metadata: Metadata| Metadata::decode(&metadata.encode()).unwrap();
+            metadata = reloaded(metadata);
+            assert!(metadata.restore_schema_version(3, "users", migrations + 1, migrations).is_err());
+            metadata.restore_schema_version(3, "users", version, migrations).unwrap();
+            metadata = reloaded(metadata);
+            assert!(metadata.restore_schema_version(4, "users", 1, 1).is_err(), "a keyspace keeps its own version");
+            let begin = MigrationStep::Begin { changes: vec![Reshape::Wrap { at: "a".into() }] };
+            metadata.migrate(5, "users", &begin).unwrap();
+            metadata = reloaded(metadata);
+            let (migration, origin) = metadata.keyspaces().last_migration("users").unwrap();
+            assert_eq!((migration.old_version(origin), migration.number), (version, migrations + 1));
         }
     }
 }

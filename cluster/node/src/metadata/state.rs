@@ -336,6 +336,9 @@ impl Metadata {
             }
             Command::CreateIndex { keyspace, name, on } => self.create_index(index, keyspace, name, on),
             Command::Migrate { keyspace, step } => self.migrate(index, keyspace, step),
+            Command::RestoreSchemaVersion { keyspace, version, migrations } => {
+                self.restore_schema_version(index, keyspace, *version, *migrations)
+            }
             Command::SetSchema { keyspace, schema } => self.set_schema(index, keyspace, schema.as_ref()),
             Command::DropIndex { keyspace, name } => self.drop_index(keyspace, name),
             Command::AlterKeyspace { name, keyspace } => self.alter_keyspace(index, name, keyspace),

@@ -80,6 +80,8 @@ features! {
     RemovingDeadNodes = 4, "removing dead nodes without a replacement";
     /// A new member can have the address of the member that it replaces.
     ReplacementInPlace = 4, "replacing a node at the same address";
+    /// A restored keyspace continues at the schema version of its backup.
+    RestoredSchemaVersions = 4, "restoring a schema version";
     /// Nodes send each other requests that name their type.
     TypedRequests = 4, "this request between nodes";
 }

@@ -11,11 +11,12 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{Existing, Options, RestoreError, Source, describe_keyspace};
+use crate::Feature;
 use crate::cells::Retention;
 use crate::data_model;
 use crate::documents::{Reshape, Side};
 use crate::kinds::documents::SchemaVersions;
-use crate::metadata::{Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep};
+use crate::metadata::{Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep, command};
 use crate::outcome::Level;
 use crate::ring::DATA_KEYSPACE;
 
@@ -58,6 +59,23 @@ impl Definition {
                 .last_migration(name)
                 .map(|_| SchemaVersions::of(data_model::Definition { name, catalog: keyspaces })),
         })
+    }
+
+    /// The open migration, if this build would begin it.
+    fn migration_to_reopen(&self) -> Option<&Migration> {
+        self.migration.as_ref().filter(|open| Reshape::check_new(&open.changes).is_ok())
+    }
+
+    /// The schema version and the number of migrations that a copy starts from, before an open migration is begun again. `None` if it
+    /// starts like a new keyspace.
+    fn closed_version(&self) -> Option<(u32, u32)> {
+        let versions = self.versions.as_ref()?;
+        let last = versions.number(Side::New);
+        let closed = match self.migration_to_reopen() {
+            Some(_) => (versions.number(Side::Old), last.saturating_sub(1)),
+            None => (versions.number(versions.target), last),
+        };
+        Some(closed).filter(|(_, migrations)| *migrations > 0)
     }
 
     /// The schema versions in which this keyspace takes the documents of `source`. Fails if they would be mistaken for another version.
@@ -123,6 +141,7 @@ pub(super) struct Found {
     pub(super) keyspace: Option<Definition>,
     pub(super) has_rows: bool,
     pub(super) record: Option<Record>,
+    pub(super) cluster_version: u32,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -207,6 +226,8 @@ pub(super) struct Plan {
     pub(super) record: Record,
     pub(super) notices: Vec<String>,
     pub(super) schema_versions: Option<StatedVersions>,
+    /// The schema version and the number of migrations that a created keyspace gets.
+    closed_version: Option<(u32, u32)>,
 }
 
 impl Plan {
@@ -251,46 +272,59 @@ impl Plan {
         } else if let Some(Err(error)) = source.migration.as_ref().map(|open| Reshape::check_new(&open.changes)) {
             notices.push(format!("gets migrated documents, but its migration cannot be reopened: {error}"));
         }
-        let last = source.migration.as_ref().map_or(0, |_| 1);
-        if record.creates && source.versions.as_ref().is_some_and(|it| it.number(Side::New) != last) {
-            notices.push("starts again at schema version 0; update the writers that state a version".into());
+        let feature = Feature::RestoredSchemaVersions;
+        let closed_version = source.closed_version().filter(|_| feature.is_in(found.cluster_version));
+        if record.creates && closed_version != source.closed_version() {
+            let reason = feature.needs_upgrade();
+            notices
+                .push(format!("starts again at schema version 0; update the writers that state a version ({reason})"));
         }
         let schema_versions = match &found.keyspace {
             Some(own) if !record.creates && record.stage != Stage::Done => {
                 own.versions_for(&source).map_err(refused)?
             }
-            _ => (source.migration.as_ref().filter(|open| Reshape::check_new(&open.changes).is_ok()))
-                .map(|_| StatedVersions { old: 0, new: 1, served: None }),
+            // An earlier run has begun the migration, perhaps below the cluster version that keeps its number.
+            Some(Definition { migration: Some(_), versions: Some(own), .. }) if source.migration.is_some() => {
+                Some(StatedVersions { old: own.number(Side::Old), new: own.number(Side::New), served: None })
+            }
+            _ => {
+                let (old, migrations) = closed_version.unwrap_or_default();
+                source.migration_to_reopen().map(|_| StatedVersions { old, new: migrations + 1, served: None })
+            }
         };
         let notices = notices.iter().map(|notice| format!("{described} {notice}")).collect();
-        Ok(Self { name, source, settings, record, notices, schema_versions })
+        Ok(Self { name, source, settings, record, notices, schema_versions, closed_version })
     }
 
     /// The next change that the keyspace needs before it is loaded. The schema comes after the rows, which may predate it.
-    pub(super) fn next_command(&self, current: Option<&Definition>) -> Option<Command> {
+    pub(super) fn next_command(&self, current: Option<&Definition>) -> Option<command::Command> {
         let Some(current) = current else {
             let (name, keyspace) = (self.name.clone(), self.settings.clone());
-            return Some(match (self.source.kind.clone(), &self.source.model) {
+            let create = match (self.source.kind.clone(), &self.source.model) {
                 (_, Some(model)) => Command::create_keyspace_of_model(&name, keyspace, model),
                 (Kind::Kv, None) => Command::CreateKeyspace { name, keyspace },
                 (kind, None) => Command::CreateKeyspaceOfKind { name, keyspace, kind },
-            });
+            };
+            return Some(create.into());
         };
         let keyspace = self.name.clone();
         let exists = |name: &String| current.indexes.iter().any(|(other, _)| other == name);
         // Oldest first, because a query by path uses the oldest index.
         let missing = self.source.indexes.iter().filter(|(name, _)| !exists(name));
         if let Some((name, index)) = missing.min_by_key(|(_, index)| index.id) {
-            return Some(Command::CreateIndex { keyspace, name: name.clone(), on: index.on.clone() });
+            return Some(Command::CreateIndex { keyspace, name: name.clone(), on: index.on.clone() }.into());
         }
-        let wanted = self.source.migration.as_ref().filter(|open| Reshape::check_new(&open.changes).is_ok())?;
+        if let Some((version, migrations)) = self.closed_version.filter(|_| current.versions.is_none()) {
+            return Some(command::Command::RestoreSchemaVersion { keyspace, version, migrations });
+        }
+        let wanted = self.source.migration_to_reopen()?;
         let step = match &current.migration {
             None => MigrationStep::Begin { changes: wanted.changes.clone() },
             Some(open) if open.is_undone != wanted.is_undone => MigrationStep::Undo,
             Some(open) if wanted.is_paused && !open.is_paused => MigrationStep::Pause,
             Some(_) => return None,
         };
-        Some(Command::Migrate { keyspace, step })
+        Some(command::Command::Migrate { keyspace, step })
     }
 
     /// A quorum, or the keyspace's write level if that is higher: its readers may rely on it.
@@ -378,5 +412,20 @@ mod tests {
     fn an_interrupted_creation_does_not_adopt_a_keyspace_with_rows() {
         assert_eq!(fresh(None).resume(&found(2, false, fresh(None))), Ok(fresh(None)));
         assert!(fresh(None).resume(&found(2, true, fresh(None))).is_err());
+    }
+
+    #[test]
+    fn a_copy_continues_at_the_schema_version_of_its_source() {
+        let closed_version = |number, old_version, is_open: bool, is_undone| {
+            let changes = Vec::from_iter(is_open.then(|| Reshape::Wrap { at: "a".into() }));
+            let migration = Migration { number, changes, is_undone, ..Migration::default() };
+            let origin = crate::metadata::MigrationOrigin { tag: 9, old_version };
+            let versions = Some(SchemaVersions::of_migration(&migration, Some(origin)));
+            Definition { versions, migration: is_open.then_some(migration), ..Definition::default() }.closed_version()
+        };
+        assert_eq!(closed_version(1, 0, true, false), None);
+        assert_eq!(closed_version(1, 0, false, false), Some((1, 1)));
+        assert_eq!(closed_version(3, 1, false, true), Some((1, 3)));
+        assert_eq!(closed_version(3, 1, true, false), Some((1, 2)));
     }
 }

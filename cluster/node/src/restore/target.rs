@@ -15,7 +15,7 @@ use super::rows::all_cells;
 use super::{RestoreError, describe_keyspace};
 use crate::cells::Selection;
 use crate::client::Client;
-use crate::metadata::{Answer, Command, Kind, Metadata, Request};
+use crate::metadata::{Answer, Command, Kind, Metadata, Request, command};
 use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
 use crate::world::ClusterWorld;
 
@@ -81,7 +81,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
                 Err(failure) => self.retry.back_off(began, failure).await?,
             }
         };
-        Ok(Found { nodes, partitions, keyspace, has_rows, record })
+        Ok(Found { nodes, partitions, keyspace, has_rows, record, cluster_version: metadata.version() })
     }
 
     async fn has_rows(&mut self, name: &str, kind: &Kind) -> Result<bool, Failure> {
@@ -118,10 +118,11 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
         let (began, mut is_in_doubt) = (self.retry.clock.now(), false);
         loop {
             let current = Definition::of(&self.metadata(&plan.name).await?, &plan.name);
-            let Some(command) = plan.next_command(current.as_ref()) else {
+            let Some(change) = plan.next_command(current.as_ref()) else {
                 return Ok(current.expect("a missing keyspace needs a command").settings.id);
             };
-            let Err(failure) = self.clients[0].metadata(&Request::Change(command), self.retry.timeout).await else {
+            let request = command::Request::Change(change);
+            let Err(failure) = self.clients[0].administer(request, self.retry.timeout).await else {
                 continue;
             };
             is_in_doubt |= failure.unknown;
@@ -164,7 +165,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
         self.request(&Request::Change(command)).await.map(drop)
     }
 
-    /// The placement and the definition of one keyspace, without its schema.
+    /// The cluster version, the placement and the definition of one keyspace, without its schema.
     async fn metadata(&mut self, name: &str) -> Result<Metadata, Failure> {
         let mut documents = BTreeMap::new();
         if !name.is_empty() {
@@ -174,7 +175,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
                 documents.extend(self.page(&document, "").await?.remove_entry(&document));
             }
         }
-        for prefix in ["placement".to_string(), format!("index/{name}/")] {
+        for prefix in ["rules".to_string(), "placement".to_string(), format!("index/{name}/")] {
             let mut page = self.page(&prefix, "").await?;
             while let Some(last) = page.keys().next_back().cloned() {
                 documents.append(&mut page);
