@@ -74,6 +74,7 @@ fn nodes_report_what_clients_would_find() {
         1,
         "of keyspace `single` have too few replicas for writes at quorum: n3 does not respond",
     );
+    assert_eq!(cluster.run(1, "cluster status").out.matches("well").count(), 2);
     cluster.until(1, "top --once", 0, "Some writes are refused");
     assert!(cluster.metric(1, "partitions_without_quorum").unwrap() > 0.0);
     assert_eq!(cluster.get(1, "/ready").0, 200, "the other keyspaces stay online");
@@ -136,6 +137,7 @@ fn a_hung_disk_counts_in_no_quorum(cluster: &Cluster) {
     assert_eq!((cluster.get(3, "/ready").0, cluster.get(3, "/health").0), (503, 200));
     assert_eq!(cluster.metric(3, "engine_accepts_writes"), Some(0.0));
     assert!(cluster.metric(3, "disk_stalled_seconds").unwrap() >= 5.0);
+    cluster.until(1, "cluster status", 0, "hung the disk is hung");
     cluster.until(1, "top --once", 0, "n3 rejects writes: the disk is hung");
     cluster.until(1, "cluster ok-to-stop n2", 1, "n3 is not ready: the disk is hung");
     cluster.until(1, "cluster ok-to-stop n3", 0, "");

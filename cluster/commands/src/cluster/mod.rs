@@ -3,6 +3,7 @@
 
 pub mod arguments;
 mod backup;
+mod condition;
 pub(crate) mod durability;
 pub(crate) mod metadata;
 mod ok_to_stop;

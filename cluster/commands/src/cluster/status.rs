@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
+use std::time::Duration;
 
+use serde::Serialize;
 use serde_json::json;
 use stormglass_node::metadata::{GroupStatus, Member, PeerIdentity};
 use stormglass_node::world::NodeId;
@@ -11,11 +13,83 @@ use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::{Roster, describe_copy, members, status_of};
 
 use super::STATUS;
+use super::condition::{Condition, Facts};
 use super::durability::Transitions;
 use crate::arguments::Asked;
-use crate::connection::connect;
+use crate::connection::{connect, wait_for};
 use crate::error::{Failed, query_failed};
-use crate::output::{print, say, wrapped};
+use crate::output::{print, say, wrapped, wrapped_at};
+
+/// How long a member's health check waits for the other replicas. Their responses do not affect its state.
+const PROBE: Duration = Duration::from_millis(100);
+
+const COLUMNS: usize = 80;
+
+/// What the reachable members report. Only the leader knows the followers' log positions, and only each member the rest.
+struct Survey {
+    all: BTreeMap<NodeId, GroupStatus>,
+    facts: BTreeMap<NodeId, Facts>,
+    /// A commit index that every member has had time to apply.
+    committed: u64,
+}
+
+impl Survey {
+    async fn take(roster: &Roster, nodes: impl Iterator<Item = NodeId>, asked: &GroupStatus) -> Self {
+        let mut all = BTreeMap::new();
+        let mut facts = BTreeMap::new();
+        let mut clients = BTreeMap::new();
+        for node in nodes {
+            let Ok(mut client) = roster.connect::<RealClusterWorld>(node, STATUS).await else { continue };
+            let Ok(status) = status_of(&mut client, STATUS).await else { continue };
+            let reported = match client.health(PROBE).await {
+                Ok(reported) => reported,
+                Err(_) => client.status(STATUS).await.unwrap_or_default(),
+            };
+            all.insert(node, status);
+            facts.insert(node, Facts::from_iter(reported));
+            clients.insert(node, client);
+        }
+        let is_ours = |status: &GroupStatus| status.cluster == asked.cluster;
+        let committed = all.values().filter(|status| is_ours(status)).map(|status| status.committed).max().unwrap_or(0);
+        let is_behind = |status: &GroupStatus| is_ours(status) && status.applied < committed;
+        // A healthy member is an entry behind for a moment after each commit.
+        wait_for(STATUS, async || {
+            for (node, client) in &mut clients {
+                if is_behind(&all[node])
+                    && let Ok(status) = status_of(client, STATUS).await
+                {
+                    all.insert(*node, status);
+                }
+            }
+            (!all.values().any(is_behind)).then_some(())
+        })
+        .await;
+        Self { all, facts, committed }
+    }
+}
+
+/// A member's state, and its cause if the state does not give it.
+#[derive(Serialize)]
+struct State {
+    state: String,
+    reason: Option<String>,
+}
+
+impl State {
+    /// Prints a member's line of the table, which starts with `columns`.
+    fn print(&self, columns: &str) {
+        match &self.reason {
+            Some(reason) if self.state == Condition::NOT_READY && columns.len() + reason.len() <= COLUMNS => {
+                print(&format!("{columns}{reason}"));
+            }
+            reason => {
+                print(&format!("{columns}{}", self.state));
+                let lines = reason.iter().flat_map(|reason| wrapped_at(reason, COLUMNS - 6));
+                lines.for_each(|line| print(&format!("      {line}")));
+            }
+        }
+    }
+}
 
 pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&asked.address).await?;
@@ -26,31 +100,48 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
         .map_err(query_failed)?
         .iter()
         .for_each(|copy| say(&format!("stormglass: {copy}")));
-    // Query every node: only the leader knows the followers' log positions, and only each node its applied index and rebuild progress.
-    let mut all: BTreeMap<NodeId, GroupStatus> = BTreeMap::new();
-    let mut filling: BTreeMap<NodeId, String> = BTreeMap::new();
-    let mut corruption: BTreeMap<NodeId, String> = BTreeMap::new();
     let roster = Roster::read(&mut client, asked.timeout).await.map_err(query_failed)?;
-    for node in members.keys() {
-        if let Ok(mut client) = roster.connect::<RealClusterWorld>(*node, STATUS).await
-            && let Ok(status) = status_of(&mut client, STATUS).await
-        {
-            all.insert(*node, status);
-            let facts = client.status(STATUS).await.unwrap_or_default();
-            corruption
-                .extend(facts.iter().find(|(name, _)| name == "corruption").map(|(_, what)| (*node, what.clone())));
-            filling
-                .extend(facts.into_iter().find(|(name, _)| name == "filling").map(|(_, progress)| (*node, progress)));
-        }
-    }
+    let Survey { all, facts, committed } = Survey::take(&roster, members.keys().copied(), &own).await;
+    let fact_of_all = |name: &str| -> BTreeMap<NodeId, &String> {
+        facts.iter().filter_map(|(node, facts)| Some((*node, facts.get(name)?))).collect()
+    };
+    let filling = fact_of_all("filling");
+    let corruption = fact_of_all("corruption");
     let leads = |status: &&GroupStatus| status.role == "leader" && status.cluster == own.cluster;
     let leader = all.values().filter(leads).max_by_key(|status| status.term).cloned();
     let topology = client.topology(asked.timeout, true).await.unwrap_or_default();
     let transitions = Transitions::of(&topology);
+    let seen = leader.as_ref().unwrap_or(&own);
+    let state_of = |node: &NodeId, member: &Member| {
+        let own = all.get(node);
+        let transition = match filling.get(node) {
+            _ if own.is_some_and(|own| !topology.admits_build(own.speaks)) => Some("build is too old".to_string()),
+            Some(progress) => Some(format!("is rebuilding: {progress}")),
+            None if corruption.contains_key(node) => Some(format!("has {}", corruption[node])),
+            None => membership((*node, seen.cluster), member, own, seen.strangers.get(node)),
+        };
+        let condition = facts.get(node).and_then(Condition::of_disk);
+        // A faulty disk holds up any transition, while a transition explains why a member lags or does not serve.
+        if let (None, Some(state)) = (&condition, transition) {
+            return State { state, reason: None };
+        }
+        let condition = condition
+            .or_else(|| Condition::of_service(facts.get(node)?))
+            .or_else(|| Condition::of_log(own?.applied, committed));
+        match condition {
+            Some(Condition { state, reason }) => {
+                let reason = if member.is_draining { format!("draining; {reason}") } else { reason };
+                State { state: state.to_string(), reason: Some(reason) }
+            }
+            None => State { state: if member.is_draining { "draining" } else { "well" }.to_string(), reason: None },
+        }
+    };
+    let states: BTreeMap<NodeId, State> =
+        members.iter().map(|(node, member)| (*node, state_of(node, member))).collect();
     if json {
         let status = json!({
             "asked": own, "members": members, "nodes": all, "filling": filling, "corruption": corruption,
-            "transitions": transitions,
+            "transitions": transitions, "states": states,
         });
         print(&status.to_string());
         return Ok(ExitCode::SUCCESS);
@@ -63,7 +154,6 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
         ));
         return Ok(ExitCode::SUCCESS);
     }
-    let seen = leader.as_ref().unwrap_or(&own);
     let leads = leader.as_ref().map_or("no leader".to_string(), |leader| format!("{} leads", leader.node));
     print(&format!("cluster {:016x}, epoch {}, term {}: {leads}", seen.cluster, seen.epoch, seen.term));
     seen.elected.iter().flat_map(|elected| wrapped(&format!("last election: {elected}"))).for_each(|line| print(&line));
@@ -93,17 +183,11 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
         let held = own.map(|own| own.last).or(seen.held.get(node).copied().filter(|held| *held > 0));
         let text = |number: Option<u64>| number.map_or("?".to_string(), |number| number.to_string());
         let behind = held.map(|held| seen.last.saturating_sub(held));
-        let state = match filling.get(node) {
-            _ if own.is_some_and(|own| !topology.admits_build(own.speaks)) => "build is too old".to_string(),
-            Some(progress) => format!("is rebuilding: {progress}"),
-            None if corruption.contains_key(node) => format!("has {}", corruption[node]),
-            None => state((*node, seen.cluster), member, own, seen.strangers.get(node)),
-        };
         let log = text(held);
         let applied = text(own.map(|own| own.applied));
         let behind = text(behind);
-        print(&format!(
-            "{:<6}{:<22}{}{part:<9}{log:>9}{applied:>9}{behind:>8}  {state}",
+        states[node].print(&format!(
+            "{:<6}{:<22}{}{part:<9}{log:>9}{applied:>9}{behind:>8}  ",
             node.to_string(),
             member.address,
             zone(&member.zone)
@@ -113,13 +197,14 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
     Ok(ExitCode::SUCCESS)
 }
 
-fn state(
+/// The state of a member that is unreachable, or does not take part with the disk that the cluster knows.
+fn membership(
     (node, cluster): (NodeId, u64),
     member: &Member,
     own: Option<&GroupStatus>,
     mismatch: Option<&PeerIdentity>,
-) -> String {
-    match (own, mismatch) {
+) -> Option<String> {
+    Some(match (own, mismatch) {
         (_, Some(mismatch)) if ![0, cluster].contains(&mismatch.cluster) => {
             format!("belongs to cluster {:016x}", mismatch.cluster)
         }
@@ -134,7 +219,6 @@ fn state(
         (Some(own), _) if own.disk != member.disk => {
             "was restored or has a different disk; waiting to be readmitted".to_string()
         }
-        _ if member.is_draining => "draining".to_string(),
-        _ => "well".to_string(),
-    }
+        _ => return None,
+    })
 }

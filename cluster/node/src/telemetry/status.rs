@@ -36,6 +36,9 @@ pub(crate) fn facts<W: World>(
     let in_tables = engine.levels.iter().map(|level| level.entries).sum::<u64>();
     say("data_entries", (in_tables + engine.memtable_keys).to_string());
     say("engine_state", engine.poisoned.clone().or(disk_fault).unwrap_or_else(|| "healthy".to_string()));
+    if let Err(error @ engine::Error::OutOfSpace { .. }) = db.check_writable() {
+        say("disk_full", error.to_string());
+    }
     say(
         "durability",
         match config.durability {

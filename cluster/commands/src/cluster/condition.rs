@@ -1,0 +1,71 @@
+//! What keeps a reachable member from doing its part, for `cluster status`.
+//!
+//! Only the member's own faults count. It cannot write while too many others are down, but is well then.
+
+use std::collections::BTreeMap;
+
+/// A member's status entries, by name.
+pub(super) type Facts = BTreeMap<String, String>;
+
+/// A state other than `well`.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Condition {
+    /// A word or two for the table.
+    pub(super) state: &'static str,
+    pub(super) reason: String,
+}
+
+impl Condition {
+    pub(super) const NOT_READY: &str = "not ready";
+
+    /// The fault of the member's disk. Released builds tell the kinds apart only by their text.
+    pub(super) fn of_disk(facts: &Facts) -> Option<Self> {
+        if let Some(fault) = facts.get("engine_state").filter(|state| *state != "healthy") {
+            let state = if fault.starts_with("the disk is hung") { "hung" } else { "read-only" };
+            return Some(Self { state, reason: fault.clone() });
+        }
+        // A node names its own obstacles before those of other replicas.
+        let first_obstacle = facts.get("cannot_write_reason").and_then(|reasons| reasons.split("; ").next());
+        let full = first_obstacle.filter(|reason| reason.starts_with("the disk is full"));
+        let reason = full.or(facts.get("disk_full").map(String::as_str))?;
+        Some(Self { state: "full", reason: reason.to_string() })
+    }
+
+    /// The member's own reason not to serve.
+    pub(super) fn of_service(facts: &Facts) -> Option<Self> {
+        Some(Self { state: Self::NOT_READY, reason: facts.get("out_of_service")?.clone() })
+    }
+
+    /// `committed` must be old enough for a healthy member to have applied it.
+    pub(super) fn of_log(applied: u64, committed: u64) -> Option<Self> {
+        let reason = format!("it has applied the metadata log up to index {applied} of {committed}");
+        (applied < committed).then_some(Self { state: "lagging", reason })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn state(facts: &[(&str, &str)]) -> Option<&'static str> {
+        let facts = facts.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
+        Condition::of_disk(&facts).or_else(|| Condition::of_service(&facts)).map(|condition| condition.state)
+    }
+
+    #[test]
+    fn each_fault_of_a_member_has_its_state() {
+        assert_eq!(state(&[("engine_state", "the disk is hung: a write has been waiting for 9 s")]), Some("hung"));
+        assert_eq!(state(&[("engine_state", "sync: input/output error")]), Some("read-only"));
+        assert_eq!(state(&[("engine_state", "healthy"), ("disk_full", "append: no space")]), Some("full"));
+        assert_eq!(state(&[("cannot_write_reason", "the disk is full: 0 bytes are left")]), Some("full"));
+        assert_eq!(state(&[("out_of_service", "the node is not a metadata voter yet")]), Some("not ready"));
+        assert_eq!(Condition::of_log(7, 9).map(|condition| condition.state), Some("lagging"));
+    }
+
+    #[test]
+    fn the_faults_of_other_members_do_not_count() {
+        let reason = "8 of 8 partitions have too few replicas: n2 does not respond; n3: the disk is full";
+        assert_eq!(state(&[("engine_state", "healthy"), ("cannot_write_reason", reason), ("ready", "no")]), None);
+        assert_eq!(Condition::of_log(10, 9), None);
+    }
+}
