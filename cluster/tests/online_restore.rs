@@ -170,6 +170,24 @@ fn a_dropped_keyspace_is_restored_under_its_own_name() {
 }
 
 #[test]
+fn a_dry_run_says_what_would_be_discarded_and_changes_nothing() {
+    let cluster = Cluster::new(1, 4, "");
+    cluster.run(EVERY_KIND);
+    let original = cluster.run(DUMP);
+    expect(&cluster.ask("keyspace drop users --dry-run"), 0, "would discard all rows of keyspace `users` (2), and");
+    expect(&cluster.ask("keyspace truncate cells --dry-run"), 0, "would discard all cells of keyspace `cells` (3)");
+    let preview: Value = serde_json::from_str(&cluster.run("keyspace truncate locks --dry-run --json")).unwrap();
+    assert_eq!(preview["discards"]["rows"], 1);
+    expect(&cluster.ask("keyspace drop unknown --dry-run"), 2, "does not exist");
+    assert_eq!(cluster.run(DUMP), original);
+    let dropped = cluster.ask("keyspace drop users");
+    assert!(
+        dropped.err.contains("all rows of keyspace `users` (2)") && dropped.out.lines().count() == 1,
+        "{dropped:?}"
+    );
+}
+
+#[test]
 fn expired_rows_are_not_counted_as_written() {
     let cluster = Cluster::new(1, 4, "");
     cluster.run("keyspace create jobs\nput z live --keyspace jobs");

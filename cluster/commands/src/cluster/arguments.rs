@@ -47,10 +47,11 @@ pub(crate) enum Cluster {
         names the node that it is waiting for. Recover that node's disk if you can. Otherwise, this command lets those \
         partitions continue with the surviving rows; all other partitions are copied in full. The node must have a new \
         disk, or be down.\n\n\
-        Example:\n  \
+        Examples:\n  \
+        stormglass cluster accept-loss n3 --dry-run\n  \
         stormglass cluster accept-loss n3"
     )]
-    AcceptLoss(OfNode),
+    AcceptLoss(AcceptLoss),
     /// Force a new metadata quorum from one surviving node after permanent quorum loss. May lose recent metadata changes.
     #[command(
         after_help = "Without a majority of its voters, the metadata group can neither commit changes nor readmit nodes with lost \
@@ -283,6 +284,18 @@ pub(crate) struct Replace {
     /// Skip the check of the new node. Use this if the cluster can reach it but this machine cannot.
     #[arg(long)]
     pub(crate) unchecked: bool,
+    #[command(flatten)]
+    pub(crate) asked: Asked,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct AcceptLoss {
+    /// The node's name.
+    #[arg(value_name = "NODE")]
+    pub(crate) member: NodeId,
+    /// Only say what would be discarded.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
     #[command(flatten)]
     pub(crate) asked: Asked,
 }

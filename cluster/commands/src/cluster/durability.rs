@@ -129,7 +129,6 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
 pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
     let rebuilds = admin(asked).await?.supports(Feature::Handover).await?;
     let entry = commit(Command::AcceptLoss { node }, asked).await?;
-    say(&format!("discarding writes held only by the old disk of {node}"));
     if !rebuilds {
         say(&format!(
             "below cluster version {} it serves without a rebuild: run `stormglass repair` now",

@@ -5,6 +5,7 @@ pub mod arguments;
 mod backup;
 mod condition;
 pub(crate) mod durability;
+mod loss;
 pub(crate) mod metadata;
 mod ok_to_stop;
 mod rebalance;
@@ -40,6 +41,7 @@ use crate::output::{print, say};
 pub(crate) const STATUS: Duration = Duration::from_secs(1);
 
 pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, Failed> {
+    loss::warn_of_old_version(command).await;
     match command {
         Cluster::Init(init) => found(init, json).await,
         Cluster::Status(asked) => status(asked, json).await,
@@ -48,11 +50,7 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
         Cluster::Rebalance(rebalance) => rebalance::rebalance(rebalance, json).await,
         Cluster::Replace(replace) => rebalance::replace(replace, json).await,
         Cluster::Readmit(OfNode { member, asked }) => readmit(*member, asked, json).await,
-        Cluster::AcceptLoss(OfNode { member, asked }) => Ok(print_entry(
-            &format!("accepted the loss of the disk of {member}"),
-            durability::accept_loss(*member, asked).await?,
-            json,
-        )),
+        Cluster::AcceptLoss(accept) => loss::accept_loss(accept, json).await,
         Cluster::Replication(Replication { replication, asked }) => {
             admin(asked).await?.require(Feature::ReplicationChanges).await?;
             Ok(print_entry(

@@ -24,14 +24,16 @@ pub(crate) enum Keyspace {
         stormglass keyspace alter users --replication 3")]
     Alter(OfKeyspace),
     /// Drop a keyspace and all its keys. Reusing its name requires all nodes to be up.
-    #[command(after_help = "Example:\n  stormglass keyspace drop sessions")]
-    Drop(Named),
+    #[command(
+        after_help = "Examples:\n  stormglass keyspace drop sessions --dry-run\n  stormglass keyspace drop sessions"
+    )]
+    Drop(Discard),
     /// Delete all keys of a keyspace, and keep its settings, indexes and schema.
     #[command(
         after_help = "All nodes must be up. Writes that overlap the command may be deleted too.\n\nExample:\n  stormglass keyspace \
         truncate sessions"
     )]
-    Truncate(Named),
+    Truncate(Discard),
     /// List the keyspaces.
     #[command(after_help = "Example:\n  stormglass keyspace list")]
     List(Asked),
@@ -56,6 +58,17 @@ pub(crate) enum Keyspace {
 pub(crate) struct Named {
     /// The keyspace's name.
     pub(crate) name: String,
+    #[command(flatten)]
+    pub(crate) asked: Asked,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Discard {
+    /// The keyspace's name.
+    pub(crate) name: String,
+    /// Only say what would be discarded.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
     #[command(flatten)]
     pub(crate) asked: Asked,
 }

@@ -2,6 +2,7 @@
 //! The rules are in `stormglass_server::admin`, which the HTTP API shares.
 
 pub(crate) mod arguments;
+mod discard;
 mod dry_run;
 mod indexes;
 mod kind;
@@ -10,7 +11,6 @@ mod schemas;
 
 use std::process::ExitCode;
 
-use stormglass_node::metadata::Command;
 use stormglass_server::admin::{AlterStep, KeyspaceOptions};
 
 use self::arguments::{Keyspace, OfKeyspace};
@@ -19,7 +19,7 @@ use self::migrations::migrations;
 use self::schemas::schemas;
 use crate::cluster::durability::set_replication;
 use crate::cluster::metadata::{GetMetadata, documents};
-use crate::connection::{admin, change, print_entry};
+use crate::connection::{admin, print_entry};
 use crate::error::Failed;
 
 pub(crate) async fn keyspace(command: &Keyspace, json: bool) -> Result<ExitCode, Failed> {
@@ -32,11 +32,8 @@ pub(crate) async fn keyspace(command: &Keyspace, json: bool) -> Result<ExitCode,
             Ok(print_entry(&format!("created keyspace `{}`", of.name), entry, json))
         }
         Keyspace::Alter(of) => Ok(print_entry(&format!("altered keyspace `{}`", of.name), alter(of).await?, json)),
-        Keyspace::Truncate(of) => {
-            let entry = admin(&of.asked).await?.truncate(&of.name).await?;
-            Ok(print_entry(&format!("truncated keyspace `{}`", of.name), entry, json))
-        }
-        Keyspace::Drop(of) => change(Command::DropKeyspace { name: of.name.clone() }, &of.asked, json).await,
+        Keyspace::Truncate(of) => discard::truncate(of, json).await,
+        Keyspace::Drop(of) => discard::drop_keyspace(of, json).await,
         Keyspace::List(asked) => {
             let keyspaces = GetMetadata { prefix: "keyspace/".to_string(), stale: false, asked: asked.clone() };
             documents(&keyspaces, json).await.map(|_| ExitCode::SUCCESS)
