@@ -16,7 +16,7 @@ use engine::{Batch, Db, Expected, ScanLimits};
 
 use super::StartError;
 use crate::config::NodeConfig;
-use crate::replica::{OF_GROUP, keys_of, system_key};
+use crate::replica::{OF_GROUP, keys_of, store_system_record, system_key};
 use crate::ring::{DATA_KEYSPACE, PartitionId, Placement};
 use crate::world::NodeId;
 
@@ -83,8 +83,7 @@ pub(crate) fn check_pinned(config: &NodeConfig, pinned: u64, (cluster, follows):
 
 /// Records that a metadata group now manages this directory's placement.
 pub(crate) async fn join_group<W: World>(db: &Db<W>, node: NodeId) -> Result<(), StartError> {
-    db.put(system_key(b"owner"), of_group(node)).await?;
-    Ok(db.sync().await?)
+    Ok(store_system_record(db, b"owner", of_group(node).as_bytes()).await?)
 }
 
 pub(crate) fn of_fixed_members(config: &NodeConfig) -> String {

@@ -18,7 +18,7 @@ use crate::Feature;
 use crate::api::ExchangeMarks;
 use crate::context::NodeContext;
 use crate::metadata::Group;
-use crate::replica::system_key;
+use crate::replica::{store_system_record, system_key};
 use crate::witness::{Runs, keepers};
 use crate::world::{ClusterWorld, NodeId};
 
@@ -38,12 +38,8 @@ async fn load<W: World, T: DeserializeOwned>(db: &Db<W>, name: &[u8]) -> Option<
     serde_json::from_slice(&db.get(&system_key(name)).await.ok()??.value).ok()
 }
 
-/// A failure only loses evidence, and a node with a full disk must still serve reads.
-async fn store<W: World>(db: &Db<W>, name: &[u8], record: &(impl Serialize + Sync)) {
-    let record = serde_json::to_vec(record).expect("marks serialize to JSON");
-    if db.put(system_key(name), record).await.is_ok() {
-        let _ = db.sync().await;
-    }
+fn encode(record: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(record).expect("marks serialize to JSON")
 }
 
 /// Records the start of this process, whose engine has `recovered` this sequence number. Call before it serves.
@@ -59,7 +55,8 @@ pub(crate) async fn begin_run<W: ClusterWorld>(context: &NodeContext<W>, disk: u
 /// Stores this disk's runs, and lets the replica write as the current one.
 pub(super) async fn publish_run<W: ClusterWorld>(context: &NodeContext<W>) {
     let runs = context.witness.own().runs.clone();
-    store(&context.db(), RUNS, &runs).await;
+    // A failure only loses evidence, and the node must still serve reads.
+    let _ = store_system_record(&context.db(), RUNS, &encode(&runs)).await;
     let coordinator = context.coordinator();
     coordinator.replica().acknowledged().set_run(runs.current);
     coordinator.replica().acknowledged().set_actor(runs.actor(true));
@@ -133,7 +130,8 @@ impl<W: ClusterWorld> Worker for MarkWriter<W> {
     async fn step(&mut self) -> Next {
         let unsaved = self.context.witness.marks().take_unsaved();
         if let Some(marks) = unsaved {
-            store(&self.context.db(), MARKS, &marks).await;
+            // The marks stay in memory if the disk is full.
+            let _ = self.context.db().put(system_key(MARKS), encode(&marks)).await;
         }
         Next::Sleep(STORE_INTERVAL)
     }
