@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use super::compat;
+
 /// A member's status entries, by name.
 pub(super) type Facts = BTreeMap<String, String>;
 
@@ -18,17 +20,16 @@ pub(super) struct Condition {
 impl Condition {
     pub(super) const NOT_READY: &str = "not ready";
 
-    /// The fault of the member's disk. Released builds tell the kinds apart only by their text.
+    /// The fault of the member's disk.
     pub(super) fn of_disk(facts: &Facts) -> Option<Self> {
-        if let Some(fault) = facts.get("engine_state").filter(|state| *state != "healthy") {
-            let state = if fault.starts_with("the disk is hung") { "hung" } else { "read-only" };
-            return Some(Self { state, reason: fault.clone() });
-        }
-        // A node names its own obstacles before those of other replicas.
-        let first_obstacle = facts.get("cannot_write_reason").and_then(|reasons| reasons.split("; ").next());
-        let full = first_obstacle.filter(|reason| reason.starts_with("the disk is full"));
-        let reason = full.or(facts.get("disk_full").map(String::as_str))?;
-        Some(Self { state: "full", reason: reason.to_string() })
+        let (state, entry) = match facts.get("disk_state").map_or_else(|| compat::disk_state(facts), String::as_str) {
+            "hung" => ("hung", "engine_state"),
+            "read_only" => ("read-only", "engine_state"),
+            "full" if facts.contains_key("disk_full") => ("full", "disk_full"),
+            "full" => ("full", "cannot_write_reason"),
+            _ => return None,
+        };
+        Some(Self { state, reason: facts.get(entry).cloned().unwrap_or_default() })
     }
 
     /// The member's own reason not to serve.
@@ -54,6 +55,7 @@ mod tests {
 
     #[test]
     fn each_fault_of_a_member_has_its_state() {
+        assert_eq!(state(&[("disk_state", "hung"), ("engine_state", "reworded")]), Some("hung"));
         assert_eq!(state(&[("engine_state", "the disk is hung: a write has been waiting for 9 s")]), Some("hung"));
         assert_eq!(state(&[("engine_state", "sync: input/output error")]), Some("read-only"));
         assert_eq!(state(&[("engine_state", "healthy"), ("disk_full", "append: no space")]), Some("full"));

@@ -3,6 +3,7 @@
 
 pub mod arguments;
 mod backup;
+mod compat;
 mod condition;
 pub(crate) mod durability;
 mod loss;

@@ -10,7 +10,7 @@ use engine::{Db, Error};
 use super::{Refusal, Replica};
 
 /// A disk counts as hung once a write has waited this long. Clients time out by then.
-const HUNG_AFTER: Duration = Duration::from_secs(5);
+pub(crate) const HUNG_AFTER: Duration = Duration::from_secs(5);
 
 /// Describes the engine's disk if it hangs or has failed its last probe. A full disk is reported elsewhere.
 pub(crate) fn disk_fault<W: World>(db: &Db<W>) -> Option<String> {

@@ -56,7 +56,7 @@ use failures::Failures;
 
 pub(crate) use compare::Compared;
 pub(crate) use epochs::Epochs;
-pub(crate) use fitness::disk_fault;
+pub(crate) use fitness::{HUNG_AFTER, disk_fault};
 pub(crate) use indexes::{IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace};
 pub(crate) use inventory::range_of;
 pub use keys::readable_key;

@@ -23,7 +23,7 @@ use crate::kinds::documents::{Migrations, index_status};
 use crate::limits::{MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};
 use crate::metadata::{Group, GroupStatus, Keyspaces};
 use crate::outcome::Error;
-use crate::replica::disk_fault;
+use crate::replica::{HUNG_AFTER, disk_fault};
 use crate::status;
 use crate::vitals::Vitals;
 use crate::wire::{ClientHot, Fact, HotState};
@@ -93,6 +93,7 @@ impl<W: ClusterWorld> Handler<NodeStatus, W> for Monitor<W> {
         if !obstacles.is_empty() {
             add("cannot_write_reason", &obstacles.join("; "));
         }
+        add("disk_state", self.disk_state(health.space));
         add("ready", if not_ready.is_none() { "yes" } else { "no" });
         not_ready.iter().for_each(|reason| add("not_ready_reason", reason));
         Ok(Outcome::of(Ok(facts)))
@@ -151,6 +152,19 @@ impl<W: ClusterWorld> Monitor<W> {
     /// Describes a hung or failing disk under either of the node's engines.
     pub(crate) fn disk_fault(&self) -> Option<String> {
         disk_fault(&self.context.db()).or_else(|| disk_fault(self.context.group.as_ref()?.db()))
+    }
+
+    /// The kind of the disk's fault, for programs.
+    fn disk_state(&self, space: Option<Space>) -> &'static str {
+        let db = self.context.db();
+        let mut engines = [&db].into_iter().chain(self.context.group.as_ref().map(Group::db));
+        let is_out_of_space = matches!(db.check_writable(), Err(engine::Error::OutOfSpace { .. }));
+        match () {
+            () if engines.any(|db| db.stalled_for() >= HUNG_AFTER) => "hung",
+            () if db.statistics().poisoned.is_some() || self.disk_fault().is_some() => "read_only",
+            () if is_out_of_space || space.is_some_and(|space| is_full(space.available_bytes)) => "full",
+            () => "healthy",
+        }
     }
 
     /// Checks the node itself, the default keyspace and `keyspaces`. `timeout` is for the other replicas.
