@@ -10,6 +10,6 @@ blind: true
 edits:
   - item: Replica::update
     replace: |-
-      let life = self.life + generation;
+      (self.life + generation)
     with: |-
-      let life = generation;
+      generation
