@@ -9,8 +9,8 @@ network: { latency: { median: 1ms, p99: 10ms } }
 operator: { backups: false, disasters: true }
 workload:
   clients: 3
-  duration: 1s
-  rate: 50/s
+  duration: 5s
+  rate: 60/s
   keys: { count: 20, distribution: uniform }
   mix: { read: 50, write: 50 }
 expect: { lost_writes: 0, converged: true }
