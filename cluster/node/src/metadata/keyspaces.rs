@@ -19,7 +19,9 @@ use super::replication::check_levels;
 use super::state::{Metadata, check_name};
 use super::succession::Cluster;
 use super::table::Table;
+use crate::Feature;
 use crate::cells::Former;
+use crate::ring::PlacementError;
 use crate::ring::{DATA_KEYSPACE, has_partitioner, with_partitioner};
 
 /// The catalog of named keyspaces at some log index.
@@ -160,6 +162,13 @@ impl Metadata {
         }
         if self.keyspaces().was_removed(name) {
             return Err(Refused::KeyspaceWasRemoved(name.to_string()));
+        }
+        // It must also fit the owners that the step in progress leaves.
+        if self.supports(Feature::RemovingDeadNodes)
+            && let Some(Err(PlacementError::MoreReplicasThanNodes { members, .. })) =
+                self.placement().map(|placement| placement.of_keyspace(0, keyspace.replication))
+        {
+            return Err(Refused::TooFewNodes(keyspace.replication, members));
         }
         self.check_settings(index, keyspace)?;
         let id = self.new_keyspace_id()?;

@@ -284,8 +284,8 @@ impl Metadata {
         let arranged = Arrangement { owners, moving: to.clone(), ..arrangement(&self.table) };
         let placement = super::state::placement(&plan, arranged)?;
         let mut awaited = BTreeSet::new();
-        for replication in self.replications() {
-            awaited.extend(placement.of_keyspace(0, replication)?.arriving());
+        for (keyspace, replication) in self.distinct_factors(&placement) {
+            awaited.extend(placement.of_keyspace(keyspace, replication)?.arriving());
         }
         Ok(awaited)
     }

@@ -13,7 +13,7 @@ use super::command::Command;
 use super::outcome::{Done, Refused};
 use super::state::Metadata;
 use crate::Feature;
-use crate::ring::{DATA_KEYSPACE, Factor, PartitionId, moves};
+use crate::ring::{DATA_KEYSPACE, Factor, PartitionId, Placement, moves};
 use crate::world::NodeId;
 
 impl Metadata {
@@ -23,6 +23,18 @@ impl Metadata {
         let default = self.plan().map(|plan| (DATA_KEYSPACE, plan.replication));
         let factor = move |(id, now)| (id, Factor { now, next: targets.get(&id).copied().unwrap_or(now) });
         self.keyspaces().numbers().chain(default).map(factor)
+    }
+
+    /// One keyspace id and replication factor for each group that shares its replica sets. The id matters only while a step both moves
+    /// partitions and lowers factors: the next owners are then too few for a factor that stays.
+    pub(super) fn distinct_factors(&self, placement: &Placement) -> Vec<(u32, usize)> {
+        let mut distinct = BTreeMap::new();
+        let changing = placement.handover().filter(|_| self.supports(Feature::RemovingDeadNodes));
+        for (id, Factor { now, .. }) in self.eventual_factors() {
+            let next = changing.and_then(|handover| handover.factors.get(&id)).map_or(now, |factor| factor.next);
+            distinct.insert((now, next), (if next == now { 0 } else { id }, now));
+        }
+        distinct.into_values().collect()
     }
 
     /// How many members must stay undrained.

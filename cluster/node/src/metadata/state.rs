@@ -429,8 +429,11 @@ impl Metadata {
 
     /// How many partitions a node holds or is receiving, at the highest replication factor in use.
     pub(super) fn held(&self, node: NodeId) -> Result<usize, PlacementError> {
-        let most = self.replications().last().copied().unwrap_or(1);
-        let placement = self.placement().map(|placement| placement.of_keyspace(0, most)).transpose()?;
+        let widest = |placement: Placement| {
+            let (keyspace, most) = self.distinct_factors(&placement).pop().unwrap_or((0, 1));
+            placement.of_keyspace(keyspace, most)
+        };
+        let placement = self.placement().map(widest).transpose()?;
         let is_concerned = |placement: &Placement, partition| placement.concerned(partition).contains(&node);
         let count = |placement: Placement| placement.all().filter(|held| is_concerned(&placement, *held)).count();
         Ok(placement.map_or(0, count))
