@@ -195,6 +195,11 @@ impl Metadata {
         Ok(Done::LossAccepted(node))
     }
 
+    /// Whether a start of the node has been recorded since it joined or was restored.
+    pub(super) fn has_started(&self, node: NodeId) -> bool {
+        self.table.has(&format!("start/{node}"))
+    }
+
     /// Deletes the disk records of a removed node.
     pub(super) fn forget_disks(&mut self, node: NodeId) {
         self.table.remove(&format!("{NAME}{node}"));

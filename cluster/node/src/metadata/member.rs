@@ -213,6 +213,8 @@ impl<W: ClusterWorld> Participant<W> {
             && self.restored.is_none()
             && self.local.metadata.supports(Feature::Witnesses)
             && self.addresses.moved(&self.local).is_some()
+            // After a restore, no other member can answer before this one has led.
+            && self.local.metadata.has_started(self.local.node)
     }
 
     /// Processes an event. `carry_out` performs the resulting work.
@@ -251,7 +253,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
         let is_known = match local.identity.cluster {
             0 => {
-                self.affiliation.hear(from, message.cluster, local.now());
+                self.affiliation.hear(from, message.cluster);
                 self.affiliation.admits(message.cluster, message.follows)
             }
             cluster => cluster == message.cluster,
@@ -291,7 +293,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
         let disk = self.local.identity.disk;
         let cluster = match self.local.identity.cluster {
-            0 => self.affiliation.reported_to(message.cluster, message.follows, self.local.now()),
+            0 => self.affiliation.reported_to(message.cluster, message.follows),
             cluster => cluster,
         };
         let founding = if message.cluster == 0 { self.bootstrap.record.clone() } else { Bytes::new() };
@@ -407,8 +409,7 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) fn waits_for(&self) -> Option<String> {
         let restored = self.restored.as_ref().map(|restored| restored.waits_for(&self.local));
         let local = &self.local;
-        let tied =
-            || self.affiliation.forbids_bootstrap(local.node, 0, local.now()).filter(|_| local.identity.cluster == 0);
+        let tied = || self.affiliation.forbids_bootstrap(local.node, 0).filter(|_| local.identity.cluster == 0);
         restored.or_else(tied).or_else(|| self.bootstrap.waits_for(local))
     }
 
@@ -421,9 +422,10 @@ impl<W: ClusterWorld> Participant<W> {
                 "this is an outdated copy of {node}, which is registered at another address; stop it, or if the original is gone for \
                  good, run `stormglass cluster move {node} {address}`"
             )),
-            (Clearance::Pending, Some(_)) if self.is_held_back() => {
-                Some(format!("{node} has a new address, and waits for another member to confirm that it is not a copy"))
-            }
+            (Clearance::Pending, Some(_)) if self.is_held_back() => Some(format!(
+                "{node} has a new address, and waits for another member to confirm that it is not a copy; if all are lost, run \
+                 `stormglass cluster recover`"
+            )),
             _ => None,
         }
     }

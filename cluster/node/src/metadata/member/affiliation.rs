@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   rows of 51, or `cluster: 51`   never bootstraps; joins only 51, or a cluster that was recovered from it
-//!   called by a member of 51       does not bootstrap while the calls continue
+//!   called by a member of 51       does not bootstrap until it is restarted
 //! ```
 //!
 //! Keyspace ids and epochs start again in a new cluster, which would serve old rows under new names. No I/O.
@@ -16,9 +16,6 @@ use crate::world::NodeId;
 /// How long a founder listens for the members of an existing cluster. It outlasts their reconnect backoff and a tick.
 const LISTENING: Duration = Duration::from_millis(500);
 
-/// A caller that has been silent for this long is forgotten.
-const SILENCE: Duration = Duration::from_secs(5);
-
 /// The clusters that a node is tied to when it starts; 0 for none.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Ties {
@@ -31,8 +28,8 @@ pub(crate) struct Ties {
 #[derive(Debug)]
 pub(super) struct Affiliation {
     pub(super) ties: Ties,
-    /// The last member of a cluster that called, its cluster, and when.
-    caller: Option<(NodeId, u64, Instant)>,
+    /// The last member of a cluster that called, and its cluster.
+    caller: Option<(NodeId, u64)>,
     listens_until: Instant,
 }
 
@@ -42,9 +39,9 @@ impl Affiliation {
     }
 
     /// Notes a message from a node of `cluster`.
-    pub(super) fn hear(&mut self, from: NodeId, cluster: u64, now: Instant) {
+    pub(super) fn hear(&mut self, from: NodeId, cluster: u64) {
         if cluster != 0 {
-            self.caller = Some((from, cluster, now));
+            self.caller = Some((from, cluster));
         }
     }
 
@@ -54,18 +51,14 @@ impl Affiliation {
     }
 
     /// The cluster that the node reports to a node of `cluster`; 0 if that may take it in.
-    pub(super) fn reported_to(&self, cluster: u64, follows: u64, now: Instant) -> u64 {
+    pub(super) fn reported_to(&self, cluster: u64, follows: u64) -> u64 {
         let tie = [self.ties.rows, self.ties.pinned].into_iter().find(|tie| ![0, cluster, follows].contains(tie));
-        let called_by = self.caller(now).filter(|_| cluster == 0).map(|(_, cluster)| cluster);
+        let called_by = self.caller.filter(|_| cluster == 0).map(|(_, cluster)| cluster);
         tie.or(called_by).unwrap_or(0)
     }
 
-    fn caller(&self, now: Instant) -> Option<(NodeId, u64)> {
-        self.caller.filter(|(.., at)| now.saturating_since(*at) < SILENCE).map(|(node, cluster, _)| (node, cluster))
-    }
-
     /// Why the node must not be an initial member of the new cluster `founded`, which is 0 if it has no id yet.
-    pub(super) fn forbids_bootstrap(&self, own: NodeId, founded: u64, now: Instant) -> Option<String> {
+    pub(super) fn forbids_bootstrap(&self, own: NodeId, founded: u64) -> Option<String> {
         let Ties { rows, pinned } = self.ties;
         if rows != 0 {
             return Some(format!(
@@ -79,10 +72,11 @@ impl Affiliation {
                  cluster, remove the `cluster` key"
             ));
         }
-        let (node, cluster) = self.caller(now).filter(|(_, cluster)| *cluster != founded)?;
+        let (node, cluster) = self.caller.filter(|(_, cluster)| *cluster != founded)?;
         Some(format!(
             "{node} of cluster {cluster:016x} knows {own} as a member, so it is readmitted within seconds; after permanent quorum \
-             loss, first run `stormglass cluster recover` on a node that kept its disk"
+             loss, first run `stormglass cluster recover` on a node that kept its disk. To start a new cluster, stop \
+             that one and restart this node"
         ))
     }
 
@@ -108,24 +102,23 @@ mod tests {
             let affiliation = Affiliation { ties, ..Affiliation::new(at(0)) };
             assert!(affiliation.admits(51, 0) && affiliation.admits(87, 51) && !affiliation.admits(87, 0));
             assert_eq!(
-                [(51, 0), (87, 51), (87, 0), (0, 0)].map(|(to, of)| affiliation.reported_to(to, of, at(0))),
+                [(51, 0), (87, 51), (87, 0), (0, 0)].map(|(to, of)| affiliation.reported_to(to, of)),
                 [0, 0, 51, 51]
             );
-            assert!(affiliation.forbids_bootstrap(OWN, 51, at(60_000)).is_some());
+            assert!(affiliation.forbids_bootstrap(OWN, 51).is_some());
         }
     }
 
     #[test]
-    fn a_call_from_a_member_prevents_a_bootstrap_while_it_is_recent() {
+    fn a_call_from_a_member_prevents_a_bootstrap() {
         let mut affiliation = Affiliation::new(at(0));
-        affiliation.hear(NodeId(2), 0, at(100));
-        assert_eq!(affiliation.forbids_bootstrap(OWN, 0, at(200)), None, "that node has no cluster either");
+        affiliation.hear(NodeId(2), 0);
+        assert_eq!(affiliation.forbids_bootstrap(OWN, 0), None, "that node has no cluster either");
         assert!(!affiliation.has_listened(at(200)));
 
-        affiliation.hear(NodeId(2), 51, at(300));
-        assert!(affiliation.forbids_bootstrap(OWN, 0, at(1_000)).is_some());
-        assert_eq!(affiliation.reported_to(0, 0, at(1_000)), 51, "the other nodes of the file wait too");
-        assert_eq!(affiliation.forbids_bootstrap(OWN, 51, at(1_000)), None, "another founder was faster");
-        assert_eq!(affiliation.forbids_bootstrap(OWN, 0, at(6_000)), None);
+        affiliation.hear(NodeId(2), 51);
+        assert!(affiliation.forbids_bootstrap(OWN, 0).is_some());
+        assert_eq!(affiliation.reported_to(0, 0), 51, "the other nodes of the file wait too");
+        assert_eq!(affiliation.forbids_bootstrap(OWN, 51), None, "another founder was faster");
     }
 }

@@ -130,8 +130,7 @@ impl Bootstrap {
             self.from_file = None;
         }
         let now = local.now();
-        let from_file =
-            self.from_file.as_ref().filter(|_| affiliation.forbids_bootstrap(local.node, 0, now).is_none())?;
+        let from_file = self.from_file.as_ref().filter(|_| affiliation.forbids_bootstrap(local.node, 0).is_none())?;
         let ConfiguredNodes { addresses, replication, partitions, .. } = &from_file.file;
         for node in addresses.keys().filter(|node| **node != local.node) {
             local.probe_disk((*node, 0), addresses[&local.node].clone(), 0);
@@ -187,7 +186,7 @@ pub(super) fn refusal<W: ClusterWorld>(
 ) -> Option<Response> {
     let node = local.node;
     match local.identity.cluster {
-        0 if let Some(reason) = affiliation.forbids_bootstrap(node, founding.cluster, local.now()) => {
+        0 if let Some(reason) = affiliation.forbids_bootstrap(node, founding.cluster) => {
             Some(Response::rejected(ErrorCode::InvalidState, reason))
         }
         0 if !affiliation.has_listened(local.now()) => {
