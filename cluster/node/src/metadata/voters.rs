@@ -53,6 +53,8 @@ pub(super) fn next_membership(
     let ready: Vec<NodeId> = usable.iter().filter(stays).filter(is_ready).copied().collect();
     let replaced: Vec<NodeId> = voting.iter().copied().filter(|voter| is_dead(*voter)).take(ready.len()).collect();
     voting.retain(|voter| !replaced.contains(voter));
+    // If the group shrinks, the voters that are down leave first.
+    voting.sort_by_key(|voter| is_silent(*voter));
     let mut candidates: Vec<NodeId> = voting.iter().copied().chain(ready).collect();
     let mut most = odd(members.keys().filter(stays).count().min(VOTERS_MAX));
     let staying = most.min(candidates.len());
@@ -72,7 +74,9 @@ pub(super) fn next_membership(
         // Draining voters stay until a successor has the log, which it gets only as a learner.
         voters = &now.voters & &usable;
     }
-    if voters.is_empty() {
+    // Voters that cannot elect a leader could never change again.
+    let has_quorum = 2 * voters.iter().filter(|voter| !is_silent(**voter)).count() > voters.len();
+    if voters.is_empty() || (voters != now.voters && !has_quorum) {
         return None;
     }
     let learners: BTreeSet<NodeId> = usable.difference(&voters).copied().collect();
@@ -160,6 +164,15 @@ mod tests {
         let next = next_membership(members, &set(strangers), |_| false, |_| false, status)?;
         let numbers = |nodes: BTreeSet<NodeId>| nodes.into_iter().map(|node| node.0).collect();
         Some((numbers(next.voters), numbers(next.learners)))
+    }
+
+    #[test]
+    fn a_group_that_shrinks_keeps_the_voters_that_are_up() {
+        let mut all = members(&[1, 2, 3, 4, 5]);
+        all.get_mut(&NodeId(5)).unwrap().is_draining = true;
+        let status = Status { leader: Some(NodeId(3)), ..status(&[1, 2, 3, 4, 5], &[], &[(4, 1_000), (5, 1_000)]) };
+        let next = next_membership(&all, &set(&[]), |node| node.0 <= 2, |_| false, &status).unwrap();
+        assert_eq!(next.voters, set(&[1, 3, 4]));
     }
 
     #[test]
