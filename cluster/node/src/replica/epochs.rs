@@ -35,6 +35,8 @@ pub(crate) struct Epochs {
     has_failed: AtomicBool,
     /// The deadline in microseconds until which requests wait for the group to confirm that the disk is not a stale copy; 0 once confirmed.
     unknown_until_micros: AtomicU64,
+    /// Whether every other member has answered that this disk lacks no write. That suffices for a sole replica, and needs no leader.
+    is_vouched_for: AtomicBool,
     bell: Notify,
     /// The history of the metadata that these epochs belong to.
     lineage: Arc<Lineage>,
@@ -44,7 +46,15 @@ impl Epochs {
     pub(crate) fn new(newest: u64, stored: u64) -> Self {
         let (newest, stored) = (AtomicU64::new(newest), AtomicU64::new(stored));
         let (has_failed, unknown_until_micros) = (AtomicBool::new(false), AtomicU64::new(0));
-        Self { newest, stored, has_failed, unknown_until_micros, bell: Notify::new(), lineage: Arc::default() }
+        Self {
+            newest,
+            stored,
+            has_failed,
+            unknown_until_micros,
+            is_vouched_for: AtomicBool::new(false),
+            bell: Notify::new(),
+            lineage: Arc::default(),
+        }
     }
 
     pub(crate) fn of_lineage(self, lineage: Arc<Lineage>) -> Self {
@@ -57,6 +67,7 @@ impl Epochs {
 
     /// Marks the disk as unconfirmed. Requests wait for the metadata group until `until` and are rejected afterwards.
     pub(crate) fn wait_for_group(&self, until: Instant) {
+        self.is_vouched_for.store(false, Ordering::Release);
         self.unknown_until_micros.store(until.as_micros(), Ordering::Release);
     }
 
@@ -66,17 +77,23 @@ impl Epochs {
         self.bell.notify_waiters();
     }
 
+    pub(crate) fn vouch(&self) {
+        self.is_vouched_for.store(true, Ordering::Release);
+        self.bell.notify_waiters();
+    }
+
     pub(crate) fn is_confirmed(&self) -> bool {
         self.unknown_until_micros.load(Ordering::Acquire) == 0
     }
 
-    /// Waits until the group has confirmed the disk.
-    pub(crate) async fn confirmed(&self, clock: &impl Clock) -> Result<(), Refusal> {
+    /// Waits until the group has confirmed the disk, or for a sole replica, until all members have vouched for it.
+    pub(crate) async fn confirmed(&self, clock: &impl Clock, is_sole_replica: bool) -> Result<(), Refusal> {
         loop {
             let mut rung = std::pin::pin!(self.bell.notified());
             rung.as_mut().enable();
             let until = match self.unknown_until_micros.load(Ordering::Acquire) {
                 0 => return Ok(()),
+                _ if is_sole_replica && self.is_vouched_for.load(Ordering::Acquire) => return Ok(()),
                 micros => Instant::from_micros(micros),
             };
             tokio::select! {

@@ -294,7 +294,7 @@ impl<W: World> Replica<W> {
             // A sole replica cannot be stale relative to another, but other nodes can tell that it has lost writes.
             let has_witnesses = self.placement.members().len() > 1 && self.placement.supports(Feature::Witnesses);
             if self.placement.replication() > 1 || has_witnesses {
-                self.epochs.confirmed(self.world.clock()).await?;
+                self.epochs.confirmed(self.world.clock(), self.placement.replication() == 1).await?;
             }
             self.epochs.enter(epoch, self.world.clock()).await
         })

@@ -36,6 +36,8 @@ pub(crate) struct Comparison {
     /// The nodes that have answered this process, each with the latest mark that it was sent.
     answered: BTreeMap<NodeId, Option<Mark>>,
     is_contradicted: bool,
+    /// Whether a node has seen a run that this disk does not know. Only the metadata group can tell whether it was an earlier one.
+    is_in_doubt: bool,
 }
 
 impl Witness {
@@ -51,6 +53,7 @@ impl Witness {
     pub(crate) fn hear(&self, from: NodeId, sent: Option<Mark>, seen: &[Mark], current: u64) {
         let mut own = self.own();
         own.answered.insert(from, sent);
+        own.is_in_doubt |= seen.iter().any(|mark| !own.runs.knows(mark.run));
         if seen.iter().any(|mark| own.runs.is_contradicted_by(*mark, current)) {
             own.is_contradicted = true;
             self.contradiction.notify_one();
@@ -72,6 +75,11 @@ impl Witness {
 impl Comparison {
     pub(crate) fn has_answered(&self, node: NodeId) -> bool {
         self.answered.contains_key(&node)
+    }
+
+    /// Whether all of `others` have answered, and know of nothing that this disk lacks.
+    pub(crate) fn is_vouched_for(&self, mut others: impl Iterator<Item = NodeId>) -> bool {
+        !self.is_contradicted && !self.is_in_doubt && others.all(|node| self.has_answered(node))
     }
 
     /// Whether a node is known to have seen `mark`.

@@ -44,6 +44,10 @@ impl Runs {
         self.ended.is_empty()
     }
 
+    pub(super) fn knows(&self, run: u64) -> bool {
+        run == self.current || self.ended.iter().any(|ended| ended.run == run)
+    }
+
     /// `current` is this process's sequence number, which goes back if a virtual machine is reverted with its memory.
     pub(super) fn is_contradicted_by(&self, seen: Mark, current: u64) -> bool {
         let own = Mark { run: self.current, sequence: current };

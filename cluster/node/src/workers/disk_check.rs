@@ -17,7 +17,7 @@ mod rows;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{Clock, Rng};
+use engine::world::{Clock, Instant, Rng};
 use serde::de::DeserializeOwned;
 
 use super::incarnation::Incarnation;
@@ -82,6 +82,7 @@ pub(crate) struct DiskCheck<W: ClusterWorld> {
     /// Whether the group has recorded this incarnation and address.
     is_done: bool,
     clearance: Clearance,
+    grace_ends: Instant,
     /// Generates ids for runs and former disks.
     ids: Rng,
 }
@@ -91,6 +92,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
         let client = context.world.rng("started").next_u64();
         let ids = context.world.rng("rollbacks");
         Self {
+            grace_ends: context.world.clock().now() + rows::GRACE,
             context,
             group,
             client,

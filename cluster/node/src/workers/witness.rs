@@ -26,6 +26,7 @@ const RUNS: &[u8] = b"runs";
 const MARKS: &[u8] = b"marks";
 
 const EXCHANGE_INTERVAL: Duration = Duration::from_millis(200);
+const QUICK_ROUNDS: u64 = 20;
 const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A node that the failure detector counts as down is asked in one round of this many.
@@ -93,12 +94,17 @@ impl<W: ClusterWorld> MarkExchange<W> {
     }
 }
 
-async fn exchange<W: ClusterWorld>(context: Arc<NodeContext<W>>, node: NodeId) {
+async fn exchange<W: ClusterWorld>(context: Arc<NodeContext<W>>, group: Group<W>, node: NodeId) {
     let mark = context.coordinator().replica().mark();
-    if let Some(reply) = context.call_node(node, ExchangeMarks { mark }, EXCHANGE_TIMEOUT).await
-        && let Ok(seen) = reply.result
-    {
-        context.witness.hear(node, mark, &seen.marks, context.coordinator().replica().acknowledged().sequence());
+    let reply = context.call_node(node, ExchangeMarks { mark }, EXCHANGE_TIMEOUT).await;
+    let Some(Ok(seen)) = reply.map(|reply| reply.result) else { return };
+    let coordinator = context.coordinator();
+    let is_first = !context.witness.own().has_answered(node);
+    context.witness.hear(node, mark, &seen.marks, coordinator.replica().acknowledged().sequence());
+    let status = &group.view().status;
+    let others = status.disks.keys().copied().filter(|member| *member != status.node);
+    if is_first && !group.is_rolled_back() && context.witness.own().is_vouched_for(others) {
+        coordinator.replica().epochs().vouch();
     }
 }
 
@@ -112,10 +118,11 @@ impl<W: ClusterWorld> Worker for MarkExchange<W> {
             return Next::Continue;
         }
         for node in self.due() {
-            drop(self.context.world.tasks().spawn("marks", exchange(self.context.clone(), node)));
+            drop(self.context.world.tasks().spawn("marks", exchange(self.context.clone(), self.group.clone(), node)));
         }
         self.round += 1;
-        Next::Sleep(EXCHANGE_INTERVAL)
+        // At first, requests are waiting.
+        Next::Sleep(if self.round < QUICK_ROUNDS { EXCHANGE_INTERVAL / 4 } else { EXCHANGE_INTERVAL })
     }
 }
 

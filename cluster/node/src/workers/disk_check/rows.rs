@@ -14,8 +14,11 @@ use crate::metadata::{Answer, Clearance, GroupStatus, Member, Started};
 use crate::workers::witness::publish_run;
 use crate::world::{ClusterWorld, NodeId};
 
-/// How long to wait for all witnesses. A member that is down delays a start by this much.
-const GRACE: Duration = Duration::from_millis(300);
+/// How long after the start to wait for all witnesses. It outlasts their reconnect backoff.
+pub(super) const GRACE: Duration = Duration::from_millis(400);
+
+/// The least wait, for a start that has spent that time reaching the others.
+const GRACE_MIN: Duration = Duration::from_millis(60);
 const POLL: Duration = Duration::from_millis(5);
 
 impl<W: ClusterWorld> DiskCheck<W> {
@@ -23,7 +26,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
     async fn silent_witnesses(&self, status: &GroupStatus) -> Vec<NodeId> {
         let witness = &self.context.witness;
         let clock = self.context.world.clock();
-        let deadline = clock.now() + GRACE;
+        let deadline = self.grace_ends.max(clock.now() + GRACE_MIN);
         loop {
             let is_silent = |node: &NodeId| {
                 let own = witness.own();
