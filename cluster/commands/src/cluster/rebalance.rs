@@ -219,7 +219,9 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
         let planned = metadata.planned(Balance { evenly: true, is_paused: false });
         let left: usize = planned.nodes.values().map(|node| node.arrive).sum();
         most = most.max(left);
-        if balance.is_paused || !balance.evenly {
+        let owners = metadata.plan().map_or(&[][..], |plan| &plan.nodes);
+        let is_draining = metadata.members().iter().any(|(node, member)| member.is_draining && owners.contains(node));
+        if balance.is_paused || !(balance.evenly || is_draining) {
             bar.finish_and_clear();
             let held: Vec<String> =
                 planned.nodes.iter().map(|(node, planned)| format!("{node} {}", planned.held)).collect();
@@ -263,6 +265,10 @@ pub(crate) async fn filling(client: &mut Client<RealClusterWorld>, asked: &Asked
             continue;
         };
         let facts = client.status(asked.timeout).await.unwrap_or_default();
+        if facts.iter().any(|(name, value)| name == "node" && *value != node.to_string()) {
+            // Its replacement has the address.
+            continue;
+        }
         all.extend(
             facts.into_iter().find(|(name, _)| name == "filling").map(|(_, progress)| format!("{node}: {progress}")),
         );
