@@ -91,7 +91,7 @@ pub(super) async fn accept_loss(accept: &AcceptLoss, json: bool) -> Result<ExitC
     }
     let has_new_disk = metadata.placement().is_some_and(|it| it.is_filling(*member, it.disk(*member).number));
     if !has_new_disk && !json {
-        say(&format!("{member} is not being rebuilt, so the cluster may refuse the command"));
+        say(&format!("{member} is not being rebuilt: the command is accepted only if it is down"));
     }
     let preview = json!({ "dry_run": true, "node": member, "is_rebuilding": has_new_disk, "discards": exposures });
     print(&if json { preview.to_string() } else { "dry run: nothing was changed".to_string() });

@@ -141,7 +141,7 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
     if json {
         let status = json!({
             "asked": own, "members": members, "nodes": all, "filling": filling, "corruption": corruption,
-            "transitions": transitions, "states": states,
+            "transitions": transitions, "states": states, "cluster": format!("{:016x}", own.cluster),
         });
         print(&status.to_string());
         return Ok(ExitCode::SUCCESS);

@@ -153,7 +153,9 @@ impl Addresses {
         let routes = &mut self.routes;
         let now = local.now();
         if let Some(copy) = routes.hear(from, responder.address, now) {
-            tracing::warn!("ignoring a second {from} at {copy}, because the first still responds; stop the copy");
+            tracing::warn!(
+                "ignoring a second {from} at {copy}, because the registered one responds; see the runbook \"Two processes for one node\""
+            );
         }
         for (node, member) in local.members.iter().filter(|(node, _)| ![local.node, from].contains(node)) {
             if let Some(address) = responder.peers.get(&u32::from(node.0))

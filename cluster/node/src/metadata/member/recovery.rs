@@ -60,7 +60,7 @@ pub(super) fn check<W: ClusterWorld>(
         (ErrorCode::InvalidState, "this node is joining a recovered cluster; restart it to cancel that".to_string())
     } else if local.machine.is_leader() || (has_quorum && !is_held_back) {
         let message = format!(
-            "the metadata group does not need recovery: {alive} of {voters} voters are up; if some have just failed, retry in a few \
+            "the metadata group does not need recovery: at least {alive} of {voters} voters are up; if some have just failed, retry in a few \
              seconds"
         );
         (ErrorCode::InvalidState, message)
