@@ -76,7 +76,9 @@ class Names:
 
     def reexports(self, crate: Crate) -> list[str]:
         """The paths that `crate` gives to the contents of other crates' modules."""
-        modules = [(number, path) for number, paths in crate.exports.items() if not crate.item(number) for path in paths]
+        modules = [
+            (number, path) for number, paths in crate.exports.items() if not crate.item(number) for path in paths
+        ]
         found = []
         for number, path in modules + crate.globs:
             definition = crate.definition(number)
