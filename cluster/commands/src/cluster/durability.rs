@@ -85,9 +85,11 @@ pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Faile
         let members = client.topology(asked.timeout, false).await?.members();
         let roster = Roster::read(&mut client, asked.timeout).await?;
         for (node, member) in members {
-            let speaks = status_of(&mut roster.connect::<RealClusterWorld>(node, asked.timeout).await?, asked.timeout)
-                .await?
-                .speaks;
+            let connected = roster.connect::<RealClusterWorld>(node, asked.timeout).await;
+            let unreachable = |error| {
+                Failed::from(error).reworded(|why| format!("every member must be up, but {node} is not: {why}"))
+            };
+            let speaks = status_of(&mut connected.map_err(unreachable)?, asked.timeout).await?.speaks;
             if speaks.min(member.speaks) < SPEAK_VERSION {
                 return Err(Failed::new(
                     ErrorCode::UpgradeRequired,

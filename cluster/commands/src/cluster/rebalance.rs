@@ -88,6 +88,11 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
         })?;
     }
     if !before[old].is_draining {
+        let owners = client.topology(asked.timeout, false).await?.plan().map(|plan| plan.nodes.clone());
+        if before.contains_key(new) && owners.is_some_and(|owners| owners.contains(new)) {
+            say(&format!("stormglass: {new} already holds data, so the cluster loses a node;"));
+            say(&format!("to cancel, interrupt and run `stormglass cluster drain {old} --abort`"));
+        }
         client.metadata(&Request::Change(Command::DrainNode { node: *old }), asked.timeout).await?;
     }
     let mut ticker = Ticker::new();

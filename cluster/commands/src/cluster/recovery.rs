@@ -72,6 +72,7 @@ async fn others(own: &GroupStatus, asked: &Asked) -> (Vec<NodeId>, Vec<NodeId>) 
 pub(super) async fn rejoin(rejoin: &Rejoin, json: bool) -> Result<ExitCode, Failed> {
     let Rejoin { cluster, dry_run, discard_changes, asked } = rejoin;
     let mut client = connect(&asked.address).await?;
+    let was_member = status_of(&mut client, asked.timeout).await?.cluster == *cluster;
     let mut ask = async |mode| client.administer(Request::Rejoin { cluster: *cluster, mode }, asked.timeout).await;
     if *dry_run {
         print_changes(&changes_in(ask(RejoinMode::List).await?), json);
@@ -93,7 +94,7 @@ pub(super) async fn rejoin(rejoin: &Rejoin, json: bool) -> Result<ExitCode, Fail
     let node = joined.await.ok_or_else(|| {
         Failed::environment(format!("the node has not received the metadata of cluster {cluster} yet; retry"))
     })?;
-    let text = format!("{node} joined cluster {cluster}");
+    let text = format!("{node} {} cluster {cluster}", if was_member { "already belongs to" } else { "joined" });
     print(&if json { json!({ "cluster": cluster, "node": node }).to_string() } else { text });
     Ok(ExitCode::SUCCESS)
 }
