@@ -90,7 +90,7 @@ fn nodes_report_what_clients_would_find() {
     });
     assert_eq!((cluster.metric(3, "rebuilding"), cluster.metric(3, "ready")), (Some(1.0), Some(0.0)));
     cluster.until(1, "cluster ok-to-stop n2 --ignore-keyspace single", 1, "n3 is not ready: the node is rebuilding");
-    cluster.until(1, "cluster accept-loss n3 --dry-run", 0, "have no other replica and may lose ALL ROWS");
+    cluster.until(1, "cluster accept-loss n3 --dry-run", 0, "have no other replica that is up");
     cluster.until(1, "cluster accept-loss n3 --dry-run --json", 0, r#""is_rebuilding":true"#);
     cluster.until(1, "cluster accept-loss n3", 0, "");
     wait_until("n3 is ready", || cluster.get(3, "/ready").0 == 200);
