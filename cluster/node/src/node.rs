@@ -193,7 +193,7 @@ impl<W: ClusterWorld> Node<W> {
         }
         let stored = stored.filter(|_| !group.is_restored());
         let cluster = group.view().status.cluster;
-        if let Err(error) = ownership::check_pinned(&config, pinned, (cluster, group.follows_at_start())) {
+        if let Err(error) = ownership::check_pinned(&db, &config, pinned, (cluster, group.follows_at_start())).await {
             group.close().await?;
             return Err(error);
         }

@@ -69,16 +69,38 @@ pub(crate) async fn claim_by_file<W: World>(
     }
 }
 
-/// Rejects the metadata of another cluster than the one that the configuration names, or its successor. 0 stands for none.
-pub(crate) fn check_pinned(config: &NodeConfig, pinned: u64, (cluster, follows): (u64, u64)) -> Result<(), StartError> {
-    if cluster == 0 || [0, cluster, follows].contains(&pinned) {
+/// Rejects the metadata of another cluster than the one that the configuration names, or its successor. 0 stands for none. An id that
+/// this directory has once matched stays valid, so that later restores and recoveries do not stop the node at its next start.
+pub(crate) async fn check_pinned<W: World>(
+    db: &Db<W>,
+    config: &NodeConfig,
+    pinned: u64,
+    (cluster, follows): (u64, u64),
+) -> Result<(), StartError> {
+    if pinned == 0 {
         return Ok(());
     }
-    Err(StartError::OtherOwner {
-        directory: config.data.display().to_string(),
-        found: format!("cluster {cluster:016x}"),
-        expected: format!("cluster {pinned:016x}, which the `cluster` key names"),
-    })
+    let has_matched =
+        db.get(&system_key(b"pinned")).await?.is_some_and(|stored| stored.value == pinned.to_be_bytes()[..]);
+    if !has_matched && cluster != 0 && ![cluster, follows].contains(&pinned) {
+        return Err(StartError::OtherOwner {
+            directory: config.data.display().to_string(),
+            found: format!("cluster {cluster:016x}"),
+            expected: format!(
+                "cluster {pinned:016x}, which the `cluster` key names (after a restore or recovery, update it)"
+            ),
+        });
+    }
+    if ![0, pinned].contains(&cluster) {
+        tracing::warn!(
+            "the cluster was restored or recovered: set `cluster: {cluster:016x}`, or an empty disk may not be readmitted"
+        );
+    }
+    if !has_matched {
+        // The node must start on a full disk too.
+        let _ = store_system_record(db, b"pinned", &pinned.to_be_bytes()).await;
+    }
+    Ok(())
 }
 
 /// Records that a metadata group now manages this directory's placement.
