@@ -277,12 +277,12 @@ def two_processes_for_one_node(cluster: Cluster) -> None:
     copy = cluster.new_node("n3", n3.snapshot("instead").name)
     n3.send(signal.SIGSTOP)
     cluster.start(copy)
-    cluster.wait_for_text("cluster status", copy.address)
+    wait_until("the copy asks for `cluster move`", lambda: copy.has_logged("stormglass cluster move n3"))
+    assert cluster.http_status(copy, "/ready") == 503
     n3.send(signal.SIGCONT)
-    wait_until("the original is ignored", lambda: n1.has_logged(f"ignoring a second n3 at {n3.address}"))
-    assert copy.address in cluster.run("cluster status", n1).text
-    assert "changed the address of n3" in cluster.run("metadata history").text
-    n3.stop()
+    assert n3.address in cluster.run("cluster status", n1).text
+    copy.stop()
+    wait_until("the original serves again", lambda: cluster.http_status(n3, "/ready") == 200)
     rows.check_recovered()
 
 

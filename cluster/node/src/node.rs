@@ -210,7 +210,7 @@ impl<W: ClusterWorld> Node<W> {
         let (watermarks, time) = times(&world, &db, &config).await?;
         let disk = group.view().status.disk;
         let node = Self::assemble(world, config, (db, recovery), placement, (epochs, watermarks, time), Some(group));
-        begin_run(node.context(), disk, node.recovery.sequence.0).await;
+        begin_run(node.context(), disk, &node.recovery).await;
         Ok(node)
     }
 

@@ -88,6 +88,7 @@ struct Shared<W: ClusterWorld> {
     waits_for: ArcSwapOption<String>,
     out_of_service: ArcSwapOption<String>,
     is_held_back: AtomicBool,
+    awaits_move: AtomicBool,
     /// The current listen address and the one in the metadata, if the node has moved.
     moved: ArcSwapOption<(String, String)>,
     /// Whether this node's disk has lost log entries that it acknowledged.
@@ -172,6 +173,7 @@ impl<W: ClusterWorld> Group<W> {
             waits_for: ArcSwapOption::empty(),
             out_of_service: ArcSwapOption::empty(),
             is_held_back: AtomicBool::new(false),
+            awaits_move: AtomicBool::new(false),
             moved: ArcSwapOption::empty(),
             is_rolled_back: AtomicBool::new(false),
             rollback_bell: Notify::new(),

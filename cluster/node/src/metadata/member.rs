@@ -209,7 +209,7 @@ impl<W: ClusterWorld> Participant<W> {
 
     /// Whether this process may be a copy of the member, and so takes no part in Raft.
     pub(super) fn is_held_back(&self) -> bool {
-        self.clearance != Clearance::Cleared
+        matches!(self.clearance, Clearance::Pending | Clearance::Withdrawn)
             && self.restored.is_none()
             && self.local.metadata.supports(Feature::Witnesses)
             && self.addresses.moved(&self.local).is_some()
@@ -413,20 +413,21 @@ impl<W: ClusterWorld> Participant<W> {
         restored.or_else(tied).or_else(|| self.bootstrap.waits_for(local))
     }
 
+    /// Whether only `cluster move` lets this process serve.
+    pub(super) fn awaits_move(&self) -> bool {
+        matches!(self.clearance, Clearance::Withdrawn | Clearance::Ambiguous) && self.moved().is_some()
+    }
+
     /// Why this member must not count as ready, if the metadata group gives a reason.
     pub(super) fn out_of_service(&self) -> Option<String> {
         let node = self.local.node;
         match (self.clearance, self.moved()) {
             _ if self.survivors.is_removed => Some("the node was removed from the cluster; stop it".to_string()),
-            (Clearance::Withdrawn, Some((address, _))) => Some(format!(
-                "this is an outdated copy of {node}, which is registered at another address; stop it, or if the original is gone for \
-                 good, run `stormglass cluster move {node} {address}`"
-            )),
             (Clearance::Pending, Some(_)) if self.is_held_back() => Some(format!(
                 "{node} has a new address, and waits for another member to confirm that it is not a copy; if all are lost, run \
                  `stormglass cluster recover`"
             )),
-            _ => None,
+            (clearance, moved) => clearance.advice(node, &moved?.0),
         }
     }
 

@@ -33,6 +33,8 @@ pub(crate) struct Witness {
 #[derive(Debug, Default)]
 pub(crate) struct Comparison {
     pub(crate) runs: Runs,
+    /// Whether the previous run closed the data, so that this is no snapshot of a running process.
+    pub(crate) was_closed: bool,
     /// The nodes that have answered this process, each with the latest mark that it was sent.
     answered: BTreeMap<NodeId, Option<Mark>>,
     is_contradicted: bool,

@@ -131,10 +131,17 @@ impl<W: ClusterWorld> DiskCheck<W> {
 
     /// Reads this node's document of a kind through the leader.
     async fn read_own<T: DeserializeOwned>(&self, kind: &str) -> Option<T> {
+        self.look_up_own(kind).await?
+    }
+
+    /// Like [`Self::read_own`], but `Some(None)` if the leader has no such document.
+    async fn look_up_own<T: DeserializeOwned>(&self, kind: &str) -> Option<Option<T>> {
         let name = format!("{kind}/{}", self.context.config.node);
         let read = Request::Read { prefix: name.clone(), after: String::new(), stale: false };
         match self.group.execute(read, (self.client, 0), REQUEST_TIMEOUT).await {
-            Ok(Answer::Documents { mut documents, .. }) => serde_json::from_value(documents.remove(&name)?).ok(),
+            Ok(Answer::Documents { mut documents, .. }) => {
+                documents.remove(&name).map(serde_json::from_value).transpose().ok()
+            }
             _ => None,
         }
     }

@@ -8,8 +8,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::Db;
 use engine::world::{Tasks, World};
+use engine::{Db, Recovery};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -43,13 +43,14 @@ fn encode(record: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(record).expect("marks serialize to JSON")
 }
 
-/// Records the start of this process, whose engine has `recovered` this sequence number. Call before it serves.
-pub(crate) async fn begin_run<W: ClusterWorld>(context: &NodeContext<W>, disk: u64, recovered: u64) {
+/// Records the start of this process, whose engine has made this `recovery`. Call before it serves.
+pub(crate) async fn begin_run<W: ClusterWorld>(context: &NodeContext<W>, disk: u64, recovery: &Recovery) {
     let db = context.db();
     let marks = load(&db, MARKS).await.unwrap_or_default();
-    let runs = Runs::started(load(&db, RUNS).await, disk, recovered, context.world.rng("run").next_u64());
+    let runs = Runs::started(load(&db, RUNS).await, disk, recovery.sequence.0, context.world.rng("run").next_u64());
     *context.witness.marks() = marks;
     context.witness.own().runs = runs;
+    context.witness.own().was_closed = recovery.closed_cleanly;
     publish_run(context).await;
 }
 
@@ -103,7 +104,8 @@ async fn exchange<W: ClusterWorld>(context: Arc<NodeContext<W>>, group: Group<W>
     context.witness.hear(node, mark, &seen.marks, coordinator.replica().acknowledged().sequence());
     let status = &group.view().status;
     let others = status.disks.keys().copied().filter(|member| *member != status.node);
-    if is_first && !group.is_rolled_back() && context.witness.own().is_vouched_for(others) {
+    // A process at a new address may be a copy, which only `disk_check.rs` can rule out.
+    if is_first && !group.is_rolled_back() && group.moved().is_none() && context.witness.own().is_vouched_for(others) {
         coordinator.replica().epochs().vouch();
     }
 }

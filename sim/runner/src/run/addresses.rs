@@ -7,10 +7,12 @@
 
 use std::collections::BTreeSet;
 
+use cluster::metadata::Command;
 use cluster::world::NodeId;
 use engine::world::Rng;
 
 use super::activity::{Disturbance, Reach};
+use super::members::Operator;
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::setup::settings;
 use crate::scenario::Scenario;
@@ -50,6 +52,29 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, z
         })
     };
     wanted.into_iter().filter(|(is_wanted, _)| *is_wanted).map(spawn).collect()
+}
+
+/// Runs `cluster move` for every node that asks for it. These nodes have restarted at a new address, and have no original.
+pub(super) fn confirm_moves(simulator: &Simulator, cluster: &Cluster) -> SimulatedTask<()> {
+    let own = simulator.clone();
+    let cluster = cluster.clone();
+    simulator.spawn(async move {
+        loop {
+            own.sleep_micros(20 * LOOK_MICROS).await;
+            for (node, machine) in cluster.machines() {
+                let awaited = machine.serving().and_then(|serving| serving.group()?.awaited_move());
+                let Some((address, _)) = awaited else { continue };
+                // The node's own metadata may be outdated.
+                let operator = Operator { simulator: &own, cluster: &cluster };
+                let name = format!("member/{node}");
+                let recorded = operator.read(&name, own.now_micros() + 1).await.remove(&name);
+                let Some(instead_of) = recorded.and_then(|member| Some(member["address"].as_str()?.to_string())) else {
+                    continue;
+                };
+                operator.ask(Command::MoveNode { node: *node, address, instead_of }, own.now_micros() + 1).await;
+            }
+        }
+    })
 }
 
 /// Runs a copy of a node until `end`, or for as long as the original runs: a copy of a silent node replaces it by design.

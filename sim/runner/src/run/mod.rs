@@ -326,6 +326,7 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
     let administration = access::begin(&simulator, &cluster, &plan, zero);
     let restarter = reopening::begin(&simulator, &cluster, &plan);
     let mistakes = addresses::begin(&simulator, &cluster, &plan, zero);
+    let mover = restarts_nodes.then(|| addresses::confirm_moves(&simulator, &cluster));
     let upgrades = upgrades::begin(&simulator, &cluster, &plan, zero);
     let injections = inject::begin(&simulator, &cluster, &plan, scheduled, zero);
     let sessions::ClientObservations { history, replica_states, refused_early, swaps, rewrites, wrong } =
@@ -344,6 +345,7 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
         None => None,
     };
     let mut rest = settle::settle(&simulator, &cluster, &plan, zero).await;
+    mover.into_iter().for_each(|task| task.cancel());
     let is_undamaged = injected.iter().all(|fault| fault.damaged.is_empty());
     let (cold, unreadable) = writers.finish(&simulator, &cluster, !rest.keys.is_empty()).await;
     rest.failures.extend(wrong.into_iter().chain(wrongly_moved).chain(unreadable.filter(|_| is_undamaged)));

@@ -24,6 +24,12 @@ impl<W: ClusterWorld> Group<W> {
         self.shared.is_held_back.load(Ordering::Acquire)
     }
 
+    /// The node's address and the recorded one, if it may be a copy and waits for an operator to change that.
+    #[doc(hidden)]
+    pub fn awaited_move(&self) -> Option<(String, String)> {
+        self.moved().filter(|_| self.shared.awaits_move.load(Ordering::Acquire)).as_deref().cloned()
+    }
+
     /// The cluster that this node's was recovered from; 0 for none.
     pub(crate) fn follows_at_start(&self) -> u64 {
         self.shared.follows_at_start

@@ -80,6 +80,7 @@ pub(super) async fn run<W: ClusterWorld>(
         if waits_for.as_ref() != shared.waits_for.load().as_deref() {
             shared.waits_for.store(waits_for.map(Arc::new));
         }
+        shared.awaits_move.store(participant.awaits_move(), Ordering::Release);
         shared.is_held_back.store(participant.is_held_back(), Ordering::Release);
         let out_of_service = participant.out_of_service();
         if out_of_service.as_ref() != shared.out_of_service.load().as_deref() {

@@ -107,25 +107,38 @@ impl<W: ClusterWorld> DiskCheck<W> {
         }
         let Some(recorded) = self.read_own::<Member>("member").await else { return false };
         let start = self.incarnation().await;
-        let is_stale = |known: Started| known.is_later(start.disk, start.number, start.token);
+        let Some(known) = self.look_up_own::<Started>("start").await else { return false };
         let is_outdated = self.context.witness.is_contradicted()
             || self.group.is_rolled_back()
             || recorded.disk != start.disk
-            || self.read_own::<Started>("start").await.is_some_and(is_stale);
-        let may = recorded.address == moved.0 || !is_outdated;
-        self.set_clearance(if may { Clearance::Cleared } else { Clearance::Withdrawn }).await;
-        may
+            || known.as_ref().is_some_and(|known| known.is_later(start.disk, start.number, start.token));
+        let clearance = match () {
+            () if recorded.address == moved.0 => Clearance::Cleared,
+            () if is_outdated => Clearance::Withdrawn,
+            // A restored node has no start on record, and no original.
+            () if known.is_some() && self.may_have_original() => Clearance::Ambiguous,
+            () => Clearance::Cleared,
+        };
+        if clearance != self.clearance {
+            clearance.advice(self.context.config.node, &moved.0).iter().for_each(|advice| tracing::error!("{advice}"));
+        }
+        self.set_clearance(clearance).await;
+        clearance == Clearance::Cleared
+    }
+
+    /// Whether this may be the snapshot of a process that is only paused or cut off. That process would go on acknowledging writes to
+    /// its sole replicas, and the cluster would never see them.
+    fn may_have_original(&self) -> bool {
+        let placement = self.group.placement();
+        let groups = placement.groups(self.group.keyspaces().numbers());
+        let has_sole_replicas =
+            groups.keys().any(|factor| factor.now == 1) && placement.members().contains(&self.context.config.node);
+        has_sole_replicas && placement.members().len() > 1 && !self.context.witness.own().was_closed
     }
 
     pub(super) async fn set_clearance(&mut self, clearance: Clearance) {
-        if std::mem::replace(&mut self.clearance, clearance) == clearance {
-            return;
+        if std::mem::replace(&mut self.clearance, clearance) != clearance {
+            self.group.set_clearance(clearance).await;
         }
-        if clearance == Clearance::Withdrawn {
-            tracing::error!(
-                "the data directory is an outdated copy of a member that is registered at another address; it does not serve"
-            );
-        }
-        self.group.set_clearance(clearance).await;
     }
 }

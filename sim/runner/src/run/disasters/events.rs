@@ -22,7 +22,7 @@ pub(super) enum Disaster {
     LostMetadata,
     /// A minority is put back from snapshots of the running nodes.
     Rollback,
-    /// A snapshot runs at another address while the original restarts slowly.
+    /// A snapshot runs at another address while the original is paused, or restarts slowly.
     Copy,
     /// Some nodes never return, and there are no spares.
     DeadNodes,
@@ -178,21 +178,38 @@ impl Drill<'_> {
 
     async fn run_copy(&mut self, node: NodeId) -> Step {
         let original = self.cluster.member(node);
+        let metadata = self.metadata().await?;
+        let keyspaces = metadata.keyspaces();
+        let has_sole_replicas = keyspaces.names().filter_map(|name| keyspaces.get(name)).any(|it| it.replication == 1)
+            && metadata.plan().is_some_and(|plan| plan.nodes.contains(&node));
+        // Without sole replicas, a current copy may take the place of a silent original.
+        let is_current = has_sole_replicas && self.rng.chance(1, 2);
+        self.wait(SECOND).await?;
         let snapshot = original.machine.disk().copy();
         self.note(format!("a snapshot of {node}"));
-        self.write(12).await;
         let address = format!("copy-{}-of-{node}:7101", self.simulator.now_micros());
         let copy = original.twin(self.simulator.twin(node, settings(self.scenario, node)), address);
         copy.machine.disk().replace(Some(&snapshot));
-        copy.start();
-        self.note("it starts at another address".to_string());
-        self.wait(2 * WITNESS_MICROS).await?;
-        self.write_through(copy.serving(), 6).await;
-        self.write(6).await;
-        self.stop(node).await;
-        self.wait(2 * WITNESS_MICROS).await?;
-        self.write_through(copy.serving(), 6).await;
-        self.start(node);
+        if is_current {
+            self.note(format!("{node} is paused, and the snapshot starts at another address"));
+            original.machine.pause();
+            copy.start();
+            self.wait(3 * WITNESS_MICROS).await?;
+            self.write_through(copy.serving(), 6).await;
+            original.machine.resume();
+            self.write_through(original.serving(), 12).await;
+        } else {
+            self.write(12).await;
+            self.note("it starts at another address".to_string());
+            copy.start();
+            self.wait(2 * WITNESS_MICROS).await?;
+            self.write_through(copy.serving(), 6).await;
+            self.write(6).await;
+            self.stop(node).await;
+            self.wait(2 * WITNESS_MICROS).await?;
+            self.write_through(copy.serving(), 6).await;
+            self.start(node);
+        }
         self.wait(WITNESS_MICROS).await?;
         self.note("the copy stops".to_string());
         copy.forget();
