@@ -14,6 +14,9 @@ use crate::metadata::records::PeerIdentity;
 use crate::metadata::voters::next_membership;
 use crate::world::{ClusterWorld, NodeId};
 
+/// Voters are chosen among the members that have responded this recently. One that has just died does not count as down yet.
+const RESPONSIVE: Duration = Duration::from_millis(500);
+
 pub(super) struct Leadership {
     /// The index that must be applied before this leader proposes another change of its own.
     awaited_index: u64,
@@ -121,7 +124,7 @@ impl Leadership {
 
     fn choose_voters<W: ClusterWorld>(&self, local: &mut Local<W>, contacts: &Contacts) {
         let replaced = self.new_disks(local).map(|(node, _)| node).collect();
-        let is_silent = |node| contacts.is_silent(local, node);
+        let is_silent = |node| node != local.node && !contacts.has_heard(node, RESPONSIVE, local.now());
         let has_led_long = self.leads_since.is_some_and(|since| local.now().saturating_since(since) >= self.dead_after);
         let is_dead =
             |node| has_led_long && node != local.node && !contacts.has_heard(node, self.dead_after, local.now());
