@@ -3,7 +3,7 @@ about: >-
   After a short workload, disks are lost, put back from snapshots or copied, and nodes die for good. An
   operator runs commands at random nodes, and then follows the runbooks. No node may serve a second cluster,
   and no write may be lost unless every disk that held it was damaged and a command said so.
-seed: 1
+seed: 155
 cluster: { nodes: 5, replication: 3, partitions: 8, durability: always, max_clock_offset: 500ms, timeout: 1s, wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144, compaction: mixed, metadata: true, buggify: false }
 operator: { backups: false, foreign_node: false, accepts_loss: false, disasters: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0%, duplicate: 0% }
