@@ -64,7 +64,7 @@ impl Drill<'_> {
             self.stop(laggard).await;
             self.wait(WITNESS_MICROS).await?;
         }
-        if self.rng.chance(1, 2) {
+        if self.rng.chance(2, 3) {
             self.create_keyspace().await;
         }
         self.write(12).await;
@@ -76,7 +76,10 @@ impl Drill<'_> {
     }
 
     async fn lose(&mut self, nodes: Vec<NodeId>, is_for_good: bool) -> Step {
-        let (victims, survivors) = nodes.split_at(self.rng.within(1..nodes.len() as u64) as usize);
+        // Two survivors are the fewest that can disagree.
+        let count =
+            if self.rng.chance(1, 3) { nodes.len() - 2 } else { self.rng.within(1..nodes.len() as u64) as usize };
+        let (victims, survivors) = nodes.split_at(count);
         self.go_on_without(survivors[0]).await?;
         let voters = self.voters().await?;
         self.round.is_quorum_lost = 2 * voters.iter().filter(|voter| victims.contains(voter)).count() >= voters.len();

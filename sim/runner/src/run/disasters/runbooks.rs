@@ -16,10 +16,10 @@ impl Drill<'_> {
         let began = self.simulator.now_micros();
         loop {
             self.wait(SECOND / 2).await?;
-            // The survivors must have had time to find each other.
+            // Until a node that has just started may recover too, the operator has no choice to get wrong.
             if self.round.is_quorum_lost
                 && !self.round.has_recovered
-                && self.simulator.now_micros() > began + 3 * SECOND
+                && self.simulator.now_micros() > began + 6 * SECOND
             {
                 let node = self.any_node();
                 self.recover(node).await;
