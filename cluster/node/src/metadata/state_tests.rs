@@ -329,7 +329,7 @@ fn recovery_from_one_node_reuses_no_keyspace_id_or_epoch() {
     let mut before = Tried { metadata: tried.metadata.clone(), index: tried.index };
     before.apply(create("unheard-of", keyspace(3, Conflict::Lww, "quorum"))).unwrap();
     before.apply(Command::ReplaceDisk { node: NodeId(1), disk: 11, instead_of: 1, speaks: 1 }).unwrap();
-    tried.metadata.follow(8);
+    tried.metadata.follow(8, Default::default());
     let epoch = |metadata: &Metadata| metadata.plan().unwrap().epoch;
     assert!(epoch(&tried.metadata) > epoch(&before.metadata), "rows of the lost epoch may exist");
     tried.apply(create("new", keyspace(3, Conflict::Lww, "quorum"))).unwrap();
@@ -343,7 +343,7 @@ fn restored_disks_serve_unless_they_were_being_filled_when_they_were_backed_up()
     let mut metadata = Tried::new().metadata;
     let disk = |disk, is_filled| RestoredDisk { disk, speaks: 1, is_filled };
     metadata.know_restored(&[(NodeId(1), disk(11, true)), (NodeId(2), disk(12, false))].into());
-    metadata.follow(8);
+    metadata.follow(8, Default::default());
     let placement = metadata.placement().unwrap();
     let members = metadata.members();
     assert!(!placement.is_filling(NodeId(1), 11) && placement.is_filling(NodeId(2), 12));

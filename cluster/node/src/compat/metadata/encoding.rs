@@ -326,7 +326,7 @@ mod tests {
             assert_eq!(encode_request(request.clone()), golden);
             assert_eq!(decode_request(golden.as_bytes()).unwrap(), request);
         }
-        assert_eq!(decode_request(&json(&Unreleased { command: truncate() })).unwrap(), change(truncate()));
+        assert_eq!(decode_request(&json(&Unreleased::Command(truncate()))).unwrap(), change(truncate()));
     }
 
     #[test]
