@@ -22,7 +22,7 @@ enum Command {
     /// Run a local cluster and inject failures from a page in your browser.
     Demo(crate::demo::Arguments),
     /// Generate load, record acknowledged writes, and verify them later.
-    Bench(Bench),
+    Bench(Box<Bench>),
     /// Measure the database's behavior on this machine. Each experiment's --help says what it shows.
     #[command(subcommand)]
     #[command(after_help = "Example:\n  stormglass experiment filters --keys 100000")]

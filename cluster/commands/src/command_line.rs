@@ -47,12 +47,15 @@ const INDENT: usize = 14;
 /// A command that has begun.
 pub type Running = Pin<Box<dyn Future<Output = Result<ExitCode, Failed>>>>;
 
+/// Whether a command may use credentials, and the command.
+pub type Parsed = (bool, Running);
+
 /// The commands of a package that depends on this one.
 pub struct Extension {
     /// Adds them to the program.
     pub declare: fn(clap::Command) -> clap::Command,
-    /// Reads the program's arguments. Returns whether the command may use credentials, and the command. `json` is the global option.
-    pub parse: fn(matches: &ArgMatches, json: bool) -> Result<(bool, Running), clap::Error>,
+    /// Reads the program's arguments. `json` is the global option.
+    pub parse: fn(matches: &ArgMatches, json: bool) -> Result<Parsed, clap::Error>,
 }
 
 /// The whole command line.

@@ -8,12 +8,14 @@ use crate::outcome::{Error, ErrorCode};
 use crate::wire::{Body, ClientReply, Report};
 
 #[derive(Debug, Clone, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "the large variant is the common one")]
 pub(crate) enum EncodedRequest {
     Typed(Box<Call>),
     Released(Body),
 }
 
 #[derive(Debug, Clone, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "the large variant is the common one")]
 pub(crate) enum EncodedReply {
     Typed(Box<Return>),
     Released(ClientReply),
