@@ -18,13 +18,13 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::path::Path;
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use engine::Db;
-use engine::world::{Clock, Tasks};
+use engine::world::{Clock, Instant, Tasks};
 use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, mpsc, oneshot};
 
@@ -32,7 +32,7 @@ use super::command::{Request, Response};
 use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
-use super::member::{Caller, ConfiguredNodes, Event, Participant};
+use super::member::{Caller, Event, Participant};
 use super::records::{Answer, Founding, GroupStatus, Keyspace};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
@@ -85,6 +85,8 @@ struct Shared<W: ClusterWorld> {
     exchanges: Exchanges<MetadataReply>,
     /// Whether a configuration file lists the cluster's nodes. `waits_for` says why there is no cluster yet.
     has_file: AtomicBool,
+    /// Until when requests wait for the bootstrap of a node that is alone in its file.
+    bootstraps_by: OnceLock<Instant>,
     waits_for: ArcSwapOption<String>,
     out_of_service: ArcSwapOption<String>,
     is_held_back: AtomicBool,
@@ -170,6 +172,7 @@ impl<W: ClusterWorld> Group<W> {
             is_learning,
             exchanges,
             has_file: AtomicBool::new(false),
+            bootstraps_by: OnceLock::new(),
             waits_for: ArcSwapOption::empty(),
             out_of_service: ArcSwapOption::empty(),
             is_held_back: AtomicBool::new(false),
@@ -377,12 +380,6 @@ impl<W: ClusterWorld> Group<W> {
 
     pub(crate) fn deliver_identity(&self, from: NodeId, identity: wire::IdentityReply, responder: wire::Responder) {
         let _ = self.shared.inbox.try_send(Event::Identity(from, identity, responder));
-    }
-
-    /// Bootstraps a cluster from these nodes once all are reachable, unless one already belongs to a cluster.
-    pub(crate) fn bootstrap_from(&self, file: ConfiguredNodes) {
-        self.shared.has_file.store(true, Ordering::Release);
-        let _ = self.shared.inbox.try_send(Event::Bootstrap(file));
     }
 
     /// Supplies the addresses from the configuration file, including this node's own.

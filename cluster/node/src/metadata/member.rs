@@ -39,7 +39,7 @@ use tokio::sync::oneshot;
 
 use self::addresses::Addresses;
 use self::affiliation::Affiliation;
-pub(crate) use self::affiliation::Ties;
+pub(crate) use self::affiliation::{LISTENING, Ties};
 use self::bootstrap::Bootstrap;
 pub(crate) use self::bootstrap::ConfiguredNodes;
 pub(crate) use self::clearance::Clearance;

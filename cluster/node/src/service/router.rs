@@ -125,6 +125,10 @@ impl<W: ClusterWorld> Handlers<W> {
 
     /// Executes a request. All but the most frequent are boxed, to keep their future small.
     pub(super) async fn call(&self, call: Call, request: Request) -> Outcome<Reply, W> {
+        // A script may use a single node as soon as it has started.
+        if let Some(group) = self.admin.context.group.as_ref().filter(|group| group.is_about_to_bootstrap()) {
+            Box::pin(group.await_bootstrap()).await;
+        }
         match request {
             Request::Get(request) => dispatch(&*self.data, call, request).await,
             Request::Put(request) => dispatch(&*self.data, call, request).await,

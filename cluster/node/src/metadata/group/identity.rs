@@ -4,14 +4,43 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use engine::world::Clock;
+
 use super::Group;
-use crate::metadata::member::{Clearance, Event, Ties};
+use crate::metadata::member::{Clearance, ConfiguredNodes, Event, LISTENING, Ties};
 use crate::world::ClusterWorld;
 
 impl<W: ClusterWorld> Group<W> {
     /// Call before the member receives any message.
     pub(crate) fn tie(&self, ties: Ties) {
         let _ = self.shared.inbox.try_send(Event::Ties(ties));
+    }
+
+    /// Bootstraps a cluster from these nodes once all are reachable, unless one already belongs to a cluster.
+    pub(crate) fn bootstrap_from(&self, file: ConfiguredNodes) {
+        if file.addresses.len() == 1 {
+            self.shared.bootstraps_by.get_or_init(|| self.shared.world.clock().now() + 3 * LISTENING);
+        }
+        self.shared.has_file.store(true, Ordering::Release);
+        let _ = self.shared.inbox.try_send(Event::Bootstrap(file));
+    }
+
+    /// Whether this node is alone in its file, and still listens before it bootstraps.
+    pub(crate) fn is_about_to_bootstrap(&self) -> bool {
+        self.shared
+            .bootstraps_by
+            .get()
+            .is_some_and(|by| self.shared.placement.load().epoch() == 0 && self.shared.world.clock().now() < *by)
+    }
+
+    /// Waits while [`Self::is_about_to_bootstrap`].
+    pub(crate) async fn await_bootstrap(&self) {
+        let Some(by) = self.shared.bootstraps_by.get() else { return };
+        tokio::select! {
+            biased;
+            () = self.knows_epoch(1) => {}
+            () = self.shared.world.clock().sleep_until(*by) => {}
+        }
     }
 
     pub(crate) async fn set_clearance(&self, clearance: Clearance) {

@@ -14,7 +14,7 @@ use engine::world::Instant;
 use crate::world::NodeId;
 
 /// How long a founder listens for the members of an existing cluster. It outlasts their reconnect backoff and a tick.
-const LISTENING: Duration = Duration::from_millis(500);
+pub(crate) const LISTENING: Duration = Duration::from_millis(500);
 
 /// The clusters that a node is tied to when it starts; 0 for none.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -75,7 +75,7 @@ impl Affiliation {
         let (node, cluster) = self.caller.filter(|(_, cluster)| *cluster != founded)?;
         Some(format!(
             "{node} of cluster {cluster:016x} knows {own} as a member, so it is readmitted within seconds; after permanent quorum \
-             loss, first run `stormglass cluster recover` on a node that kept its disk. To start a new cluster, stop \
+             loss, first run `stormglass cluster recover` on {node}. To start a new cluster, stop \
              that one and restart this node"
         ))
     }

@@ -189,9 +189,6 @@ pub(super) fn refusal<W: ClusterWorld>(
         0 if let Some(reason) = affiliation.forbids_bootstrap(node, founding.cluster) => {
             Some(Response::rejected(ErrorCode::InvalidState, reason))
         }
-        0 if !affiliation.has_listened(local.now()) => {
-            Some(Response::not_started(ErrorCode::Unavailable, format!("{node} has only just started; retry")))
-        }
         0 if founding.members.get(&node).is_some_and(|member| member.disk == local.identity.disk) => None,
         0 => Some(Response::rejected(
             ErrorCode::Conflict,
