@@ -28,7 +28,7 @@ impl<W: ClusterWorld> NodeContext<W> {
         let encoding = if is_typed { Encoding::Typed } else { Encoding::Released };
         let encoded = request.encode(encoding, (timeout.as_micros() as u64).max(1));
         let sent = encoded.encoding();
-        let header = Header::new(exchange.number(), self.cluster_and_epoch());
+        let header = Header::new(exchange.number(), self.cluster_and_epoch()).with_sender(self.sender_state());
         self.world.network().send(Peer::Node(node), Message::Request(encoded).encode(header));
         tokio::select! {
             biased;

@@ -20,7 +20,7 @@ pub(crate) use self::keyspaces::{Access, ModelFactory, Route, Target};
 use crate::config::NodeConfig;
 use crate::coordinator::Coordinator;
 use crate::limits::MAX_TIMEOUT_MICROS;
-use crate::message::EncodedReply;
+use crate::message::{EncodedReply, SenderState};
 use crate::metadata::{Group, Keyspaces};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
@@ -95,6 +95,11 @@ impl<W: ClusterWorld> NodeContext<W> {
     pub(crate) fn cluster_and_epoch(&self) -> (u64, u64) {
         let coordinator = self.coordinator.load();
         (coordinator.placement().cluster(), coordinator.placement().epoch())
+    }
+
+    /// Lets a node whose metadata is of another history drop a message.
+    pub(crate) fn sender_state(&self) -> Option<SenderState> {
+        self.group.as_ref()?.lineage().sender_state()
     }
 
     /// Observes a peer's epoch, and fetches its placement if it is a newer epoch of this cluster. Returns whether the peer is in this

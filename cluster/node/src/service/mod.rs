@@ -164,7 +164,8 @@ impl<W: ClusterWorld> Service<W> {
             ReplyTo::Client(encoding) => (Peer::Client(client), encoding),
             ReplyTo::Node(node, encoding) => (Peer::Node(node), encoding),
         };
-        let header = Header::new(request, self.context.cluster_and_epoch());
+        let sender = if matches!(peer, Peer::Node(_)) { self.context.sender_state() } else { None };
+        let header = Header::new(request, self.context.cluster_and_epoch()).with_sender(sender);
         self.context.world.network().send(peer, Message::Reply(reply.encode(encoding)).encode(header));
     }
 

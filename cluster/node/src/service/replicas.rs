@@ -141,7 +141,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
         let (cluster, epoch) = self.context.cluster_and_epoch();
         // Advertise a newer epoch, so that the coordinator fetches its placement and retries.
         let header = Header { mark, ..Header::new(request, (cluster, epoch.max(reply.newer_epoch))) };
-        let sender = self.context.group.as_ref().and_then(|group| group.lineage().sender_state());
+        let sender = self.context.sender_state();
         self.context
             .world
             .network()
