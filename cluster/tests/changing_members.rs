@@ -274,7 +274,8 @@ fn copies_of_a_member_displace_nothing_until_it_is_gone() {
     assert_eq!((nodes.document("cluster"), nodes.document("member/n3")), (cluster, member.clone()));
     [copy, drill].into_iter().for_each(Server::kill);
 
-    // n3 is rolled back to its snapshot, on another machine. It lacks an entry that it acknowledged, and so it is rebuilt.
+    // n3 is rolled back to its snapshot, on another machine. It lacks an entry that it acknowledged, and so it is rebuilt,
+    // but only once an operator has said that the original is gone.
     wait_until("n3 has acknowledged every entry", || {
         let status: Value = serde_json::from_str(&nodes.ask("cluster status --json").out).unwrap();
         status["asked"]["held"]["n3"] == status["asked"]["last"]
@@ -282,6 +283,10 @@ fn copies_of_a_member_displace_nothing_until_it_is_gone() {
     servers.pop().unwrap().kill();
     nodes.ports[2] = ports[0];
     servers.push(nodes.serve_as(3, "snapshot", &format!("listen: {of_copy}")));
+    let advice = format!("cluster move n3 {of_copy}");
+    wait_until("the snapshot asks for the address", || servers[2].log().contains(&advice));
+    assert_eq!(nodes.document("member/n3"), member);
+    done(&nodes.ask(&advice));
     wait_until("n3 is rebuilt", || {
         let read = stormglass(&["get", "a", "--consistency", "one", "--timeout", "200ms", "--node", &of_copy]);
         assert!(read.code != 0 || read.out == "new", "{read:?}");

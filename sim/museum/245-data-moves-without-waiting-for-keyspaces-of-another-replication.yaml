@@ -10,6 +10,6 @@ blind: true
 edits:
   - item: Metadata::arrivals
     replace: |-
-      for replication in self.replications()
+      self.distinct_factors(&placement)
     with: |-
-      for replication in [placement.replication()]
+      vec![(0, placement.replication())]

@@ -163,9 +163,19 @@ mod tests {
     }
 
     #[test]
+    fn a_process_that_has_run_beside_the_original_is_never_followed() {
+        let mut routes = Routes::default();
+        run(&mut routes, 0..5, Some("h:3"));
+        for second in 5..60 {
+            run(&mut routes, second..second + 1, None);
+            assert_eq!(routes.detour(N3), None);
+        }
+    }
+
+    #[test]
     fn a_member_is_followed_to_a_new_address_only_once_the_old_one_is_silent() {
         let mut routes = Routes::default();
-        run(&mut routes, 0..60, Some("h:3"));
+        run(&mut routes, 58..60, Some("h:3"));
         run(&mut routes, 60..62, None);
         assert!(routes.detour(N3).is_none() && !routes.reaches(N3, "h:9"), "a copy, while the original runs");
         run(&mut routes, 62..63, None);
