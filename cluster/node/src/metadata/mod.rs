@@ -30,6 +30,7 @@ mod group;
 mod handover;
 mod keyspaces;
 mod kinds;
+mod listened;
 mod member;
 mod migrations;
 mod outcome;

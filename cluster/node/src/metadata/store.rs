@@ -5,7 +5,7 @@
 //!   identity        cluster, disk              log/ 00000000 00000029     an entry, in wire format
 //!   starts          incarnation number
 //!   restored        the backed-up disk's id; deleted with the next snapshot
-//!   listened        the last listen address
+//!   listened        the last listen address    announced                  later ones, a line each; from cluster version 4
 //!   acknowledged    an index per disk, in wire format; from cluster version 3
 //!   vote            term, vote                 state/ member/n1           a metadata document
 //!   snapshot        index, term, members,      applied                    applied index; 0 during a multi-batch write
@@ -23,6 +23,7 @@ use engine::world::World;
 use engine::{Batch, Db, Options, ScanLimits};
 use prost::Message as _;
 
+use super::listened::Listened;
 use super::state::Metadata;
 use super::steps::{PIECE_BYTES, Steps};
 use super::table::Unreadable;
@@ -62,8 +63,7 @@ pub(super) struct Found {
     pub(super) identity: Option<Identity>,
     /// The incarnation number, counting this start.
     pub(super) starts: u64,
-    /// The last persisted listen address.
-    pub(super) listened: String,
+    pub(super) listened: Listened,
     /// The backed-up disk's id, if this is a restored backup that has not rejoined a cluster.
     pub(super) restored: Option<u64>,
     pub(super) acknowledged: Acknowledgements,
@@ -146,7 +146,7 @@ impl<W: World> Store<W> {
         let mut found = Found {
             identity: None,
             starts: 0,
-            listened: String::new(),
+            listened: Listened::default(),
             restored: None,
             acknowledged: Acknowledgements::default(),
             history: Vec::new(),
@@ -265,9 +265,14 @@ impl<W: World> Store<W> {
         }
     }
 
-    /// Persists the listen address.
-    pub(super) async fn keep_address(&self, listens: &str) -> Result<(), engine::Error> {
-        self.db.write_using_reserve(Batch::new().put("listened", listens)).await.map(drop)
+    /// Persists the listen addresses.
+    pub(super) async fn keep_addresses(&self, listened: &Listened) -> Result<(), engine::Error> {
+        let batch = Batch::new().put("listened", &listened.settled);
+        let batch = match listened.announced.is_empty() {
+            true => batch.delete("announced"),
+            false => batch.put("announced", listened.announced.join("\n")),
+        };
+        self.db.write_using_reserve(batch).await.map(drop)
     }
 
     /// Erases the Raft state and metadata, and stores a new disk id.
@@ -342,7 +347,8 @@ impl Found {
             b"restored" => {
                 self.restored = Some(u64::from_be_bytes(value.as_ref().try_into().map_err(|_| broken())?));
             }
-            b"listened" => self.listened = String::from_utf8_lossy(&value).into_owned(),
+            b"listened" => self.listened.settled = String::from_utf8_lossy(&value).into_owned(),
+            b"announced" => self.listened.announced = String::from_utf8_lossy(&value).lines().map(Into::into).collect(),
             b"acknowledged" => self.acknowledged = Acknowledgements::decode(value).map_err(|_| broken())?,
             b"vote" => self.stored.hard_state = decode_vote(&value).ok_or_else(broken)?,
             b"pieces" => self.pieces = two_numbers(&value).ok_or_else(broken)?,

@@ -82,6 +82,8 @@ features! {
     ReplacementInPlace = 4, "replacing a node at the same address";
     /// A restored keyspace continues at the schema version of its backup.
     RestoredSchemaVersions = 4, "restoring a schema version";
+    /// A node stores the addresses that it has announced, so it recognizes one that was recorded without its knowledge.
+    RepeatedMoves = 4, "moving again before a move is confirmed";
     /// Nodes send each other requests that name their type.
     TypedRequests = 4, "this request between nodes";
 }

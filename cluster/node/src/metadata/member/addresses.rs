@@ -19,6 +19,7 @@ use super::routes::{Routes, Source};
 use crate::Feature;
 use crate::config::is_wildcard;
 use crate::metadata::Member;
+use crate::metadata::listened::Listened;
 use crate::wire::{GroupMessage, Responder};
 use crate::world::{ClusterWorld, Network, NodeId};
 
@@ -30,23 +31,15 @@ pub(super) struct Addresses {
     routes: Routes,
     /// Members that a peer lists and this node's metadata does not.
     introduced: BTreeSet<NodeId>,
-    /// This node's entry at its previous start.
-    listened: String,
+    listened: Listened,
     /// Whether this node's entry is from `advertise` or was confirmed by its backup, and the cluster has not recorded it since the start.
     is_advertised: bool,
     /// Whether to announce the address while no leader is heard. The group may have recorded another one that this node never learned of.
     announces_when_lost: bool,
 }
 
-/// A node with no recorded address is found through its peers' files: its own listen address may be unreachable for them. A wildcard
-/// reaches only its own machine, so it replaces only another wildcard.
-fn is_move(known: &str, listened: &str, listens: &str) -> bool {
-    !known.is_empty() && known == listened && known != listens && (is_wildcard(known) || !is_wildcard(listens))
-}
-
 impl Addresses {
-    /// `listened` is this node's entry at its previous start.
-    pub(super) fn new(listened: String) -> Self {
+    pub(super) fn new(listened: Listened) -> Self {
         Self { listened, ..Self::default() }
     }
 
@@ -190,22 +183,21 @@ impl Addresses {
         let own = local.members.get(&local.node)?;
         let listens = self.of_file.get(&local.node)?;
         let is_advertised = self.is_advertised && own.address != *listens;
-        (is_advertised || is_move(&own.address, &self.listened, listens))
-            .then(|| (listens.clone(), own.address.clone()))
+        (is_advertised || self.listened.is_move(&own.address, listens)).then(|| (listens.clone(), own.address.clone()))
     }
 
-    /// The listen address to persist, once there is no move left to announce.
-    pub(super) fn take_unsaved<W: ClusterWorld>(&mut self, local: &Local<W>, is_restored: bool) -> Option<&str> {
+    /// The listen addresses to persist, if they have changed.
+    pub(super) fn take_unsaved<W: ClusterWorld>(&mut self, local: &Local<W>, is_restored: bool) -> Option<&Listened> {
         let listens = self.of_file.get(&local.node)?;
         if local.members.get(&local.node).is_some_and(|own| own.address == *listens) {
             // From now on, `cluster move` decides. But a restored node may yet get the metadata of a later backup, with a later address.
             self.is_advertised = is_restored && !is_wildcard(listens);
         }
-        if self.listened == *listens || self.moved(local).is_some() {
-            return None;
-        }
-        self.listened = listens.clone();
-        Some(&self.listened)
+        let has_changed = match self.moved(local) {
+            Some(_) => local.metadata.supports(Feature::RepeatedMoves) && self.listened.announce(listens),
+            None => self.listened.settle(listens),
+        };
+        has_changed.then_some(&self.listened)
     }
 
     /// Announces a move of this node, and probes the members that may have moved.
@@ -235,24 +227,5 @@ impl Addresses {
             }
             None => self.routes.in_doubt().for_each(|node| local.probe(node, String::new(), 0)),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_node_has_moved_only_if_the_metadata_had_its_previous_address() {
-        assert!(is_move("h:1", "h:1", "h:2"));
-        assert!(!is_move("h:1", "h:1", "h:1"));
-        assert!(!is_move("mapped:9", "h:1", "h:2"));
-        assert!(!is_move("", "", "localhost:1"));
-    }
-
-    #[test]
-    fn a_wildcard_never_replaces_the_address_of_a_host() {
-        assert!(!is_move("h:1", "h:1", "0.0.0.0:1") && !is_move("h:1", "h:1", "[::]:1"));
-        assert!(is_move("0.0.0.0:1", "0.0.0.0:1", "0.0.0.0:2") && is_move("0.0.0.0:1", "0.0.0.0:1", "h:1"));
     }
 }

@@ -20,8 +20,8 @@ impl<W: ClusterWorld> Participant<W> {
             return Err(Diverged::State { index }.into());
         }
         self.bootstrap().await?;
-        if let Some(address) = self.addresses.take_unsaved(&self.local, self.restored.is_some()) {
-            self.writer.store.keep_address(address).await?;
+        if let Some(listened) = self.addresses.take_unsaved(&self.local, self.restored.is_some()) {
+            self.writer.store.keep_addresses(listened).await?;
         }
         self.recover().await?;
         self.rejoin().await?;
