@@ -90,7 +90,7 @@ pub(super) struct Disturbance {
 #[derive(Debug, Clone)]
 pub(super) struct Sample {
     pub(super) at_micros: u64,
-    /// The members that serve and have an accurate clock, each with the number of its process.
+    /// The members that serve, have an accurate clock and wait for no slowed disk call, each with the number of its process.
     pub(super) running: BTreeMap<NodeId, u64>,
     pub(super) placement: Arc<Placement>,
     /// The voters of every configuration that a node believes in.
@@ -212,7 +212,8 @@ fn sample(cluster: &Cluster, at_micros: u64, skew_max: u64) -> Sample {
         let member = cluster.member(node);
         let Some(serving) = member.serving() else { continue };
         voters.extend(serving.group().map(|group| group.view().status.voters.clone()).filter(|set| !set.is_empty()));
-        if member.machine.clock().skew_micros().unsigned_abs() <= skew_max {
+        let is_slowed = member.machine.disk().slowed_until_micros() > at_micros;
+        if !is_slowed && member.machine.clock().skew_micros().unsigned_abs() <= skew_max {
             running.insert(node, member.machine.starts());
         }
     }

@@ -106,6 +106,12 @@ impl DiskControl {
         lost
     }
 
+    /// When the last call that began on a slowed disk completes, which may be after the slowdown has ended.
+    #[doc(hidden)]
+    pub fn slowed_until_micros(&self) -> u64 {
+        self.shared.lock().seat(self.seat).files.faults.slowed_until_micros
+    }
+
     /// Stalls the disk: no new call completes until `micros` of true time from now.
     pub fn stall_micros(&self, micros: u64) {
         let mut state = self.shared.lock();

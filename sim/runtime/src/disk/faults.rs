@@ -45,6 +45,8 @@ pub(super) struct Faults {
     free_micros: u64,
     /// When a throttle ends. Whatever it has queued by then is transferred at once.
     pub(super) throttled_until_micros: u64,
+    /// When the last call that began on a slowed disk completes.
+    pub(super) slowed_until_micros: u64,
     /// No call completes before this time.
     stalled_until_micros: u64,
 }

@@ -151,6 +151,9 @@ impl State {
         let (bytes, bytes_per_second) = class.transfer(&files.settings);
         let begins = if bytes_per_second > 0 { files.faults.transfer(now, bytes, bytes_per_second) } else { now };
         let due_micros = begins.saturating_add(slowed(latency, files.settings.slow_factor).max(1));
+        if files.settings.slow_factor > 1 {
+            files.faults.slowed_until_micros = files.faults.slowed_until_micros.max(due_micros);
+        }
         files.faults.not_while_stalled(due_micros)
     }
 
