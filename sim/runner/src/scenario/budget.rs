@@ -26,6 +26,7 @@ use cluster::coordinator::Level;
 use cluster::ring::Placement;
 use cluster::world::NodeId;
 
+use super::MetadataFault;
 use super::background::KeyspaceKind;
 use super::plan::{Durability, Scenario};
 use crate::fault::{Circumstances, Damage, Fault, NodeChoice, Times, Victims};
@@ -82,8 +83,8 @@ impl Budget {
             let plain = Placement::new(1, &members, copies, plan.cluster.partition_count).ok()?;
             plain.in_zones(plan.zones.clone()).ok()
         };
-        // Without damage, placement is irrelevant.
-        let placement = if nodes.is_empty() { None } else { placed() };
+        // Without damage, placement is irrelevant. After a move, any nodes may share a partition.
+        let placement = if nodes.is_empty() || may_move_data(plan) { None } else { placed() };
         let worst = |counts: &dyn Fn(Damage) -> bool| match &placement {
             None => nodes.values().filter(|damage| counts(**damage)).count().min(copies),
             Some(placement) => {
@@ -141,6 +142,12 @@ impl Budget {
     pub fn serves(&self) -> bool {
         self.damaged + self.read.max(self.write) <= self.copies
     }
+}
+
+/// Whether operators may change the placement during the run.
+fn may_move_data(plan: &Scenario) -> bool {
+    let moves = |fault: &Fault| matches!(fault, Fault::Metadata(MetadataFault::Drain | MetadataFault::Rebalance));
+    plan.cluster.metadata && (plan.cluster.buggify || plan.faults.iter().any(|fault| moves(&fault.action)))
 }
 
 /// Records damage to a node, keeping the more severe kind.
@@ -252,6 +259,16 @@ mod tests {
     fn damaged_nodes_that_share_no_key_add_up_to_one_copy() {
         let apart = "cluster: { nodes: 2, replication: 1, partitions: 2 }\nfaults: [{ at: 1s, wipe: { node: n1 } }, { at: 5s, wipe: { node: n2 } }]";
         assert_eq!(budget(apart).damaged, 1);
+    }
+
+    #[test]
+    fn damaged_nodes_may_share_a_key_once_operators_move_data() {
+        let wipes = "faults: [{ at: 1s, wipe: { node: n1 } }, { at: 5s, wipe: { node: n3 } }]";
+        let zones = "zones: { n1: a, n2: b, n3: a, n4: b }";
+        let damaged = |buggify| {
+            budget(&format!("cluster: {{ nodes: 4, replication: 2, buggify: {buggify}, {zones} }}\n{wipes}")).damaged
+        };
+        assert_eq!([damaged(false), damaged(true)], [1, 2]);
     }
 
     #[test]
