@@ -90,6 +90,9 @@ struct Shared<W: ClusterWorld> {
     waits_for: ArcSwapOption<String>,
     out_of_service: ArcSwapOption<String>,
     is_held_back: AtomicBool,
+    /// How many changes of the configured addresses were sent to the task, and how many `moved` reflects.
+    addresses_sent: AtomicU64,
+    addresses_published: AtomicU64,
     awaits_move: AtomicBool,
     /// The current listen address and the one in the metadata, if the node has moved.
     moved: ArcSwapOption<(String, String)>,
@@ -172,6 +175,8 @@ impl<W: ClusterWorld> Group<W> {
             is_learning,
             exchanges,
             has_file: AtomicBool::new(false),
+            addresses_sent: AtomicU64::new(0),
+            addresses_published: AtomicU64::new(0),
             bootstraps_by: OnceLock::new(),
             waits_for: ArcSwapOption::empty(),
             out_of_service: ArcSwapOption::empty(),
@@ -385,12 +390,14 @@ impl<W: ClusterWorld> Group<W> {
     /// Supplies the addresses from the configuration file, including this node's own.
     pub(crate) fn read_addresses(&self, addresses: BTreeMap<NodeId, String>) {
         let _ = self.shared.inbox.try_send(Event::Addresses(addresses));
+        self.shared.addresses_sent.fetch_add(1, Ordering::AcqRel);
     }
 
     /// Makes this node's configured address replace the one in the metadata, whatever that is.
     pub(crate) fn advertise(&self) {
         self.shared.is_advertised.store(true, Ordering::Release);
         let _ = self.shared.inbox.try_send(Event::Advertise);
+        self.shared.addresses_sent.fetch_add(1, Ordering::AcqRel);
     }
 
     /// Whether [`Self::advertise`] was called.

@@ -167,6 +167,16 @@ impl<W: ClusterWorld> DiskCheck<W> {
         }
     }
 
+    /// Completes when the member learns that it has moved. It then matches no leader until it is cleared.
+    async fn held_back(&self) {
+        loop {
+            self.context.sleep(PAUSE).await;
+            if self.group.is_held_back() {
+                return;
+            }
+        }
+    }
+
     async fn take_new_disk(&mut self) {
         // Stop serving as the old disk before the new id is known.
         self.context.coordinator().replica().becomes(NO_DISK);
@@ -209,6 +219,9 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
             self.context.coordinator().replica().epochs().wait_for_group(self.context.world.clock().now());
             self.is_done = false;
         }
+        if !self.group.knows_address() {
+            return if self.group.view().status.stopped.is_some() { Next::Stop } else { Next::Sleep(rows::POLL) };
+        }
         if !self.may_take_address().await {
             return Next::Sleep(PAUSE);
         }
@@ -234,10 +247,11 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
                 return Next::Continue;
             }
             tokio::select! {
-                biased;
-                () = self.group.rolled_back() => return Next::Continue,
-                () = self.group.matches_leader() => {}
-            }
+                            biased;
+                            () = self.group.rolled_back() => return Next::Continue,
+                            () = self.group.matches_leader() => {}
+            () = self.held_back() => return Next::Continue,
+                        }
             if !self.check_rows(disk).await {
                 return Next::Sleep(PAUSE);
             }

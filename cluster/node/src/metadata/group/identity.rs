@@ -48,6 +48,11 @@ impl<W: ClusterWorld> Group<W> {
         let _ = self.shared.inbox.send(Event::Clearance(clearance)).await;
     }
 
+    /// Whether [`Self::moved`] reflects the configured addresses. Until then a copy of the member would pass for the original.
+    pub(crate) fn knows_address(&self) -> bool {
+        self.shared.addresses_published.load(Ordering::Acquire) == self.shared.addresses_sent.load(Ordering::Acquire)
+    }
+
     /// Whether the member has moved, and waits for [`Clearance::Cleared`].
     pub(crate) fn is_held_back(&self) -> bool {
         self.shared.is_held_back.load(Ordering::Acquire)

@@ -35,6 +35,7 @@ pub(super) async fn run<W: ClusterWorld>(
                 None => return,
             },
         }
+        let addresses_sent = shared.addresses_sent.load(Ordering::Acquire);
         // Drain the inbox so that all queued events share one sync.
         let mut closing = None;
         while let Ok(event) = events.try_recv() {
@@ -90,6 +91,7 @@ pub(super) async fn run<W: ClusterWorld>(
         if moved.as_ref() != shared.moved.load().as_deref() {
             shared.moved.store(moved.map(Arc::new));
         }
+        shared.addresses_published.store(addresses_sent, Ordering::Release);
         let has_disk_failed = matches!(&done, Err(Stopped::Disk(error)) if !error.is_corruption());
         shared.has_disk_failed.store(has_disk_failed, Ordering::Release);
         if participant.is_rolled_back() {

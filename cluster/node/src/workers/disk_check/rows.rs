@@ -19,7 +19,7 @@ pub(super) const GRACE: Duration = Duration::from_millis(400);
 
 /// The least wait, for a start that has spent that time reaching the others.
 const GRACE_MIN: Duration = Duration::from_millis(60);
-const POLL: Duration = Duration::from_millis(5);
+pub(super) const POLL: Duration = Duration::from_millis(5);
 
 impl<W: ClusterWorld> DiskCheck<W> {
     /// Waits until all other members have answered, one has contradicted this disk, or time is up. Returns those that are silent.
