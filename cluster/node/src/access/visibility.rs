@@ -43,8 +43,9 @@ impl Caller {
     /// Hides the keys and values in the rows of a system table that this caller may not read.
     pub fn redact(&self, table: &str, rows: &mut [Value]) {
         for row in rows.iter_mut().filter_map(Value::as_object_mut) {
-            let keyspace = row.get("keyspace").and_then(Value::as_str).unwrap_or_default();
-            if (row.contains_key("key") || row.contains_key("key_base64")) && !self.may(Need::Read(keyspace)) {
+            // A key without its keyspace may be of any.
+            let need = row.get("keyspace").and_then(Value::as_str).map_or(Need::ClusterAdmin, Need::Read);
+            if (row.contains_key("key") || row.contains_key("key_base64")) && table != "explain" && !self.may(need) {
                 row.remove("key_base64");
                 row.insert("key".to_string(), HIDDEN.into());
                 // The reason of a failure may quote the key or the value.

@@ -126,6 +126,12 @@ impl Keyspaces {
         self.names_by_id.get(&id).map(String::as_str)
     }
 
+    /// Like [`Self::name_of`], with the empty name for the default keyspace. A dropped or truncated id never gets that name, which would
+    /// show its keys to the readers of the default keyspace.
+    pub(crate) fn label_of(&self, id: u32) -> Option<&str> {
+        if id == crate::ring::DATA_KEYSPACE { Some("") } else { self.name_of(id) }
+    }
+
     /// Whether the name belongs to a dropped keyspace and has not been released.
     pub fn was_removed(&self, name: &str) -> bool {
         self.removed.contains_key(name)

@@ -29,7 +29,7 @@ impl Metadata {
     /// Unfinished replication changes as (current, target), by keyspace name. The default keyspace has the empty name.
     pub fn replication_changes(&self) -> BTreeMap<String, (usize, usize)> {
         let change = |(id, target)| {
-            let name = self.keyspaces().name_of(id).unwrap_or_default().to_string();
+            let name = self.keyspaces().label_of(id)?.to_string();
             Some((name, (self.replication_of(id)?, target)))
         };
         self.targets().into_iter().filter_map(change).collect()

@@ -216,18 +216,20 @@ impl Repairs {
     /// The progress of the current pass, and each partition's last result.
     pub(crate) fn report(&self, keyspaces: &Keyspaces) -> RepairState {
         let state = self.state();
-        let pass = |((keyspace, partition), pass): (&(u32, PartitionId), &Pass)| RepairPass {
-            keyspace: keyspaces.name_of(*keyspace).unwrap_or_default().to_string(),
-            partition: u32::from(partition.0),
-            ended_micros: pass.ended_micros,
-            equal_micros: pass.equal_micros,
-            rows: pass.rows,
-            naive_bytes: pass.naive_bytes,
-            sent_bytes: pass.sent_bytes,
-            healed_rows: pass.healed_rows,
-            obstacle: pass.obstacle.clone(),
+        let pass = |((keyspace, partition), pass): (&(u32, PartitionId), &Pass)| {
+            Some(RepairPass {
+                keyspace: keyspaces.label_of(*keyspace)?.to_string(),
+                partition: u32::from(partition.0),
+                ended_micros: pass.ended_micros,
+                equal_micros: pass.equal_micros,
+                rows: pass.rows,
+                naive_bytes: pass.naive_bytes,
+                sent_bytes: pass.sent_bytes,
+                healed_rows: pass.healed_rows,
+                obstacle: pass.obstacle.clone(),
+            })
         };
-        let passes = state.passes.iter().map(pass).collect();
+        let passes = state.passes.iter().filter_map(pass).collect();
         let State { awaited: begun, ended, partitions, done, .. } = *state;
         RepairState { begun, ended, partitions, done, passes }
     }
