@@ -29,6 +29,43 @@ pub fn without_mark(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text)
 }
 
+/// The largest YAML text, in bytes.
+pub const YAML_BYTES_MAX: usize = 1 << 20;
+
+/// The deepest nesting of brackets and braces.
+const YAML_DEPTH_MAX: usize = 128;
+
+/// Refuses a text that is too large or too deeply nested to parse quickly: the parser's time is quadratic in the depth.
+///
+/// # Errors
+///
+/// The message names the limit.
+pub fn check_yaml(text: &str) -> Result<(), String> {
+    if text.len() > YAML_BYTES_MAX {
+        return Err(format!("the text is longer than {YAML_BYTES_MAX} bytes; check that it is the right file"));
+    }
+    let mut depth = 0_usize;
+    let mut quote = None;
+    let mut previous = ' ';
+    for letter in text.chars() {
+        // Brackets in quotes and comments do not count.
+        match (letter, quote) {
+            ('[' | '{', None) => depth += 1,
+            (']' | '}', None) => depth = depth.saturating_sub(1),
+            ('"' | '\'', None) if previous.is_whitespace() || "[{,:".contains(previous) => quote = Some(letter),
+            ('#', None) if previous.is_whitespace() => quote = Some('\n'),
+            ('\n', _) => quote = None,
+            (_, Some(end)) if letter == end && !(end == '"' && previous == '\\') => quote = None,
+            _ => {}
+        }
+        if depth > YAML_DEPTH_MAX {
+            return Err(format!("brackets are nested more than {YAML_DEPTH_MAX} deep; a closing one may be missing"));
+        }
+        previous = letter;
+    }
+    Ok(())
+}
+
 /// Converts a YAML error into a line number and an actionable message.
 pub fn yaml_fault(text: &str, error: &serde_yaml::Error) -> (Option<usize>, String) {
     let line = error.location().map(|location| location.line());
@@ -79,5 +116,15 @@ mod tests {
         let text = "node:\u{a0}n1\ndata: x\n";
         let error = serde_yaml::from_str::<BTreeMap<String, String>>(text).expect_err("not a map");
         assert!(yaml_fault(text, &error).1.contains("no-break space"));
+    }
+
+    #[test]
+    fn yaml_is_limited_in_size_and_depth() {
+        for deep in
+            ["[".repeat(200), "{a: ".repeat(200), "[\"]\", ".repeat(200), "[ # ]\n".repeat(200), "a".repeat(2 << 20)]
+        {
+            assert!(check_yaml(&deep).is_err(), "{deep:.20}");
+        }
+        assert_eq!(check_yaml(&"a: [{ b: \"[\", c: it's }] # [\n".repeat(200)), Ok(()));
     }
 }

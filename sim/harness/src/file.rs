@@ -11,8 +11,7 @@ use serde::de::DeserializeOwned;
 use crate::errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
 use crate::yaml::{self, FieldPath, Flaw, Node, Note, PlacedFlaw, load};
 
-/// The maximum size of a scenario file, about thirty times a typical one. YAML parsing is quadratic in nesting depth, and this
-/// limit keeps the worst case to a second or two.
+/// The maximum size of a scenario file, about thirty times a typical one.
 pub const FILE_BYTES_MAX: usize = 64 * 1024;
 
 /// Reading stops here, so that an endless file is an error too.
@@ -38,6 +37,8 @@ pub fn parse<T>(
         let flaw = Flaw::TooBig { bytes: text.len(), bytes_max: FILE_BYTES_MAX };
         return Err(refused(file, vec![(None, FieldPath::root(), flaw)], 0));
     }
+    stormglass_text::check_yaml(text)
+        .map_err(|message| refused(file, vec![(None, FieldPath::root(), Flaw::Syntax { message })], 0))?;
     let tree = load::tree(text).map_err(|placed| refused(file, vec![*placed], 0))?;
     convert(&tree).map_err(|notes| refused_notes(file, text, notes))
 }

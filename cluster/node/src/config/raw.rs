@@ -98,6 +98,7 @@ impl RawConfig {
         }
         let value = if STRUCTURED.contains(&key) { value.to_string() } else { serde_json::json!(value).to_string() };
         let text = format!("{}{key}: {value}", if nested.is_some() { "security:\n  " } else { "" });
+        crate::text::check_yaml(&text)?;
         let other: Self = serde_yaml::from_str(&text).map_err(|error| crate::text::yaml_fault(&text, &error).1)?;
         overlay!(self, other, node data cluster listen advertise nodes replication partitions durability wal_segment_bytes);
         overlay!(self, other, memory_bytes memtable_bytes compaction max_clock_offset request_timeout);

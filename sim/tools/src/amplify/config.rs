@@ -264,11 +264,13 @@ const MEMTABLES_MOST: f64 = 1e7;
 impl Config {
     /// Parses a configuration file. The error says what to change and, if known, on which line.
     pub fn parse(text: &str) -> Result<Self, String> {
+        cluster::text::check_yaml(text)?;
         Self::of(serde_yaml::from_str(text).map_err(|error| told(text, &error))?, None)
     }
 
     /// Parses a configuration for an existing database. Without `text`, the workload has as many overwrites as there are keys.
     pub fn parse_over(text: Option<&str>, found: Found) -> Result<Self, String> {
+        text.map(cluster::text::check_yaml).transpose()?;
         let file = match text {
             Some(text) => serde_yaml::from_str(text).map_err(|error| told(text, &error))?,
             None => File::default(),
