@@ -5,8 +5,8 @@
 //! data: ./data/n1               # data directory, exclusive to this node
 //! listen: 127.0.0.1:7101        # listen address, for a cluster bootstrapped by `stormglass cluster init`
 //!
-//! # or, instead of listen, a static member list:
-//! nodes:                        # every member and its listen address
+//! # or a static member list, with or without listen:
+//! nodes:                        # every initial member and its address
 //!   n1: 127.0.0.1:7101
 //!   n2: 127.0.0.1:7102
 //!   n3: 127.0.0.1:7103
@@ -42,7 +42,7 @@ pub use self::raw::VARIABLE_PREFIX;
 use self::raw::{RawConfig, Size, with_nearest_key};
 pub use self::security::{SecurityConfig, TlsFiles};
 use crate::ring::{Placement, PlacementError};
-use crate::text::{without_mark, yaml_fault};
+use crate::text::{check_yaml, without_mark, yaml_fault};
 use crate::world::NodeId;
 
 /// Minimum WAL segment size. A smaller segment would hold little more than its header.
@@ -137,6 +137,7 @@ impl ServeConfig {
         let at = |line, reason| ConfigError { file: file.display().to_string(), line, reason };
         let in_variable = |name: &str, reason| ConfigError { file: name.to_string(), line: None, reason };
         let text = without_mark(text);
+        check_yaml(text).map_err(|reason| at(None, reason))?;
         let mut raw: RawConfig = serde_yaml::from_str(text).map_err(|error| {
             let (line, message) = yaml_fault(text, &error);
             at(line, with_nearest_key(&message))
@@ -154,16 +155,18 @@ impl ServeConfig {
         let name = raw.node.ok_or_else(|| at(None, "missing field `node`".to_string()))?;
         let data = raw.data.ok_or_else(|| at(None, "missing field `data`".to_string()))?;
         let node: NodeId = name.parse().map_err(|error| field("node", format!("{error}")))?;
+        raw.listen.as_deref().map(check_address).transpose().map_err(|reason| field("listen", reason))?;
+        // A node that shares its file with the initial members, and is none of them, waits to be added.
+        if raw.listen.is_some()
+            && raw.nodes.take_if(|nodes| !nodes.0.keys().any(|listed| listed.parse() == Ok(node))).is_some()
+        {
+            raw.replication = None;
+            raw.partitions = None;
+        }
         let is_in_group = raw.nodes.is_none();
-        let members = match (raw.listen, raw.nodes) {
-            (None, Some(nodes)) => nodes.0,
-            (Some(_), Some(_)) => {
-                let reason = "cannot be used with `nodes`, which already has this node's address; remove `listen`, or \
-                     remove `nodes` and run `stormglass cluster init`";
-                return Err(field("listen", reason.to_string()));
-            }
+        let members = match (raw.listen.clone(), raw.nodes) {
+            (_, Some(nodes)) => nodes.0,
             (Some(listen), None) => {
-                check_address(&listen).map_err(|reason| field("listen", reason))?;
                 for (name, is_said) in
                     [("replication", raw.replication.is_some()), ("partitions", raw.partitions.is_some())]
                 {
@@ -187,9 +190,14 @@ impl ServeConfig {
             check_address(&address).map_err(|reason| field(&name, reason))?;
             nodes.insert(member, address);
         }
-        let Some(listen) = nodes.get(&node).cloned() else {
+        let Some(listen) = raw.listen.or_else(|| nodes.get(&node).cloned()) else {
             let known = nodes.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-            return Err(field("node", format!("{node} is not listed in `nodes` ({known}); add its address there")));
+            return Err(field(
+                "node",
+                format!(
+                    "{node} is not listed in `nodes` ({known}); add its address there, or set `listen` and run `stormglass cluster add`"
+                ),
+            ));
         };
         let is_advertised = raw.advertise.is_some();
         if let Some(address) = raw.advertise {
@@ -345,8 +353,13 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     if duration.is_zero() { Err(format!("invalid duration `{text}`: must be greater than zero")) } else { Ok(duration) }
 }
 
-fn check_address(address: &str) -> Result<(), String> {
-    let port = address.rsplit_once(':').filter(|(host, _)| !host.is_empty()).map(|(_, port)| port.parse::<u16>());
+/// Checks the form of a `host:port`.
+#[doc(hidden)]
+pub fn check_address(address: &str) -> Result<(), String> {
+    let is_host = |host: &str| {
+        !host.is_empty() && !host.contains(|letter: char| letter.is_whitespace() || "/@,*".contains(letter))
+    };
+    let port = address.rsplit_once(':').filter(|(host, _)| is_host(host)).map(|(_, port)| port.parse::<u16>());
     match port {
         Some(Ok(_)) => Ok(()),
         _ => Err(format!("invalid address `{address}`: expected host:port, such as 127.0.0.1:7101")),
