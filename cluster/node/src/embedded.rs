@@ -7,7 +7,7 @@ use std::ops::Bound;
 use std::path::Path;
 
 use bytes::Bytes;
-use engine::world::{DiskErrorKind, WallTime, World};
+use engine::world::{Access, Disk, DiskErrorKind, WallTime, World};
 use engine::{Batch, Db, Direction, Options, ScanLimits};
 
 use crate::limits;
@@ -25,6 +25,7 @@ pub struct Embedded<W: World> {
 impl<W: World> Embedded<W> {
     /// Opens the directory; creates it when `options` say so.
     pub async fn open(world: W, directory: &Path, options: Options) -> Result<Self, StartError> {
+        refuse_other_owner(&world, directory, &options).await?;
         let (db, _) = Db::open(world, directory, options).await?;
         if let Err(error) = claim(&db, directory, OWNER).await {
             db.close().await?;
@@ -108,6 +109,16 @@ impl<W: World> Embedded<W> {
     pub async fn close(&self) -> Result<(), engine::Error> {
         self.db.close().await
     }
+}
+
+/// Opening a directory writes to it, so a node's directory is recognized before that. Other faults are left for the open to report.
+async fn refuse_other_owner<W: World>(world: &W, directory: &Path, options: &Options) -> Result<(), StartError> {
+    let Ok((db, _)) = Db::open_read_only(world.clone(), directory, options.clone()).await else { return Ok(()) };
+    let Err(other @ StartError::OtherOwner { .. }) = claim(&db, directory, OWNER).await else { return Ok(()) };
+    let lock = directory.join("LOCK");
+    let is_in_use = world.disk().open(&lock, Access::Read).await.is_ok()
+        && world.disk().lock(&lock).await.is_err_and(|error| error.kind == DiskErrorKind::Locked);
+    Err(if is_in_use { engine::Error::InUse { directory: directory.into() }.into() } else { other })
 }
 
 fn own_key(key: &[u8]) -> Bytes {
