@@ -67,6 +67,11 @@ impl<'a> Tuple<'a> {
     /// A scalar stands for an array of one.
     fn parse(json: &'a str, paths: usize) -> Result<Self, DocumentError> {
         check(json.as_bytes())?;
+        // Front ends pass what is not JSON as a string, and a mistyped list would then match other rows.
+        if json.trim_start().starts_with("\"[") || json.trim_start().starts_with("\"(") {
+            let why = r#"invalid list of values: expected JSON with double quotes, such as ["Oslo", 18]"#;
+            return Err(DocumentError::Malformed(why.to_string()));
+        }
         let parts: Result<Vec<&RawValue>, _> = serde_json::from_str(json);
         let parts = parts.map_or_else(|_| vec![json], |parts| parts.into_iter().map(RawValue::get).collect());
         let Some((last, before)) = parts.split_last().filter(|_| parts.len() <= paths) else {

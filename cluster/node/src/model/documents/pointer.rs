@@ -39,15 +39,28 @@ impl Pointer {
         }
     }
 
-    /// Refuses `[]`, which only migrations understand. Elsewhere it would be part of a name, and match nothing.
-    pub(crate) fn check_has_no_arrays(path: &str) -> Result<(), DocumentError> {
-        if path.starts_with('/') || !path.contains("[]") {
-            return Ok(());
-        }
-        let plain = path.replace("[]", "");
-        Err(DocumentError::Malformed(format!(
-            "invalid path `{path}`: only migrations use `[]`; write `{plain}`, for an index with `--each`"
-        )))
+    /// Like [`Self::of_path`], for a path that a user has just written. It refuses the notations of other systems, which would be read as
+    /// names that match nothing. Stored paths are not checked again.
+    pub(super) fn of_input(path: &str) -> Result<Self, DocumentError> {
+        let pointer = Self::of_path(path)?;
+        let is_subscript = |rest: &str| {
+            let inside = rest.split_once(']').map(|(inside, _)| inside.trim_start_matches('-'));
+            inside.is_some_and(|it| {
+                it == "*" || it.starts_with(['\'', '"']) || it.bytes().all(|byte| byte.is_ascii_digit())
+            })
+        };
+        let remedy = match () {
+() if path.starts_with('/') => return Ok(pointer),
+() if path.contains("[]") => {
+format!("only migrations use `[]`; write `{}`, for an index with `--each`", excerpt(&path.replace("[]", "")))
+}
+() if path.split('[').skip(1).any(is_subscript) || path.starts_with("$.") => {
+"write names and positions with dots, as in `items.0.name`; a name with brackets needs a pointer, such as `/a[0]`".to_string()
+}
+() if pointer.0.iter().any(String::is_empty) => "a name is empty; one with dots needs a pointer, such as `/a.`".to_string(),
+() => return Ok(pointer),
+};
+        Err(DocumentError::Malformed(format!("invalid path `{}`: {remedy}", excerpt(path))))
     }
 
     pub(super) fn steps(&self) -> &[String] {
@@ -101,6 +114,12 @@ impl std::fmt::Display for Pointer {
     }
 }
 
+/// The member names and array positions of a path, such as `items.0.name` or `/items/0/name`.
+#[doc(hidden)]
+pub fn path_steps(path: &str) -> Result<Vec<String>, DocumentError> {
+    Pointer::of_input(path).map(|pointer| pointer.0)
+}
+
 /// Parses an array index: digits without a leading zero.
 pub(super) fn place(step: &str) -> Option<usize> {
     let is_number = step.bytes().all(|digit| digit.is_ascii_digit()) && (step == "0" || !step.starts_with('0'));
@@ -109,4 +128,19 @@ pub(super) fn place(step: &str) -> Option<usize> {
 
 pub(super) fn missing(step: &str) -> DocumentError {
     DocumentError::Conflict(format!("`{}` in the patch path does not exist", excerpt(step)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_path_notations_of_other_systems_are_refused() {
+        for path in ["items[0].n", "items[].n", "items[*]", "items[-1]", "a['b']", "$.a", "a..b", "a.", ".a", ""] {
+            assert!(path_steps(path).is_err(), "{path}");
+        }
+        for (path, steps) in [("items.0.n", 3), ("/items[0]/n", 2), ("price[usd]", 1), ("_id.$oid", 2)] {
+            assert_eq!(path_steps(path).map(|steps| steps.len()), Ok(steps), "{path}");
+        }
+    }
 }

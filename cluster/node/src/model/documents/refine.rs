@@ -97,8 +97,7 @@ impl Refinement {
 }
 
 fn pointer(path: &str, earlier: usize) -> Result<Pointer, DocumentError> {
-    Pointer::check_has_no_arrays(path)?;
-    let pointer = Pointer::of_path(path)?;
+    let pointer = Pointer::of_input(path)?;
     if earlier >= PARTS_MAX || pointer.steps().len() > DEPTH_MAX {
         let why =
             format!("a query takes up to {PARTS_MAX} filters and {PARTS_MAX} fields, of up to {DEPTH_MAX} levels");

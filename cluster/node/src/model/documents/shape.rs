@@ -109,6 +109,10 @@ impl Reshape {
                      \"to\": \"b\"}}}}]: {error}"
             ))
         })?;
+        // A restore proposes stored changes again, so only new text is held to the notation.
+        for path in changes.iter().flat_map(Self::paths).filter(|path| !path.starts_with("[]")) {
+            Pointer::of_input(&path.replace("[]", ""))?;
+        }
         Self::check_new(&changes).map(|()| changes)
     }
 
