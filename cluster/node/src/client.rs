@@ -15,6 +15,7 @@ mod documents;
 mod maintenance;
 mod queries;
 mod reads;
+mod search;
 mod session;
 mod system;
 mod topology;
@@ -24,7 +25,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::Clock;
 
-use crate::access::Credential;
+use crate::access::{Credential, Origin};
 use crate::api::{self, Encoding, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
 use crate::compat::client::LastExpiries;
 use crate::coordinator::{Completed, Failure, Level};
@@ -46,7 +47,8 @@ pub use cells::{Cell, CellPage};
 pub use changes::{Changed, Condition};
 pub use documents::Patched;
 pub use queries::{Found, Wanted};
-pub use reads::{Entry, Row, Rows};
+pub use reads::Entry;
+pub use search::{Row, Rows, Search};
 
 /// A value with the version it was read at.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,7 +95,7 @@ pub struct Client<W: ClusterWorld> {
     world: W,
     node: NodeId,
     /// The in-process node and the client id and credential to use with it, if the network is bypassed.
-    within: Option<(Node<W>, ClientId, Credential)>,
+    within: Option<(Node<W>, ClientId, Origin)>,
     last_request: u64,
     /// Empty for the default keyspace.
     keyspace: String,
@@ -135,7 +137,12 @@ impl<W: ClusterWorld> Client<W> {
 
     /// Like [`Client::within`], with only the permissions of `credential`.
     pub fn within_as(node: &Node<W>, credential: Credential) -> Self {
-        let within = Some((node.clone(), node.new_client(), credential));
+        Self::within_for(node, credential.into())
+    }
+
+    /// Like [`Client::within_as`], with the address of the front end's client for the audit log.
+    pub fn within_for(node: &Node<W>, origin: Origin) -> Self {
+        let within = Some((node.clone(), node.new_client(), origin));
         Self { within, ..Self::new(node.world().clone(), node.id()) }
     }
 
@@ -175,6 +182,12 @@ impl<W: ClusterWorld> Client<W> {
     /// ```
     pub fn set_expiry(&mut self, expiry: Option<Expiry>) {
         self.options.expiry = expiry;
+    }
+
+    /// Lets this client's later writes leave the expiry of an existing value as it is. The expiry of [`Client::set_expiry`] then applies
+    /// only when the key has no value. Needs a linearizable keyspace and cluster version 4.
+    pub fn set_keeps_expiry(&mut self, keeps_expiry: bool) {
+        self.options.keeps_expiry = keeps_expiry;
     }
 
     /// Sends the next requests to `node`.
@@ -228,6 +241,9 @@ impl<W: ClusterWorld> Client<W> {
     ) -> Completed<Stamp> {
         if let Err(error) = limits::check_key(&key).and_then(|()| limits::check_value(&value)) {
             return Completed { result: Err(error.into()), report: None };
+        }
+        if self.options.keeps_expiry {
+            return Box::pin(self.put_keeping_expiry((key, value), &context, level.into(), timeout)).await;
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let (token, known) = (self.token(&key), key.clone());
@@ -355,8 +371,8 @@ impl<W: ClusterWorld> Client<W> {
 
     async fn reply(&self, kind: api::Kind, request: api::Request, timeout_micros: u64) -> Reported<api::Reply> {
         let number = self.last_request;
-        if let Some((node, identity, credential)) = &self.within {
-            return node.execute((*identity, number), credential, request, timeout_micros).await;
+        if let Some((node, identity, origin)) = &self.within {
+            return node.execute((*identity, number), origin, request, timeout_micros).await;
         }
         let request = request.encode(Encoding::Released, timeout_micros);
         let sent = request.encoding();

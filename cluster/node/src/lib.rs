@@ -62,6 +62,7 @@ mod witness;
 mod workers;
 pub mod world;
 
+use model::order;
 pub use model::{cells, documents, limits, versioning};
 pub use protocol::{Feature, outcome, replica_set, ring, wire};
 use protocol::{message, rpc};

@@ -28,7 +28,7 @@ use tokio::sync::oneshot;
 
 use self::dispatch::Dispatch;
 use self::inbox::Inbox;
-use crate::access::Credential;
+use crate::access::Origin;
 use crate::api::{Reply, Request};
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
@@ -325,17 +325,12 @@ impl<W: ClusterWorld> Node<W> {
     pub(crate) async fn execute(
         &self,
         number: (ClientId, u64),
-        credential: &Credential,
+        origin: &Origin,
         request: Request,
         timeout_micros: u64,
     ) -> Reported<Reply> {
         let (sender, reply) = oneshot::channel();
-        self.dispatch.submit(
-            number,
-            credential,
-            Incoming::Decoded(request, timeout_micros),
-            ReplyTo::InProcess(sender),
-        );
+        self.dispatch.submit(number, origin, Incoming::Decoded(request, timeout_micros), ReplyTo::InProcess(sender));
         let ended = |_| Reported {
             result: Err(Error::unknown(ErrorCode::Internal, "the request ended without a reply")),
             report: None,

@@ -12,10 +12,11 @@ mod policy;
 mod principals;
 mod visibility;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 pub use self::grants::{ALL_KEYSPACES, Grants, Need};
-pub use self::policy::{Caller, Credential, Policy};
+pub use self::policy::{Caller, Credential, Origin, Policy};
 pub use self::principals::{Principal, Principals, Token, check_principal_name};
 use crate::world::ClientId;
 
@@ -23,6 +24,11 @@ use crate::world::ClientId;
 pub trait SecurityHooks: Send + Sync + 'static {
     /// The credential that a client presented when it connected.
     fn credential(&self, client: ClientId) -> Credential;
+
+    /// That credential, with the client's address if it is known.
+    fn origin(&self, client: ClientId) -> Origin {
+        self.credential(client).into()
+    }
     /// Records an administrative action or a denial. It must not block.
     fn audit(&self, event: AuditEvent);
 }
@@ -48,12 +54,14 @@ pub struct AuditEvent {
     pub outcome: &'static str,
     /// Whether access control refused it.
     pub is_denied: bool,
+    /// Where the client connected from.
+    pub address: Option<SocketAddr>,
 }
 
 impl AuditEvent {
     /// A connection that was refused before any request.
     pub fn refused_connection(from: String, reason: String) -> Self {
         let (action, outcome) = ("connect".to_string(), crate::outcome::ErrorCode::Unauthenticated.as_str());
-        Self { principal: from, action, target: reason, outcome, is_denied: true }
+        Self { address: from.parse().ok(), principal: from, action, target: reason, outcome, is_denied: true }
     }
 }

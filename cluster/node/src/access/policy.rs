@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -39,6 +40,29 @@ impl fmt::Display for Credential {
     }
 }
 
+/// Where a request comes from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Origin {
+    /// What the client has proved.
+    pub credential: Credential,
+    /// The other end of its connection, for the audit log.
+    pub address: Option<SocketAddr>,
+}
+
+impl Origin {
+    /// A client at this address.
+    pub fn new(credential: Credential, address: SocketAddr) -> Self {
+        Self { credential, address: Some(address) }
+    }
+}
+
+impl From<Credential> for Origin {
+    fn from(credential: Credential) -> Self {
+        Self { credential, address: None }
+    }
+}
+
 /// How a node authenticates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -69,13 +93,13 @@ impl Policy {
         let stored = || stored().ok_or_else(unconfirmed);
         match credential {
             Credential::Node => Ok(Caller::NODE),
-            Credential::None if self.is_permissive => Ok(Caller(Who::Anonymous)),
+            Credential::None if self.is_permissive => Ok(Caller::of(Who::Anonymous)),
             Credential::None => refused("authentication is required: present a token or a client certificate".into()),
             Credential::Certificate(name) if self.admin_certificates.contains(&**name) => {
-                Ok(Caller(Who::Administrator(name.clone())))
+                Ok(Caller::of(Who::Administrator(name.clone())))
             }
             Credential::Certificate(name) => match stored()?.0.named(name) {
-                Some(named) => Ok(Caller(Who::Stored(named.clone()))),
+                Some(named) => Ok(Caller::of(Who::Stored(named.clone()))),
                 None => refused(format!("the certificate names `{name:.64}`, and there is no such principal")),
             },
             Credential::Token(digest) => {
@@ -84,7 +108,7 @@ impl Policy {
                     Some((token, _)) if token.expires_micros.is_some_and(|end| end <= now.micros) => {
                         refused("the token has expired".into())
                     }
-                    Some((_, named)) => Ok(Caller(Who::Stored(named.clone()))),
+                    Some((_, named)) => Ok(Caller::of(Who::Stored(named.clone()))),
                     None => refused("the token is unknown or was revoked".into()),
                 }
             }
@@ -100,7 +124,10 @@ fn unconfirmed() -> Error {
 
 /// An authenticated caller.
 #[derive(Debug, Clone)]
-pub struct Caller(Who);
+pub struct Caller {
+    who: Who,
+    pub(crate) address: Option<SocketAddr>,
+}
 
 #[derive(Debug, Clone)]
 enum Who {
@@ -111,11 +138,19 @@ enum Who {
 }
 
 impl Caller {
-    pub(crate) const NODE: Self = Self(Who::Node);
+    pub(crate) const NODE: Self = Self::of(Who::Node);
+
+    const fn of(who: Who) -> Self {
+        Self { who, address: None }
+    }
+
+    pub(crate) fn at(self, address: Option<SocketAddr>) -> Self {
+        Self { address, ..self }
+    }
 
     /// Its name in messages and in the audit log.
     pub fn name(&self) -> &str {
-        match &self.0 {
+        match &self.who {
             Who::Node => "node",
             Who::Anonymous => "anonymous",
             Who::Administrator(name) => name,
@@ -124,12 +159,12 @@ impl Caller {
     }
 
     pub(crate) fn is_anonymous(&self) -> bool {
-        matches!(self.0, Who::Anonymous)
+        matches!(self.who, Who::Anonymous)
     }
 
     /// Whether it has this permission.
     pub fn may(&self, need: Need<'_>) -> bool {
-        match &self.0 {
+        match &self.who {
             Who::Node | Who::Anonymous | Who::Administrator(_) => true,
             Who::Stored(named) => named.grants.allow(need),
         }

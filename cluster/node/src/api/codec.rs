@@ -69,6 +69,13 @@ macro_rules! table {
 
         #[deny(unreachable_patterns, reason = "two requests with one tag")]
         impl Request {
+            /// Its name in the table.
+            pub(crate) fn type_name(&self) -> &'static str {
+                match self {
+                    $(Self::$name(_) => stringify!($name),)*
+                }
+            }
+
             /// Its tag and payload; the request itself if it has no tag.
             fn into_payload(self) -> Result<(u32, bytes::Bytes), Box<Self>> {
                 match self {

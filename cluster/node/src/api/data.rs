@@ -15,6 +15,8 @@ pub(crate) struct WriteOptions {
     pub(crate) schema_version: Option<u32>,
     /// Without it, a whole value never expires, and a modified one keeps its expiry.
     pub(crate) expiry: Option<Expiry>,
+    /// Whether an existing value keeps its expiry, so that `expiry` applies only to a new one.
+    pub(crate) keeps_expiry: bool,
 }
 
 /// Writes one key.

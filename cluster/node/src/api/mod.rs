@@ -12,9 +12,11 @@ mod codec;
 mod data;
 mod handler;
 mod migrations;
+mod pages;
 mod peers;
 mod register;
 mod witness;
+mod write_batch;
 
 pub(crate) use self::admin::*;
 pub(crate) use self::batch::*;
@@ -23,8 +25,10 @@ pub(crate) use self::data::*;
 pub(crate) use self::handler::{Call, Handler};
 pub(crate) use self::migrations::MigrationReportRequest;
 pub use self::migrations::{MigrationReport, Unconverted};
+pub(crate) use self::pages::*;
 pub(crate) use self::register::*;
 pub(crate) use self::witness::*;
+pub(crate) use self::write_batch::*;
 use crate::backup::{BackupReply, BackupRequest};
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata::{Answer, command};
@@ -66,4 +70,6 @@ codec::table! {
     ClusterBackup: Box<BackupRequest> => (BackupReply, wire::BackupState);
     Maintenance: MaintenanceRequest => MaintenanceReply;
     ExchangeMarks: ExchangeMarks => MarksSeen, tag 2;
+    ReadPage: ReadPage => Page, tag 3;
+    WriteBatch: WriteBatch => WriteOutcomes, tag 4;
 }

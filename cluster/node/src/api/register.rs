@@ -7,6 +7,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::{GetReply, Payload, WriteOptions, WriteReply};
+use crate::Feature;
 use crate::data_model::Stated;
 use crate::documents::{DocumentError, Modification, Patch};
 use crate::register::Condition;
@@ -36,6 +37,16 @@ pub(crate) struct RegisterCommand {
 impl RegisterCommand {
     pub(crate) fn new(key: Bytes, operation: RegisterOperation) -> Self {
         Self { key, operation, condition: None, options: WriteOptions::default(), revision: None }
+    }
+
+    /// What it uses that the released form of the request lacks.
+    pub(crate) fn feature(&self) -> Option<Feature> {
+        match &self.operation {
+            RegisterOperation::Modify(Modification::Increment { by, .. }) if by.as_integer().is_none() => {
+                Some(Feature::DecimalIncrements)
+            }
+            _ => self.options.keeps_expiry.then_some(Feature::KeptExpiry),
+        }
     }
 
     pub(crate) fn stated(&self) -> Stated {
@@ -76,13 +87,15 @@ struct Encoded {
     schema_version: Option<u32>,
     #[prost(uint64, optional, tag = "6")]
     revision: Option<u64>,
-    #[prost(oneof = "EncodedOperation", tags = "7, 8, 9, 10, 11, 12")]
+    #[prost(oneof = "EncodedOperation", tags = "7, 8, 9, 10, 11, 12, 15")]
     operation: Option<EncodedOperation>,
     /// The path of an increment.
     #[prost(string, tag = "13")]
     path: String,
     #[prost(message, optional, tag = "14")]
     expiry: Option<EncodedExpiry>,
+    #[prost(bool, tag = "16")]
+    keeps_expiry: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -99,14 +112,16 @@ enum EncodedOperation {
     JsonPatch(Bytes),
     #[prost(sint64, tag = "12")]
     Increment(i64),
+    #[prost(string, tag = "15")]
+    DecimalIncrement(String),
 }
 
 impl Payload for Box<RegisterRequest> {
     fn into_bytes(self) -> Bytes {
         let RegisterRequest { keyspace, level, command } = *self;
         let RegisterCommand { key, operation, condition, options, revision } = command;
-        let schema_version = options.schema_version;
-        let expiry = options.expiry.map(Into::into);
+        let WriteOptions { schema_version, expiry, keeps_expiry } = options;
+        let expiry = expiry.map(Into::into);
         let mut path = String::new();
         let operation = Some(match operation {
             RegisterOperation::Read => EncodedOperation::Read(true),
@@ -117,17 +132,30 @@ impl Payload for Box<RegisterRequest> {
             }
             RegisterOperation::Modify(Modification::Increment { path: at, by }) => {
                 path = at;
-                EncodedOperation::Increment(by)
+                by.as_integer()
+                    .map_or_else(|| EncodedOperation::DecimalIncrement(by.to_string()), EncodedOperation::Increment)
             }
         });
         let condition = condition.as_ref().map(Condition::to_wire);
-        Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry }.into_bytes()
+        Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry, keeps_expiry }
+            .into_bytes()
     }
 
     fn from_bytes(bytes: Bytes) -> Option<Self> {
-        let Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry } =
-            Encoded::from_bytes(bytes)?;
-        let options = WriteOptions { schema_version, expiry: expiry.map(Into::into) };
+        let Encoded {
+            keyspace,
+            level,
+            key,
+            condition,
+            schema_version,
+            revision,
+            operation,
+            path,
+            expiry,
+            keeps_expiry,
+        } = Encoded::from_bytes(bytes)?;
+        let options = WriteOptions { schema_version, expiry: expiry.map(Into::into), keeps_expiry };
+        let increment = |by| RegisterOperation::Modify(Modification::Increment { path, by });
         let patch = |patch| RegisterOperation::Modify(Modification::Patch(patch));
         let operation = match operation? {
             EncodedOperation::Read(_) => RegisterOperation::Read,
@@ -135,7 +163,8 @@ impl Payload for Box<RegisterRequest> {
             EncodedOperation::Delete(_) => RegisterOperation::Write(None),
             EncodedOperation::MergePatch(text) => patch(Patch::Merge(text)),
             EncodedOperation::JsonPatch(text) => patch(Patch::Operations(text)),
-            EncodedOperation::Increment(by) => RegisterOperation::Modify(Modification::Increment { path, by }),
+            EncodedOperation::Increment(by) => increment(by.into()),
+            EncodedOperation::DecimalIncrement(by) => increment(by.parse().ok()?),
         };
         let condition = match condition {
             Some(condition) => Some(Condition::from_wire(condition)?),

@@ -1,4 +1,4 @@
-//! Batches: many gets or puts in one request, each with its own outcome. A batch is not atomic.
+//! Batches: many reads or writes in one request, each with its own outcome. A batch is not atomic.
 //!
 //! ```text
 //!   put_batch [a=1, b=2, a=3] ─▶ [Ok, Err(not applied), Ok]        different keys run concurrently, those of one key in order
@@ -12,8 +12,11 @@ use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
 use super::reads::wall_time;
-use super::{Client, Entry, malformed};
-use crate::api::{Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, WriteOptions, check_batch};
+use super::{Client, Condition, Entry, malformed};
+use crate::api::{
+    Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, WriteBatch, WriteItem, WriteOptions,
+    check_batch,
+};
 use crate::cells::Address;
 use crate::limits::{check_key, check_value};
 use crate::outcome::{Error, ErrorCode, Failure, FailureKind, Level};
@@ -32,12 +35,34 @@ pub struct BatchPut {
     pub context: Bytes,
     /// Takes precedence over [`Client::set_expiry`].
     pub expiry: Option<Expiry>,
+    /// Whether the key is deleted instead.
+    pub is_delete: bool,
+    /// In a linearizable keyspace: the write fails with `condition_failed` unless this holds.
+    pub condition: Option<Condition>,
 }
 
 impl BatchPut {
     /// Writes a value or a document.
     pub fn new(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
-        Self { key: key.into(), value: value.into(), context: Bytes::new(), expiry: None }
+        Self {
+            key: key.into(),
+            value: value.into(),
+            context: Bytes::new(),
+            expiry: None,
+            is_delete: false,
+            condition: None,
+        }
+    }
+
+    /// Deletes a key.
+    pub fn delete(key: impl Into<Bytes>) -> Self {
+        Self { is_delete: true, ..Self::new(key, Bytes::new()) }
+    }
+
+    /// Makes the write conditional.
+    #[must_use]
+    pub fn with_condition(self, condition: Option<Condition>) -> Self {
+        Self { condition, ..self }
     }
 
     /// Writes a cell of a wide keyspace.
@@ -78,7 +103,7 @@ pub struct Written {
 }
 
 impl<W: ClusterWorld> Client<W> {
-    /// Writes several keys, and returns an outcome for each item, in order. `timeout` covers the whole batch.
+    /// Writes or deletes several keys, and returns an outcome for each item, in order. `timeout` covers the whole batch.
     ///
     /// Items with the same key run one after the other, in order, whatever the outcome of the earlier ones.
     ///
@@ -119,22 +144,14 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Vec<Result<Written, Failure>> {
         let deadline = self.deadline(timeout);
-        let keyspace = self.keyspace.clone();
-        let schema_version = self.options.schema_version;
-        let mut batch = PutBatch { items: Vec::new(), schema_version, keyspace, level: wire_level(level) };
-        for item in items {
-            let key = item.key.clone();
-            let value = item.value.clone();
-            let context = item.context.clone();
-            let token = self.session.as_ref().and_then(|session| session.token(&key)).map(Into::into);
-            let key = Base64(key);
-            let value = Base64(value);
-            let context = Base64(context);
-            let expiry = item.expiry.or(self.options.expiry).map(Into::into);
-            batch.items.push(PutItem { key, value, context, token, expiry });
-        }
+        let is_plain =
+            !self.options.keeps_expiry && items.iter().all(|item| !item.is_delete && item.condition.is_none());
+        let replies = match is_plain {
+            true => self.execute(self.plain_batch(items, level), timeout).await.result,
+            false => self.execute(self.write_batch(items, level), timeout).await.result.map(|outcomes| outcomes.0),
+        };
         let mut results = Vec::new();
-        match self.execute(batch, timeout).await.result {
+        match replies {
             Ok(replies) => {
                 for (item, reply) in items.iter().zip(replies) {
                     results.push(reply.map_err(Failure::from).map(|PutItemReply { version, warnings }| {
@@ -143,7 +160,7 @@ impl<W: ClusterWorld> Client<W> {
                     }));
                 }
             }
-            Err(failure) if lacks_batches(&failure) => {
+            Err(failure) if is_plain && lacks_batches(&failure) => {
                 for item in items {
                     results.push(self.put_alone(item, level, (deadline, timeout)).await);
                 }
@@ -153,13 +170,44 @@ impl<W: ClusterWorld> Client<W> {
         results
     }
 
+    fn plain_batch(&self, items: &[&BatchPut], level: Option<Level>) -> PutBatch {
+        let item = |item: &&BatchPut| PutItem {
+            key: Base64(item.key.clone()),
+            value: Base64(item.value.clone()),
+            context: Base64(item.context.clone()),
+            token: self.session.as_ref().and_then(|session| session.token(&item.key)).map(Into::into),
+            expiry: item.expiry.or(self.options.expiry).map(Into::into),
+        };
+        let items = items.iter().map(item).collect();
+        PutBatch {
+            items,
+            schema_version: self.options.schema_version,
+            keyspace: self.keyspace.clone(),
+            level: wire_level(level),
+        }
+    }
+
+    fn write_batch(&self, items: &[&BatchPut], level: Option<Level>) -> WriteBatch {
+        let WriteOptions { schema_version, expiry, keeps_expiry } = self.options;
+        let item = |item: &&BatchPut| WriteItem {
+            key: item.key.clone(),
+            value: (!item.is_delete).then(|| item.value.clone()),
+            context: item.context.clone(),
+            token: self.token(&item.key),
+            expiry: item.expiry.or(expiry).map(Into::into),
+            condition: item.condition.as_ref().map(Condition::to_wire),
+        };
+        let items = items.iter().map(item).collect();
+        WriteBatch { keyspace: self.keyspace.clone(), level: wire_level(level), schema_version, keeps_expiry, items }
+    }
+
     async fn put_alone(
         &mut self,
         item: &BatchPut,
         level: Option<Level>,
         time: (Instant, Duration),
     ) -> Result<Written, Failure> {
-        let BatchPut { key, value, context, expiry } = item.clone();
+        let BatchPut { key, value, context, expiry, .. } = item.clone();
         let left = self.time_left(time)?;
         if expiry.is_some() || self.options != WriteOptions::default() {
             let reason = format!("{} runs an older build, which has no TTLs or schema versions; upgrade it", self.node);

@@ -10,12 +10,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Client, Versioned};
+use super::{Client, Versioned, malformed};
 use crate::api::{
     ChangeReply, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, WriteOptions,
 };
 use crate::coordinator::{Completed, Level};
 use crate::limits;
+use crate::outcome::Error;
 pub use crate::register::Condition;
 use crate::versioning::Stamp;
 use crate::wire::ClientChange;
@@ -79,6 +80,24 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<Changed> {
         self.change((key, value), condition.into(), None, level.into(), timeout).await
+    }
+
+    /// Only a proposal sees the current expiry.
+    pub(super) async fn put_keeping_expiry(
+        &mut self,
+        (key, value): (Bytes, Bytes),
+        context: &Bytes,
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> Completed<Stamp> {
+        if !context.is_empty() {
+            let error = Error::invalid_request("a causal context cannot be combined with a kept TTL");
+            return Completed { result: Err(error.into()), report: None };
+        }
+        self.change((key, Some(value)), None, None, level, timeout).await.and_then(|changed| match changed {
+            Changed::Made(version) => Ok(version),
+            Changed::Differs(_) => Err(malformed().into()),
+        })
     }
 
     /// Sends a conditional write. For a patched document, `revision` is the one in which it was read.

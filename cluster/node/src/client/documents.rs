@@ -11,7 +11,7 @@ use engine::world::Clock;
 use super::{Changed, Client, Condition, Versioned};
 use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply, WriteOptions};
 use crate::coordinator::{Completed, ConsistencyReport, Failure, FailureKind, Level};
-use crate::documents::{DocumentError, Modification, Patch};
+use crate::documents::{Decimal, DocumentError, Modification, Patch};
 use crate::outcome::ErrorCode;
 use crate::versioning::Stamp;
 use crate::world::ClusterWorld;
@@ -75,7 +75,7 @@ impl<W: ClusterWorld> Client<W> {
         patched
     }
 
-    /// Atomically adds `by` to the integer at `path` in a JSON value, or to the whole value if `path` is empty. A missing key or member
+    /// Atomically adds `by` to the number at `path` in a JSON value, or to the whole value if `path` is empty. A missing key or member
     /// counts as 0. If `version` is given, the key must have that version.
     ///
     /// ```
@@ -91,6 +91,18 @@ impl<W: ClusterWorld> Client<W> {
         &mut self,
         key: Bytes,
         (path, by): (&str, i64),
+        version: Option<Stamp>,
+        level: impl Into<Option<Level>>,
+        timeout: Duration,
+    ) -> Completed<Patched> {
+        self.add(key, (path, by.into()), version, level, timeout).await
+    }
+
+    /// Like [`Client::increment`], with exact decimal arithmetic. An amount that is not a 64-bit integer needs cluster version 4.
+    pub async fn add(
+        &mut self,
+        key: Bytes,
+        (path, by): (&str, Decimal),
         version: Option<Stamp>,
         level: impl Into<Option<Level>>,
         timeout: Duration,

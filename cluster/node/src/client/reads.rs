@@ -1,17 +1,17 @@
 //! Reads of one key and of a range of keys. Each value comes with the time at which it expires.
-//! Batches are in `batch.rs`, and index queries in `queries.rs`.
+//! Batches are in `batch.rs`, and other scans and queries in `search.rs`.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::WallTime;
 
-use super::Client;
-use crate::api::{GetReply, ScanReply};
+use super::{Client, Rows, Search};
+use crate::api::GetReply;
 use crate::limits;
 use crate::outcome::{Level, Reported};
 use crate::versioning::{Expires, Stamp};
-use crate::wire::{ClientGet, ClientScan, QueryCost, SiblingValues};
+use crate::wire::{ClientGet, SiblingValues};
 use crate::world::ClusterWorld;
 
 /// The state of one key.
@@ -32,37 +32,6 @@ impl Entry {
     /// The newest value; `None` if the key has none.
     pub fn value(&self) -> Option<&Bytes> {
         self.values.first()
-    }
-}
-
-/// One key of a scan, or one document of a query.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Row {
-    /// The key.
-    pub key: Bytes,
-    /// Its newest value.
-    pub value: Bytes,
-    /// When the value expires; `None` if it does not.
-    pub expires: Option<WallTime>,
-}
-
-/// A page of a scan or a query. It may be empty although more follow.
-#[derive(Debug, Clone, Default, PartialEq)]
-#[non_exhaustive]
-pub struct Rows {
-    /// In the order of the keys, or of the index.
-    pub rows: Vec<Row>,
-    /// Where the next page begins; `None` after the last page.
-    pub next: Option<Bytes>,
-    /// What the page cost, for a query.
-    pub cost: Option<QueryCost>,
-}
-
-impl Rows {
-    pub(super) fn of(ScanReply { rows, next, cost }: ScanReply) -> Self {
-        let row = |(key, value, expires)| Row { key, value, expires: wall_time(expires) };
-        Self { rows: rows.into_iter().map(row).collect(), next, cost }
     }
 }
 
@@ -126,9 +95,6 @@ impl<W: ClusterWorld> Client<W> {
         level: impl Into<Option<Level>>,
         timeout: Duration,
     ) -> Reported<Rows> {
-        let limit = u32::try_from(limit).unwrap_or(u32::MAX);
-        let (level, timeout_micros, keyspace) = self.common(level, timeout);
-        let scan = ClientScan { from, until, limit, level, timeout_micros, keyspace, query: None };
-        self.execute(scan, timeout).await.map(Rows::of)
+        self.search(&Search::keys(from, until), Bytes::new(), limit, level, timeout).await
     }
 }

@@ -1,6 +1,6 @@
 //! Reads a node's system tables. Rows are JSON, so newer nodes can add columns.
 //!
-//! [`crate::system::TABLES`] lists the tables.
+//! [`crate::system::SYSTEM_TABLES`] lists the tables.
 
 use std::time::Duration;
 

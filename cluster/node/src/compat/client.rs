@@ -8,8 +8,8 @@ use bytes::Bytes;
 use engine::world::WallTime;
 
 use super::failure::{Completed, Failure};
-use crate::api::malformed;
-use crate::client::{Client, Entry, Found, Row, Rows, Values, Wanted};
+use crate::api::{Encoding, malformed};
+use crate::client::{Client, Entry, Found, Row, Rows, Search, Values, Wanted};
 use crate::coordinator::Page;
 use crate::documents::Refinement;
 use crate::outcome::Level;
@@ -81,11 +81,13 @@ impl<W: ClusterWorld> Client<W> {
         level: impl Into<Option<Level>>,
         timeout: Duration,
     ) -> Completed<Page> {
-        let page = self.read_range(from, until, limit, level, timeout).await;
+        let page = self
+            .search_in(Encoding::Released, (&Search::keys(from, until), Bytes::new(), limit), level.into(), timeout)
+            .await;
         page.map(|Rows { rows, next, .. }| Page { rows: self.last_expiries.of_rows(rows), next }).into()
     }
 
-    /// Queries an index. See [`Client::read_index`].
+    /// Queries an index. See [`Client::search`].
     pub async fn query(
         &mut self,
         wanted: &Wanted,
@@ -97,7 +99,7 @@ impl<W: ClusterWorld> Client<W> {
         self.query_refined((wanted, &Refinement::default()), after, limit, level, timeout).await
     }
 
-    /// Queries an index, with filters and a projection. See [`Client::read_index`].
+    /// Queries an index, with filters and a projection. See [`Client::search`].
     pub async fn query_refined(
         &mut self,
         (wanted, refinement): (&Wanted, &Refinement),
@@ -106,8 +108,9 @@ impl<W: ClusterWorld> Client<W> {
         level: impl Into<Option<Level>>,
         timeout: Duration,
     ) -> Completed<Found> {
-        let page = self.read_index((wanted, refinement), after, limit, level, timeout).await;
-        let found = |Rows { rows, next, cost }| {
+        let search = Search::index(wanted.clone()).refined(refinement.clone());
+        let page = self.search_in(Encoding::Released, (&search, after, limit), level.into(), timeout).await;
+        let found = |Rows { rows, next, cost, .. }| {
             Ok(Found { documents: self.last_expiries.of_rows(rows), next, cost: cost.ok_or_else(malformed)? })
         };
         page.and_then(found).into()

@@ -41,7 +41,7 @@ fn replica_body(request: ReplicaRequest) -> Body {
         ReplicaRequest::Put(put) => Body::ReplicaPut(put),
         ReplicaRequest::Update(update) => Body::ReplicaUpdate(update),
         ReplicaRequest::Vote(vote) => Body::ReplicaVote(vote),
-        ReplicaRequest::Scan(ScanRequest { from, until, limit, is_linearizable, index }) => {
+        ReplicaRequest::Scan(ScanRequest { from, until, limit, is_linearizable, index, order: _ }) => {
             let found_by = index.map(|index| {
                 let IndexRange { id, bounds: (first, behind), in_value_order } = *index;
                 Box::new(FoundBy { index: if in_value_order { id | IN_VALUE_ORDER } else { id }, first, behind })
@@ -72,7 +72,14 @@ pub(crate) fn from_body(body: Body) -> Message {
                 let in_value_order = by.index & IN_VALUE_ORDER != 0;
                 Box::new(IndexRange { id: by.index & !IN_VALUE_ORDER, bounds: (by.first, by.behind), in_value_order })
             });
-            ReplicaRequest::Scan(ScanRequest { from, until, limit, is_linearizable: is_agreed, index })
+            ReplicaRequest::Scan(ScanRequest {
+                from,
+                until,
+                limit,
+                is_linearizable: is_agreed,
+                index,
+                order: Default::default(),
+            })
         }
         Body::ReplicaCells(cells) => ReplicaRequest::Cells(cells),
         Body::ReplicaFill(ReplicaFill { partition: INVENTORY, from }) => ReplicaRequest::Inventory { from },

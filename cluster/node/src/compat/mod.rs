@@ -12,6 +12,7 @@
 //! | `metadata/`, `group.rs` | `Command`, `Request`, `Reply`, commands as a `Set` of `/command` | `metadata::command` |
 //! | `index.rs` | `IndexOn`, paths joined by ` ~ ` | `IndexDefinition` |
 //! | `client.rs` | `Client::expiry_of`, and the reads that need it | `Entry`, `Rows` |
+//! | `tables.rs` | `TABLES` | `SYSTEM_TABLES` |
 
 pub(crate) mod causes;
 pub(crate) mod client;
@@ -23,4 +24,5 @@ pub(crate) mod index;
 pub(crate) mod metadata;
 pub(crate) mod replies;
 pub(crate) mod requests;
+pub(crate) mod tables;
 pub(crate) mod wire;

@@ -45,7 +45,9 @@ pub(crate) fn encode(request: Request, timeout_micros: u64) -> Result<Body, Box<
         }
         Request::Delete(delete) => Body::ClientDelete(delete),
         Request::Change(change) => Body::ClientChange(change),
-        Request::Register(request) => carried([REGISTER, &request.into_bytes()].concat().into()),
+        Request::Register(request) if request.command.feature().is_none() => {
+            carried([REGISTER, &request.into_bytes()].concat().into())
+        }
         Request::Scan(scan) => Body::ClientScan(scan),
         Request::Cells(cells) => Body::ClientCells(cells),
         Request::GetBatch(batch) => carried(json(&batch)),
@@ -66,7 +68,7 @@ pub(crate) fn encode(request: Request, timeout_micros: u64) -> Result<Body, Box<
         Request::NodeBackup(backup) => Body::ClientBackup(backup),
         Request::ClusterBackup(request) => carried(json(&request)),
         Request::Maintenance(request) => carried(json(&request)),
-        #[allow(unreachable_patterns, reason = "a new request needs no change here")]
+
         newer => return Err(Box::new(newer)),
     })
 }
@@ -104,7 +106,11 @@ fn decode_carried(bytes: &Bytes) -> Result<Request, Error> {
     if bytes.starts_with(PUT) {
         let put =
             PutWithOptions::decode(bytes.slice(PUT.len()..)).map_err(|_| Error::invalid_request("malformed put"))?;
-        let options = WriteOptions { schema_version: put.schema_version, expiry: put.expiry.map(Into::into) };
+        let options = WriteOptions {
+            schema_version: put.schema_version,
+            expiry: put.expiry.map(Into::into),
+            keeps_expiry: false,
+        };
         return Ok(Request::Put(Put { message: put.message, options }));
     }
     (serde_json::from_slice(bytes).map(Request::PutBatch))

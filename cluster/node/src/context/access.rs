@@ -2,6 +2,7 @@
 //!
 //! Every front end authenticates and authorizes through these methods, so that each denial is counted and audited once.
 
+use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -9,7 +10,7 @@ use arc_swap::ArcSwapOption;
 use engine::world::{Clock, Instant};
 
 use super::NodeContext;
-use crate::access::{AuditEvent, Caller, Credential, Need, Principals, Security};
+use crate::access::{AuditEvent, Caller, Credential, Need, Origin, Principals, Security};
 use crate::outcome::Error;
 use crate::world::{ClientId, ClusterWorld};
 
@@ -30,8 +31,8 @@ impl Access {
         self.confirmed.store(Some(Arc::new((at, applied))));
     }
 
-    pub(crate) fn credential(&self, client: ClientId) -> Credential {
-        self.security.get().map_or(Credential::None, |security| security.hooks.credential(client))
+    pub(crate) fn origin(&self, client: ClientId) -> Origin {
+        self.security.get().map_or(Credential::None.into(), |security| security.hooks.origin(client))
     }
 
     pub(crate) fn audit(&self, event: impl FnOnce() -> AuditEvent) {
@@ -40,27 +41,35 @@ impl Access {
         }
     }
 
-    fn deny(&self, principal: String, (action, target): (&str, &str), failure: &Error) {
+    fn deny(
+        &self,
+        (principal, address): (String, Option<SocketAddr>),
+        (action, target): (&str, &str),
+        failure: &Error,
+    ) {
         self.denials.fetch_add(1, Ordering::Relaxed);
         let action = action.to_string();
         let target = format!("{target:.255}");
         let outcome = failure.code.as_str();
-        self.audit(|| AuditEvent { principal, action, target, outcome, is_denied: true });
+        self.audit(|| AuditEvent { principal, action, target, outcome, is_denied: true, address });
     }
 
     /// Checks a permission. `action` names the request in the audit log.
     pub(crate) fn authorize(&self, caller: &Caller, need: Need<'_>, action: &str) -> Result<(), Error> {
-        caller.require(need).inspect_err(|failure| self.deny(caller.name().into(), (action, need.keyspace()), failure))
+        caller.require(need).inspect_err(|failure| {
+            self.deny((caller.name().into(), caller.address), (action, need.keyspace()), failure)
+        })
     }
 }
 
 impl<W: ClusterWorld> NodeContext<W> {
     /// Identifies a caller. `action` names the request in the audit log.
-    pub(crate) fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Error> {
+    pub(crate) fn authenticate(&self, origin: &Origin, action: &str) -> Result<Caller, Error> {
+        let Origin { credential, address } = origin;
         let Some(security) = self.access.security.get() else { return Ok(Caller::NODE) };
         let stored = || Some((self.confirmed_principals()?, self.coordinator.load().replica().guarded_time()));
-        let caller = security.policy.authenticate(credential, stored);
-        caller.inspect_err(|failure| self.access.deny(credential.to_string(), (action, ""), failure))
+        let caller = security.policy.authenticate(credential, stored).map(|caller| caller.at(*address));
+        caller.inspect_err(|failure| self.access.deny((credential.to_string(), *address), (action, ""), failure))
     }
 
     /// The stored principals; `None` if a revocation may have been missed for longer than the policy allows.

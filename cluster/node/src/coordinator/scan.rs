@@ -1,4 +1,4 @@
-//! Cluster-wide scans. Partitions are merged in key order, the consistency level applies per key, and there is no snapshot.
+//! Cluster-wide scans. Partitions are merged in either key order, the consistency level applies per key, and there is no snapshot.
 //!
 //! The coordinator requests a page from every node. Once each partition has R responding replicas, it merges the pages up to the earliest
 //! page end. A key on which replicas disagree is re-read individually at the requested level, which writes the newest version back. A
@@ -25,11 +25,12 @@ use super::scan_quorum::Through;
 use super::{Agreement, Coordinator, Level, Tried, majority};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::message::{IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
+use crate::order::Order;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::register::{Ended, Wanted};
 use crate::replica::PAGE_BYTES;
 use crate::rpc::together;
-use crate::versioning::{ReadRow, Tagged};
+use crate::versioning::{ReadRow, Stamp, Tagged};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
@@ -57,18 +58,22 @@ pub(crate) struct Listing {
     /// Exclusive; empty for no end.
     pub(crate) until: Bytes,
     pub(crate) limit: usize,
-    /// `None` for key order. Otherwise `from` is a position in this order.
+    /// `None` for key order. Otherwise `from` and `until` are positions in this order.
     pub(crate) by: Option<Arc<dyn ScanOrder>>,
     /// Whether the keyspace is linearizable.
     pub(crate) is_agreed: bool,
+    pub(crate) order: Order,
 }
+
+/// A value with its version.
+type Versioned = (Tagged, Stamp);
 
 /// A page and its cost.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Listed {
     /// Keys and values in their order.
-    pub(crate) rows: Vec<(Bytes, Tagged)>,
-    /// Where the next page begins.
+    pub(crate) rows: Vec<(Bytes, Versioned)>,
+    /// The boundary to the next page.
     pub(crate) next: Option<Bytes>,
     /// Nodes whose pages were used, and the rows in them.
     pub(crate) nodes: usize,
@@ -96,6 +101,12 @@ impl Listing {
         self.by.as_ref().map_or_else(|| Some(key.clone()), |by| by.position_of(key, value))
     }
 
+    /// Whether a page that ends at `next` covers this position.
+    fn covers(&self, position: &Bytes, next: Option<&Bytes>) -> bool {
+        let (from, until) = self.order.up_to((self.from.clone(), self.until.clone()), next);
+        from <= *position && (until.is_empty() || *position < until)
+    }
+
     fn ask(&self) -> ReplicaRequest {
         ReplicaRequest::Scan(ScanRequest {
             from: self.from.clone(),
@@ -103,6 +114,7 @@ impl Listing {
             limit: self.limit as u32,
             is_linearizable: self.is_agreed,
             index: self.by.as_ref().map(|by| Box::new(by.range())),
+            order: self.order,
         })
     }
 }
@@ -111,7 +123,7 @@ impl Listing {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Merged {
     /// Enough replicas hold this version.
-    Agreed(Bytes, Option<Tagged>),
+    Agreed(Bytes, Option<Versioned>),
     /// Too few replicas hold the newest version, or it is not settled. The key must be re-read.
     Differs(Bytes),
 }
@@ -137,7 +149,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             if timeout.is_zero() {
                 break;
             }
-            wider.from = next;
+            (wider.from, wider.until) = listing.order.beyond((wider.from, wider.until), next);
             wider.limit = (wider.limit * PAGE_GROWTH).min(MAX_SCAN_ROWS);
             let Ok(more) = self.scan_in_epoch(&wider, listing.limit, (level, timeout), &mut None).await else { break };
             page = Listed { sent: page.sent + more.sent, read_again: page.read_again + more.read_again, ..more };
@@ -177,7 +189,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         for row in merged {
             match row {
                 // In a linearizable keyspace, only a proposal can decide that a value has expired.
-                Merged::Agreed(at, Some(value)) if self.has_expired(&listing.key(&at), value.expires) => {
+                Merged::Agreed(at, Some((value, _))) if self.has_expired(&listing.key(&at), value.expires) => {
                     differing.extend(listing.is_agreed.then(|| listing.key(&at)));
                 }
                 Merged::Agreed(at, value) => rows.extend(value.map(|value| (at, value))),
@@ -188,17 +200,17 @@ impl<W: ClusterWorld> Coordinator<W> {
             let values = self.read_all_again(listing, keys, (level, started + timeout), newer_epoch).await?;
             for (key, value) in keys.iter().zip(values) {
                 // A concurrently updated row may have moved in the index. Return it only at its new position.
-                let at = value.as_ref().and_then(|value| listing.place(key, &value.value));
-                let is_here = |at: &Bytes| *at >= listing.from && next.as_ref().is_none_or(|next| at < next);
+                let at = value.as_ref().and_then(|(value, _)| listing.place(key, &value.value));
+                let is_here = |at: &Bytes| listing.covers(at, next.as_ref());
                 read_again.insert(key.clone(), at.filter(is_here).zip(value));
             }
         }
         rows.retain(|at, _| !read_again.contains_key(&listing.key(at)));
         let times_read_again = read_again.len();
         rows.extend(read_again.into_values().flatten());
-        let mut rows: Vec<(Bytes, Tagged)> = rows.into_iter().collect();
+        let mut rows = listing.order.arrange(rows);
         if let Some(cut) = fitting(&rows, limit) {
-            next = Some(rows[cut].0.clone());
+            next = Some(listing.order.boundary_before(&rows[cut].0));
             rows.truncate(cut);
         }
         let rows = rows.into_iter().map(|(at, value)| (listing.key(&at), value)).collect();
@@ -212,7 +224,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         keys: &[Bytes],
         (level, deadline): (Level, Instant),
         newer_epoch: &mut Option<u64>,
-    ) -> Result<Vec<Option<Tagged>>, Error> {
+    ) -> Result<Vec<Option<Versioned>>, Error> {
         let terms = || (level, deadline.saturating_since(self.world.clock().now()));
         let read = |key| Box::pin(async move { self.read_again(listing, key, terms(), &mut None).await });
         let reads = together(keys.iter().map(read).collect()).await;
@@ -234,7 +246,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         key: &Bytes,
         (level, timeout): (Level, Duration),
         newer_epoch: &mut Option<u64>,
-    ) -> Result<Option<Tagged>, Error> {
+    ) -> Result<Option<Versioned>, Error> {
         let key = key.clone();
         Ok(if listing.is_agreed {
             let mut reading = Agreement::new(key, Wanted::Read, level, (self.world.clock().now(), timeout));
@@ -242,14 +254,14 @@ impl<W: ClusterWorld> Coordinator<W> {
             drop(late);
             *newer_epoch = read.newer_epoch;
             match read.completed.result? {
-                Ended::Holds(current) => current.value,
+                Ended::Holds(current) => current.value.zip(current.version),
                 other => unreachable!("a read ended with {other:?}"),
             }
         } else {
             let (read, late) = self.get(key.clone(), level, timeout, None).await;
             drop(late);
             *newer_epoch = read.newer_epoch;
-            read.completed.result?.filter(|row| !self.has_expired(&key, row.expires)).and_then(|row| row.tagged())
+            read.completed.result?.filter(|row| !self.has_expired(&key, row.expires)).as_ref().and_then(versioned)
         })
     }
 
@@ -319,12 +331,16 @@ impl Heard {
 }
 
 /// How many rows fit a page, when not all of them do. One row always does.
-fn fitting(rows: &[(Bytes, Tagged)], limit: usize) -> Option<usize> {
+fn fitting(rows: &[(Bytes, Versioned)], limit: usize) -> Option<usize> {
     let mut bytes = 0;
-    rows.iter().enumerate().position(|(place, (key, value))| {
+    rows.iter().enumerate().position(|(place, (key, (value, _)))| {
         bytes += key.len() + value.value.len();
         place >= limit || (place > 0 && bytes > PAGE_BYTES)
     })
+}
+
+fn versioned(row: &ReadRow) -> Option<Versioned> {
+    Some((row.tagged()?, row.version()))
 }
 
 fn decode_page(reply: ReplicaReply) -> Result<NodePage, String> {
@@ -347,18 +363,20 @@ fn covers(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>) -> bool {
 
 fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Listing) -> (Vec<Merged>, Option<Bytes>) {
     let placement = through.placement;
-    let end = pages.values().filter_map(|page| page.complete_until.clone()).min();
+    let order = listing.order;
+    let end =
+        pages.values().filter_map(|page| page.complete_until.clone()).reduce(|one, other| order.nearer(one, other));
     let mut keys: Vec<&Bytes> = pages.values().flat_map(|page| page.rows.keys()).collect();
     keys.sort_unstable();
     keys.dedup();
     let mut merged = Vec::new();
-    for key in keys {
-        if end.as_ref().is_some_and(|end| key >= end) {
+    for key in order.arrange(keys) {
+        if end.as_ref().is_some_and(|end| !order.reaches(end, key)) {
             break;
         }
         // Tombstones make a page shorter than its limit; the caller requests the next one.
         if merged.len() == listing.limit {
-            return (merged, Some(key.clone()));
+            return (merged, Some(order.boundary_before(key)));
         }
         let partition = placement.partition_of(&listing.key(key));
         let is_moving = placement.next_replicas(partition) != placement.replicas(partition);
@@ -374,7 +392,7 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
                     && !is_undecided
                     && holders >= ReadOperation::holders_required(replicas.len(), required) =>
             {
-                Merged::Agreed(key.clone(), row.tagged())
+                Merged::Agreed(key.clone(), versioned(row))
             }
             _ => Merged::Differs(key.clone()),
         });
@@ -386,7 +404,7 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
 mod tests {
     use super::*;
     use crate::ring::Placement;
-    use crate::versioning::{Row, Stamp};
+    use crate::versioning::Row;
 
     fn page(rows: &[(&str, u64)], complete_until: Option<&str>) -> NodePage {
         let rows = rows.iter().map(|(key, time)| {
@@ -420,7 +438,10 @@ mod tests {
         assert_eq!(
             merged,
             [
-                Merged::Agreed(Bytes::from("a"), Some(Tagged::plain(Bytes::from("5")))),
+                Merged::Agreed(
+                    Bytes::from("a"),
+                    Some((Tagged::plain(Bytes::from("5")), Stamp { time: 5, node: NodeId(1) }))
+                ),
                 Merged::Differs(Bytes::from("c")),
                 Merged::Differs(Bytes::from("f")),
             ]

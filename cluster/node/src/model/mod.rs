@@ -4,4 +4,5 @@
 pub mod cells;
 pub mod documents;
 pub mod limits;
+pub(crate) mod order;
 pub mod versioning;

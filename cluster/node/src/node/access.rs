@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use super::Node;
-use crate::access::{Caller, Credential, Need, Policy, Security, SecurityHooks};
+use crate::access::{Caller, Credential, Need, Origin, Policy, Security, SecurityHooks};
 use crate::outcome::Failure;
 use crate::world::ClusterWorld;
 
@@ -22,7 +22,16 @@ impl<W: ClusterWorld> Node<W> {
     ///
     /// `unauthenticated`, or `unavailable` while the node may have missed a revocation.
     pub fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Failure> {
-        Ok(self.context().authenticate(credential, action)?)
+        self.authenticate_from(&credential.clone().into(), action)
+    }
+
+    /// Like [`Node::authenticate`], with the client's address for the audit log.
+    ///
+    /// # Errors
+    ///
+    /// The same.
+    pub fn authenticate_from(&self, origin: &Origin, action: &str) -> Result<Caller, Failure> {
+        Ok(self.context().authenticate(origin, action)?)
     }
 
     /// Checks a permission.

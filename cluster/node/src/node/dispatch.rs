@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::Parts;
 use super::bootstrap::AddressReporter;
-use crate::access::Credential;
+use crate::access::Origin;
 use crate::kinds::documents::{Backfill, IndexBuilder};
 use crate::kinds::wide::CellReclaimer;
 use crate::service::{Incoming, ReplyTo};
@@ -21,7 +21,7 @@ pub(super) trait Dispatch: Send + Sync {
     /// Handles a frame from the network.
     fn receive(&self, from: Peer, frame: Bytes);
     /// Handles a request from this process.
-    fn submit(&self, number: (ClientId, u64), credential: &Credential, incoming: Incoming, reply_to: ReplyTo);
+    fn submit(&self, number: (ClientId, u64), origin: &Origin, incoming: Incoming, reply_to: ReplyTo);
     /// Spawns the background jobs.
     fn start_workers(&self);
 }
@@ -31,8 +31,8 @@ impl<W: ClusterWorld> Dispatch for Parts<W> {
         self.inbox.receive(from, frame);
     }
 
-    fn submit(&self, number: (ClientId, u64), credential: &Credential, incoming: Incoming, reply_to: ReplyTo) {
-        self.service.submit(number, credential, incoming, reply_to);
+    fn submit(&self, number: (ClientId, u64), origin: &Origin, incoming: Incoming, reply_to: ReplyTo) {
+        self.service.submit(number, origin, incoming, reply_to);
     }
 
     fn start_workers(&self) {

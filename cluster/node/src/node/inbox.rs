@@ -66,8 +66,8 @@ impl<W: ClusterWorld> Inbox<W> {
             Message::Request(request) => (request.encoding(), Incoming::Encoded(request)),
             _ => (Encoding::Released, Incoming::NotARequest),
         };
-        let credential = self.context.access.credential(client);
-        self.service.submit((client, header.request), &credential, incoming, ReplyTo::Client(encoding));
+        let origin = self.context.access.origin(client);
+        self.service.submit((client, header.request), &origin, incoming, ReplyTo::Client(encoding));
     }
 
     fn receive_from_node(&self, node: NodeId, header: Header, message: Message) {
@@ -107,7 +107,7 @@ impl<W: ClusterWorld> Inbox<W> {
                 }
                 let number = (ClientId(u64::from(node.0)), header.request);
                 let reply_to = ReplyTo::Node(node, request.encoding());
-                self.service.submit(number, &Credential::Node, Incoming::Encoded(request), reply_to);
+                self.service.submit(number, &Credential::Node.into(), Incoming::Encoded(request), reply_to);
             }
             (Message::Reply(reply), _) => {
                 context.coordinator().note_reply(node);

@@ -11,7 +11,7 @@ use crate::cells::Selection;
 use crate::kinds::wide;
 use crate::metadata::{Group, Keyspaces};
 use crate::metrics::Metrics;
-use crate::system::LatencyHistogram;
+use crate::system::{LatencyHistogram, OperationCount};
 use crate::transfer::Progress;
 use crate::versioning::{ReadRow, Row};
 use crate::world::{ClusterWorld, NodeId};
@@ -117,6 +117,11 @@ impl<W: ClusterWorld> Node<W> {
     /// The latencies of clients' reads and writes through this node.
     pub fn latencies(&self) -> (LatencyHistogram, LatencyHistogram) {
         self.parts.service.handlers.monitor.statistics.requests.histograms()
+    }
+
+    /// The requests through this node, by keyspace and operation.
+    pub fn operations(&self) -> Vec<OperationCount> {
+        self.parts.service.handlers.monitor.statistics.operations(self.context())
     }
 
     /// Bytes of hints held for each node.

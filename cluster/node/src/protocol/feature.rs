@@ -84,6 +84,12 @@ features! {
     RestoredSchemaVersions = 4, "restoring a schema version";
     /// A node stores the addresses that it has announced, so it recognizes one that was recorded without its knowledge.
     RepeatedMoves = 4, "moving again before a move is confirmed";
+    /// Scans and index queries can run in descending order.
+    DescendingScans = 4, "descending order";
+    /// An increment can have a fraction.
+    DecimalIncrements = 4, "a decimal increment";
+    /// A write can leave the expiry of an existing value as it is.
+    KeptExpiry = 4, "keeping a TTL";
     /// Nodes send each other requests that name their type.
     TypedRequests = 4, "this request between nodes";
 }

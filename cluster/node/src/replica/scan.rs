@@ -6,24 +6,27 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::ScanLimits;
 use engine::world::World;
+use engine::{Direction, ScanLimits, ScanPage, Snapshot};
 
 use super::keys::PREFIX_BYTES;
 use super::{Refusal, Replica, keys_of};
+use crate::message::ScanRequest;
+use crate::order::Order;
 use crate::replica_set::Request;
 
 /// Bytes after which a page ends early, so that it fits a frame.
 pub(crate) const PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// A page of rows in key order.
+/// A page of rows in the order of its scan.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ReplicaPage {
     /// User keys with encoded rows.
     pub(crate) rows: Vec<(Bytes, Bytes)>,
-    /// Every row before this key is in the page; `None` when the page reaches the end of the range.
+    /// The boundary up to which every row is in the page; `None` when the page reaches the end of the range.
     pub(crate) complete_until: Option<Bytes>,
     /// The positions of rows that do not count as this replica's vote, because another value may still be chosen.
     pub(crate) undecided: Vec<u32>,
@@ -51,40 +54,60 @@ impl<W: World> Replica<W> {
         if is_small { 1 << 9 } else { PAGE_BYTES }
     }
 
-    /// Up to `limit` rows from `from` (inclusive) to `until` (exclusive; empty for no end). In a linearizable keyspace (`agreed`), the page
-    /// also lists the rows that do not count as votes.
-    pub(crate) async fn scan(
-        &self,
-        from: &[u8],
-        until: &[u8],
-        limit: usize,
-        agreed: bool,
-    ) -> Result<ReplicaPage, Refusal> {
+    /// One page of a range of keys.
+    pub(crate) async fn scan(&self, request: &ScanRequest) -> Result<ReplicaPage, Refusal> {
+        let ScanRequest { from, until, order, .. } = request;
+        let limit = request.limit as usize;
         self.check_page(limit)?;
         let page_bytes = self.page_bytes();
-        let mut page = Merged::new(limit, page_bytes);
+        let mut page = Merged::new(limit, page_bytes, *order);
         let snapshot = self.db.snapshot();
         let held = self.placement.held_by(self.node).count();
         // All partitions together fill about one page; each gives at least one row.
         let bytes = (page_bytes / held.max(1)).max(1);
         for partition in self.placement.held_by(self.node) {
             let limits = ScanLimits { entries: limit, bytes };
-            let until = page.complete_until.as_deref().unwrap_or(until);
-            let found =
-                self.db.scan(keys_of(self.placement.keyspace(), partition, from, until), limits, &snapshot).await;
-            let found = found.map_err(|error| Refusal::of_read(&error))?;
+            let (from, until) = order.up_to((from.clone(), until.clone()), page.complete_until());
+            let keys = keys_of(self.placement.keyspace(), partition, &from, &until);
+            let found = self.read_entries(keys, limits, *order, &snapshot).await?;
             if let Some(next) = found.next {
-                page.cut(next.slice(PREFIX_BYTES..));
+                page.cut_before(&next.slice(PREFIX_BYTES..));
             }
             found.entries.into_iter().for_each(|(key, entry)| page.add(key.slice(PREFIX_BYTES..), entry.value));
         }
         let mut page = page.into_page();
-        if agreed {
+        if request.is_linearizable {
             for (place, (key, row)) in page.rows.iter().enumerate() {
                 if !self.is_vote_at(key, &self.decode(row.clone())?, &snapshot).await? {
                     page.undecided.push(place as u32);
                 }
             }
+        }
+        Ok(page)
+    }
+
+    /// Like the engine's scan, in either order. `next` is the first key that was left out.
+    pub(super) async fn read_entries(
+        &self,
+        range: (Bound<Bytes>, Bound<Bytes>),
+        limits: ScanLimits,
+        order: Order,
+        snapshot: &Snapshot,
+    ) -> Result<ScanPage, Refusal> {
+        let unreadable = |error| Refusal::of_read(&error);
+        if order == Order::Ascending {
+            return self.db.scan(range, limits, snapshot).await.map_err(unreadable);
+        }
+        let mut entries = self.db.iterate(range, Direction::Backward, snapshot).map_err(unreadable)?;
+        let mut page = ScanPage::default();
+        let mut bytes = 0;
+        while let Some((key, entry)) = entries.next().await.map_err(unreadable)? {
+            if page.entries.len() >= limits.entries || bytes >= limits.bytes {
+                page.next = Some(key);
+                break;
+            }
+            bytes += key.len() + entry.value.len();
+            page.entries.push((key, entry));
         }
         Ok(page)
     }
@@ -94,14 +117,15 @@ impl<W: World> Replica<W> {
 pub(super) struct Merged {
     limit: usize,
     bytes_most: usize,
+    order: Order,
     rows: BTreeMap<Bytes, Bytes>,
     bytes: usize,
     complete_until: Option<Bytes>,
 }
 
 impl Merged {
-    pub(super) fn new(limit: usize, bytes_most: usize) -> Self {
-        Self { limit, bytes_most, rows: BTreeMap::new(), bytes: 0, complete_until: None }
+    pub(super) fn new(limit: usize, bytes_most: usize, order: Order) -> Self {
+        Self { limit, bytes_most, order, rows: BTreeMap::new(), bytes: 0, complete_until: None }
     }
 
     pub(super) fn complete_until(&self) -> Option<&Bytes> {
@@ -109,28 +133,34 @@ impl Merged {
     }
 
     pub(super) fn into_page(self) -> ReplicaPage {
-        let Self { rows, complete_until, .. } = self;
-        ReplicaPage { rows: rows.into_iter().collect(), complete_until, undecided: Vec::new() }
+        let Self { rows, complete_until, order, .. } = self;
+        ReplicaPage { rows: order.arrange(rows), complete_until, undecided: Vec::new() }
     }
 
     pub(super) fn add(&mut self, key: Bytes, row: Bytes) {
-        if self.complete_until.as_ref().is_some_and(|end| key >= *end) {
+        if self.complete_until.as_ref().is_some_and(|end| !self.order.reaches(end, &key)) {
             return;
         }
         self.bytes += key.len() + row.len();
         self.rows.insert(key, row);
         while self.rows.len() > self.limit || (self.bytes > self.bytes_most && self.rows.len() > 1) {
-            let Some((last, _)) = self.rows.last_key_value() else { return };
-            self.cut(last.clone());
+            let last =
+                if self.order == Order::Ascending { self.rows.last_key_value() } else { self.rows.first_key_value() };
+            let Some((last, _)) = last else { return };
+            self.cut_before(&last.clone());
         }
     }
 
-    /// Truncates the page before `at`.
-    pub(super) fn cut(&mut self, at: Bytes) {
-        if self.complete_until.as_ref().is_none_or(|end| at < *end) {
-            let beyond = self.rows.split_off(&at);
+    /// Leaves this position, and all later ones, to the next page.
+    pub(super) fn cut_before(&mut self, position: &Bytes) {
+        if self.complete_until.as_ref().is_none_or(|end| self.order.reaches(end, position)) {
+            let boundary = self.order.boundary_before(position);
+            let mut beyond = self.rows.split_off(&boundary);
+            if self.order == Order::Descending {
+                std::mem::swap(&mut beyond, &mut self.rows);
+            }
             self.bytes -= beyond.iter().map(|(key, row)| key.len() + row.len()).sum::<usize>();
-            self.complete_until = Some(at);
+            self.complete_until = Some(boundary);
         }
     }
 }
@@ -141,7 +171,7 @@ mod tests {
 
     #[test]
     fn a_page_never_holds_more_rows_than_it_may_and_reaches_as_far_as_it_is_whole() {
-        let mut page = Merged::new(2, PAGE_BYTES);
+        let mut page = Merged::new(2, PAGE_BYTES, Order::Ascending);
         let keys =
             |page: &Merged| page.rows.keys().map(|key| String::from_utf8_lossy(key).into_owned()).collect::<String>();
         for (key, expected) in [("k", "k"), ("f", "fk"), ("q", "fk"), ("c", "cf"), ("g", "cf")] {
@@ -149,9 +179,9 @@ mod tests {
             assert_eq!(keys(&page), expected, "after {key}");
         }
         assert_eq!(page.complete_until.as_deref(), Some(&b"g"[..]));
-        page.cut(Bytes::from_static(b"d"));
+        page.cut_before(&Bytes::from_static(b"d"));
         assert_eq!((keys(&page).as_str(), page.bytes), ("c", 4));
-        let mut large = Merged::new(9, PAGE_BYTES);
+        let mut large = Merged::new(9, PAGE_BYTES, Order::Ascending);
         for key in [&b"a"[..], b"b", b"c"] {
             large.add(Bytes::copy_from_slice(key), Bytes::from(vec![0; PAGE_BYTES]));
         }

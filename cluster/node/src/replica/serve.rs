@@ -7,7 +7,7 @@ use engine::world::{Clock, World};
 
 use super::admission::DEFERRAL;
 use super::{Origin, Refusal, Replica, ReplicaPage};
-use crate::message::{ReplicaReply, ReplicaRequest, ScanRequest};
+use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Refused, Vote};
 use crate::repair::Missing;
@@ -122,10 +122,9 @@ async fn answer_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest)
         }
         // Boxed to keep the future of every read small.
         ReplicaRequest::Scan(scan) => {
-            let ScanRequest { from, until, limit, is_linearizable, index } = scan;
-            let page = match index {
-                Some(by) => Box::pin(replica.scan_index(*by, &from, limit as usize)).await,
-                None => Box::pin(replica.scan(&from, &until, limit as usize, is_linearizable)).await,
+            let page = match &scan.index {
+                Some(range) => Box::pin(replica.scan_index(range, &scan)).await,
+                None => Box::pin(replica.scan(&scan)).await,
             };
             page.map(page_reply)
         }

@@ -97,6 +97,9 @@ pub(crate) async fn execute_here<W: ClusterWorld>(
 fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Error> {
     let stated = command.stated();
     let expires = command.options.expiry.map(Expiry::time);
+    let keeps_expiry = command.options.keeps_expiry;
+    let unless_kept =
+        move |expires: Option<_>, current: &Current| expires.filter(|_| !keeps_expiry || current.value.is_none());
     let effect: Box<dyn Fn(&Current) -> Effect + Send + Sync> = match command.operation.clone() {
         RegisterOperation::Read => return Ok(Wanted::Read),
         RegisterOperation::Write(value) => {
@@ -104,13 +107,15 @@ fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Error> {
             let written = value.map(|value| rules.accept(value, stated)).transpose()?.unwrap_or_default();
             // An older client patches by writing the whole document with the revision that it read.
             let expires = expires.or(command.revision.is_none().then_some(None));
-            Box::new(move |current| Effect::Write(written.clone().expiring(expires, current)))
+            Box::new(move |current| Effect::Write(written.clone().expiring(unless_kept(expires, current), current)))
         }
         RegisterOperation::Modify(modification) => {
             let rules = rules.clone();
             Box::new(move |current| {
                 let modified = rules.modify(current.value.as_ref(), &modification, stated);
-                modified.map_or_else(Effect::Reject, |written| Effect::Write(written.expiring(expires, current)))
+                modified.map_or_else(Effect::Reject, |written| {
+                    Effect::Write(written.expiring(unless_kept(expires, current), current))
+                })
             })
         }
     };

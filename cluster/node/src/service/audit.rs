@@ -89,6 +89,7 @@ impl Auditor {
             Some(error) => error.code.as_str(),
         };
         let Action { name, target, .. } = action;
-        Some(AuditEvent { principal: caller.name().to_string(), action: name, target, outcome, is_denied: false })
+        let principal = caller.name().to_string();
+        Some(AuditEvent { principal, action: name, target, outcome, is_denied: false, address: caller.address })
     }
 }

@@ -112,6 +112,20 @@ impl<W: ClusterWorld> Backups<W> {
         (state.making > 0).then_some((state.bytes_done, state.bytes_total))
     }
 
+    /// The row of the system table.
+    pub(super) fn row(&self) -> serde_json::Value {
+        let Inner { folder, state, stock, .. } = &*self.backups();
+        serde_json::json!({
+            "folder": folder.to_string_lossy(),
+            "complete": stock.map(|stock| stock.complete),
+            "newest_micros": stock.and_then(|stock| stock.newest_micros),
+            "in_progress": (state.making > 0).then_some(state.making),
+            "done_bytes": state.bytes_done,
+            "total_bytes": state.bytes_total,
+            "last_failure": Some(&state.failure).filter(|failure| !failure.is_empty()),
+        })
+    }
+
     /// The result of the last survey.
     pub(super) fn stock(&self) -> Option<Stock> {
         self.backups().stock

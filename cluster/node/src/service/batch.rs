@@ -15,18 +15,22 @@ use engine::world::{Clock, Instant, TaskHandle, Tasks};
 
 use super::data::DataService;
 use super::follow_up::FollowUps;
+use super::router::dispatch;
+use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler};
 use crate::api::{
-    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemVersion, Put, PutBatch, PutItem, PutItemReply, Rpc,
-    WriteOptions, WriteReply, check_batch,
+    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemVersion, Put, PutBatch, PutItemReply, RegisterCommand,
+    RegisterOperation, RegisterReply, RegisterRequest, Reply, Request, Rpc, WriteBatch, WriteItem, WriteOptions,
+    WriteOutcomes, WriteReply, check_batch, malformed,
 };
 use crate::context::{Access, NodeContext, Outcome, Route};
 use crate::limits::MAX_BATCH_BYTES;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
+use crate::register::Condition;
 use crate::rpc::{Slot, Slots};
 use crate::versioning::Stamp;
-use crate::wire::{ClientGet, ClientPut, SiblingValues, Version};
+use crate::wire::{ClientDelete, ClientGet, ClientPut, SiblingValues, Version};
 use crate::world::ClusterWorld;
 
 /// The items of one batch that run at the same time.
@@ -53,46 +57,18 @@ struct Shared<W: ClusterWorld> {
     admission: Arc<Admission>,
     data: Arc<DataService<W>>,
     follow_ups: Arc<FollowUps<W>>,
+    statistics: Arc<RequestStatistics>,
 }
 
 /// The items with one key, in their order, each with its position in the batch.
-type Chain<R> = Vec<(usize, R)>;
+type Chain = Vec<(usize, Request)>;
 
 /// One batch in progress.
-struct Run<R> {
+struct Run {
     call: Call,
     deadline: Instant,
-    chains: Mutex<VecDeque<Chain<R>>>,
+    chains: Mutex<VecDeque<Chain>>,
     reply_bytes: AtomicUsize,
-}
-
-/// A request that can be part of a batch.
-trait Item: Rpc + 'static {
-    fn key(&self) -> &Bytes;
-
-    /// The bytes that count towards the size limit of the batch's reply.
-    fn reply_bytes(reply: &Self::Reply) -> usize;
-}
-
-impl Item for Put {
-    fn key(&self) -> &Bytes {
-        &self.message.key
-    }
-
-    fn reply_bytes(_: &WriteReply) -> usize {
-        0
-    }
-}
-
-impl Item for ClientGet {
-    fn key(&self) -> &Bytes {
-        &self.key
-    }
-
-    fn reply_bytes(reply: &GetReply) -> usize {
-        let Some(siblings) = &reply.siblings else { return reply.value.as_ref().map_or(0, Bytes::len) };
-        siblings.context.len() + siblings.values.iter().map(|value| value.len() + VALUE_OVERHEAD_BYTES).sum::<usize>()
-    }
 }
 
 impl<W: ClusterWorld> Batches<W> {
@@ -101,8 +77,9 @@ impl<W: ClusterWorld> Batches<W> {
         admission: Arc<Admission>,
         data: Arc<DataService<W>>,
         follow_ups: Arc<FollowUps<W>>,
+        statistics: Arc<RequestStatistics>,
     ) -> Self {
-        let shared = Arc::new(Shared { context, admission, data, follow_ups });
+        let shared = Arc::new(Shared { context, admission, data, follow_ups, statistics });
         Self { shared, slots: Slots::within(BATCHES_MAX, BATCHES_BYTES_MAX) }
     }
 
@@ -125,15 +102,12 @@ impl<W: ClusterWorld> Batches<W> {
     }
 
     /// Returns the results in the order of the items; `None` for those that do not fit in the reply.
-    async fn run<R: Item>(
+    async fn run(
         &self,
         call: Call,
         deadline: Instant,
-        items: Vec<R>,
-    ) -> Result<Vec<Option<Result<R::Reply, Error>>>, Error>
-    where
-        DataService<W>: Handler<R, W>,
-    {
+        items: Vec<Request>,
+    ) -> Result<Vec<Option<Result<Reply, Error>>>, Error> {
         let mut results: Vec<_> = items.iter().map(|_| None).collect();
         let chains = chains(items);
         // The first task uses the slot of the batch itself. A busy node grants fewer of the others.
@@ -157,19 +131,12 @@ impl<W: ClusterWorld> Batches<W> {
 
 impl<W: ClusterWorld> Shared<W> {
     /// Runs chains until none is left or the reply is full.
-    async fn work<R: Item>(
-        self: Arc<Self>,
-        run: Arc<Run<R>>,
-        _slot: Option<Slot>,
-    ) -> Vec<(usize, Result<R::Reply, Error>)>
-    where
-        DataService<W>: Handler<R, W>,
-    {
+    async fn work(self: Arc<Self>, run: Arc<Run>, _slot: Option<Slot>) -> Vec<(usize, Result<Reply, Error>)> {
         let mut results = Vec::new();
         while let Some(chain) = run.next_chain() {
             for (position, item) in chain {
                 let result = self.execute(&run.call, run.deadline, item).await;
-                let bytes = result.as_ref().map_or(0, R::reply_bytes);
+                let bytes = result.as_ref().map_or(0, reply_bytes);
                 let before = run.reply_bytes.fetch_add(bytes, Ordering::Relaxed);
                 if before > 0 && before + bytes > MAX_BATCH_BYTES {
                     return results;
@@ -181,17 +148,23 @@ impl<W: ClusterWorld> Shared<W> {
         results
     }
 
-    async fn execute<R: Item>(&self, call: &Call, deadline: Instant, item: R) -> Result<R::Reply, Error>
-    where
-        DataService<W>: Handler<R, W>,
-    {
+    async fn execute(&self, call: &Call, deadline: Instant, item: Request) -> Result<Reply, Error> {
         self.admission.check_running()?;
         let timeout = deadline.saturating_since(self.context.world.clock().now());
         // An item that starts just before the deadline would only end with an unknown outcome.
         if timeout <= call.timeout / 10 {
             return Err(Error::not_applied(ErrorCode::Timeout, "the batch timed out before this item started"));
         }
-        let Outcome { completed, follow_up } = self.data.handle(Call { timeout, ..call.clone() }, item).await?;
+        let call = Call { timeout, ..call.clone() };
+        let started = self.statistics.begin(&self.context, &item);
+        let Outcome { completed, follow_up } = match item {
+            Request::Get(get) => dispatch(&*self.data, call, get).await,
+            Request::Put(put) => dispatch(&*self.data, call, put).await,
+            Request::Delete(delete) => Box::pin(dispatch(&*self.data, call, delete)).await,
+            Request::Register(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            _ => unreachable!("a batch has no other items"),
+        };
+        self.statistics.end(&self.context, started, &completed);
         if let Some(follow_up) = follow_up {
             let follow_ups = self.follow_ups.clone();
             drop(self.context.world.tasks().spawn("batch follow-up", async move { follow_ups.run(follow_up).await }));
@@ -211,33 +184,29 @@ impl<W: ClusterWorld> Shared<W> {
     }
 }
 
-impl<R> Run<R> {
-    fn next_chain(&self) -> Option<Chain<R>> {
+impl Run {
+    fn next_chain(&self) -> Option<Chain> {
         self.chains.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
     }
 }
 
 impl<W: ClusterWorld> Handler<PutBatch, W> for Batches<W> {
     async fn handle(&self, call: Call, batch: PutBatch) -> Result<Outcome<<PutBatch as Rpc>::Reply, W>, Error> {
-        let PutBatch { items, schema_version, keyspace, level } = batch;
-        let bytes = items.iter().map(|item| item.key.0.len() + item.value.0.len() + item.context.0.len()).sum();
+        Ok(self.handle(call, WriteBatch::from(batch)).await?.map(|outcomes| outcomes.0))
+    }
+}
+
+impl<W: ClusterWorld> Handler<WriteBatch, W> for Batches<W> {
+    async fn handle(&self, call: Call, mut batch: WriteBatch) -> Result<Outcome<WriteOutcomes, W>, Error> {
+        let items = std::mem::take(&mut batch.items);
+        let size = |item: &WriteItem| item.key.len() + item.value.as_ref().map_or(0, Bytes::len) + item.context.len();
+        let bytes = items.iter().map(size).sum();
         check_batch(items.len(), bytes)?;
-        let (_memory, deadline) = self.admit(&call, (keyspace.clone(), level, Access::Write), bytes).await?;
-        let put = |PutItem { key, value, context, token, expiry }| Put {
-            options: WriteOptions { schema_version, expiry: expiry.map(Into::into) },
-            message: ClientPut {
-                key: key.0,
-                value: value.0,
-                context: context.0,
-                token: token.map(wire_version),
-                keyspace: keyspace.clone(),
-                level,
-                timeout_micros: 0,
-            },
-        };
-        let puts: Vec<Put> = items.into_iter().map(put).collect();
-        let results = self.run(call, deadline, puts).await?.into_iter().flatten();
-        Ok(Outcome::of(Ok(results.map(|result| result.map(put_reply).map_err(item_failure)).collect())))
+        let writes = items.into_iter().map(|item| write_request(&batch, item)).collect::<Result<_, _>>()?;
+        let (_memory, deadline) = self.admit(&call, (batch.keyspace, batch.level, Access::Write), bytes).await?;
+        let results = self.run(call, deadline, writes).await?.into_iter().flatten();
+        let outcomes = results.map(|result| result.and_then(write_reply).map_err(item_failure));
+        Ok(Outcome::of(Ok(WriteOutcomes(outcomes.collect()))))
     }
 }
 
@@ -253,18 +222,20 @@ impl<W: ClusterWorld> Handler<GetBatch, W> for Batches<W> {
             level,
             timeout_micros: 0,
         };
-        let gets: Vec<ClientGet> = items.into_iter().map(get).collect();
+        let gets = items.into_iter().map(get).map(Request::Get).collect();
         let results = self.run(call, deadline, gets).await?.into_iter();
-        Ok(Outcome::of(Ok(results.map(|result| Some(result?.map(get_reply).map_err(item_failure))).collect())))
+        Ok(Outcome::of(Ok(results
+            .map(|result| Some(result?.and_then(ClientGet::from_reply).map(get_reply).map_err(item_failure)))
+            .collect())))
     }
 }
 
 /// Groups the items by key, in the order in which the keys first appear.
-fn chains<R: Item>(items: Vec<R>) -> VecDeque<Chain<R>> {
+fn chains(items: Vec<Request>) -> VecDeque<Chain> {
     let mut chains = VecDeque::new();
     let mut chain_of_key = BTreeMap::new();
     for (position, item) in items.into_iter().enumerate() {
-        let chain = *chain_of_key.entry(item.key().clone()).or_insert(chains.len());
+        let chain = *chain_of_key.entry(item.operation().key.cloned()).or_insert(chains.len());
         if chain == chains.len() {
             chains.push_back(Vec::new());
         }
@@ -277,9 +248,52 @@ fn wire_version(version: ItemVersion) -> Version {
     Stamp::from(version).into()
 }
 
-fn put_reply(WriteReply { version, warnings }: WriteReply) -> PutItemReply {
+/// The single request that an item stands for.
+fn write_request(batch: &WriteBatch, item: WriteItem) -> Result<Request, Error> {
+    let WriteItem { key, value, context, token, expiry, condition } = item;
+    let WriteBatch { level, schema_version, keeps_expiry, .. } = *batch;
+    let keyspace = batch.keyspace.clone();
+    let options = WriteOptions { schema_version, expiry: expiry.map(Into::into), keeps_expiry };
+    if condition.is_none() && !(keeps_expiry && value.is_some()) {
+        return Ok(match value {
+            Some(value) => {
+                Put { message: ClientPut { key, value, level, timeout_micros: 0, token, keyspace, context }, options }
+                    .into()
+            }
+            None => ClientDelete { key, level, timeout_micros: 0, token, keyspace, context }.into(),
+        });
+    }
+    if !context.is_empty() {
+        return Err(Error::invalid_request("a causal context cannot be combined with a condition or a kept TTL"));
+    }
+    let malformed = || Error::invalid_request("malformed condition");
+    let condition = condition.map(|condition| Condition::from_wire(condition).ok_or_else(malformed)).transpose()?;
+    let command = RegisterCommand { condition, options, ..RegisterCommand::new(key, RegisterOperation::Write(value)) };
+    Ok(Box::new(RegisterRequest { keyspace, level, command }).into())
+}
+
+fn write_reply(reply: Reply) -> Result<PutItemReply, Error> {
+    let WriteReply { version, warnings } = match reply {
+        Reply::Put(written) | Reply::Delete(written) | Reply::Register(RegisterReply::Applied(written, _)) => written,
+        Reply::Register(RegisterReply::Current(current)) => {
+            let version = current.version.filter(|_| current.value.is_some());
+            let state = version.map_or("no value".to_string(), |version| format!("version {version}"));
+            return Err(Error::invalid(
+                ErrorCode::ConditionFailed,
+                format!("the condition does not hold: the key has {state}"),
+            ));
+        }
+        _ => return Err(malformed()),
+    };
     let warnings = warnings.iter().take(WARNINGS_MAX).map(|warning| shortened(warning)).collect();
-    PutItemReply { version: version.into(), warnings }
+    Ok(PutItemReply { version: version.into(), warnings })
+}
+
+/// The bytes that count towards the size limit of the batch's reply.
+fn reply_bytes(reply: &Reply) -> usize {
+    let Reply::Get(reply) = reply else { return 0 };
+    let Some(siblings) = &reply.siblings else { return reply.value.as_ref().map_or(0, Bytes::len) };
+    siblings.context.len() + siblings.values.iter().map(|value| value.len() + VALUE_OVERHEAD_BYTES).sum::<usize>()
 }
 
 fn get_reply(GetReply { value, version, siblings, expires, .. }: GetReply) -> GetItemReply {

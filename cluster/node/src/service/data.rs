@@ -4,6 +4,7 @@
 //!   resolve the keyspace ─▶ validate, or reserve memory for the responses ─▶ replication protocol ─▶ convert to the schema version
 //! ```
 
+use std::num::NonZeroU64;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -14,8 +15,8 @@ use super::statistics::RequestStatistics;
 use super::{Call, Handler};
 use crate::Feature;
 use crate::api::{
-    ChangeReply, GetReply, Put, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, ScanReply,
-    WriteOptions, WriteReply,
+    ChangeReply, GetReply, Page, PageRow, Put, ReadPage, RegisterCommand, RegisterOperation, RegisterReply,
+    RegisterRequest, ScanReply, WriteOptions, WriteReply,
 };
 use crate::context::{Access, NodeContext, Outcome, Route, Target};
 use crate::coordinator::{Listing, ScanOrder};
@@ -24,6 +25,7 @@ use crate::kinds::documents::IndexScan;
 use crate::kinds::wide::{CellsFound, read_cells};
 use crate::limits;
 use crate::metadata::Conflict;
+use crate::order::Order;
 use crate::outcome::{Error, ErrorCode};
 use crate::register::Condition;
 use crate::replication::{self, Read, Write};
@@ -92,11 +94,8 @@ impl<W: ClusterWorld> DataService<W> {
         let target = self.context.resolve(route).await?;
         check_causal_context(&target, &write)?;
         write.options = self.settle_options(&target, write.options).await?;
-        let key = write.key.clone();
-        self.statistics.record_access(&target, &key, Access::Write);
-        let outcome = replication::write(&self.context, &target, write).await;
-        self.statistics.record_latency(&target, &key, Access::Write, &outcome.completed);
-        Ok(outcome)
+        self.statistics.record_access(&target, &write.key, Access::Write);
+        Ok(replication::write(&self.context, &target, write).await)
     }
 
     /// Executes a command on a linearizable key.
@@ -113,6 +112,7 @@ impl<W: ClusterWorld> DataService<W> {
         if target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
+        command.feature().map_or(Ok(()), |feature| require(&target, feature))?;
         command.options = self.settle_options(&target, command.options).await?;
         if call.is_forwarded {
             return Ok(replication::execute_here(&self.context, &target, command).await);
@@ -131,7 +131,7 @@ impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
         let _memory = self.reserve(&mut target, &self.rows, replicas).await?;
         self.statistics.record_access(&target, &key, Access::Read);
         let outcome = replication::read(&self.context, &target, read).await;
-        self.statistics.record_latency(&target, &key, Access::Read, &outcome.completed);
+
         if let Ok(found @ GetReply { version: Some(_), .. }) = &outcome.completed.result {
             self.rows.note(found.bytes());
         }
@@ -180,25 +180,38 @@ impl<W: ClusterWorld> Handler<Box<RegisterRequest>, W> for DataService<W> {
 
 impl<W: ClusterWorld> Handler<ClientScan, W> for DataService<W> {
     async fn handle(&self, call: Call, scan: ClientScan) -> Result<Outcome<ScanReply, W>, Error> {
-        let ClientScan { from, until, limit, level, keyspace, query, .. } = scan;
+        Ok(self.handle(call, ReadPage::from(scan)).await?.map(ScanReply::from))
+    }
+}
+
+impl<W: ClusterWorld> Handler<ReadPage, W> for DataService<W> {
+    async fn handle(&self, call: Call, request: ReadPage) -> Result<Outcome<Page, W>, Error> {
+        let ReadPage { from, until, limit, level, keyspace, query, is_descending } = request;
         let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
+        if is_descending {
+            require(&target, Feature::DescendingScans)?;
+        }
         let plan = |query| {
             let definition = Definition { name: &target.keyspace, catalog: &self.context.keyspaces() };
             IndexScan::plan(definition, query, target.coordinator.placement())
         };
         let index = query.as_deref().map(plan).transpose()?.map(Arc::new);
         let by = index.clone().map(|index| index as Arc<dyn ScanOrder>);
+        let is_agreed = target.conflict == Conflict::Linearizable;
         let listing =
-            Listing { from, until, limit: limit as usize, by, is_agreed: target.conflict == Conflict::Linearizable };
+            Listing { from, until, limit: limit as usize, by, is_agreed, order: Order::descending_if(is_descending) };
         let members = target.coordinator.placement().members().len();
         let _memory = self.reserve(&mut target, &self.pages, members).await?;
         Ok(self.context.across_epochs(&target, &listing).await.map(|page| {
             let rules = target.rules(&self.context);
             let cost = index.map(|index| index.cost(&page));
-            let serve = |(key, value @ Tagged { expires, .. })| (key, rules.serve(value), expires);
-            let rows: Vec<(Bytes, _, _)> = page.rows.into_iter().map(serve).collect();
-            self.pages.note(rows.iter().map(|(key, value, _)| key.len() + value.len()).sum());
-            ScanReply { rows, next: page.next, cost }
+            let serve = |(key, (value, version)): (Bytes, (Tagged, Stamp))| {
+                let expires_micros = value.expires.map_or(0, NonZeroU64::get);
+                PageRow { key, value: rules.serve(value), expires_micros, version: Some(version.into()) }
+            };
+            let rows = Vec::from_iter(page.rows.into_iter().map(serve));
+            self.pages.note(rows.iter().map(|row| row.key.len() + row.value.len()).sum());
+            Page { rows, next: page.next, cost }
         }))
     }
 }
@@ -225,6 +238,11 @@ fn route(call: &Call, keyspace: String, level: u32, access: Access) -> Route {
     Route { caller: (call.client.0, call.request), keyspace, level, timeout: call.timeout, access }
 }
 
+fn require<W: ClusterWorld>(target: &Target<W>, feature: Feature) -> Result<(), Error> {
+    let is_supported = target.coordinator.placement().supports(feature);
+    if is_supported { Ok(()) } else { Err(Error::not_applied(ErrorCode::UpgradeRequired, feature.needs_upgrade())) }
+}
+
 fn session_token(token: Option<Version>) -> Result<Option<Stamp>, Error> {
     token.map(Stamp::try_from).transpose().map_err(|_| Error::invalid_request("malformed session token"))
 }
@@ -247,7 +265,7 @@ fn check_causal_context<W: ClusterWorld>(target: &Target<W>, write: &Write) -> R
 }
 
 fn not_linearizable() -> Error {
-    let reason = "conditional writes, patches, increments and schema versions need a keyspace created with \
+    let reason = "conditional writes, patches, increments, kept TTLs and schema versions need a keyspace created with \
                   `--conflict linearizable`";
     Error::invalid(ErrorCode::UnsupportedOperation, reason)
 }

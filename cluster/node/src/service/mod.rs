@@ -2,7 +2,7 @@
 //! in-process front end such as HTTP.
 //!
 //! ```text
-//!   authenticate ─▶ decode ─▶ authorize ─▶ admit ─▶ route to a Handler ─▶ encode ─▶ reply ─▶ follow-up: read repair, hints
+//!   authenticate ─▶ decode ─▶ authorize ─▶ admit ─▶ route to a Handler ─▶ record ─▶ encode ─▶ reply ─▶ follow-up: read repair, hints
 //! ```
 //!
 //! A handler returns a result and never sends a reply. Each owns its state:
@@ -11,7 +11,7 @@
 //! |---|---|
 //! | `data.rs` | get, put, delete, conditional writes, scans, cells |
 //! | `batch.rs` | many gets or puts in one request |
-//! | `monitor.rs`, `system_tables.rs` | status, health, hot keys, system tables |
+//! | `monitor.rs`, `system_tables.rs`, `catalog_tables.rs` | status, health, hot keys, system tables |
 //! | `admin.rs` | metadata commands, repair, compaction, scrubbing |
 //! | `backups.rs` | online backups |
 //!
@@ -22,9 +22,11 @@ mod admission;
 mod audit;
 mod backups;
 mod batch;
+mod catalog_tables;
 mod data;
 mod follow_up;
 mod monitor;
+mod operation;
 mod replicas;
 mod router;
 mod statistics;
@@ -41,7 +43,7 @@ pub use self::backups::usual_folder;
 use self::follow_up::FollowUps;
 pub(crate) use self::replicas::ReplicaService;
 use self::router::Handlers;
-use crate::access::{Caller, Credential};
+use crate::access::{Caller, Origin};
 use crate::api::{Call, Encoding, Handler, Reply, Request};
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
@@ -92,19 +94,24 @@ impl<W: ClusterWorld> Service<W> {
     pub(crate) fn submit(
         self: &Arc<Self>,
         (client, request): (ClientId, u64),
-        credential: &Credential,
+        origin: &Origin,
         incoming: Incoming,
         reply_to: ReplyTo,
     ) {
-        let admitted = self.authorize(credential, incoming).and_then(|(caller, decoded, timeout_micros)| {
+        let is_forwarded = matches!(reply_to, ReplyTo::Node(..));
+        let mut started = None;
+        let admitted = self.decode(origin, incoming).and_then(|(caller, decoded, timeout_micros)| {
+            // The node that the client called counts a forwarded request.
+            started = (!is_forwarded).then(|| self.handlers.monitor.statistics.begin(&self.context, &decoded));
+            self.authorize(&caller, &decoded)?;
             let slot = self.admission.admit(decoded.class(), &self.context.metrics)?;
             let timeout = self.context.timeout(timeout_micros);
-            let is_forwarded = matches!(reply_to, ReplyTo::Node(..));
             Ok((decoded, Call { caller, client, request, timeout, is_forwarded }, slot))
         });
         let (decoded, call, slot) = match admitted {
             Ok(admitted) => admitted,
             Err(error) => {
+                started.into_iter().for_each(|started| started.refuse(&error));
                 return self.reply((client, request), Reported { result: Err(error), report: None }, reply_to);
             }
         };
@@ -120,6 +127,9 @@ impl<W: ClusterWorld> Service<W> {
             {
                 service.context.access.audit(|| event);
             }
+            if let Some(started) = started {
+                service.handlers.monitor.statistics.end(&service.context, started, &reply);
+            }
             service.reply((client, request), reply, reply_to);
             drop(slot);
             if let Some(follow_up) = follow_up {
@@ -132,20 +142,24 @@ impl<W: ClusterWorld> Service<W> {
         }
     }
 
-    /// Returns the caller, the request and its timeout in microseconds, if the credential allows the request.
-    fn authorize(&self, credential: &Credential, incoming: Incoming) -> Result<(Caller, Request, u64), Error> {
-        let access = &self.context.access;
-        let caller = self.context.authenticate(credential, "request")?;
+    /// Returns the caller, the request and its timeout in microseconds, if the credential is valid.
+    fn decode(&self, origin: &Origin, incoming: Incoming) -> Result<(Caller, Request, u64), Error> {
+        let caller = self.context.authenticate(origin, "request")?;
         let (request, timeout_micros) = match incoming {
             Incoming::Decoded(request, timeout_micros) => (request, timeout_micros),
             Incoming::Encoded(encoded) => Request::decode(encoded)?,
             Incoming::NotARequest => return Err(Error::invalid_request("this message type is not a client request")),
         };
-        request.with_rule(|name, need| access.authorize(&caller, need, name))?;
+        Ok((caller, request, timeout_micros))
+    }
+
+    fn authorize(&self, caller: &Caller, request: &Request) -> Result<(), Error> {
+        let access = &self.context.access;
+        request.with_rule(|name, need| access.authorize(caller, need, name))?;
         if caller.is_anonymous() {
             access.anonymous.fetch_add(1, Ordering::Relaxed);
         }
-        Ok((caller, request, timeout_micros))
+        Ok(())
     }
 
     /// The memory held by requests in progress and their follow-ups.

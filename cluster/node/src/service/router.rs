@@ -27,11 +27,16 @@ impl Request {
         let (name, need) = match self {
             Self::Get(get) => ("get", Need::Read(&get.keyspace)),
             Self::Scan(scan) => ("scan", Need::Read(&scan.keyspace)),
+            Self::ReadPage(page) => ("scan", Need::Read(&page.keyspace)),
             Self::Cells(cells) => ("get_cells", Need::Read(&cells.keyspace)),
             Self::GetBatch(batch) => ("get_batch", Need::Read(&batch.keyspace)),
             Self::Put(put) => ("put", Need::Write(&put.message.keyspace)),
             Self::Delete(delete) => ("delete", Need::Write(&delete.keyspace)),
             Self::PutBatch(batch) => ("put_batch", Need::Write(&batch.keyspace)),
+            Self::WriteBatch(batch) if batch.items.iter().all(|item| item.condition.is_none()) => {
+                ("put_batch", Need::Write(&batch.keyspace))
+            }
+            Self::WriteBatch(batch) => ("put_batch", Need::ReadWrite(&batch.keyspace)),
             Self::Change(change) if change.condition.is_none() && change.shape.is_none() => {
                 ("change", Need::Write(&change.keyspace))
             }
@@ -107,7 +112,7 @@ impl<W: ClusterWorld> Handlers<W> {
         let backups = Arc::new(Backups::new(context.clone()));
         let data = Arc::new(DataService::new(context.clone(), statistics.clone()));
         Self {
-            batches: Batches::new(context.clone(), admission.clone(), data.clone(), follow_ups),
+            batches: Batches::new(context.clone(), admission.clone(), data.clone(), follow_ups, statistics.clone()),
             data,
             monitor: Monitor {
                 context: context.clone(),
@@ -135,9 +140,11 @@ impl<W: ClusterWorld> Handlers<W> {
             Request::Delete(request) => dispatch(&*self.data, call, request).await,
             Request::Change(request) => Box::pin(dispatch(&*self.data, call, request)).await,
             Request::Scan(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::ReadPage(request) => Box::pin(dispatch(&*self.data, call, request)).await,
             Request::Cells(request) => Box::pin(dispatch(&*self.data, call, request)).await,
             Request::GetBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
             Request::PutBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
+            Request::WriteBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
             Request::Register(request) => Box::pin(dispatch(&*self.data, call, request)).await,
             Request::NodeStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::IndexStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
@@ -154,6 +161,10 @@ impl<W: ClusterWorld> Handlers<W> {
     }
 }
 
-async fn dispatch<R: Rpc, W: ClusterWorld>(handler: &impl Handler<R, W>, call: Call, request: R) -> Outcome<Reply, W> {
+pub(super) async fn dispatch<R: Rpc, W: ClusterWorld>(
+    handler: &impl Handler<R, W>,
+    call: Call,
+    request: R,
+) -> Outcome<Reply, W> {
     handler.handle(call, request).await.unwrap_or_else(|error| Outcome::of(Err(error))).map(R::into_reply)
 }

@@ -1,25 +1,76 @@
-//! Statistics about the requests that this node coordinates: hot keys, latencies, slow requests, and samples of the last hour.
-//! The data service records them, and the monitor reports them.
+//! Statistics about the requests that this node coordinates: counts, latencies, slow requests, hot keys, and samples of the last hour.
+//! The service records every request here once, and the monitor reports them.
+
+use std::sync::Arc;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, Instant};
 
+use super::operation::Operation;
+use crate::api::Request;
 use crate::context::{Access, NodeContext, Target};
 use crate::hot::{COUNTED_ONE_IN, Count, Hot, Hottest};
-use crate::outcome::Reported;
+use crate::outcome::{Error, Reported};
 use crate::ring::PartitionId;
-use crate::system::{Ended, Requests, Samples};
+use crate::system::{Ended, OperationCount, OperationCounters, Operations, Requests, Samples};
 use crate::wire::{HotCount, HotState};
 use crate::world::ClusterWorld;
 
 #[derive(Default)]
 pub(crate) struct RequestStatistics {
     hot: Hot,
+    operations: Operations,
     pub(crate) requests: Requests,
     pub(super) samples: Samples,
 }
 
+/// A request in progress.
+pub(super) struct Started {
+    counters: Arc<OperationCounters>,
+    access: Option<Access>,
+    key: Option<Bytes>,
+    at: Instant,
+}
+
+impl Started {
+    /// Counts a request that was refused before any work. It has no latency.
+    pub(super) fn refuse(self, error: &Error) {
+        self.counters.note(Some(error), 0);
+    }
+}
+
 impl RequestStatistics {
+    pub(super) fn begin<W: ClusterWorld>(&self, context: &NodeContext<W>, request: &Request) -> Started {
+        let Operation { name, keyspace, access, key } = request.operation();
+        let counters = self.operations.of(name, keyspace, |keyspace| context.keyspaces().get(keyspace).is_some());
+        Started { counters, access, key: key.cloned(), at: context.world.clock().now() }
+    }
+
+    /// Records a request's outcome and latency, and the request itself if it was slow.
+    pub(super) fn end<T, W: ClusterWorld>(&self, context: &NodeContext<W>, started: Started, completed: &Reported<T>) {
+        let Started { counters, access, key, at } = started;
+        let clock = context.world.clock();
+        let report = completed.report.as_ref();
+        let failure = completed.result.as_ref().err();
+        let elapsed = || clock.now().saturating_since(at).as_micros() as u64;
+        let took_micros = report.map_or_else(elapsed, |report| report.took_micros);
+        counters.note(failure, took_micros);
+        let Some(is_write) = access.map(|access| access == Access::Write) else { return };
+        if self.requests.note(is_write, took_micros) {
+            let operation = counters.operation;
+            let keyspace = &counters.keyspace;
+            let key = key.as_ref();
+            let at = clock.wall();
+            self.requests.keep(&Ended { operation, is_write, keyspace, key, took_micros, report, failure, at });
+        }
+    }
+
+    /// The requests so far, by keyspace and operation.
+    pub(crate) fn operations<W: ClusterWorld>(&self, context: &NodeContext<W>) -> Vec<OperationCount> {
+        let keyspaces = context.keyspaces();
+        self.operations.counts(|keyspace| keyspaces.get(keyspace).is_some())
+    }
+
     /// Counts a request in the hot key statistics, if it is sampled.
     pub(super) fn record_access<W: ClusterWorld>(&self, target: &Target<W>, key: &Bytes, access: Access) {
         if self.hot.is_counted() {
@@ -31,40 +82,27 @@ impl RequestStatistics {
         }
     }
 
-    /// Records how long a request took, and the request itself if it was slow.
-    pub(super) fn record_latency<T, W: ClusterWorld>(
-        &self,
-        target: &Target<W>,
-        key: &Bytes,
-        access: Access,
-        completed: &Reported<T>,
-    ) {
-        let (Some(report), is_write) = (&completed.report, access == Access::Write) else { return };
-        if self.requests.note(is_write, report.took_micros) {
-            let failure = completed.result.as_ref().err();
-            let at = target.coordinator.world().clock().wall();
-            self.requests.keep(&Ended { is_write, keyspace: &target.keyspace, key, report, failure, at });
-        }
-    }
-
-    /// This node's hot keys and partitions.
+    /// This node's hot keys and partitions. Those of dropped and truncated keyspaces are left out.
     pub(super) fn hot_state<W: ClusterWorld>(&self, context: &NodeContext<W>) -> HotState {
         let Hottest { keys, partitions, counted, period } = self.hot.hottest(context.world.clock().now());
         let keyspaces = context.keyspaces();
-        let entry = |keyspace: u32, key: Option<Bytes>, partition: PartitionId, count: Count| HotCount {
-            keyspace: keyspaces.name_of(keyspace).unwrap_or_default().to_string(),
-            key,
-            partition: u32::from(partition.0),
-            reads: count.reads,
-            writes: count.writes,
+        let entry = |keyspace: u32, key: Option<Bytes>, partition: PartitionId, count: Count| {
+            let keyspace = keyspaces.label_of(keyspace)?.to_string();
+            Some(HotCount {
+                keyspace,
+                key,
+                partition: u32::from(partition.0),
+                reads: count.reads,
+                writes: count.writes,
+            })
         };
-        let keys = keys.into_iter().map(|((keyspace, key), count)| {
-            let coordinator = context.coordinator_for(keyspace).unwrap_or_else(|| context.coordinator());
+        let keys = keys.into_iter().filter_map(|((keyspace, key), count)| {
+            let coordinator = context.coordinator_for(keyspace)?;
             let partition = coordinator.placement().partition_of(&key);
             entry(keyspace, Some(coordinator.replica().model().hot_key_name(key)), partition, count)
         });
         let partitions =
-            partitions.into_iter().map(|((keyspace, partition), count)| entry(keyspace, None, partition, count));
+            partitions.into_iter().filter_map(|((keyspace, partition), count)| entry(keyspace, None, partition, count));
         let period_micros = period.as_micros() as u64;
         HotState { period_micros, counted, counted_one_in: COUNTED_ONE_IN, most: keys.chain(partitions).collect() }
     }

@@ -22,7 +22,7 @@ use crate::metadata::command::Request;
 use crate::metadata::{Answer, Change, Group};
 use crate::outcome::Error;
 use crate::status;
-use crate::system::{Sample, TABLES, Totals, add_key};
+use crate::system::{SYSTEM_TABLES, Sample, Totals, add_key};
 use crate::wire::{HotState, RepairState};
 use crate::world::ClusterWorld;
 
@@ -78,9 +78,14 @@ impl<W: ClusterWorld> Monitor<W> {
                 placement.all().map(row).collect()
             }
             "history" => self.history_rows().await?,
+            "operations" => rows(&self.statistics.operations(&self.context)),
+            "keyspaces" => self.keyspace_rows(),
+            "indexes" => self.index_rows(),
+            "migrations" => self.migration_rows(),
+            "backups" => vec![self.backups.row()],
             "explain" => vec![self.explain_key(ask).await?],
             other => {
-                let known: Vec<&str> = TABLES.iter().map(|(name, _)| *name).collect();
+                let known: Vec<&str> = SYSTEM_TABLES.iter().map(|(name, _)| *name).collect();
                 let reason = format!("unknown system table `{other}`: expected one of {}", known.join(", "));
                 return Err(Error::invalid_request(reason));
             }

@@ -10,7 +10,7 @@
 //! | a node reports its health promptly, under any load | `cluster::node::health` |
 //! | counters never decrease during a process's lifetime | `cluster::metrics` |
 //! | a node reports that it can write only if `quorum` is reachable and its engine has not stopped | *Watching a node* |
-//! | reported partitions, replicas and read costs are accurate | `cluster::system::TABLES` |
+//! | reported partitions, replicas and read costs are accurate | `cluster::system::SYSTEM_TABLES` |
 //!
 //! A response may be slightly out of date, so it counts as wrong only if it was wrong for the whole time between request and response.
 //! Half of the runs have no such operator, so that side effects of the queries cannot hide bugs.
@@ -24,7 +24,7 @@ use bytes::Bytes;
 use cluster::client::Client;
 use cluster::coordinator::{Failure, FailureKind};
 use cluster::ring::Placement;
-use cluster::system::TABLES;
+use cluster::system::SYSTEM_TABLES;
 use cluster::wire::HotState;
 use cluster::world::{ClientId, NodeId};
 use engine::verify::{Report, verify};
@@ -228,7 +228,7 @@ impl Questioner {
             self.judge_hot(node, &hot);
         }
         self.answered(node, "its repair status", async |client| client.repair(false, TIMEOUT).await).await;
-        for (table, _) in TABLES {
+        for (table, _) in SYSTEM_TABLES.iter().copied() {
             self.table(node, table).await;
         }
     }

@@ -219,13 +219,13 @@ impl<W: ClusterWorld> Backfill<W> {
         let from = progress.from.clone();
         let is_small = self.context.world.buggify().fires_one_in(2, "a migration looks at a few documents at a time");
         let limit = if is_small { 2 } else { PAGE };
-        let listing = Listing { from, until: Bytes::new(), limit, by: None, is_agreed: true };
+        let listing = Listing { from, limit, is_agreed: true, ..Listing::default() };
         let Listed { rows, next, .. } =
             self.context.across_epochs(&resolve().await?, &listing).await.completed.result?;
         progress.seen += rows.len() as u64;
         let versions = SchemaVersions::of(Definition { name, catalog: keyspaces });
         let mut old = Vec::new();
-        for (key, document) in rows {
+        for (key, (document, _)) in rows {
             match versions.migrate(&document) {
                 Ok(converted) => old.extend(converted.map(|_| key)),
                 Err(reason) => progress.left.note(&key, reason),

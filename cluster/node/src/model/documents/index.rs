@@ -66,7 +66,7 @@ impl IndexDefinition {
     }
 
     pub(crate) fn as_pointers(paths: &[impl AsRef<str>]) -> Result<Vec<String>, DocumentError> {
-        let pointer = |path: &str| Pointer::check_has_no_arrays(path).and(Ok(Pointer::of_path(path)?.to_string()));
+        let pointer = |path: &str| Ok(Pointer::of_input(path)?.to_string());
         paths.iter().map(|path| pointer(path.as_ref())).collect()
     }
 
@@ -82,7 +82,7 @@ impl IndexDefinition {
 
     /// Validates an index before it is proposed. Members apply only [`IndexDefinition::check`], which must never change.
     pub(crate) fn check_new(&self) -> Result<(), DocumentError> {
-        self.paths.iter().try_for_each(|path| Pointer::check_has_no_arrays(path))
+        self.paths.iter().try_for_each(|path| Pointer::of_input(path).map(drop))
     }
 
     /// Whether changing the value at `path` can change this index's entries.
@@ -253,6 +253,9 @@ pub(crate) struct Query {
 }
 
 impl Query {
+    /// The number of [`Query::ranges`].
+    pub(crate) const PARTS: usize = 2;
+
     /// Rebuilds a query received from another node.
     pub(crate) fn of(on: IndexDefinition, (from, until): (Vec<u8>, Vec<u8>)) -> Self {
         Self { on, from, until, is_in_value_order: false }
@@ -330,7 +333,7 @@ impl Query {
     }
 
     /// The half-open entry ranges that hold the positions from `resume` on: the overflow entries, then the queried values.
-    pub(crate) fn ranges(&self, resume: &Bytes) -> [(Bytes, Bytes); 2] {
+    pub(crate) fn ranges(&self, resume: &Bytes) -> [(Bytes, Bytes); Self::PARTS] {
         let within = |from: &[u8], until: &[u8], resume: Bytes| {
             (entry(from, &[]).max(resume), [&escaped(until)[..], &[0, 1]].concat().into())
         };

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   json     lazily parsed values                                             numbers  exact comparison in any notation
-//!   pointer  /address/city (RFC 6901)
+//!   pointer  /address/city (RFC 6901)                                         decimal  exact sums
 //!   schema   validation (JSON Schema)                                         shape    transformations for migrations
 //!   index    index entries and queries                                        ordered  order-preserving encoding of values
 //!   refine   filters and projection                                           summary  Bloom filters of large arrays
@@ -15,6 +15,7 @@
 
 mod compound;
 mod conversion;
+mod decimal;
 mod index;
 mod json;
 mod merge;
@@ -34,11 +35,13 @@ use bytes::Bytes;
 
 pub use self::conversion::Conversion;
 pub(crate) use self::conversion::{Inferred, Side, are_same};
+pub use self::decimal::Decimal;
 pub use self::index::IndexDefinition;
 pub(crate) use self::index::{Query, key_of};
 pub use self::json::check;
 use self::json::{Json, Work};
 pub(crate) use self::modification::Modification;
+pub use self::pointer::path_steps;
 pub use self::refine::{Comparison, Refinement};
 pub use self::schema::{MAX_SCHEMA_BYTES, Schema};
 pub use self::shape::Reshape;

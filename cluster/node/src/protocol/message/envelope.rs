@@ -9,8 +9,9 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use prost::Message as _;
 
-use super::{Call, EncodedReply, EncodedRequest, Header, Message, Return, SenderState};
+use super::{Call, EncodedReply, EncodedRequest, Header, Message, ReplicaRequest, Return, SenderState};
 use crate::compat::frames;
+use crate::order::Order;
 use crate::wire::{
     Acknowledgement, Acknowledgements, Body, LogPosition, MalformedMessage, Mark, PeerState, Responder, SPEAK_VERSION,
     StateHash,
@@ -67,6 +68,8 @@ struct Envelope {
     recovered_from: Option<LogPosition>,
     #[prost(message, optional, tag = "111")]
     mark: Option<Mark>,
+    #[prost(bool, tag = "112")]
+    is_descending: bool,
 }
 
 impl Message {
@@ -84,6 +87,7 @@ impl Message {
             sender_state: sender.map(|sender| sender.state),
             is_sender_detached: sender.is_some_and(|sender| sender.is_detached),
             mark,
+            is_descending: matches!(&self, Self::Replica(ReplicaRequest::Scan(scan)) if scan.order == Order::Descending),
             ..Envelope::default()
         };
         match self {
@@ -152,6 +156,7 @@ impl Message {
                     state: envelope.responder_state,
                 };
             }
+            Self::Replica(ReplicaRequest::Scan(scan)) => scan.order = Order::descending_if(envelope.is_descending),
             _ => {}
         }
         Ok((header, message))

@@ -3,6 +3,7 @@
 
 use bytes::Bytes;
 
+use crate::order::Order;
 use crate::outcome::Error;
 use crate::wire::{
     CellsCost, ReplicaCells, ReplicaCompare, ReplicaCompared, ReplicaFill, ReplicaGet, ReplicaHeal, ReplicaHints,
@@ -56,13 +57,14 @@ impl ReplicaRequest {
 pub(crate) struct ScanRequest {
     /// The inclusive start key, or index entry.
     pub(crate) from: Bytes,
-    /// The exclusive end key; empty for no end.
+    /// The exclusive end; empty for none.
     pub(crate) until: Bytes,
     pub(crate) limit: u32,
     /// Whether the reply lists the rows that do not count as votes.
     pub(crate) is_linearizable: bool,
     /// Makes this a scan in index order.
     pub(crate) index: Option<Box<IndexRange>>,
+    pub(crate) order: Order,
 }
 
 /// A range of a secondary index.
@@ -88,9 +90,9 @@ pub(crate) struct ReplicaReply {
     pub(crate) row: Option<Bytes>,
     /// The version that the replica holds now.
     pub(crate) version: Option<Version>,
-    /// In key order.
+    /// In key order, or in that of the scan.
     pub(crate) rows: Vec<ReplicaRow>,
-    /// Every row before this key is in the page; empty when the page reaches the end.
+    /// The boundary up to which every row is in the page; empty when the page reaches the end.
     pub(crate) complete_until: Bytes,
     /// The positions of rows that do not count as votes.
     pub(crate) undecided: Vec<u32>,

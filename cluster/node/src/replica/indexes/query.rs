@@ -15,7 +15,8 @@ use engine::{ScanLimits, Snapshot};
 
 use super::{Stage, prefix};
 use crate::documents::{Query, key_of};
-use crate::message::IndexRange;
+use crate::message::{IndexRange, ScanRequest};
+use crate::order::Order;
 use crate::replica::scan::{Merged, ReplicaPage};
 use crate::replica::{Refusal, Replica, engine_key};
 use crate::versioning::ReadRow;
@@ -27,21 +28,19 @@ const EXAMINED_BYTES_MAX: usize = 256 << 20;
 struct Search<'a> {
     query: &'a Query,
     snapshot: &'a Snapshot,
-    /// The first position wanted.
-    from: &'a Bytes,
+    /// The half-open range of the positions wanted. An empty end is none.
+    wanted: (Bytes, Bytes),
+    order: Order,
     limits: ScanLimits,
     found: Merged,
     examined_bytes: usize,
 }
 
 impl<W: World> Replica<W> {
-    /// Up to `limit` documents that this index finds, from the position `from` on.
-    pub(crate) async fn scan_index(
-        &self,
-        range: IndexRange,
-        from: &Bytes,
-        limit: usize,
-    ) -> Result<ReplicaPage, Refusal> {
+    /// One page of the documents that this index finds.
+    pub(crate) async fn scan_index(&self, range: &IndexRange, request: &ScanRequest) -> Result<ReplicaPage, Refusal> {
+        let limit = request.limit as usize;
+        let order = request.order;
         self.check_page(limit)?;
         let keyspace = self.placement.keyspace();
         let snapshot = self.db.snapshot();
@@ -52,17 +51,18 @@ impl<W: World> Replica<W> {
                 "the index is still being built on this replica; try again later, or lower the consistency level",
             )
         };
-        let IndexRange { id, bounds, in_value_order } = range;
+        let IndexRange { id, bounds, in_value_order } = range.clone();
         let index = catalogue.indexes.into_iter().find(|index| index.id == id && index.stage == Stage::Built);
         let query = Query::of(index.ok_or_else(not_yet)?.on, bounds).in_value_order(in_value_order);
         self.index_usage.note_page(id);
         let page_bytes = self.page_bytes();
         let limits = ScanLimits { entries: limit, bytes: page_bytes };
-        let found = Merged::new(limit, page_bytes);
-        let mut search = Search { query: &query, snapshot: &snapshot, from, limits, found, examined_bytes: 0 };
+        let found = Merged::new(limit, page_bytes, order);
+        let wanted = (request.from.clone(), request.until.clone());
+        let mut search = Search { query: &query, snapshot: &snapshot, wanted, order, limits, found, examined_bytes: 0 };
         for partition in self.placement.held_by(self.node) {
-            for range in query.ranges(from) {
-                self.search(&prefix(keyspace, partition, id), range, &mut search).await?;
+            for part in 0..Query::PARTS {
+                self.search(&prefix(keyspace, partition, id), part, &mut search).await?;
             }
         }
         let mut page = search.found.into_page();
@@ -76,7 +76,7 @@ impl<W: World> Replica<W> {
             }
             bytes += entry.len() + row.stored.len();
             if bytes > page_bytes && !rows.is_empty() {
-                page.complete_until = Some(entry);
+                page.complete_until = Some(order.boundary_before(&entry));
                 break;
             }
             if !self.is_vote_at(&key, &row, &snapshot).await? {
@@ -88,16 +88,19 @@ impl<W: World> Replica<W> {
     }
 
     /// Adds the positions from one range of entries in one partition. No position is before its entry.
-    async fn search(&self, prefix: &Bytes, range: (Bytes, Bytes), search: &mut Search<'_>) -> Result<(), Refusal> {
-        let (mut first, until) = range;
+    async fn search(&self, prefix: &Bytes, part: usize, search: &mut Search<'_>) -> Result<(), Refusal> {
+        let order = search.order;
+        let mut resume = Bytes::new();
         loop {
-            let until = search.found.complete_until().map_or(&until, |end| end.min(&until));
+            let (from, until) = order.up_to(search.wanted.clone(), search.found.complete_until());
+            let entries = Order::Ascending.up_to(search.query.ranges(&from)[part].clone(), Some(&until));
+            let (first, until) = order.beyond(entries, resume);
             if first >= until {
                 return Ok(());
             }
-            let [start, end] = [&first, until].map(|entry| Bytes::from([prefix, &entry[..]].concat()));
-            let page = self.db.scan((Bound::Included(start), Bound::Excluded(end)), search.limits, search.snapshot);
-            let page = page.await.map_err(|error| Refusal::of_read(&error))?;
+            let [start, end] = [&first, &until].map(|entry| Bytes::from([prefix, &entry[..]].concat()));
+            let range = (Bound::Included(start), Bound::Excluded(end));
+            let page = self.read_entries(range, search.limits, order, search.snapshot).await?;
             let mut has_excluded = false;
             for (key, summary) in page.entries {
                 search.examined_bytes += summary.value.len();
@@ -110,10 +113,10 @@ impl<W: World> Replica<W> {
             let has_room = search.examined_bytes <= EXAMINED_BYTES_MAX;
             // A page cannot end among displaced entries, because any of them may hold the next document.
             if !(search.query.is_displaced(&next) || (has_excluded && has_room)) {
-                search.found.cut(next);
+                search.found.cut_before(&next);
                 return Ok(());
             }
-            first = next;
+            resume = order.boundary_before(&next);
         }
     }
 
@@ -131,7 +134,8 @@ impl<W: World> Replica<W> {
             }
             position = row.row.value.and_then(|document| search.query.place(&key, &document));
         }
-        if let Some(position) = position.filter(|position| position >= search.from) {
+        let (from, until) = &search.wanted;
+        if let Some(position) = position.filter(|position| position >= from && (until.is_empty() || position < until)) {
             search.found.add(position, Bytes::new());
         }
         Ok(())

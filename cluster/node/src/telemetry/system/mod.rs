@@ -2,23 +2,29 @@
 //!
 //! ```text
 //!   a request ends ─▶ requests.rs   latency histograms, and the request itself if it was slow
+//!                  ─▶ operations.rs counts by keyspace and operation
 //!   every 5 s      ─▶ samples.rs    changes since the last sample, kept for an hour
 //!   stormglass system TABLE, GET /v1/system/TABLE ─▶ service/system_tables.rs ─▶ rows
 //! ```
 //!
-//! Recording a request takes two atomic additions. Everything else is computed on read.
+//! Recording a request takes four atomic additions. Everything else is computed on read.
 
 mod latencies;
+mod operations;
 mod requests;
 mod samples;
 
 pub use latencies::LatencyHistogram;
+pub use operations::OperationCount;
+pub(crate) use operations::{OperationCounters, Operations};
 pub(crate) use requests::{Ended, Requests, add_key};
 pub use samples::Sample;
 pub(crate) use samples::{Samples, Totals};
 
+pub use crate::compat::tables::TABLES;
+
 /// The names and descriptions of the system tables.
-pub const TABLES: [(&str, &str); 15] = [
+pub const SYSTEM_TABLES: &[(&str, &str)] = &[
     ("summary", "one-row node summary: state, write pressure, latest sample, hints, repair"),
     ("samples", "metrics for the last hour, one row every 5 seconds"),
     ("requests", "recent slow requests (100 ms or more), with per-replica timings"),
@@ -34,4 +40,9 @@ pub const TABLES: [(&str, &str); 15] = [
     ("partitions", "the partitions and their replicas"),
     ("history", "recent membership, keyspace, setting and rebalance changes, newest first"),
     ("explain", "the cost of reading one key on this node (needs a key)"),
+    ("operations", "requests since startup, by keyspace and operation"),
+    ("keyspaces", "each keyspace's kind, replication and levels"),
+    ("indexes", "each index, and how far this node has built it"),
+    ("migrations", "open migrations, and their progress on this node"),
+    ("backups", "this node's backups: how many, the newest, and the one in progress"),
 ];

@@ -28,20 +28,25 @@ const KEY_BYTES_MAX: usize = 256;
 
 /// A request that has ended.
 pub(crate) struct Ended<'a> {
+    pub(crate) operation: &'static str,
     pub(crate) is_write: bool,
     pub(crate) keyspace: &'a str,
-    pub(crate) key: &'a Bytes,
-    pub(crate) report: &'a ConsistencyReport,
+    /// A scan has no key, and no report.
+    pub(crate) key: Option<&'a Bytes>,
+    pub(crate) took_micros: u64,
+    pub(crate) report: Option<&'a ConsistencyReport>,
     pub(crate) failure: Option<&'a Error>,
     pub(crate) at: WallTime,
 }
 
 #[derive(Debug)]
 struct Slow {
+    operation: &'static str,
     is_write: bool,
     keyspace: String,
-    key: Bytes,
-    report: ConsistencyReport,
+    key: Option<Bytes>,
+    took_micros: u64,
+    report: Option<ConsistencyReport>,
     failure: Option<String>,
     at: WallTime,
 }
@@ -79,17 +84,16 @@ impl Requests {
     /// Keeps a slow request.
     #[cold]
     pub(crate) fn keep(&self, ended: &Ended<'_>) {
-        let key = Bytes::copy_from_slice(&ended.key[..ended.key.len().min(KEY_BYTES_MAX)]);
-        let is_write = ended.is_write;
+        let Ended { operation, is_write, took_micros, at, .. } = *ended;
+        let key = ended.key.map(|key| Bytes::copy_from_slice(&key[..key.len().min(KEY_BYTES_MAX)]));
         let keyspace = ended.keyspace.to_string();
-        let report = ended.report.clone();
-        let at = ended.at;
+        let report = ended.report.cloned();
         let failure = ended.failure.map(|failure| failure.message.to_string());
         let mut slow = self.slow.lock().unwrap_or_else(PoisonError::into_inner);
         if slow.len() == KEPT_MAX {
             slow.pop_front();
         }
-        slow.push_back(Slow { is_write, keyspace, key, report, failure, at });
+        slow.push_back(Slow { operation, is_write, keyspace, key, took_micros, report, failure, at });
     }
 
     /// How long reads and writes have taken so far.
@@ -110,18 +114,21 @@ impl Requests {
 
 impl Slow {
     fn row(&self) -> Value {
-        let report = &self.report;
-        let answers = report.answers.iter().map(|(node, answer)| {
+        let report = self.report.as_ref();
+        let answers = report.iter().flat_map(|report| &report.answers).map(|(node, answer)| {
             json!({ "node": node.to_string(), "after_micros": answer.after_micros, "said": said(&answer.said) })
         });
         let mut row = Map::new();
         row.insert("ended_micros".to_string(), self.at.micros.into());
         row.insert("kind".to_string(), if self.is_write { "write" } else { "read" }.into());
         row.insert("keyspace".to_string(), self.keyspace.as_str().into());
-        add_key(&mut row, &self.key);
-        row.insert("level".to_string(), report.level.to_string().into());
-        row.insert("took_micros".to_string(), report.took_micros.into());
-        row.insert("because".to_string(), because(report).into());
+        row.insert("operation".to_string(), self.operation.into());
+        // A row with a key has its failure hidden from those who may not read the keyspace.
+        add_key(&mut row, self.key.as_deref().unwrap_or_default());
+        row.insert("level".to_string(), report.map(|report| report.level.to_string()).unwrap_or_default().into());
+        row.insert("took_micros".to_string(), self.took_micros.into());
+        let unreported = || "the request has no report of its replicas".to_string();
+        row.insert("because".to_string(), report.map_or_else(unreported, because).into());
         row.insert("failure".to_string(), self.failure.clone().into());
         row.insert("answers".to_string(), answers.collect());
         Value::Object(row)
@@ -216,7 +223,16 @@ mod tests {
             let report = report(took_micros, &[(1, Some(1)), (2, Some(2)), (3, None)]);
             let at = WallTime { micros: took_micros };
             if requests.note(true, took_micros) {
-                requests.keep(&Ended { is_write: true, keyspace: "", key: &key, report: &report, failure: None, at });
+                requests.keep(&Ended {
+                    operation: "put",
+                    is_write: true,
+                    keyspace: "",
+                    key: Some(&key),
+                    took_micros,
+                    report: Some(&report),
+                    failure: None,
+                    at,
+                });
             }
         }
         let rows = requests.rows();

@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::client::{BatchPut, Changed, Condition, Expiry, Patched};
+use cluster::client::{BatchPut, Changed, Condition, Expiry, Patched, Row, Search};
 use cluster::coordinator::Failure;
 use cluster::documents::Patch;
 use cluster::metadata::{Conflict, Kind};
+use cluster::outcome::ErrorCode;
 use cluster::versioning::Stamp;
 use engine::world::Rng;
 use serde_json::{Value, json};
@@ -35,6 +36,8 @@ pub(super) struct Documents {
     keys: BTreeMap<String, Option<Key>>,
     /// Under last-write-wins, the newest version of each key: with wrong clocks, a later write may lose to it.
     newest: BTreeMap<String, Stamp>,
+    /// Whether the current write keeps the expiry of an existing value.
+    keeps_expiry: bool,
     serial: u64,
     rng: Rng,
 }
@@ -50,7 +53,8 @@ enum Write {
 
 impl Write {
     /// `expires` is `None` if the request does not mention a TTL.
-    fn apply(&self, state: State, expires: Option<Option<Interval>>) -> State {
+    fn apply(&self, state: State, expires: Option<Option<Interval>>, keeps_expiry: bool) -> State {
+        let expires = state.as_ref().filter(|_| keeps_expiry).map(|entry| entry.expires).or(expires);
         let mut record = state.as_ref().and_then(Entry::record).cloned().unwrap_or_default();
         match self {
             Self::PutIfAbsent(_) if state.is_some() => return state,
@@ -83,7 +87,16 @@ enum Reply {
 impl Documents {
     pub(super) fn draw(mut rng: Rng, has_indexes: bool) -> Self {
         let (is_linearizable, versions) = (rng.chance(if has_indexes { 4 } else { 2 }, 5), Versions::draw(&mut rng));
-        Self { has_indexes, is_linearizable, versions, keys: BTreeMap::new(), newest: BTreeMap::new(), serial: 0, rng }
+        Self {
+            has_indexes,
+            is_linearizable,
+            versions,
+            keys: BTreeMap::new(),
+            newest: BTreeMap::new(),
+            keeps_expiry: false,
+            serial: 0,
+            rng,
+        }
     }
 
     pub(super) fn keyspace(&self) -> (Kind, Conflict) {
@@ -139,8 +152,10 @@ impl Documents {
         open
     }
 
-    /// Chooses the schema version of the next write, and returns its structure.
+    /// Chooses the schema version of the next write and whether it keeps a TTL, and returns the version's structure.
     fn state_version(&mut self, session: &mut Session) -> Structure {
+        self.keeps_expiry = self.is_linearizable && self.rng.chance(1, 5);
+        session.client().set_keeps_expiry(self.keeps_expiry);
         let (number, structure) = self.versions.writable(&mut self.rng);
         session.client().set_schema_version(self.migrates().then_some(number));
         structure
@@ -195,17 +210,28 @@ impl Documents {
 
     async fn put_batch(&mut self, session: &mut Session) {
         let (count, structure, from) = (self.rng.within(1..5) as usize, self.state_version(session), session.now());
-        let (names, mut puts, mut contents) = (self.open_keys(count), Vec::new(), Vec::new());
+        let names = self.open_keys(count);
+        let mut puts = Vec::new();
+        let mut writes = Vec::new();
         for name in &names {
             let (content, text) = self.content(&structure);
-            puts.push(BatchPut::new(name.clone(), text).with_expiry(self.expiry()));
-            contents.push(content);
+            let put = BatchPut::new(name.clone(), text).with_expiry(self.expiry());
+            let (put, write) = match self.rng.below(8) {
+                0 => (BatchPut::delete(name.clone()), Write::Delete),
+                1 if self.is_linearizable => (put.with_condition(Some(Condition::Absent)), Write::PutIfAbsent(content)),
+                _ => (put, Write::Put(content)),
+            };
+            puts.push(put);
+            writes.push(write);
         }
         session.client().set_expiry(None);
         let replies = session.client().put_batch(&puts, LEVEL, TIMEOUT).await.expect("the batch is small");
-        for (((name, put), content), reply) in names.iter().zip(puts).zip(contents).zip(replies) {
-            let reply = reply.map(|written| Reply::Applied(written.version, None));
-            self.settle(session, (name, from), (&Write::Put(content), put.expiry), reply);
+        for (((name, put), write), reply) in names.iter().zip(puts).zip(writes).zip(replies) {
+            let reply = match reply {
+                Err(failure) if failure.code() == ErrorCode::ConditionFailed => Ok(Reply::Differs),
+                reply => reply.map(|written| Reply::Applied(written.version, None)),
+            };
+            self.settle(session, (name, from), (&write, put.expiry), reply);
         }
     }
 
@@ -231,15 +257,17 @@ impl Documents {
         let key = self.keys.get_mut(name).and_then(Option::as_mut).expect("an open key is compared");
         let is_conditional = matches!(write, Write::PutIfAbsent(_));
         let result = match reply {
-            Err(failure) if failure.unknown => return key.freeze(from, |state| write.apply(state, expires(u64::MAX))),
+            Err(failure) if failure.unknown => {
+                return key.freeze(from, |state| write.apply(state, expires(u64::MAX), self.keeps_expiry));
+            }
             Err(failure) => return session.failed(format_args!("a write of {name}"), &failure),
             Ok(Reply::Differs) => key.advance(during, |state| state.is_some().then_some(state)),
             Ok(Reply::Applied(version, _)) if !self.is_linearizable && self.newest.get(name) > Some(&version) => Ok(()),
             Ok(Reply::Applied(version, document)) => {
                 self.newest.insert(name.to_string(), version);
                 let next = |state: State| {
-                    let next =
-                        (!is_conditional || state.is_none()).then(|| write.apply(state, expires(during.until)))?;
+                    let next = (!is_conditional || state.is_none())
+                        .then(|| write.apply(state, expires(during.until), self.keeps_expiry))?;
                     let served = next.as_ref().map(|entry| entry.document(self.versions.served()));
                     (document.is_none() || document == served).then_some(next)
                 };
@@ -276,16 +304,29 @@ impl Documents {
     /// Reads all keys, on pages of a random size.
     async fn scan(&mut self, session: &mut Session) -> Result<(), Failure> {
         let (limit, from) = (one_of(&mut self.rng, &[3, 7, 1_000]), session.now());
-        let (mut found, mut next) = (BTreeMap::new(), Some(Bytes::new()));
-        while let Some(start) = next {
-            let page = session.client().scan(start, Bytes::new(), limit, LEVEL, TIMEOUT).await.result?;
-            for (key, value) in &page.rows {
-                let name = String::from_utf8_lossy(key).into_owned();
-                if found.last_key_value().is_some_and(|(last, _)| *last >= name) || !self.keys.contains_key(&name) {
+        let is_descending = session.may_descend() && self.rng.chance(1, 2);
+        let search = Search::default().descending(is_descending);
+        let mut found = BTreeMap::new();
+        let mut next = Some(Bytes::new());
+        while let Some(after) = next {
+            let page = session.client().search(&search, after, limit, LEVEL, TIMEOUT).await.result?;
+            for row in &page.rows {
+                let name = String::from_utf8_lossy(&row.key).into_owned();
+                let is_passed = |other: &String| *other == name || (*other > name) != is_descending;
+                if found.keys().any(is_passed) || !self.keys.contains_key(&name) {
                     session
                         .wrong(format_args!("a scan returned {name} out of order, or although it was never written"));
                 }
-                found.insert(name, seen(session, key, value));
+                let is_settled = self.keys.get(&name).is_some_and(|key| key.as_ref().is_some_and(|key| !key.is_frozen));
+                // A migration writes documents too.
+                if is_settled && !self.migrates() && row.version.as_ref() != self.newest.get(&name) {
+                    session.wrong(format_args!(
+                        "a scan returned {name} at version {:?}, not {:?}",
+                        row.version,
+                        self.newest.get(&name)
+                    ));
+                }
+                found.insert(name, seen_in(row));
             }
             next = page.next;
         }
@@ -296,8 +337,13 @@ impl Documents {
     }
 }
 
+/// A row's value and expiry.
+pub(super) fn seen_in(row: &Row) -> (Value, Option<u64>) {
+    (serde_json::from_slice(&row.value).unwrap_or_default(), row.expires.map(|time| time.micros))
+}
+
 /// A value of the last reply, with its expiry.
-pub(super) fn seen(session: &mut Session, key: &[u8], value: &[u8]) -> (Value, Option<u64>) {
+fn seen(session: &mut Session, key: &[u8], value: &[u8]) -> (Value, Option<u64>) {
     (serde_json::from_slice(value).unwrap_or_default(), session.client().expiry_of(key).map(|time| time.micros))
 }
 

@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use cluster::client::Wanted;
+use cluster::client::{Search, Wanted};
 use cluster::documents::{Comparison, IndexOn, Refinement};
 use cluster::metadata::Command;
 use engine::world::Rng;
 use serde_json::{Value, json};
 
-use super::documents::seen;
+use super::documents::seen_in;
 use super::records::{Key, State};
 use super::session::{LEVEL, Session, TIMEOUT};
 use super::structure::{COUNTER, RANK, Record, Structure, TAGS, VALUES, WORD};
@@ -97,13 +97,19 @@ pub(super) async fn query(
     let filter =
         |least: i64| Refinement::default().filter(&served.path(COUNTER), Comparison::AtLeast, &least.to_string());
     let refinement = query.least_counter.map(filter).transpose().expect("the filter is valid").unwrap_or_default();
-    let (wanted, limit, from) = (query.wanted(), one_of(rng, &[1, 2, 1_000]), session.now());
+    let is_descending = session.may_descend() && rng.chance(1, 2);
+    let search = Search::index(query.wanted()).refined(refinement).descending(is_descending);
+    let limit = one_of(rng, &[1, 2, 1_000]);
+    let from = session.now();
     let (mut found, mut next) = (Vec::new(), Some(Bytes::new()));
     while let Some(after) = next {
-        let page = session.client().query_refined((&wanted, &refinement), after, limit, LEVEL, TIMEOUT).await;
+        let page = session.client().search(&search, after, limit, LEVEL, TIMEOUT).await;
         let Ok(page) = page.result else { return };
-        found.extend(page.documents.iter().map(|(key, document)| (key.clone(), seen(session, key, document))));
+        found.extend(page.rows.iter().map(|row| (row.key.clone(), seen_in(row))));
         next = page.next;
+    }
+    if is_descending {
+        found.reverse();
     }
     let position = |state: &State| query.position(state.as_ref()?.record()?);
     let (during, mut positions) = (session.since(from), BTreeMap::new());

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::time::Duration;
 
+use cluster::Feature;
 use cluster::client::Client;
 use cluster::coordinator::{Failure, Level};
 use cluster::metadata::{Command, Keyspaces, Request};
@@ -114,6 +115,10 @@ impl Session {
 
     fn has(&self, node: NodeId, is_current: &IsCurrent) -> bool {
         self.cluster.member(node).serving().is_some_and(|serving| is_current(&serving.keyspaces()))
+    }
+
+    pub(super) fn may_descend(&self) -> bool {
+        self.cluster.placement().supports(Feature::DescendingScans)
     }
 
     pub(super) fn client(&mut self) -> &mut Client<ClientWorld> {

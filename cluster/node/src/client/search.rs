@@ -1,0 +1,185 @@
+//! Pages of keys or of an index, in either order, with filters and a projection.
+//!
+//! ```text
+//!   Search::keys(from, until) or Search::index(wanted) ─▶ the node reads a page ─▶ the client filters it ─▶ Rows, and a cursor
+//! ```
+
+use std::num::NonZeroU64;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::WallTime;
+
+use super::reads::wall_time;
+use super::{Client, Wanted};
+use crate::api::{Encoding, Page, PageRow, ReadPage};
+use crate::documents::{DocumentError, Refinement};
+use crate::limits::MAX_SCAN_ROWS;
+use crate::order::Order;
+use crate::outcome::{Error, ErrorCode, Level, Reported};
+use crate::versioning::Stamp;
+use crate::wire::{IndexQuery, QueryCost};
+use crate::world::ClusterWorld;
+
+/// What [`Client::search`] reads.
+#[derive(Debug, Clone, Default)]
+pub struct Search {
+    range: (Bytes, Bytes),
+    index: Option<Wanted>,
+    refinement: Refinement,
+    order: Order,
+}
+
+impl Search {
+    /// The keys from `from` to `until` (exclusive; empty for no end). With a filter, every row of the range is read.
+    pub fn keys(from: Bytes, until: Bytes) -> Self {
+        Self { range: (from, until), ..Self::default() }
+    }
+
+    /// The documents that an index finds, in its order.
+    pub fn index(wanted: Wanted) -> Self {
+        Self { index: Some(wanted), ..Self::default() }
+    }
+
+    /// Filters the rows, or returns only some of their fields.
+    #[must_use]
+    pub fn refined(self, refinement: Refinement) -> Self {
+        Self { refinement, ..self }
+    }
+
+    /// Reverses the order. Needs cluster version 4.
+    #[must_use]
+    pub fn descending(self, is_descending: bool) -> Self {
+        Self { order: Order::descending_if(is_descending), ..self }
+    }
+}
+
+/// One key of a scan, or one document of a query.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Row {
+    /// The key.
+    pub key: Bytes,
+    /// Its newest value.
+    pub value: Bytes,
+    /// Its version, for a conditional write; `None` if the node runs an older build.
+    pub version: Option<Stamp>,
+    /// When the value expires; `None` if it does not.
+    pub expires: Option<WallTime>,
+}
+
+/// A page of a scan or a query. It may be empty although more follow.
+#[derive(Debug, Clone, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Rows {
+    /// In the order of the search.
+    pub rows: Vec<Row>,
+    /// The cursor of the next page; `None` after the last page. For ascending keys it is also the next page's first possible key.
+    pub next: Option<Bytes>,
+    /// The rows that were read for this page, including those that a filter rejected.
+    pub examined: usize,
+    /// What the page cost, for an index query.
+    pub cost: Option<QueryCost>,
+}
+
+impl Rows {
+    fn of(Page { rows, next, cost }: Page) -> Self {
+        let row = |PageRow { key, value, expires_micros, version }| Row {
+            key,
+            value,
+            version: version.and_then(|version| version.try_into().ok()),
+            expires: wall_time(NonZeroU64::new(expires_micros)),
+        };
+        Self { examined: rows.len(), rows: rows.into_iter().map(row).collect(), next, cost }
+    }
+}
+
+impl<W: ClusterWorld> Client<W> {
+    /// Returns up to `limit` rows. `after` is empty for the first page, and then the `next` of the previous one.
+    ///
+    /// Each row is what a read of its key would return at this level. Pages share no snapshot: a document whose indexed value changes
+    /// between pages may appear twice or not at all.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::client::{Search, Wanted};
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let oldest = Search::index(Wanted { on: "age".to_string(), ..Wanted::default() }).descending(true);
+    /// let page = client.search(&oldest, Default::default(), 10, None, timeout).await.result?;
+    /// println!("{} documents", page.rows.len());
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn search(
+        &mut self,
+        search: &Search,
+        after: Bytes,
+        limit: usize,
+        level: impl Into<Option<Level>>,
+        timeout: Duration,
+    ) -> Reported<Rows> {
+        self.search_in(Encoding::Typed, (search, after, limit), level.into(), timeout).await
+    }
+
+    /// Like [`Client::search`]. The released encoding has no versions, and saves a round trip with an older node.
+    pub(crate) async fn search_in(
+        &mut self,
+        encoding: Encoding,
+        (search, after, limit): (&Search, Bytes, usize),
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> Reported<Rows> {
+        let refinement = &search.refinement;
+        let mut wanted = if refinement.has_filters() && limit > 0 { limit.max(MAX_SCAN_ROWS) } else { limit };
+        let mut examined = 0;
+        loop {
+            let request = self.page_request(search, after.clone(), wanted, level);
+            let page = self.read_page(request, encoding, timeout).await.map(Rows::of);
+            let rows = page.result.as_ref().map_or(&[][..], |found| &found.rows);
+            examined += rows.len();
+            let is_match = Vec::from_iter(rows.iter().map(|row| refinement.matches(&row.value)));
+            match (0..is_match.len()).filter(|place| is_match[*place]).nth(limit) {
+                // Only a node can make a cursor, so ask for a page that ends before the first surplus match.
+                Some(surplus) => wanted = surplus,
+                None => {
+                    return page.and_then(|found| {
+                        let kept = found.rows.into_iter().zip(is_match).filter(|(_, is_match)| *is_match);
+                        let projected = kept.map(|(row, _)| Ok(Row { value: refinement.project(row.value)?, ..row }));
+                        let rows = projected.collect::<Result<_, DocumentError>>().map_err(Error::invalid_request)?;
+                        Ok(Rows { rows, examined, ..found })
+                    });
+                }
+            }
+        }
+    }
+
+    fn page_request(&self, search: &Search, after: Bytes, limit: usize, level: Option<Level>) -> ReadPage {
+        let (from, until) = search.order.beyond(search.range.clone(), after);
+        let query = |Wanted { on, equals, from, until }| Box::new(IndexQuery { on, equals, from, until });
+        ReadPage {
+            keyspace: self.keyspace.clone(),
+            level: level.map_or(Level::OF_KEYSPACE, Level::to_wire),
+            from,
+            until,
+            limit: u32::try_from(limit).unwrap_or(u32::MAX),
+            query: search.index.clone().map(query),
+            is_descending: search.order == Order::Descending,
+        }
+    }
+
+    async fn read_page(&mut self, request: ReadPage, encoding: Encoding, timeout: Duration) -> Reported<Page> {
+        let Some(released) = request.clone().released(super::micros(timeout)) else {
+            return self.execute(request, timeout).await;
+        };
+        if encoding == Encoding::Typed {
+            let page = self.execute(request, timeout).await;
+            if !page.result.as_ref().is_err_and(|error| error.code == ErrorCode::UpgradeRequired) {
+                return page;
+            }
+        }
+        self.execute(released, timeout).await.map(Page::from)
+    }
+}

@@ -1,0 +1,61 @@
+//! How a request appears in the statistics: the name of its operation, its keyspace, and whether it reads or writes data.
+//! A request that is not listed here is counted under the name of its type.
+
+use bytes::Bytes;
+
+use crate::api::{RegisterOperation, Request};
+use crate::context::Access;
+use crate::documents::Modification;
+
+/// See the module.
+pub(super) struct Operation<'r> {
+    pub(super) name: &'static str,
+    /// Empty for the default keyspace, and for a request that concerns none.
+    pub(super) keyspace: &'r str,
+    /// `None` if it does not touch rows. A batch has none, because each of its items is recorded too.
+    pub(super) access: Option<Access>,
+    pub(super) key: Option<&'r Bytes>,
+}
+
+impl Request {
+    pub(super) fn operation(&self) -> Operation<'_> {
+        let read = |name, keyspace, key| Operation { name, keyspace, access: Some(Access::Read), key };
+        let write = |name, keyspace, key| Operation { name, keyspace, access: Some(Access::Write), key: Some(key) };
+        let other = |name, keyspace| Operation { name, keyspace, access: None, key: None };
+        let page = |is_query: bool| if is_query { "query" } else { "scan" };
+        match self {
+            Self::Get(get) => read("get", &get.keyspace, Some(&get.key)),
+            Self::Scan(scan) => read(page(scan.query.is_some()), &scan.keyspace, None),
+            Self::ReadPage(scan) => read(page(scan.query.is_some()), &scan.keyspace, None),
+            Self::Cells(cells) => read("get_cells", &cells.keyspace, None),
+            Self::Put(put) => write("put", &put.message.keyspace, &put.message.key),
+            Self::Delete(delete) => write("delete", &delete.keyspace, &delete.key),
+            Self::Change(change) => {
+                write(name_of_write(change.value.is_some(), change.condition.is_some()), &change.keyspace, &change.key)
+            }
+            Self::Register(request) => {
+                let command = &request.command;
+                let name = match &command.operation {
+                    RegisterOperation::Read => return read("get", &request.keyspace, Some(&command.key)),
+                    RegisterOperation::Write(value) => name_of_write(value.is_some(), command.condition.is_some()),
+                    RegisterOperation::Modify(Modification::Patch(_)) => "patch",
+                    RegisterOperation::Modify(Modification::Increment { .. }) => "increment",
+                };
+                write(name, &request.keyspace, &command.key)
+            }
+            Self::GetBatch(batch) => other("get_batch", &batch.keyspace),
+            Self::PutBatch(batch) => other("put_batch", &batch.keyspace),
+            Self::WriteBatch(batch) => other("put_batch", &batch.keyspace),
+            request => other(request.type_name(), ""),
+        }
+    }
+}
+
+fn name_of_write(has_value: bool, is_conditional: bool) -> &'static str {
+    match (has_value, is_conditional) {
+        (true, false) => "put",
+        (true, true) => "conditional_put",
+        (false, false) => "delete",
+        (false, true) => "conditional_delete",
+    }
+}
