@@ -15,6 +15,7 @@ use hyper_util::service::TowerToHyperService;
 use stormglass_node::access::Credential;
 use stormglass_node::world::real::{AuthenticationSlot, Duplex, Ending, MeteredStream};
 
+use super::typed_target::TypedTarget;
 use crate::security::NodeSecurity;
 use crate::tls::starts_tls;
 
@@ -26,6 +27,9 @@ pub(super) const HEAD_BYTES_MAX: usize = 128 << 10;
 pub(super) struct Connection {
     /// The address at which it arrived.
     pub(super) local: SocketAddr,
+    pub(super) remote: SocketAddr,
+    /// Whether it came when all places for clients were taken. It then serves one request, and only a probe.
+    pub(super) is_in_reserve: bool,
     pub(super) is_tls: bool,
     /// What its client certificate proves.
     pub(super) credential: Credential,
@@ -34,20 +38,21 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    pub(super) fn plain(local: SocketAddr) -> Self {
-        Self { local, is_tls: false, credential: Credential::None, slot: None }
+    pub(super) fn plain(local: SocketAddr, remote: SocketAddr) -> Self {
+        Self { local, remote, is_in_reserve: false, is_tls: false, credential: Credential::None, slot: None }
     }
 
     pub(super) async fn serve(self, stream: impl Duplex + 'static, router: Router, watcher: Watcher) {
+        let is_kept_alive = !self.is_in_reserve;
         let router = TowerToHyperService::new(router);
         let service = service_fn(move |mut request: Request<_>| {
             request.extensions_mut().insert(self.clone());
             router.call(request)
         });
         let mut builder = http1::Builder::new();
-        builder.timer(TokioTimer::new()).max_buf_size(HEAD_BYTES_MAX);
+        builder.timer(TokioTimer::new()).max_buf_size(HEAD_BYTES_MAX).keep_alive(is_kept_alive);
         // A disconnect or protocol error affects only that client.
-        let _ = watcher.watch(builder.serve_connection(TokioIo::new(stream), service)).await;
+        let _ = watcher.watch(builder.serve_connection(TokioIo::new(TypedTarget::new(stream)), service)).await;
     }
 
     /// Like [`Self::serve`], until the connection's certificate is no longer trusted.

@@ -49,6 +49,8 @@ pub(super) struct Endpoint {
     responses: Vec<(u16, &'static str, Vec<Media>)>,
     /// Whether this is a file of the dashboard, which a link may address with any query.
     pub(super) is_file: bool,
+    /// Whether it is answered even if clients hold all connections.
+    pub(super) is_probe: bool,
 }
 
 /// A media type with its schema.
@@ -97,7 +99,18 @@ impl Media {
 impl Endpoint {
     pub(super) fn new(method: Method, path: &'static str, name: &'static str, summary: &'static str) -> Self {
         let (parameters, bodies, responses) = (Vec::new(), Vec::new(), Vec::new());
-        Self { method, path, name, rule: Rule::Service, summary, parameters, bodies, responses, is_file: false }
+        Self {
+            method,
+            path,
+            name,
+            rule: Rule::Service,
+            summary,
+            parameters,
+            bodies,
+            responses,
+            is_file: false,
+            is_probe: false,
+        }
     }
 
     pub(super) fn takes(mut self, parameters: &[Parameter]) -> Self {
@@ -117,6 +130,10 @@ impl Endpoint {
 
     pub(super) fn file(self) -> Self {
         Self { is_file: true, rule: Rule::Public, ..self }
+    }
+
+    pub(super) fn probe(self) -> Self {
+        Self { is_probe: true, ..self }
     }
 
     pub(super) fn open_to(self, rule: Rule) -> Self {
@@ -171,10 +188,12 @@ impl<W: Dial> Api<W> {
         let filter = MethodFilter::try_from(endpoint.method.clone()).expect("endpoints use standard methods");
         let (path, endpoint, served) = (endpoint.path, Arc::new(endpoint), self.served.clone());
         let handle = move |request: Request| async move {
-            match Input::read(&endpoint, request, &served).await {
-                Ok(input) => handler(served, input).await.into_response(),
+            let response = match Input::read(&endpoint, request, &served).await {
+                Ok(input) => handler(served.clone(), input).await.into_response(),
                 Err(problem) => problem.into_response(),
-            }
+            };
+            served.responses.note(endpoint.name, response.status().as_u16());
+            response
         };
         self.router = std::mem::take(&mut self.router).route(path, on(filter, handle));
     }

@@ -5,8 +5,9 @@
 //!                                                                         200, value, ETag ◀─┴─▶ problem.rs: 412, not applied, why
 //! ```
 //!
-//! This layer only translates requests. Connections may idle for 30 seconds. At most 1,024 are open at once; the rest wait.
+//! This layer only translates requests. `accept.rs` limits the connections.
 
+mod accept;
 mod access;
 mod batch;
 mod cells;
@@ -27,25 +28,22 @@ mod problem;
 mod queries;
 mod response;
 mod schemas;
+mod typed_target;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use std::time::Duration;
 
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use axum::middleware::from_fn_with_state;
 use engine::world::{Clock, Rng};
-use hyper_util::server::graceful::GracefulShutdown;
 use stormglass_node::node::Node;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::Unauthenticated;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-use self::connection::{Connection, HEAD_BYTES_MAX};
 use self::dashboard::Console;
 use self::endpoint::Api;
 use self::input::Input;
@@ -55,17 +53,11 @@ use self::problem::Problem;
 use crate::Error;
 use crate::admin::Description;
 use crate::members::Dial;
+use crate::metrics::Responses;
 use crate::security::NodeSecurity;
 
-/// Maximum open connections; further ones wait.
+/// The default limit of open connections.
 const CONNECTIONS_MAX: usize = 1_024;
-
-/// How long a connection to a secured node may stay without an authenticated request, and how much it may send until then.
-const UNAUTHENTICATED_LIFETIME: Duration = Duration::from_secs(10);
-const UNAUTHENTICATED_BYTES_MAX: usize = HEAD_BYTES_MAX + (32 << 10);
-
-/// Backoff after a failed accept, which usually means too many open files.
-const REST: Duration = Duration::from_millis(100);
 
 /// Memory budget for all request bodies in flight. Each is held until its request ends.
 const BODIES_BYTES_MAX: usize = 128 << 20;
@@ -81,6 +73,7 @@ struct Served<W: Dial> {
     console: Console<W>,
     /// The OpenAPI document, set once all routes are declared.
     openapi: OnceLock<String>,
+    responses: Responses,
 }
 
 type Shared<W> = Arc<Served<W>>;
@@ -111,9 +104,15 @@ impl<W: Dial> Served<W> {
 pub struct Listener {
     socket: TcpListener,
     site: Site,
+    connections_max: usize,
 }
 
 impl Listener {
+    /// Limits the connections of clients, which is 1,024 by default. Probes have a reserve beyond that.
+    #[must_use]
+    pub fn with_connections_max(self, connections_max: usize) -> Self {
+        Self { connections_max, ..self }
+    }
     /// The bound address.
     pub fn local_addr(&self) -> std::io::Result<SocketAddr> {
         self.socket.local_addr()
@@ -128,12 +127,12 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
     if address.parse::<SocketAddr>().is_err() {
         origins.extend(format!("http://{address}").parse());
     }
-    Ok(Listener { socket, site: Site { origins, security } })
+    Ok(Listener { socket, site: Site { origins, security }, connections_max: CONNECTIONS_MAX })
 }
 
 /// Serves until `stop` completes, then finishes in-flight requests. `fixed` lists the members of a cluster without metadata.
 pub async fn serve<W: Dial>(
-    Listener { socket: listener, site }: Listener,
+    Listener { socket, site, connections_max }: Listener,
     (node, world): (&Node<W>, &W),
     fixed: BTreeMap<NodeId, String>,
     stop: impl Future<Output = ()>,
@@ -146,54 +145,10 @@ pub async fn serve<W: Dial>(
         identities: Mutex::new(world.rng("documents")),
         console: Console::new(fixed),
         openapi: OnceLock::new(),
+        responses: Responses::default(),
     };
     let security = site.security.clone();
-    let (router, open) = (router(Arc::new(served), site), GracefulShutdown::new());
-    let mut unauthenticated = Unauthenticated::new(UNAUTHENTICATED_LIFETIME, UNAUTHENTICATED_BYTES_MAX);
-    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
-    tokio::pin!(stop);
-    loop {
-        let accepted = async {
-            let place = places.clone().acquire_owned().await.expect("the semaphore is never closed");
-            (place, listener.accept().await)
-        };
-        let (place, accepted) = tokio::select! {
-            biased;
-            () = &mut stop => break,
-            accepted = accepted => accepted,
-        };
-        match accepted {
-            Ok((stream, from)) => {
-                // Responses are small and latency-sensitive.
-                let _ = stream.set_nodelay(true);
-                // Only a connection that is already closed has no address.
-                let Ok(local) = stream.local_addr() else { continue };
-                let (mut connection, router, watcher) = (Connection::plain(local), router.clone(), open.watcher());
-                let Some(security) = security.clone() else {
-                    tokio::spawn(async move { (connection.serve(stream, router, watcher).await, drop(place)) });
-                    continue;
-                };
-                let (stream, slot) = unauthenticated.enter(stream).await;
-                connection.slot = Some(slot.clone());
-                tokio::spawn(async move {
-                    tokio::select! {
-                        biased;
-                        served = connection.serve_secured(stream, &security, (router, watcher)) => {
-                            served.err().into_iter().for_each(|ending| security.audit_refusal(&from.to_string(), &ending));
-                        }
-                        () = slot.expired() => {}
-                    }
-                    drop(place);
-                });
-            }
-            Err(error) => {
-                tracing::warn!("cannot accept an HTTP connection: {error}");
-                tokio::time::sleep(REST).await;
-            }
-        }
-    }
-    drop(listener);
-    open.shutdown().await;
+    accept::run(socket, connections_max, security, router(Arc::new(served), site), stop).await;
 }
 
 fn router<W: Dial>(served: Shared<W>, site: Site) -> Router {

@@ -16,7 +16,7 @@ use axum::http::header::{
     X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::uri::Authority;
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, Version};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
@@ -81,8 +81,15 @@ impl Site {
         let Some(security) = &self.security else { return Ok(()) };
         if !connection.is_tls {
             // Plaintext clients of a permissive node keep working under any name.
-            let refusal = || Problem::bad_request("this node requires TLS; use https://");
-            return if security.policy.is_permissive { Ok(()) } else { Err(refusal()) };
+            if !security.policy.is_permissive {
+                return Err(Problem::bad_request("this node requires TLS; use https://"));
+            }
+            security.plaintext.note(connection.remote);
+            return Ok(());
+        }
+        // The health checks of load balancers often use HTTP/1.0, which needs no `Host`. A browser always sends one.
+        if request.version() == Version::HTTP_10 && !request.headers().contains_key(HOST) {
+            return Ok(());
         }
         let given = headers::single(request.headers(), HOST)?.and_then(|host| host.parse::<Authority>().ok());
         let host = given.ok_or_else(|| Problem::bad_request("the Host header is missing or invalid"))?;
