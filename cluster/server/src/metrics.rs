@@ -6,9 +6,12 @@
 //!   stormglass_write_pressure_ratio{cause="sorted runs in level 0"} 0.375
 //! ```
 //!
-//! Metrics use base units (seconds, bytes), and no label depends on user data. METRICS.md is generated from the same declarations.
+//! Metrics use base units (seconds, bytes), and no label holds a key or a value. METRICS.md is generated from the same declarations.
 
+use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::atomic::Ordering;
+use std::sync::{Mutex, PoisonError};
 use std::time::SystemTime;
 
 use prometheus_client::collector::Collector;
@@ -16,10 +19,11 @@ use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet, 
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 use stormglass_node::node::Node;
-use stormglass_node::system::LatencyHistogram;
+use stormglass_node::system::{LatencyHistogram, OperationCount};
 use stormglass_node::vitals::Vitals;
 use stormglass_node::world::ClusterWorld;
 
+use crate::security::NodeSecurity;
 use crate::tls::Tls;
 
 pub(crate) const CONTENT_TYPE: &str = prometheus_text::CONTENT_TYPE;
@@ -105,7 +109,49 @@ fn label(name: &'static str, value: impl fmt::Display) -> Labels {
     vec![(name, value.to_string())]
 }
 
-fn of_security(vitals: &Vitals, tls: Option<&Tls>) -> [Metric; 4] {
+/// The HTTP responses so far, by operation and status.
+#[derive(Default)]
+pub(crate) struct Responses(Mutex<BTreeMap<(&'static str, u16), u64>>);
+
+impl Responses {
+    pub(crate) fn note(&self, operation: &'static str, status: u16) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner).entry((operation, status)).or_default() += 1;
+    }
+}
+
+fn of_requests(operations: &[OperationCount], responses: &Responses) -> [Metric; 3] {
+    let labels =
+        |count: &OperationCount| [label("operation", &count.operation), label("keyspace", &count.keyspace)].concat();
+    let outcomes = |count: &OperationCount| {
+        [("ok", count.ok), ("not_applied", count.not_applied), ("unknown", count.unknown)]
+            .map(|(outcome, value)| ([labels(count), label("outcome", outcome)].concat(), value as f64))
+    };
+    let response = |((operation, status), count): (&(&str, u16), &u64)| {
+        ([label("operation", operation), label("status", status)].concat(), *count as f64)
+    };
+    [
+        counter(
+            "requests",
+            "Requests of clients, by operation, keyspace and outcome; a batch counts, and so does each of its items.",
+            operations.iter().flat_map(outcomes).collect(),
+        ),
+        counter(
+            "requests_duration_seconds",
+            "The sum of their latencies, by operation and keyspace.",
+            operations.iter().map(|count| (labels(count), count.total_micros as f64 / 1e6)).collect(),
+        ),
+        counter(
+            "http_responses",
+            "HTTP responses, by OpenAPI operation and status.",
+            responses.0.lock().unwrap_or_else(PoisonError::into_inner).iter().map(response).collect(),
+        ),
+    ]
+}
+
+fn of_security(vitals: &Vitals, security: Option<&NodeSecurity>) -> [Metric; 6] {
+    let tls = security.map(|security| &*security.tls);
+    let plaintext = security.map(|security| &security.plaintext);
+    let anonymous = vitals.requests_anonymous + plaintext.map_or(0, |it| it.anonymous.load(Ordering::Relaxed));
     let expiries = tls.map(Tls::trust).map(|trust| [("node", trust.own_expires), ("ca", trust.ca_expires)]);
     let sample = |(kind, at): (&str, Option<SystemTime>)| {
         Some((label("kind", kind), at?.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs_f64()))
@@ -125,7 +171,17 @@ fn of_security(vitals: &Vitals, tls: Option<&Tls>) -> [Metric; 4] {
         counter(
             "requests_anonymous",
             "Requests without a credential that a permissive node served.",
-            one(vitals.requests_anonymous as f64),
+            one(anonymous as f64),
+        ),
+        counter(
+            "requests_plaintext",
+            "HTTP requests and connections to the node's port that a permissive node took without TLS.",
+            one(plaintext.map_or(0, |it| it.requests()) as f64),
+        ),
+        gauge(
+            "connections_plaintext",
+            "Open connections without TLS to a permissive node's port, from clients or nodes.",
+            one(plaintext.map_or(0, |it| it.connections()) as f64),
         ),
     ]
 }
@@ -203,7 +259,12 @@ fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
 }
 
 /// All metrics of a node.
-pub(crate) fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals, tls: Option<&Tls>) -> Vec<Metric> {
+pub(crate) fn of<W: ClusterWorld>(
+    node: &Node<W>,
+    vitals: &Vitals,
+    security: Option<&NodeSecurity>,
+    responses: &Responses,
+) -> Vec<Metric> {
     let (engine, (reads, writes)) = (node.engine_statistics(), node.latencies());
     let streaming = node.filling().unwrap_or_default();
     let by_level = |value: fn(&engine::LevelStatistics) -> u64| {
@@ -220,7 +281,7 @@ pub(crate) fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals, tls: Option<&
         gauge("is_metadata_leader", "1 if this node is the metadata Raft leader.", flag(node.is_leader())),
         Metric {
             name: "request_seconds".to_string(),
-            help: "Latency of the client reads and writes that this node coordinates.",
+            help: "Latency of all reads and writes of data that this node coordinates; each item of a batch counts.",
             values: Values::Histogram(vec![("read", reads), ("write", writes)]),
         },
         gauge(
@@ -291,7 +352,8 @@ pub(crate) fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals, tls: Option<&
             flag(streaming.obstacle.is_some()),
         ),
     ]);
-    all.extend(of_security(vitals, tls));
+    all.extend(of_requests(&node.operations(), responses));
+    all.extend(of_security(vitals, security));
     let counters = node.metrics().described().into_iter();
     all.extend(counters.map(|(name, help, value)| counter(name, help, one(value as f64))));
     all
@@ -337,7 +399,7 @@ mod tests {
     const INTRODUCTION: &str = "# Metrics
 
 A node that serves HTTP (`stormglass serve --http 127.0.0.1:8101`) exports metrics at `/metrics` in the Prometheus text format. Times are in
-seconds and sizes in bytes, and no label contains user data. A scrape probes the other replicas, and takes a second if some partition has no
+seconds and sizes in bytes, and no label holds a key or a value. A scrape probes the other replicas, and takes a second if some partition has no
 quorum. [Monitoring](docs/monitoring.md#health-checks) describes `/health` and `/ready`.
 
 ```yaml
@@ -389,7 +451,7 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
         let settings = TcpSettings::new(0, world.rng("reconnect"));
         let network = TcpNetwork::client(ClientId(1), [(NodeId(1), "127.0.0.1:1".to_string())].into(), settings);
         let node = stormglass_real_node::start(RealClusterWorld::new(world, network), config, None).await.unwrap();
-        of(&node, &node.vitals(std::time::Duration::from_secs(1)).await, None)
+        of(&node, &node.vitals(std::time::Duration::from_secs(1)).await, None, &Responses::default())
     }
 
     #[tokio::test]

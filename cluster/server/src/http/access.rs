@@ -3,10 +3,12 @@
 //! The node's service checks every operation again, with the precise permission. The rule here refuses strangers cheaply, and covers what a
 //! route serves without the service: metrics, and the answers of other nodes.
 
+use std::sync::atomic::Ordering;
+
 use axum::http::HeaderMap;
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
-use stormglass_node::access::{AuditEvent, Caller, Credential, Need};
+use stormglass_node::access::{AuditEvent, Caller, Credential, Need, Origin};
 use stormglass_node::outcome::ErrorCode;
 
 use super::connection::Connection;
@@ -35,7 +37,7 @@ pub(super) enum Rule {
 /// A request's credential, and whose it is.
 #[derive(Debug)]
 pub(super) struct Identity {
-    pub(super) credential: Credential,
+    pub(super) origin: Origin,
     /// `None` for a public endpoint.
     pub(super) caller: Option<Caller>,
 }
@@ -47,20 +49,32 @@ impl<W: Dial> Served<W> {
             // A proxy in front of the node may have an `Authorization` header of its own.
             None => Credential::None,
             Some(_) if endpoint.rule == Rule::Public => Credential::None,
-            Some(security) => bearer(&head.headers)
-                .map(|token| token.unwrap_or_else(|| connection.credential.clone()))
-                .map_err(|reason| {
-                    security.audit.record(&AuditEvent::refused_connection("anonymous".into(), reason.clone()));
-                    Problem::new(ErrorCode::Unauthenticated, reason)
-                })?,
+            Some(security) => match bearer(&head.headers) {
+                Ok(token) => token.unwrap_or_else(|| connection.credential.clone()),
+                // That header is the proxy's until the move to TLS is complete.
+                Err(_) if security.policy.is_permissive && !connection.is_tls => Credential::None,
+                Err(reason) => {
+                    let mut event = AuditEvent::refused_connection("anonymous".into(), reason.clone());
+                    event.address = Some(connection.remote);
+                    security.audit.record(&event);
+                    return Err(Problem::new(ErrorCode::Unauthenticated, reason));
+                }
+            },
         };
+        let origin = Origin::new(credential, connection.remote);
         if endpoint.rule == Rule::Public {
-            return Ok(Identity { credential, caller: None });
+            return Ok(Identity { origin, caller: None });
         }
         let caller =
-            self.node.authenticate(&credential, endpoint.name).map_err(|failure| Problem::of(failure, None))?;
+            self.node.authenticate_from(&origin, endpoint.name).map_err(|failure| Problem::of(failure, None))?;
+        if let Some(security) = &self.security
+            && origin.credential == Credential::None
+            && endpoint.rule == Rule::Monitor
+        {
+            security.plaintext.anonymous.fetch_add(1, Ordering::Relaxed);
+        }
         connection.slot.iter().for_each(|slot| slot.authenticate());
-        Ok(Identity { credential, caller: Some(caller) })
+        Ok(Identity { origin, caller: Some(caller) })
     }
 
     pub(super) fn authorize(&self, identity: &Identity, need: Need<'_>, action: &str) -> Result<(), Problem> {

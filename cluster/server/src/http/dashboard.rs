@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use stormglass_node::access::Need;
 use stormglass_node::client::Client;
 use stormglass_node::outcome::ErrorCode;
-use stormglass_node::system::TABLES;
+use stormglass_node::system::SYSTEM_TABLES;
 use stormglass_node::world::NodeId;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -97,10 +97,16 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     );
     let why = get("/v1/why/{*key}", "explain_read", "Read a key, and show where the time goes", fields());
     api.add(why.takes(&[KEY, KEYSPACE, CONSISTENCY, TIMEOUT]), explain);
-    api.add(get("/metrics", "get_metrics", "Prometheus metrics", Media::text(crate::metrics::CONTENT_TYPE)), metrics);
-    api.add(get("/health", "get_health", "Check that the process responds", fields()).open_to(Rule::Public), health);
+    api.add(
+        get("/metrics", "get_metrics", "Prometheus metrics", Media::text(crate::metrics::CONTENT_TYPE)).probe(),
+        metrics,
+    );
+    api.add(
+        get("/health", "get_health", "Check that the process responds", fields()).open_to(Rule::Public).probe(),
+        health,
+    );
     let readiness = get("/ready", "get_readiness", "Check that the node serves its replicas and can write", fields());
-    api.add(readiness.open_to(Rule::Public), ready);
+    api.add(readiness.open_to(Rule::Public).probe(), ready);
     let summary = "Check that all keyspaces and the metadata group keep their quorums without a node; 409 if not";
     api.add(
         get("/v1/ok-to-stop/{node}", "check_ok_to_stop", summary, Media::json::<schemas::OkToStop>())
@@ -146,7 +152,7 @@ async fn overview<W: Dial>(served: Shared<W>, _: Input) -> Reply {
 }
 
 async fn tables<W: Dial>(_: Shared<W>, _: Input) -> Reply {
-    let rows = TABLES.iter().map(|(name, about)| json!({ "table": name, "about": about }));
+    let rows = SYSTEM_TABLES.iter().map(|(name, about)| json!({ "table": name, "about": about }));
     Ok(json_of(Value::Array(rows.collect()).to_string()))
 }
 
@@ -196,7 +202,7 @@ async fn explain<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 async fn metrics<W: Dial>(served: Shared<W>, _: Input) -> Reply {
     let vitals = served.node.vitals(PATIENCE).await;
     let text =
-        crate::metrics::text(crate::metrics::of(&served.node, &vitals, served.security.as_ref().map(|it| &*it.tls)));
+        crate::metrics::text(crate::metrics::of(&served.node, &vitals, served.security.as_deref(), &served.responses));
     Ok(([(CONTENT_TYPE, HeaderValue::from_static(crate::metrics::CONTENT_TYPE))], text).into_response())
 }
 

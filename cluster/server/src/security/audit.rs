@@ -63,12 +63,15 @@ impl AuditLog {
     }
 
     pub(crate) fn record(&self, event: &AuditEvent) {
-        let AuditEvent { principal, action, target, outcome, is_denied, .. } = event;
+        let AuditEvent { principal, action, target, outcome, is_denied, address, .. } = event;
         let Some(omitted) = (if *is_denied { self.count_denial() } else { Some(0) }) else { return };
         let time = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
         let mut line = json!({
             "time": time, "principal": principal, "action": action, "target": target, "outcome": outcome, "denied": is_denied,
         });
+        if let Some(address) = address {
+            line["address"] = address.to_string().into();
+        }
         if omitted > 0 {
             line["denials_omitted"] = omitted.into();
         }

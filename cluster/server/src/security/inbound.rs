@@ -9,34 +9,37 @@
 //! can take over the requests or replies of one with another credential.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use ring::hmac;
-use stormglass_node::access::{AuditEvent, Credential, Policy, SecurityHooks};
+use stormglass_node::access::{AuditEvent, Credential, Origin, Policy, SecurityHooks};
 use stormglass_node::node::Node;
 use stormglass_node::outcome::Failure;
 use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
 use stormglass_node::world::{ClientId, ClusterWorld, Peer};
 
+use super::plaintext::Plaintext;
 use super::{AuditLog, BearerToken, ClientSecurity, login};
 use crate::tls::{Chain, Tls, starts_tls};
 
 /// How often a client's login looks whether the node has opened its data.
 const STARTUP_POLL: Duration = Duration::from_millis(20);
 
-type Authenticate = Arc<dyn Fn(&Credential) -> Result<(), Failure> + Send + Sync>;
+type Authenticate = Arc<dyn Fn(&Origin) -> Result<(), Failure> + Send + Sync>;
 
 /// The security of one node.
 pub struct NodeSecurity {
     pub(crate) tls: Arc<Tls>,
     pub(crate) policy: Policy,
     pub(crate) audit: AuditLog,
+    pub(crate) plaintext: Plaintext,
     outbound: ClientSecurity,
     /// The node's check of a credential, while it is open.
     authenticate: Mutex<Option<Authenticate>>,
     /// Each connection holds its credential.
-    clients: Mutex<BTreeMap<ClientId, Weak<Credential>>>,
+    clients: Mutex<BTreeMap<ClientId, Weak<Origin>>>,
     id_key: hmac::Key,
 }
 
@@ -63,6 +66,7 @@ impl NodeSecurity {
             tls,
             policy,
             audit,
+            plaintext: Plaintext::default(),
             outbound,
             authenticate: Mutex::default(),
             clients: Mutex::default(),
@@ -79,13 +83,12 @@ impl NodeSecurity {
     pub fn attach<W: ClusterWorld>(self: &Arc<Self>, node: &Node<W>) -> Attached {
         node.secure(self.policy.clone(), self.clone());
         let node = node.clone();
-        *locked(&self.authenticate) =
-            Some(Arc::new(move |credential| node.authenticate(credential, "connect").map(drop)));
+        *locked(&self.authenticate) = Some(Arc::new(move |origin| node.authenticate_from(origin, "connect").map(drop)));
         Attached(self.clone())
     }
 
     /// Records a connection that failed before the node saw a credential.
-    pub(crate) fn audit_refusal(&self, from: &str, ending: &Ending) {
+    pub(crate) fn audit_refusal(&self, from: SocketAddr, ending: &Ending) {
         if ending.is_unauthenticated() {
             let failure = Failure { reason: ending.to_string(), ..Failure::bad_request("") };
             self.audit.record(&AuditEvent::refused_connection(from.to_string(), failure.message().to_string()));
@@ -93,35 +96,39 @@ impl NodeSecurity {
     }
 
     async fn open(&self, mut stream: MeteredStream, handshake: Handshake) -> Result<Channel, Ending> {
-        let from = stream.socket().peer_addr()?.to_string();
-        let audited = |ending: &Ending| self.audit_refusal(&from, ending);
+        let from = stream.socket().peer_addr()?;
+        let audited = |ending: &Ending| self.audit_refusal(from, ending);
         if !starts_tls(stream.socket()).await? {
             if !self.policy.is_permissive {
                 handshake.demand_tls(&mut stream).await;
                 return Err(Ending::unauthenticated("the peer does not use TLS")).inspect_err(audited);
             }
             let claimed = handshake.exchange(&mut stream).await?;
-            let peer = if let Peer::Client(id) = claimed {
-                Peer::Client(self.register(id, Credential::None).0)
-            } else {
-                claimed
+            let counted = self.plaintext.open(from);
+            let (peer, held) = match claimed {
+                Peer::Client(id) => {
+                    let (id, held) = self.register(id, Origin::new(Credential::None, from));
+                    (Peer::Client(id), Some(held))
+                }
+                Peer::Node(_) => (claimed, None),
             };
-            return Ok(Channel::new(stream, peer, std::future::pending()));
+            return Ok(Channel::new(stream, peer, async move { (std::future::pending().await, counted, held).0 }));
         }
         let (mut stream, chain) = self.tls.accept(stream).await.inspect_err(audited)?;
         let claimed = handshake.exchange(&mut stream).await?;
         let token = login::receive(&mut stream).await?;
-        let identified = match self.identify(claimed, &chain, &token).inspect_err(audited) {
-            Ok(credential) => self.authenticate(&credential).await.map(|()| credential),
-            Err(ending) => Err(ending),
-        };
+        let identified =
+            match self.identify(claimed, &chain, &token).inspect_err(audited).map(|it| Origin::new(it, from)) {
+                Ok(origin) => self.authenticate(&origin).await.map(|()| origin),
+                Err(ending) => Err(ending),
+            };
         login::send(&mut stream, &identified.as_ref().err().map(Ending::to_string).unwrap_or_default()).await?;
         let tls = self.tls.clone();
-        let credential = identified?;
+        let origin = identified?;
         Ok(match claimed {
             Peer::Node(node) => Channel::new(stream, claimed, tls.distrusted(chain, Some(node))),
             Peer::Client(id) => {
-                let (id, held) = self.register(id, credential);
+                let (id, held) = self.register(id, origin);
                 Channel::new(stream, Peer::Client(id), async move { (tls.distrusted(chain, None).await, held).0 })
             }
         })
@@ -137,27 +144,28 @@ impl NodeSecurity {
     }
 
     /// The node checks each request too. This check keeps a connection without a valid credential from holding resources.
-    async fn authenticate(&self, credential: &Credential) -> Result<(), Ending> {
-        if *credential == Credential::Node {
+    async fn authenticate(&self, origin: &Origin) -> Result<(), Ending> {
+        if origin.credential == Credential::Node {
             return Ok(());
         }
         loop {
             let check = locked(&self.authenticate).clone();
             match check {
-                Some(check) => return check(credential).map_err(|failure| Ending::refusing(&failure.into())),
+                Some(check) => return check(origin).map_err(|failure| Ending::refusing(&failure.into())),
                 None => tokio::time::sleep(STARTUP_POLL).await,
             }
         }
     }
 
     /// Returns the client's id within this node. Its credential is known while the second value lives.
-    fn register(&self, claimed: ClientId, credential: Credential) -> (ClientId, Arc<Credential>) {
+    fn register(&self, claimed: ClientId, origin: Origin) -> (ClientId, Arc<Origin>) {
+        let credential = &origin.credential;
         let tag = hmac::sign(&self.id_key, format!("{claimed} {credential:?}").as_bytes());
         let id = ClientId(u64::from_le_bytes(*tag.as_ref().first_chunk().expect("32 bytes")));
         let mut clients = locked(&self.clients);
-        clients.retain(|_, credential| credential.strong_count() > 0);
+        clients.retain(|_, origin| origin.strong_count() > 0);
         // An earlier connection of the same client may still be open.
-        let held = clients.get(&id).and_then(Weak::upgrade).unwrap_or_else(|| Arc::new(credential));
+        let held = clients.get(&id).and_then(Weak::upgrade).unwrap_or_else(|| Arc::new(origin));
         clients.insert(id, Arc::downgrade(&held));
         (id, held)
     }
@@ -175,7 +183,11 @@ impl Guard for NodeSecurity {
 
 impl SecurityHooks for NodeSecurity {
     fn credential(&self, client: ClientId) -> Credential {
-        locked(&self.clients).get(&client).and_then(Weak::upgrade).map_or(Credential::None, Arc::unwrap_or_clone)
+        self.origin(client).credential
+    }
+
+    fn origin(&self, client: ClientId) -> Origin {
+        locked(&self.clients).get(&client).and_then(Weak::upgrade).map_or(Credential::None.into(), Arc::unwrap_or_clone)
     }
 
     fn audit(&self, event: AuditEvent) {

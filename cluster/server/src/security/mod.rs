@@ -12,6 +12,7 @@ mod audit;
 mod inbound;
 mod login;
 mod outbound;
+mod plaintext;
 mod token;
 
 pub use self::audit::AuditLog;

@@ -66,6 +66,11 @@ impl Tls {
         self.trust.load_full()
     }
 
+    /// When the first of the trusted CAs expires.
+    pub fn ca_expires(&self) -> Option<std::time::SystemTime> {
+        self.trust().ca_expires
+    }
+
     /// Whether the files have changed into something unusable.
     pub(crate) fn has_invalid_files(&self) -> bool {
         self.has_invalid_files.load(Ordering::Relaxed)
