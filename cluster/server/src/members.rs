@@ -100,17 +100,37 @@ pub trait Dial: ClusterWorld {
 }
 
 impl Dial for RealClusterWorld {
+    /// `address` may list several, separated by commas. They are tried in order.
     async fn dial(address: &str) -> Result<(Self, NodeId), Error> {
-        if !address.contains(':') {
+        let addresses = Vec::from_iter(address.split(',').map(str::trim));
+        if let Some(address) = addresses.iter().find(|address| !address.contains(':') || address.contains('/')) {
             let reason = format!("invalid node address `{address}`: expected HOST:PORT, such as 127.0.0.1:7101");
             return Err(Error::Invalid(reason));
         }
-        Self::connect_through(address, SECURITY.get().cloned()).await.map_err(|ending| {
-            let explained = |why: &dyn std::fmt::Display| format!("cannot connect to a node at {address}: {why}");
-            match ending.refusal() {
-                Some(refusal) => Error::Refused(refusal.code, explained(&refusal.message)),
-                None => Error::Unavailable(explained(&ending)),
+        if let [only] = addresses[..] {
+            return dial_one(only).await;
+        }
+        let mut reasons = Vec::new();
+        for address in addresses {
+            match tokio::time::timeout(FAILOVER_TIMEOUT, dial_one(address)).await {
+                Ok(Err(error)) if !error.code().is_denial() => reasons.push(error.to_string()),
+                Ok(connected) => return connected,
+                Err(_) => reasons.push(format!("no node answers at {address}")),
             }
-        })
+        }
+        Err(Error::Unavailable(reasons.join("; ")))
     }
+}
+
+/// How long one of several addresses may take to answer.
+const FAILOVER_TIMEOUT: Duration = Duration::from_secs(1);
+
+async fn dial_one(address: &str) -> Result<(RealClusterWorld, NodeId), Error> {
+    RealClusterWorld::connect_through(address, SECURITY.get().cloned()).await.map_err(|ending| {
+        let explained = |why: &dyn std::fmt::Display| format!("cannot connect to a node at {address}: {why}");
+        match ending.refusal() {
+            Some(refusal) => Error::Refused(refusal.code, explained(&refusal.message)),
+            None => Error::Unavailable(explained(&ending)),
+        }
+    })
 }

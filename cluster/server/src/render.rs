@@ -3,21 +3,33 @@
 
 use std::time::{Duration, SystemTime};
 
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use base64::{Engine as _, alphabet};
 use bytes::Bytes;
 use engine::world::WallTime;
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use stormglass_node::cells::{Address, Resume};
 use stormglass_node::client::Written;
-use stormglass_node::client::{Cell, Entry, MigrationReport, Values};
+use stormglass_node::client::{Cell, Entry, MigrationReport, Row, Values};
 use stormglass_node::coordinator::{ConsistencyReport, Said};
 use stormglass_node::documents::Patch;
 use stormglass_node::outcome::Error;
 use stormglass_node::outcome::Failure;
 use stormglass_node::wire::{CellsCost, IndexState, MigrationState, QueryCost};
 use stormglass_node::world::NodeId;
+
+/// The token of the next page. It needs no escaping in a URL.
+pub fn token_text(position: &[u8]) -> String {
+    URL_SAFE_NO_PAD.encode(position)
+}
+
+/// Milliseconds since 1970, which may be negative, as an RFC 3339 timestamp; `None` beyond the year 9999.
+#[doc(hidden)]
+pub fn date_text(millis: i64) -> Option<String> {
+    jiff::Timestamp::from_millisecond(millis).ok().map(|time| time.to_string())
+}
 
 /// Encodes the position of the next page for `--after`.
 pub fn place_text(place: &Resume) -> String {
@@ -86,11 +98,14 @@ pub fn batch_read_json(key: &[u8], read: &Result<Values, Failure>, expires: Opti
     with_outcome(with_expiry(fields, expires), read.as_ref().err().map(|failure| ("not_read", failure)))
 }
 
-/// Like [`batch_read_json`], for an entry that has its expiry time.
+/// Like [`batch_read_json`], for an entry that has its expiry time. See [`fields_json`] for `as_document`.
 #[doc(hidden)]
-pub fn batch_entry_json(key: &[u8], read: &Result<Entry, Error>) -> Value {
+pub fn batch_entry_text(key: &[u8], read: &Result<Entry, Error>, as_document: bool) -> String {
     let expires = read.as_ref().ok().and_then(|entry| entry.expires);
-    batch_read_json(key, &read.clone().map(Values::from).map_err(Failure::from), expires)
+    match batch_read_json(key, &read.clone().map(Values::from).map_err(Failure::from), expires) {
+        Value::Object(fields) => fields_json(fields, as_document),
+        other => other.to_string(),
+    }
 }
 
 /// The outcome of one write of a batch, added to the fields that identify it.
@@ -227,13 +242,48 @@ pub fn unconverted_json(key: &[u8], reason: &str) -> Value {
 
 /// The key and document as a JSON object, preserving the document's number formatting and field order.
 pub fn document_json(key: &[u8], document: &[u8], expires: Option<WallTime>) -> String {
-    let fields = Value::Object(with_expiry(object_of_key(key), expires)).to_string();
-    let text = std::str::from_utf8(document).ok().map(|text| text.trim_start_matches('\u{feff}'));
-    let document = text.and_then(|text| serde_json::from_str::<Box<RawValue>>(text).ok());
-    let document = document.or_else(|| to_raw_value(&Value::Null).ok()).map(|document| document.to_string());
-    // One line per document, even if it was written with line breaks.
-    let document = document.unwrap_or_default().replace(['\n', '\r'], " ");
-    format!("{},\"document\":{document}}}", &fields[..fields.len() - 1])
+    with_member(with_expiry(object_of_key(key), expires), "document", as_json(document).as_deref().unwrap_or("null"))
+}
+
+/// A row of a query: like [`document_json`], with the version.
+pub fn found_json(row: &Row) -> String {
+    with_member(row_fields(row), "document", as_json(&row.value).as_deref().unwrap_or("null"))
+}
+
+/// A row of a scan.
+pub fn row_json(row: &Row, as_document: bool) -> String {
+    let mut fields = row_fields(row);
+    add_bytes(&mut fields, "value", &row.value);
+    fields_json(fields, as_document)
+}
+
+fn row_fields(row: &Row) -> Map<String, Value> {
+    let mut fields = with_expiry(object_of_key(&row.key), row.expires);
+    fields.extend(row.version.map(|version| ("version".to_string(), version.to_string().into())));
+    fields
+}
+
+/// The text of an object. With `as_document`, a `value` that holds JSON becomes the member `document`, in its own notation.
+pub fn fields_json(mut fields: Map<String, Value>, as_document: bool) -> String {
+    let text =
+        fields.get("value").and_then(Value::as_str).filter(|_| as_document && !fields.contains_key("value_base64"));
+    let Some(document) = text.and_then(|text| as_json(text.as_bytes())) else {
+        return Value::Object(fields).to_string();
+    };
+    fields.remove("value");
+    with_member(fields, "document", &document)
+}
+
+/// An object that has fields, and one more whose value is this JSON text.
+pub(crate) fn with_member(fields: Map<String, Value>, name: &str, json: &str) -> String {
+    let fields = Value::Object(fields).to_string();
+    format!("{},\"{name}\":{json}}}", &fields[..fields.len() - 1])
+}
+
+/// Valid JSON on one line, even if it was written with line breaks.
+fn as_json(value: &[u8]) -> Option<String> {
+    let text = std::str::from_utf8(value).ok()?.trim_start_matches('\u{feff}');
+    Some(serde_json::from_str::<&RawValue>(text).ok()?.get().replace(['\n', '\r'], " "))
 }
 
 /// Encodes with padding; decodes with or without it.

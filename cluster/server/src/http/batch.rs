@@ -6,19 +6,19 @@ use bytes::Bytes;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
-use stormglass_node::client::BatchPut;
+use stormglass_node::client::{BatchPut, Condition};
 use utoipa::ToSchema;
 
 use super::access::Rule;
 use super::endpoint::{Api, Endpoint, Media};
 use super::input::Input;
-use super::parameters::{CONSISTENCY, KEYSPACE, SCHEMA_VERSION, TIMEOUT, TTL};
+use super::parameters::{CONSISTENCY, JSON_VALUES, KEEP_TTL, KEYSPACE, SCHEMA_VERSION, TIMEOUT, TTL};
 use super::problem::Problem;
-use super::response::{Reply, json};
+use super::response::{Reply, json, json_text};
 use super::{Shared, schemas};
 use crate::members::Dial;
 use crate::parse;
-use crate::render::{batch_entry_json, batch_write_json, object_of_key};
+use crate::render::{batch_entry_text, batch_write_json, object_of_key};
 
 /// Up to 1,000 keys.
 #[derive(Deserialize, ToSchema)]
@@ -42,7 +42,7 @@ struct BatchWrites {
     items: Vec<BatchWrite>,
 }
 
-/// A key, and one of `value`, `value_base64` and `document`.
+/// A key, and one of `value`, `value_base64`, `document` and `delete`.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct BatchWrite {
@@ -57,6 +57,14 @@ struct BatchWrite {
     ttl: Option<String>,
     /// The causal context of a read of this key.
     context: Option<String>,
+    /// Deletes the key.
+    #[serde(default)]
+    delete: bool,
+    /// Only if the key has this version. Conditions need a linearizable keyspace.
+    if_version: Option<String>,
+    /// Only if the key has no value.
+    #[serde(default)]
+    if_absent: bool,
 }
 
 pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
@@ -66,11 +74,15 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
         endpoint.returns(200, "An outcome for each item, in order.", [Media::json::<schemas::BatchOutcomes>()])
     };
     api.add(
-        endpoint("/v1/batch/get", "get_batch", "Read many keys").open_to(Rule::Read).body(Media::json::<BatchGet>()),
+        endpoint("/v1/batch/get", "get_batch", "Read many keys")
+            .takes(&[JSON_VALUES])
+            .open_to(Rule::Read)
+            .body(Media::json::<BatchGet>()),
         get,
     );
-    let writes = endpoint("/v1/batch/put", "put_batch", "Write many keys, not atomically").open_to(Rule::Write);
-    api.add(writes.takes(&[TTL, SCHEMA_VERSION]).body(Media::json::<BatchWrites>()), put);
+    let writes =
+        endpoint("/v1/batch/put", "put_batch", "Write or delete many keys, not atomically").open_to(Rule::Write);
+    api.add(writes.takes(&[TTL, KEEP_TTL, SCHEMA_VERSION]).body(Media::json::<BatchWrites>()), put);
 }
 
 async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
@@ -79,13 +91,16 @@ async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let mut client = input.client(&served);
     let reads =
         client.read_batch(&keys, input.level, input.timeout).await.map_err(|it| Problem::of_read(it.into(), None))?;
-    let items = keys.iter().zip(&reads).map(|(key, read)| batch_entry_json(key, read));
-    Ok(json(json!({ "items": items.collect::<Value>() })))
+    let items = keys.iter().zip(&reads).map(|(key, read)| batch_entry_text(key, read, input.wants_json_values));
+    Ok(json_text(format!("{{\"items\":[{}]}}", Vec::from_iter(items).join(","))))
 }
 
 async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let puts = each(input.json::<BatchWrites>()?.items, BatchWrite::into_put)?;
-    served.checked_keyspace(&input, |_| Ok(())).await?;
+    let lacks_context = puts.iter().any(|put| put.is_delete && put.context.is_empty());
+    served
+        .checked_keyspace(&input, |it| if lacks_context { it.check_delete_without_context() } else { Ok(()) })
+        .await?;
     let written = input.client(&served).put_batch(&puts, input.level, input.timeout).await;
     let written = written.map_err(|failure| Problem::of(failure, None))?;
     let items = puts.iter().zip(&written).map(|(put, written)| batch_write_json(object_of_key(&put.key), written));
@@ -95,13 +110,26 @@ async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 impl BatchWrite {
     fn into_put(self) -> Result<BatchPut, String> {
         let value = match (self.document, self.value, self.value_base64) {
+            (None, None, None) if self.delete && self.ttl.is_none() => Bytes::new(),
+            _ if self.delete => return Err("`delete` cannot be combined with a value or `ttl`".to_string()),
             (Some(document), None, None) => document.get().to_string().into(),
             (Some(_), ..) => return Err("expected `document` or `value`, not both".to_string()),
             (None, text, encoded) => one_of("value", text, encoded)?,
         };
         let context = self.context.as_deref().map(parse::context).transpose()?.unwrap_or_default();
-        let put = BatchPut::new(one_of("key", self.key, self.key_base64)?, value).with_context(context);
-        Ok(put.with_expiry(self.ttl.as_deref().map(parse::ttl).transpose()?))
+        let condition = match (self.if_version, self.if_absent) {
+            (Some(_), true) => return Err("expected `if_version` or `if_absent`, not both".to_string()),
+            (Some(text), false) => {
+                Some(Condition::Version(text.parse().map_err(|error| format!("`if_version`: {error}"))?))
+            }
+            (None, is_absent) => is_absent.then_some(Condition::Absent),
+        };
+        let key = one_of("key", self.key, self.key_base64)?;
+        let put = if self.delete { BatchPut::delete(key) } else { BatchPut::new(key, value) };
+        Ok(put
+            .with_context(context)
+            .with_condition(condition)
+            .with_expiry(self.ttl.as_deref().map(parse::ttl).transpose()?))
     }
 }
 

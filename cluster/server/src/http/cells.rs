@@ -18,7 +18,7 @@ use super::{Served, Shared, schemas};
 use crate::admin::Description;
 use crate::members::Dial;
 use crate::parse::{CellFilter, column, column_of_cell, count, deletion, moment, place, timestamp};
-use crate::render::{cell_json, cells_cost_json, place_text};
+use crate::render::{cell_json, cells_cost_json, place_text, token_text};
 
 const ROW: Parameter = Parameter::path("row", "The row's key, percent-encoded.");
 
@@ -32,7 +32,7 @@ const FILTERS: &[Parameter] = &[
     Parameter::query("latest", "Only this many of the newest cells of each column.").of(Shape::Count(u32::MAX)),
     Parameter::query("since", "Only cells at or after this time, written as for `at`."),
     Parameter::query("before", "Only cells before this time."),
-    Parameter::query("after", "The previous page's `next`."),
+    Parameter::query("after", "The previous page's `after`."),
     LIMIT,
 ];
 
@@ -111,7 +111,8 @@ async fn read<W: Dial>(served: &Served<W>, input: &Input, rows: &Rows) -> Reply 
     let page = input.client(served).cells(&selection, input.level, input.timeout).await;
     let page = page.result.map_err(|failure| Problem::of_read(failure, None))?;
     let cells: Value = page.cells.iter().map(cell_json).collect();
-    let mut fields = json!({ "cells": cells, "next": page.next.as_ref().map(place_text) });
+    let after = page.next.as_ref().map(|next| token_text(&next.to_bytes()));
+    let mut fields = json!({ "cells": cells, "next": page.next.as_ref().map(place_text), "after": after });
     if input.wants_report {
         fields["costs"] = page.costs.iter().map(cells_cost_json).collect();
     }

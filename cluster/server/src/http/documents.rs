@@ -15,7 +15,7 @@ use super::endpoint::{Api, Endpoint, Media};
 use super::headers::media_type;
 use super::input::Input;
 use super::keys::{change, differs, overtaken, read};
-use super::parameters::{COMMON, CONDITIONS, IF_MATCH, IN_KEYSPACE, KEY, SCHEMA_VERSION, TTL};
+use super::parameters::{COMMON, CONDITIONS, IF_MATCH, IN_KEYSPACE, KEEP_TTL, KEY, SCHEMA_VERSION, TTL};
 use super::problem::Problem;
 use super::response::{JSON, Reply, etag, header, json, segment, written};
 use super::{Shared, schemas};
@@ -46,7 +46,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(
         write(Method::PUT, "put_document", "Write a document")
             .takes(CONDITIONS)
-            .takes(&[SCHEMA_VERSION, TTL])
+            .takes(&[SCHEMA_VERSION, TTL, KEEP_TTL])
             .body(Media::any_json()),
         put,
     );
@@ -57,7 +57,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
             "patch_document",
             "Change part of a document atomically; a merge patch creates a missing one",
         )
-        .takes(&[IF_MATCH, SCHEMA_VERSION, TTL])
+        .takes(&[IF_MATCH, SCHEMA_VERSION, TTL, KEEP_TTL])
         .body(Media::json::<schemas::JsonPatch>().named(OPERATIONS))
         .body(Media::json::<schemas::MergePatch>().named(MERGE)),
         patch,
@@ -65,7 +65,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(
         of_all(Method::POST, "post_document", "Store a document under a generated key")
             .takes(COMMON)
-            .takes(&[SCHEMA_VERSION, TTL])
+            .takes(&[SCHEMA_VERSION, TTL, KEEP_TTL])
             .body(Media::any_json())
             .returns(201, "Stored, at the path in `Location`.", applied()),
         post,

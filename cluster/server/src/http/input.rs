@@ -23,6 +23,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
 use super::access::{Identity, Rule};
+use super::connection::Connection;
 use super::endpoint::Endpoint;
 use super::parameters::{Place, Shape};
 use super::problem::Problem;
@@ -50,6 +51,9 @@ pub(super) struct Input {
     pub(super) wants_report: bool,
     schema_version: Option<u32>,
     expiry: Option<Expiry>,
+    keeps_expiry: bool,
+    /// Whether values that are JSON are returned as such, instead of as strings.
+    pub(super) wants_json_values: bool,
     pub(super) body: Bytes,
     /// The body's share of the memory budget, held until the request ends.
     _memory: Option<OwnedSemaphorePermit>,
@@ -62,6 +66,12 @@ impl Input {
         served: &Served<W>,
     ) -> Result<Self, Problem> {
         let (head, body) = request.into_parts();
+        if head.extensions.get().is_some_and(|connection: &Connection| connection.is_in_reserve) && !endpoint.is_probe {
+            return Err(Problem::new(
+                ErrorCode::Overloaded,
+                "the node has too many HTTP connections; reuse or close some",
+            ));
+        }
         let identity = served.identify(endpoint, &head)?;
         let parameters = Parameters::of(endpoint, &head.uri)?;
         let keyspace = parameters.text("keyspace")?.unwrap_or_default();
@@ -74,6 +84,8 @@ impl Input {
         let version = |text: &str| text.parse().map_err(|_| format!("expected a schema version, not `{text}`"));
         let schema_version = parameters.parsed("schema_version", version)?;
         let expiry = parameters.parsed("ttl", parse::ttl)?;
+        let keeps_expiry = parameters.switch("keep_ttl")?;
+        let wants_json_values = parameters.switch("json_values")?;
         let wants_report = parameters.switch("report")?;
         // A public endpoint must not hold the memory budget.
         let (body, _memory) = match endpoint.rule == Rule::Public && !body.is_end_stream() {
@@ -94,6 +106,8 @@ impl Input {
             wants_report,
             schema_version,
             expiry,
+            keeps_expiry,
+            wants_json_values,
             body,
             _memory,
         })
@@ -101,15 +115,16 @@ impl Input {
 
     /// A client for the keyspace. It has no session: HTTP clients state what they have seen in their own headers.
     pub(super) fn client<W: Dial>(&self, served: &Served<W>) -> Client<W> {
-        let mut client = Client::within_as(&served.node, self.identity.credential.clone());
+        let mut client = Client::within_for(&served.node, self.identity.origin.clone());
         client = client.in_keyspace(&self.keyspace).without_session();
         client.set_schema_version(self.schema_version);
         client.set_expiry(self.expiry);
+        client.set_keeps_expiry(self.keeps_expiry);
         client
     }
 
     pub(super) fn admin<W: Dial>(&self, served: &Served<W>) -> Admin<W> {
-        Admin::new(Client::within_as(&served.node, self.identity.credential.clone()), self.timeout)
+        Admin::new(Client::within_for(&served.node, self.identity.origin.clone()), self.timeout)
     }
 
     /// The body as a JSON object. Serde would also take an array, as the fields in their order.

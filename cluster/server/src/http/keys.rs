@@ -8,8 +8,8 @@ use axum::http::header::{ACCEPT_RANGES, CONTENT_TYPE, ETAG, VARY};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::IntoResponse;
 use bytes::Bytes;
-use serde_json::{Value, json};
-use stormglass_node::client::{Changed, Client, Condition, Entry, Row, Values, Versioned};
+
+use stormglass_node::client::{Changed, Client, Condition, Entry, Rows, Search, Values, Versioned};
 use stormglass_node::coordinator::{Completed, ConsistencyReport, Failure, FailureKind};
 use stormglass_node::documents::check;
 use stormglass_node::outcome::ErrorCode;
@@ -19,14 +19,18 @@ use super::conditions::Preconditions;
 use super::endpoint::{Api, Endpoint, Media};
 use super::headers::{prefers_json, single};
 use super::input::Input;
-use super::parameters::{COMMON, CONDITIONS, CONSISTENCY, CONTEXT, KEY, KEYSPACE, LIMIT, RANGE, TIMEOUT, TTL};
+use super::parameters::{
+    COMMON, CONDITIONS, CONSISTENCY, CONTEXT, JSON_VALUES, KEEP_TTL, KEY, KEYSPACE, PAGING, RANGE, TIMEOUT, TTL,
+};
 use super::problem::Problem;
-use super::response::{JSON, OCTETS, Reply, etag, header, in_ascii, json, link, written};
+use super::response::{
+    JSON, OCTETS, Reply, continuation, etag, header, in_ascii, json, json_text, link, page, written,
+};
 use super::{Served, Shared, schemas};
 use crate::admin::Description;
 use crate::members::Dial;
-use crate::parse::context;
-use crate::render::{add_bytes, context_text, object_of_key, read_fields, report_json, time_text, with_expiry};
+use crate::parse::{context, token};
+use crate::render::{context_text, fields_json, read_fields, report_json, row_json, time_text, with_expiry};
 
 /// Carries the requested consistency report when the body is the raw value.
 const REPORT_HEADER: HeaderName = HeaderName::from_static("stormglass-report");
@@ -48,24 +52,26 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     let fields = Media::json::<schemas::KeyValues>;
     api.add(
         of_key(Method::GET, "get_key", "Read a key")
+            .takes(&[JSON_VALUES])
             .returns(200, "The value, with its version in `ETag`.", [Media::bytes(), fields()])
             .returns(300, "The key has several siblings.", [fields()])
             .returns(304, "The version in `If-None-Match` is current.", []),
         get,
     );
-    api.add(write(Method::PUT, "put_key", "Write a key").takes(&[TTL]).body(Media::bytes()), put);
+    api.add(write(Method::PUT, "put_key", "Write a key").takes(&[TTL, KEEP_TTL]).body(Media::bytes()), put);
     api.add(write(Method::DELETE, "delete_key", "Delete a key"), delete);
     api.add(
         Endpoint::new(Method::GET, "/v1/keys", "scan_keys", "List keys and values in key order")
             .takes(RANGE)
-            .takes(&[LIMIT, KEYSPACE, CONSISTENCY, TIMEOUT])
+            .takes(PAGING)
+            .takes(&[JSON_VALUES, KEYSPACE, CONSISTENCY, TIMEOUT])
             .returns(200, "One page.", [Media::json::<schemas::KeyPage>()]),
         scan,
     );
 }
 
 async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let media_type = (!prefers_json(&input.headers)).then_some(OCTETS);
+    let media_type = (!prefers_json(&input.headers) && !input.wants_json_values).then_some(OCTETS);
     Ok(([(VARY, "Accept")], read(&served, &input, media_type).await).into_response())
 }
 
@@ -85,7 +91,9 @@ pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type:
         headers.insert(CONTEXT_HEADER, header(&context_text(&read.context)));
     }
     headers.extend(expires.map(|time| (EXPIRES_HEADER, header(&time_text(time.micros)))));
-    let fields = || json(with_expiry(read_fields(&key, &read, report.as_ref()), expires));
+    let fields = || {
+        json_text(fields_json(with_expiry(read_fields(&key, &read, report.as_ref()), expires), input.wants_json_values))
+    };
     // Preconditions apply only to what would be a 200 (RFC 9110, section 13.2.1).
     let value = match &read.values[..] {
         [] => {
@@ -124,18 +132,19 @@ async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 }
 
 async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let (from, until) = input.parameters.range();
-    let limit = input.parameters.page_size()?;
-    let mut client = input.client(&served);
-    let page = client.read_range(from, until, limit, input.level, input.timeout).await;
-    let page = page.result.map_err(|error| Problem::of_read(error.into(), None))?;
-    let row = |Row { key, value, expires, .. }: &Row| {
-        let mut row = object_of_key(key);
-        add_bytes(&mut row, "value", value);
-        Value::Object(with_expiry(row, *expires))
-    };
-    let next = page.next.map(|next| link(&input.uri, "from", &next));
-    Ok(json(json!({ "rows": page.rows.iter().map(row).collect::<Value>(), "next": next })))
+    let parameters = &input.parameters;
+    let (from, until) = parameters.range();
+    let is_descending = parameters.switch("reverse")?;
+    let search = Search::keys(from, until).descending(is_descending);
+    let after = parameters.parsed("after", token)?.unwrap_or_default();
+    let found = input.client(&served).search(&search, after, parameters.page_size()?, input.level, input.timeout).await;
+    let Rows { rows, next, .. } = found.result.map_err(|error| Problem::of_read(error.into(), None))?;
+    let mut fields = continuation(&input.uri, next.as_ref());
+    // Released clients may take the next key from this URL.
+    fields.extend(
+        next.filter(|_| !is_descending).map(|next| ("next".to_string(), link(&input.uri, "from", &next).into())),
+    );
+    Ok(page(fields, "rows", rows.iter().map(|row| row_json(row, input.wants_json_values))))
 }
 
 /// Writes or deletes a key, subject to the request's conditional headers.

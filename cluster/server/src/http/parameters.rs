@@ -105,6 +105,25 @@ pub(super) const TTL: Parameter = Parameter::query(
     "How long the value lives, such as `30m`, or `none`. By default a patch or an increment keeps the expiry, and a put removes it.",
 );
 
+pub(super) const KEEP_TTL: Parameter = Parameter::query(
+    "keep_ttl",
+    "An existing value keeps its expiry, and `ttl` applies only to a new one. It needs a linearizable keyspace.",
+)
+.of(Shape::Switch);
+
+pub(super) const JSON_VALUES: Parameter = Parameter::query(
+    "json_values",
+    "Return a value that is JSON in the field `document`, instead of as a string in `value`.",
+)
+.of(Shape::Switch);
+
+/// The parameters that page through rows.
+pub(super) const PAGING: &[Parameter] = &[
+    Parameter::query("after", "The previous page's `after`."),
+    Parameter::query("reverse", "Descending order.").of(Shape::Switch),
+    LIMIT,
+];
+
 /// The parameters of most data requests.
 pub(super) const COMMON: &[Parameter] = &[CONSISTENCY, TIMEOUT, REPORT];
 

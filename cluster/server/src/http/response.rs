@@ -4,13 +4,14 @@
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderValue, Uri};
 use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, percent_encode};
 use serde_json::{Map, Value};
 use stormglass_node::coordinator::ConsistencyReport;
 use stormglass_node::versioning::Stamp;
 
 use super::problem::Problem;
-use crate::render::{object_of_key, report_json};
+use crate::render::{object_of_key, report_json, token_text, with_member};
 
 pub(super) const JSON: &str = "application/json";
 
@@ -21,6 +22,23 @@ pub(super) type Reply = Result<Response, Problem>;
 
 pub(super) fn json(body: impl Into<Value>) -> Response {
     ([(CONTENT_TYPE, JSON)], body.into().to_string() + "\n").into_response()
+}
+
+/// A response whose body is this JSON text.
+pub(super) fn json_text(body: String) -> Response {
+    ([(CONTENT_TYPE, JSON)], body + "\n").into_response()
+}
+
+/// A page: its fields, and its rows under `name`.
+pub(super) fn page(fields: Map<String, Value>, name: &str, rows: impl Iterator<Item = String>) -> Response {
+    json_text(with_member(fields, name, &format!("[{}]", Vec::from_iter(rows).join(","))))
+}
+
+/// The fields that continue a page: a URL, and a token for the parameter `after`.
+pub(super) fn continuation(uri: &Uri, next: Option<&Bytes>) -> Map<String, Value> {
+    let token = next.map(|next| token_text(next));
+    let url = token.as_ref().map(|token| link(uri, "after", token.as_bytes()));
+    Map::from_iter([("next".to_string(), url.into()), ("after".to_string(), token.into())])
 }
 
 /// The response fields for a successful write.

@@ -77,6 +77,8 @@ pub(super) struct Written {
     cost: Option<PatchCost>,
     /// The key's value after an increment.
     value: Option<String>,
+    /// The value, if it is JSON and the request has `json_values`.
+    document: Option<Value>,
     report: Option<Report>,
 }
 
@@ -94,8 +96,10 @@ struct PatchCost {
 pub(super) struct KeyValues {
     key: String,
     key_base64: Option<String>,
-    value: String,
+    value: Option<String>,
     value_base64: Option<String>,
+    /// The value, if it is JSON and the request has `json_values`.
+    document: Option<Value>,
     version: String,
     /// The causal context for `Stormglass-Context`.
     context: Option<String>,
@@ -119,6 +123,8 @@ struct BatchOutcome {
     outcome: String,
     /// The value read; null if the key has none.
     value: Option<String>,
+    /// The value, if it is JSON and the request has `json_values`.
+    document: Option<Value>,
     value_base64: Option<String>,
     version: Option<String>,
     context: Option<String>,
@@ -140,6 +146,9 @@ struct Sibling {
 #[derive(ToSchema)]
 pub(super) struct KeyPage {
     rows: Vec<KeyRow>,
+    /// The parameter `after` of the next page; null on the last.
+    #[schema(required)]
+    after: Option<String>,
     /// The path and query of the next page; null on the last.
     #[schema(required)]
     next: Option<String>,
@@ -149,7 +158,10 @@ pub(super) struct KeyPage {
 struct KeyRow {
     key: String,
     key_base64: Option<String>,
-    value: String,
+    version: Option<String>,
+    /// The value, if it is JSON and the request has `json_values`.
+    document: Option<Value>,
+    value: Option<String>,
     value_base64: Option<String>,
     /// When the value expires (RFC 3339), if it has a TTL.
     expires: Option<String>,
@@ -158,6 +170,11 @@ struct KeyRow {
 #[derive(ToSchema)]
 pub(super) struct DocumentPage {
     documents: Vec<FoundDocument>,
+    /// The parameter `after` of the next page; null on the last.
+    #[schema(required)]
+    after: Option<String>,
+    /// The documents that were read for this page, including those that a filter rejected.
+    examined: u64,
     /// The number of matching documents, if the request asked for it.
     count: Option<u64>,
     /// The path and query of the next page; null on the last.
@@ -171,6 +188,7 @@ struct FoundDocument {
     key: String,
     key_base64: Option<String>,
     document: Value,
+    version: Option<String>,
     /// When the value expires (RFC 3339), if it has a TTL.
     expires: Option<String>,
 }
@@ -197,6 +215,9 @@ pub(super) struct MergePatch(BTreeMap<String, Value>);
 pub(super) struct CellPage {
     cells: Vec<Cell>,
     /// The parameter `after` of the next page; null on the last.
+    #[schema(required)]
+    after: Option<String>,
+    /// The same in standard base64.
     #[schema(required)]
     next: Option<String>,
     costs: Option<Vec<Fields>>,

@@ -5,7 +5,7 @@
 use bytes::Bytes;
 use stormglass_node::cells::{Address, Column, Deleted, Resume, Rows, Selection, check_family_name};
 
-use super::context;
+use super::token;
 
 /// FAMILY or FAMILY:QUALIFIER.
 pub fn column(text: &str) -> Result<Column, String> {
@@ -29,7 +29,7 @@ pub fn column_of_cell(text: &str) -> Result<Column, String> {
 
 /// Parses the position at which a read of cells resumes.
 pub fn place(text: &str) -> Result<Resume, String> {
-    let place = context(text).ok().and_then(|bytes| Resume::of_bytes(&bytes)).filter(|place| !place.key.is_empty());
+    let place = token(text).ok().and_then(|bytes| Resume::of_bytes(&bytes)).filter(|place| !place.key.is_empty());
     place.ok_or_else(|| format!("invalid resume position `{text}`: use the one that the previous read returned"))
 }
 

@@ -68,6 +68,17 @@ pub fn typed_value(text: &str) -> String {
     }
 }
 
+/// Like [`typed_value`], but refuses a string in the quotes of another language, which would match nothing.
+pub fn value(text: &str) -> Result<String, String> {
+    let json = typed_value(text);
+    let is_quoted =
+        ['\'', '"'].iter().any(|quote| text.len() > 1 && text.starts_with(*quote) && text.ends_with(*quote));
+    if is_quoted && json != text {
+        return Err(format!("invalid value {text}: write text without quotes, or as a JSON string in double quotes"));
+    }
+    Ok(json)
+}
+
 /// The part of a range that begins with `prefix`.
 pub fn narrowed(from: Bytes, until: Bytes, prefix: &Bytes) -> (Bytes, Bytes) {
     let end = end_of_prefix(prefix);
@@ -90,6 +101,12 @@ fn end_of_prefix(prefix: &[u8]) -> Bytes {
 /// Decodes a causal context printed by `get`.
 pub fn context(text: &str) -> Result<Bytes, String> {
     base64(text).map_err(|error| format!("invalid context ({error}): pass it exactly as it was returned"))
+}
+
+/// Decodes the token of a page. The URL of a next page has it in standard base64.
+pub fn token(text: &str) -> Result<Bytes, String> {
+    let standard = text.replace('-', "+").replace('_', "/");
+    base64(&standard).map_err(|error| format!("invalid token ({error}): pass it exactly as it was returned"))
 }
 
 /// Decodes base64, with or without padding.
