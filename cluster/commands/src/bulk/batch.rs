@@ -12,15 +12,17 @@ use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::{Map, Value};
 use stormglass_node::cells::Address;
-use stormglass_node::client::BatchPut;
+use stormglass_node::client::{BatchPut, Condition, Written};
 use stormglass_node::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
-use stormglass_node::outcome::Failure;
-use stormglass_server::render::{add_bytes, batch_entry_json, batch_write_json, object_of_key};
+use stormglass_node::outcome::{ErrorCode, Failure};
+use stormglass_server::admin::{Admin, Description};
+use stormglass_server::render::{add_bytes, batch_entry_text, batch_write_json, object_of_key};
 
 use super::format::{InputArguments, Model, Reader, open_input};
 use super::keyspace::{KeyspaceArguments, WriteArguments};
+use super::progress::notice;
 use crate::connection::connect;
-use crate::error::Failed;
+use crate::error::{Failed, query_failed};
 use crate::output::{print, say};
 use crate::values::{row_text, typed_key};
 
@@ -30,6 +32,8 @@ pub(crate) enum Batch {
     Get(GetBatch),
     /// Write up to 1,000 keys, documents or cells.
     Put(Box<PutBatch>),
+    /// Delete up to 1,000 keys or documents.
+    Delete(DeleteBatch),
 }
 
 #[derive(Debug, Args)]
@@ -37,6 +41,24 @@ pub(crate) enum Batch {
     Each line has a key, its outcome, and its value or error, separated by tabs.\n\
     The exit code is the highest of the keys: 1 if one has no value.")]
 pub(crate) struct GetBatch {
+    /// The keys.
+    #[arg(value_name = "KEY", required = true, allow_negative_numbers = true)]
+    keys: Vec<String>,
+    /// Each KEY is base64.
+    #[arg(long)]
+    key_base64: bool,
+    /// Like --json, but print a value that is JSON in the field `document`, instead of as a string.
+    #[arg(long)]
+    json_values: bool,
+    #[command(flatten)]
+    target: KeyspaceArguments,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  stormglass batch delete ada grace --keyspace users\n\n\
+    A batch is not atomic. Each line has a key, its outcome, and its version or\n\
+    error. The exit code is the highest of the keys.")]
+pub(crate) struct DeleteBatch {
     /// The keys.
     #[arg(value_name = "KEY", required = true, allow_negative_numbers = true)]
     keys: Vec<String>,
@@ -65,6 +87,9 @@ pub(crate) struct PutBatch {
     /// Each KEY is base64.
     #[arg(long)]
     key_base64: bool,
+    /// Write only the keys that have no value. Needs a linearizable keyspace.
+    #[arg(long)]
+    if_absent: bool,
     #[command(flatten)]
     target: KeyspaceArguments,
     #[command(flatten)]
@@ -75,7 +100,8 @@ pub(crate) struct PutBatch {
 
 pub(crate) async fn batch(command: &Batch, json: bool) -> Result<ExitCode, Failed> {
     match command {
-        Batch::Get(get) => get_keys(get, json).await,
+        Batch::Get(get) => get_keys(get, json || get.json_values).await,
+        Batch::Delete(delete) => delete_keys(delete, json).await,
         Batch::Put(put) => put_items(put, json).await,
     }
 }
@@ -87,7 +113,7 @@ async fn get_keys(get: &GetBatch, json: bool) -> Result<ExitCode, Failed> {
     let reads = client.read_batch(&keys, *consistency, asked.timeout).await.map_err(Failure::from)?;
     for (key, read) in keys.iter().zip(&reads) {
         match read {
-            read if json => print(&batch_entry_json(key, read).to_string()),
+            read if json => print(&batch_entry_text(key, read, get.json_values)),
             Ok(read) if read.values.is_empty() => print_text(key, "no value", b""),
             Ok(read) => read.values.iter().for_each(|value| print_text(key, "ok", value)),
             Err(error) => print_text(key, "not read", failure_text(&error.clone().into()).as_bytes()),
@@ -105,11 +131,27 @@ async fn put_items(put: &PutBatch, json: bool) -> Result<ExitCode, Failed> {
     let mut model = Model::Values;
     if let Some(file) = &put.file {
         model = put.target.look_up().await?.model;
-        items = read_items(file, &put.input, model, client.timestamp())?;
+        items = read_items(file, &put.input, model, client.timestamp(), json)?;
     }
     put.write.apply_to(&mut client);
+    let condition = put.if_absent.then_some(Condition::Absent);
+    let items = Vec::from_iter(items.into_iter().map(|item| item.with_condition(condition.clone())));
     let results = client.put_batch(&items, *consistency, asked.timeout).await?;
-    for (item, result) in items.iter().zip(&results) {
+    Ok(print_writes(&items, &results, model, json))
+}
+
+async fn delete_keys(delete: &DeleteBatch, json: bool) -> Result<ExitCode, Failed> {
+    let KeyspaceArguments { keyspace, consistency, asked } = &delete.target;
+    let item = |key: &String| typed_key(key, delete.key_base64).map(BatchPut::delete);
+    let items = delete.keys.iter().map(item).collect::<Result<Vec<_>, _>>()?;
+    let mut admin = Admin::new(connect(&asked.address).await?.in_keyspace(keyspace), asked.timeout);
+    admin.checked_keyspace(keyspace, Description::check_delete_without_context).await.map_err(query_failed)?;
+    let results = admin.into_client().put_batch(&items, *consistency, asked.timeout).await?;
+    Ok(print_writes(&items, &results, Model::Values, json))
+}
+
+fn print_writes(items: &[BatchPut], results: &[Result<Written, Failure>], model: Model, json: bool) -> ExitCode {
+    for (item, result) in items.iter().zip(results) {
         let (name, fields) = describe(&item.key, model);
         match result {
             written if json => print(&batch_write_json(fields, written).to_string()),
@@ -123,7 +165,7 @@ async fn put_items(put: &PutBatch, json: bool) -> Result<ExitCode, Failed> {
             }
         }
     }
-    Ok(exit_code(&results).unwrap_or(ExitCode::SUCCESS))
+    exit_code(results).unwrap_or(ExitCode::SUCCESS)
 }
 
 fn pairs(words: &[String], is_key_base64: bool) -> Result<Vec<BatchPut>, Failed> {
@@ -135,11 +177,18 @@ fn pairs(words: &[String], is_key_base64: bool) -> Result<Vec<BatchPut>, Failed>
 }
 
 /// Nothing is sent if a row cannot be read.
-fn read_items(file: &Path, input: &InputArguments, model: Model, now_micros: u64) -> Result<Vec<BatchPut>, Failed> {
+fn read_items(
+    file: &Path,
+    input: &InputArguments,
+    model: Model,
+    now_micros: u64,
+    json: bool,
+) -> Result<Vec<BatchPut>, Failed> {
     let mut reader = Reader::new((open_input(file)?.0, file), input, model, now_micros)?;
     let mut items = Vec::new();
     let mut bytes = 0;
     while let Some(row) = reader.next_row()? {
+        reader.take_notices().iter().for_each(|text| notice(text, json));
         let puts = row.puts.map_err(|bad| Failed::new(bad.code, format!("line {}: {}", row.line, bad.message)))?;
         bytes += puts.iter().map(BatchPut::bytes).sum::<usize>();
         items.extend(puts);
@@ -178,6 +227,7 @@ fn print_text(key: &[u8], outcome: &str, detail: &[u8]) {
 /// The highest exit code of the items that failed.
 fn exit_code<T>(results: &[Result<T, Failure>]) -> Option<ExitCode> {
     let failures = results.iter().filter_map(|result| result.as_ref().err());
-    let worst = failures.max_by_key(|failure| (failure.unknown, !failure.code().is_caller_error()))?;
-    Some(Failed::from(worst.clone()).exit_code())
+    let is_condition = |failure: &Failure| failure.code() == ErrorCode::ConditionFailed;
+    let worst = failures.max_by_key(|it| (it.unknown, !it.code().is_caller_error(), !is_condition(it)))?;
+    Some(if is_condition(worst) { ExitCode::from(1) } else { Failed::from(worst.clone()).exit_code() })
 }

@@ -14,18 +14,25 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use stormglass_node::outcome::ErrorCode;
 
 use super::checkpoint::{Checkpoint, file_failed, with_suffix};
-use super::format::{Encoder, Format};
+use super::format::{Encoder, Format, extensions};
 use super::keyspace::{KeyspaceArguments, KeyspaceIdentity};
 use super::nodes::{Connection, NodeArguments, Nodes};
 use super::pages::Pages;
 use super::progress::{Progress, interruptible, notice};
 use crate::error::Failed;
 use crate::output::{counted, print, say};
+
+/// Extensions that state a compression or a format which an export does not write.
+const OTHER_COMPRESSIONS: [&str; 8] = ["zst", "xz", "bz2", "lz4", "zip", "7z", "tgz", "tar"];
+const OTHER_FORMATS: [&str; 11] =
+    ["xlsx", "xls", "ods", "parquet", "avro", "arrow", "bson", "xml", "yaml", "yml", "sql"];
 
 /// A checkpoint costs two syncs.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
@@ -35,7 +42,7 @@ const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
     stormglass export users.jsonl --keyspace users\n  \
     stormglass export users.csv --keyspace users --bom     # for Excel\n  \
     stormglass export users.jsonl --keyspace users --resume\n  \
-    stormglass export - --keyspace users | gzip > users.jsonl.gz\n\n\
+    stormglass export users.csv.gz --keyspace users        # compressed\n\n\
     `import` restores the keys and values exactly, including binary ones. An export\n\
     is not a snapshot: it may or may not include concurrent writes.")]
 pub(crate) struct Export {
@@ -78,7 +85,7 @@ pub(crate) async fn export(export: &Export, json: bool) -> Result<ExitCode, Fail
     let keyspace = export.target.look_up().await?;
     let nodes = Nodes::find(&export.target, &export.nodes, &keyspace).await?;
     let mut pages = Pages::new(Connection::open(nodes, 0).await?, keyspace.model);
-    let encoder = Encoder::new(format, keyspace.model);
+    let encoder = (Encoder::new(format, keyspace.model), extensions(&export.file).1);
     let mut state =
         State { keyspace: keyspace.identity, format: (format, export.bom), rows: 0, bytes: 0, next: Vec::new() };
     let mut progress = Progress::new(None, json);
@@ -117,7 +124,13 @@ pub(crate) async fn export(export: &Export, json: bool) -> Result<ExitCode, Fail
 }
 
 fn check_options(export: &Export, format: Format, is_stream: bool) -> Result<(), Failed> {
-    if export.bom && format != Format::Csv {
+    let extension = extensions(&export.file).0;
+    if OTHER_COMPRESSIONS.contains(&&*extension) || (OTHER_FORMATS.contains(&&*extension) && export.format.is_none()) {
+        return Err(Failed::usage(format!(
+            "an export cannot write .{extension}; use .jsonl, .json, .csv or .tsv, with or without .gz"
+        )));
+    }
+    if export.bom && !format.is_table() {
         return Err(Failed::usage("--bom applies only to CSV"));
     }
     let name = export.file.display();
@@ -139,7 +152,7 @@ fn check_options(export: &Export, format: Format, is_stream: bool) -> Result<(),
 /// `write` also gets the state after its bytes, if an export can resume there. Both return false if the reader has gone.
 async fn copy(
     pages: &mut Pages,
-    encoder: Encoder,
+    (encoder, is_compressed): (Encoder, bool),
     state: &mut State,
     progress: &mut Progress,
     mut write: impl FnMut(&[u8], Option<&State>) -> Result<bool, Failed>,
@@ -154,6 +167,7 @@ async fn copy(
         if page.next.is_none() {
             bytes.extend(encoder.end().bytes());
         }
+        let bytes = if is_compressed { gzip(&bytes) } else { bytes };
         state.rows += page.rows.len() as u64;
         state.bytes += bytes.len() as u64;
         let Some(next) = page.next else { return write(&bytes, None) };
@@ -163,6 +177,12 @@ async fn copy(
         }
         progress.advance(state.rows, state.bytes);
     }
+}
+
+/// One member of a gzip file. Members can be concatenated, so an export can resume after any.
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    encoder.write_all(bytes).and_then(|()| encoder.finish()).expect("writing to memory succeeds")
 }
 
 /// The output while it is incomplete.

@@ -38,6 +38,7 @@ pub(super) struct Keyspace {
     pub(super) identity: KeyspaceIdentity,
     /// Whether a level depends on the coordinator's data centre.
     pub(super) is_local: bool,
+    pub(super) is_linearizable: bool,
 }
 
 impl KeyspaceArguments {
@@ -51,7 +52,12 @@ impl KeyspaceArguments {
         };
         let is_local = *consistency == Some(Level::LocalQuorum);
         if name.is_empty() {
-            return Ok(Keyspace { model: Model::Values, identity: KeyspaceIdentity { cluster, id: 0 }, is_local });
+            return Ok(Keyspace {
+                model: Model::Values,
+                identity: KeyspaceIdentity { cluster, id: 0 },
+                is_local,
+                is_linearizable: false,
+            });
         }
         let settings: metadata::Keyspace = document(&format!("keyspace/{name}"), asked).await?.ok_or_else(|| {
             let reason = format!("keyspace `{name}` does not exist; create it with `stormglass keyspace create`");
@@ -66,7 +72,12 @@ impl KeyspaceArguments {
         let has_local_default =
             [settings.read, settings.write].iter().any(|level| level.parse() == Ok(Level::LocalQuorum));
         let is_local = is_local || (consistency.is_none() && has_local_default);
-        Ok(Keyspace { model, identity: KeyspaceIdentity { cluster, id: settings.id }, is_local })
+        Ok(Keyspace {
+            model,
+            identity: KeyspaceIdentity { cluster, id: settings.id },
+            is_local,
+            is_linearizable: settings.conflict == Conflict::Linearizable,
+        })
     }
 }
 
@@ -76,6 +87,9 @@ pub(super) struct WriteArguments {
     /// Expire each value after this time, unless its row has the field `expires`.
     #[arg(long, value_name = "TIME", value_parser = stormglass_server::parse::ttl)]
     ttl: Option<Expiry>,
+    /// An existing value keeps its expiry, and --ttl applies only to a new one. Needs a linearizable keyspace.
+    #[arg(long)]
+    keep_ttl: bool,
     /// The schema version that the documents are written for. During a migration it is inferred by default.
     #[arg(long, value_name = "N")]
     schema_version: Option<u32>,
@@ -83,8 +97,10 @@ pub(super) struct WriteArguments {
 
 impl WriteArguments {
     /// Refuses an option with which every row would fail.
-    pub(super) fn check(self, model: Model) -> Result<(), Failed> {
+    pub(super) fn check(self, keyspace: &Keyspace) -> Result<(), Failed> {
+        let model = keyspace.model;
         let reason = match model {
+            _ if self.keep_ttl && !keyspace.is_linearizable => "--keep-ttl needs a linearizable keyspace",
             Model::Siblings | Model::Cells if self.ttl.is_some() => "--ttl cannot be used with siblings or cells",
             _ if self.schema_version.is_some() && model != Model::Documents => {
                 "--schema-version needs a document keyspace"
@@ -96,6 +112,7 @@ impl WriteArguments {
 
     pub(super) fn apply_to(self, client: &mut Client<RealClusterWorld>) {
         client.set_expiry(self.ttl);
+        client.set_keeps_expiry(self.keep_ttl);
         client.set_schema_version(self.schema_version);
     }
 }

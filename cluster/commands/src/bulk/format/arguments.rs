@@ -12,14 +12,29 @@ pub(crate) struct InputArguments {
     /// The file's format [default: detected].
     #[arg(long, value_name = "FORMAT", requires = "file")]
     pub(super) format: Option<Format>,
-    /// Store each whole row as a JSON document, under the value of this field. In a wide keyspace, the field is the row key.
-    #[arg(long, value_name = "FIELD", requires = "file")]
-    pub(super) key: Option<String>,
+    /// Store each whole row as a JSON document, under the value of this field or path; repeat it for a composite key. In a wide keyspace, this is the row key.
+    #[arg(long, value_name = "FIELD", requires = "file", group = "keying")]
+    pub(super) key: Vec<String>,
+    /// What joins the parts of a composite key [default: /].
+    #[arg(long, value_name = "TEXT", requires = "key", conflicts_with = "generate_keys", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(super) key_separator: Option<String>,
+    /// Like --key, with a new UUID for each row, in the order of the file.
+    #[arg(long, requires = "file", group = "keying")]
+    pub(super) generate_keys: bool,
+    /// The path of the array that has the rows, in a JSON object around it.
+    #[arg(long, value_name = "PATH", requires = "file")]
+    pub(super) rows: Option<String>,
+    /// Store CSV columns such as address.city as nested members.
+    #[arg(long, requires = "keying", conflicts_with = "family")]
+    pub(super) nest: bool,
+    /// Replace MongoDB's wrappers of ids, dates and numbers with plain values.
+    #[arg(long, requires = "keying")]
+    pub(super) plain_values: bool,
     /// Store a CSV column as a number, boolean or json instead of a string; can be repeated.
-    #[arg(long = "type", value_name = "COLUMN=TYPE", requires = "key", value_parser = column_type)]
+    #[arg(long = "type", value_name = "COLUMN=TYPE", requires = "keying", value_parser = column_type)]
     pub(super) types: Vec<(String, ColumnType)>,
     /// With --key in a wide keyspace: store each other field as a cell of this family.
-    #[arg(long, value_name = "FAMILY", requires = "key")]
+    #[arg(long, value_name = "FAMILY", requires = "keying")]
     pub(super) family: Option<String>,
     /// With --family: the field that has the time of the row's cells [default: the start of the import].
     #[arg(long, value_name = "FIELD", requires = "family")]
@@ -33,6 +48,13 @@ pub(crate) struct InputArguments {
     /// Skip this many lines first, such as a title above the header.
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true, requires = "file")]
     pub(super) skip_lines: u64,
+}
+
+impl InputArguments {
+    /// Whether rows are stored whole, instead of having the fields of an export.
+    pub(super) fn stores_whole_rows(&self) -> bool {
+        self.generate_keys || !self.key.is_empty()
+    }
 }
 
 /// The JSON type of a CSV column.

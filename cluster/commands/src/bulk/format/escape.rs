@@ -18,10 +18,12 @@ use super::quoted;
 pub(super) const ESCAPED: &str = "escaped";
 
 /// Returns the field's text, and the name of its escape if it has one.
-pub(super) fn escape(field: &[u8]) -> (String, Option<&'static str>) {
+pub(super) fn escape(field: &[u8], delimiter: u8) -> (String, Option<&'static str>) {
+    let other = if delimiter == b',' { '\t' } else { ',' };
     let is_unprintable = |letter: char| letter.is_control() && !matches!(letter, '\t' | '\r' | '\n');
-    let is_safe =
-        |text: &&str| !text.contains(is_unprintable) && !text.split([';', '\t', '\r', '\n']).skip(1).any(is_formula);
+    let is_safe = |text: &&str| {
+        !text.contains(is_unprintable) && !text.split([other, ';', '\t', '\r', '\n']).skip(1).any(is_formula)
+    };
     match std::str::from_utf8(field).ok().filter(is_safe) {
         Some(text) if is_formula(text) || text.starts_with(['\t', '\r', '\n']) => {
             (format!("'{text}"), Some("apostrophe"))

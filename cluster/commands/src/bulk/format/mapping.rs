@@ -11,13 +11,16 @@ use engine::world::WallTime;
 use serde_json::Value;
 use stormglass_node::cells::{Address, check_family_name};
 use stormglass_node::client::{BatchPut, Expiry};
+use stormglass_node::documents::path_steps;
 use stormglass_node::limits::{check_key, check_value};
 use stormglass_node::text::without_mark;
-use stormglass_server::parse::{base64, moment};
+use stormglass_server::parse::{self, base64};
 
 use super::arguments::InputArguments;
 use super::escape::ESCAPED;
-use super::record::{Field, Record, compact, on_one_line};
+use super::keys::{Keys, key_part};
+use super::nesting::nested;
+use super::record::{Field, Record, compact, object, on_one_line};
 use super::text::utf8;
 use super::{BadRow, Model, ROW_BYTES_MAX, quoted};
 use crate::error::Failed;
@@ -27,8 +30,8 @@ const DATE_MICROS_MIN: u64 = 10_u64.pow(14);
 
 pub(super) enum Mapping {
     Exported { model: Model, now_micros: u64 },
-    Whole { key: String },
-    Cells { key: String, family: String, time: Option<String>, now_micros: u64 },
+    Whole { keys: Keys, nests: bool },
+    Cells { keys: Keys, family: String, time: Option<String>, now_micros: u64 },
 }
 
 /// The fields that an export writes.
@@ -52,15 +55,26 @@ fn accepted_fields(model: Model) -> &'static [&'static str] {
 
 impl Mapping {
     pub(super) fn new(arguments: &InputArguments, model: Model, now_micros: u64) -> Result<Self, Failed> {
-        match (arguments.key.clone(), arguments.family.clone(), model) {
-            (None, ..) => Ok(Self::Exported { model, now_micros }),
-            (Some(key), Some(family), Model::Cells) => {
+        if !arguments.stores_whole_rows() {
+            return Ok(Self::Exported { model, now_micros });
+        }
+        let keys = Keys::new(arguments, now_micros)?;
+        match (arguments.family.clone(), model) {
+            (Some(family), Model::Cells) => {
                 check_family_name(&family).map_err(|error| Failed::usage(error.to_string()))?;
-                Ok(Self::Cells { key, family, time: arguments.time.clone(), now_micros })
+                Ok(Self::Cells { keys, family, time: arguments.time.clone(), now_micros })
             }
-            (Some(_), None, Model::Cells) => Err(Failed::usage("in a wide keyspace, --key needs --family")),
-            (Some(_), Some(_), _) => Err(Failed::usage("--family applies only to a wide keyspace")),
-            (Some(key), None, _) => Ok(Self::Whole { key }),
+            (None, Model::Cells) => Err(Failed::usage("in a wide keyspace, --key needs --family")),
+            (Some(_), _) => Err(Failed::usage("--family applies only to a wide keyspace")),
+            (None, _) => Ok(Self::Whole { keys, nests: arguments.nest }),
+        }
+    }
+
+    /// Whether a record has the fields from which its key comes.
+    pub(super) fn finds_key(&self, record: &Record) -> bool {
+        match self {
+            Self::Exported { .. } => record.fields.iter().any(|(name, _)| self.is_key_column(name)),
+            Self::Whole { keys, .. } | Self::Cells { keys, .. } => keys.of(record, 0).is_ok(),
         }
     }
 
@@ -75,7 +89,7 @@ impl Mapping {
     pub(super) fn is_key_column(&self, name: &str) -> bool {
         match self {
             Self::Exported { model, .. } => without_base64(name) == exported_fields(*model)[0],
-            Self::Whole { key } | Self::Cells { key, .. } => name == key,
+            Self::Whole { keys, .. } | Self::Cells { keys, .. } => keys.names().iter().any(|key| key == name),
         }
     }
 
@@ -87,32 +101,40 @@ impl Mapping {
                     |name: &&&str| **name != ESCAPED && !accepted_fields(*model).contains(&without_base64(name));
                 return names.iter().find(is_unknown).map_or(Ok(()), |name| Err(unknown_field(name, *model)));
             }
-            Self::Whole { key } => [Some(key), None],
-            Self::Cells { key, time, .. } => [Some(key), time.as_ref()],
+            Self::Whole { keys, nests } => {
+                if *nests {
+                    nested(&Vec::from_iter(names.iter().map(|name| (name.to_string(), String::new()))))?;
+                }
+                keys.names().iter().chain(None)
+            }
+            Self::Cells { keys, time, .. } => keys.names().iter().chain(time.as_ref()),
         };
-        wanted.into_iter().flatten().find(|name| !names.contains(&name.as_str())).map_or(Ok(()), |missing| {
-            let found: Vec<String> = names.iter().take(10).map(|name| quoted(name)).collect();
-            Err(format!(
-                "the header has no column {}, only {}; see --key, --delimiter and --skip-lines",
-                quoted(missing),
-                found.join(", ")
-            ))
-        })
+        let leads_into_column = |name: &str| path_steps(name).is_ok_and(|steps| names.contains(&steps[0].as_str()));
+        wanted.into_iter().find(|name| !names.contains(&name.as_str()) && !leads_into_column(name)).map_or(
+            Ok(()),
+            |missing| {
+                let found: Vec<String> = names.iter().take(10).map(|name| quoted(name)).collect();
+                Err(format!(
+                    "the header has no column {}, only {}; see --key, --delimiter and --skip-lines",
+                    quoted(missing),
+                    found.join(", ")
+                ))
+            },
+        )
     }
 
-    pub(super) fn puts(&self, mut record: Record) -> Result<Vec<BatchPut>, BadRow> {
+    /// `number` counts the rows of the file.
+    pub(super) fn puts(&self, mut record: Record, number: u64) -> Result<Vec<BatchPut>, BadRow> {
         let puts = match self {
             Self::Exported { model, now_micros } => vec![exported(record, *model, *now_micros)?],
-            Self::Whole { key } => {
-                let document = whole(&record)?;
-                vec![BatchPut::new(key_of(&mut record, key)?, document)]
-            }
-            Self::Cells { key, family, time, now_micros } => {
-                let row = key_of(&mut record, key)?;
+            Self::Whole { keys, nests } => vec![BatchPut::new(keys.of(&record, number)?, whole(&record, *nests)?)],
+            Self::Cells { keys, family, time, now_micros } => {
+                let row = keys.of(&record, number)?;
                 let timestamp = match time {
-                    Some(name) => date(&required(&mut record, name)?)?,
+                    Some(name) => date(&key_part(&record, name)?)?,
                     None => *now_micros,
                 };
+                keys.names().iter().chain(time).for_each(|name| _ = record.take(name));
                 cells(record, &Address { row, family: family.clone(), qualifier: Bytes::new(), timestamp })?
             }
         };
@@ -198,19 +220,16 @@ fn document(record: &mut Record) -> Result<Bytes, BadRow> {
     }
 }
 
-fn whole(record: &Record) -> Result<String, BadRow> {
+fn whole(record: &Record, nests: bool) -> Result<String, BadRow> {
     if let Some(json) = &record.json {
         return Ok(compact(json));
     }
-    let mut members = Vec::new();
-    for (name, field) in &record.fields {
-        let name = Value::from(name.as_str());
-        members.push(match field {
-            Field::Plain(text) => format!("{name}:{}", Value::from(utf8(text)?)),
-            Field::Json(json) => format!("{name}:{json}"),
-        });
-    }
-    Ok(format!("{{{}}}", members.join(",")))
+    let member = |(name, field): &(String, Field)| match field {
+        Field::Plain(text) => Ok((name.clone(), Value::from(utf8(text)?).to_string())),
+        Field::Json(json) => Ok((name.clone(), json.clone())),
+    };
+    let members = record.fields.iter().map(member).collect::<Result<Vec<_>, BadRow>>()?;
+    Ok(if nests { nested(&members)? } else { object(members) })
 }
 
 fn address(record: &mut Record, now_micros: u64) -> Result<Address, BadRow> {
@@ -242,7 +261,9 @@ fn timestamp(field: &[u8]) -> Result<u64, BadRow> {
     if !(is_number || text.starts_with('@') || text.as_bytes().get(4) == Some(&b'-')) || text.len() > 64 {
         return Err(invalid().into());
     }
-    Ok(moment(text).map_err(|reason| if is_number { reason } else { invalid() })?)
+    // A time before 1970 is well-formed, and has a reason of its own.
+    Ok(parse::timestamp(text)
+        .map_err(|reason| if is_number || parse::moment(text).is_ok() { reason } else { invalid() })?)
 }
 
 /// Like [`timestamp`], for a field that holds dates. A small number there is a spreadsheet's serial day or a duration, not 1970.

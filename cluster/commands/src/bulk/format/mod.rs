@@ -2,18 +2,22 @@
 //!
 //! ```text
 //!   read    bytes ─▶ text.rs (UTF-8) ─▶ json.rs or table.rs (a record and its line) ─▶ mapping.rs (keys and values)
+//!                                                wrappers.rs: other databases' types       keys.rs, nesting.rs
 //!   write   keys and values ─▶ write.rs ─▶ bytes                    escape.rs: CSV fields that a spreadsheet cannot execute
 //! ```
 
 mod arguments;
 mod escape;
 mod json;
+mod keys;
 mod mapping;
+mod nesting;
 mod record;
 mod table;
 #[cfg(test)]
 mod tests;
 mod text;
+mod wrappers;
 mod write;
 
 use std::fs::File;
@@ -23,13 +27,14 @@ use std::path::Path;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use stormglass_node::client::BatchPut;
+use stormglass_node::documents::path_steps;
 use stormglass_node::limits::LimitError;
 use stormglass_node::outcome::{ErrorCode, Failure};
 
 pub(super) use self::arguments::InputArguments;
 use self::json::{JsonLines, JsonValues};
 use self::mapping::Mapping;
-use self::record::Record;
+use self::record::{Field, Record};
 use self::table::Table;
 pub(super) use self::write::Encoder;
 use super::checkpoint::file_failed;
@@ -48,12 +53,25 @@ pub(super) enum Format {
     Json,
     /// A table with a header line.
     Csv,
+    /// The same, separated by tabs.
+    Tsv,
 }
 
 impl Format {
+    /// The format that a name states, such as `users.csv.gz`.
     pub(super) fn of_extension(path: &Path) -> Option<Self> {
-        Self::from_str(path.extension()?.to_str()?, true).ok()
+        Self::from_str(&extensions(path).0, true).ok()
     }
+
+    pub(super) fn is_table(self) -> bool {
+        matches!(self, Self::Csv | Self::Tsv)
+    }
+}
+
+/// A name's extension in lower case, and whether `.gz` follows it.
+pub(super) fn extensions(path: &Path) -> (String, bool) {
+    let of = |path: &Path| path.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
+    if of(path) == "gz" { (of(&path.with_extension("")), true) } else { (of(path), false) }
 }
 
 /// What the rows of a keyspace are.
@@ -111,6 +129,14 @@ trait Records: Send {
 pub(super) struct Reader {
     records: Box<dyn Records>,
     mapping: Mapping,
+    generates_keys: bool,
+    has_plain_values: bool,
+    /// Whether the first record may turn out to be an object around the rows.
+    may_be_wrapped: bool,
+    /// What was read to find out that it is not.
+    ahead: Option<Result<Option<Located>, Failed>>,
+    rows: u64,
+    notices: Vec<String>,
 }
 
 impl Reader {
@@ -124,23 +150,109 @@ impl Reader {
         let mapping = Mapping::new(arguments, model, now_micros)?;
         let mut text = text::Text::open(input, arguments.encoding)?;
         text.skip_lines(arguments.skip_lines)?;
-        let start = text.peek().map_err(unreadable)?.trim_ascii_start();
-        let format = arguments.format.unwrap_or_else(|| guess_format(start, path));
-        if format != Format::Csv && (arguments.delimiter.is_some() || !arguments.types.is_empty()) {
-            return Err(Failed::usage("--delimiter and --type apply only to CSV, and the input is JSON"));
+        let start = text.peek().map_err(unreadable)?;
+        if start.get(257..262) == Some(b"ustar") && start.contains(&0) {
+            return Err(Failed::usage("the input is a tar archive; unpack it"));
         }
-        let records: Box<dyn Records> = match format {
-            Format::Jsonl => Box::new(JsonLines::new(text)),
-            Format::Json => Box::new(JsonValues::new(text)),
-            Format::Csv => Box::new(Table::open(text, arguments, &mapping)?),
+        let format = arguments.format.unwrap_or_else(|| guess_format(start.trim_ascii_start(), path));
+        if !format.is_table() && (arguments.delimiter.is_some() || !arguments.types.is_empty() || arguments.nest) {
+            return Err(Failed::usage("--delimiter, --type and --nest apply only to CSV, and the input is JSON"));
+        }
+        let within = arguments
+            .rows
+            .as_deref()
+            .map(path_steps)
+            .transpose()
+            .map_err(|error| Failed::usage(format!("--rows: {error}")))?;
+        let may_be_wrapped = within.is_none() && !format.is_table();
+        let mut notices = Vec::new();
+        let records: Box<dyn Records> = match (format, within) {
+            (Format::Csv | Format::Tsv, Some(_)) => {
+                return Err(Failed::usage("--rows applies only to JSON, and the input is CSV"));
+            }
+            (Format::Jsonl, None) => Box::new(JsonLines::new(text)),
+            (Format::Json | Format::Jsonl, within) => Box::new(JsonValues::new(text, within.unwrap_or_default())),
+            (Format::Csv | Format::Tsv, None) => {
+                let tab = (arguments.format == Some(Format::Tsv)).then_some(b'\t');
+                let table = Table::open(
+                    text,
+                    &InputArguments { delimiter: arguments.delimiter.or(tab), ..arguments.clone() },
+                    &mapping,
+                )?;
+                let dotted = table.dotted_column().filter(|_| matches!(mapping, Mapping::Whole { nests: false, .. }));
+                notices.extend(dotted.map(|name| {
+                    format!("the column {} is stored under that one name; for nested members, add --nest", quoted(name))
+                }));
+                Box::new(table)
+            }
         };
-        Ok(Self { records, mapping })
+        let generates_keys = arguments.generate_keys;
+        let has_plain_values = arguments.plain_values;
+        Ok(Self { records, mapping, generates_keys, has_plain_values, may_be_wrapped, ahead: None, rows: 0, notices })
     }
 
     /// Returns `None` at the end of the input.
     pub(super) fn next_row(&mut self) -> Result<Option<Row>, Failed> {
-        let Some((line, record)) = self.records.next()? else { return Ok(None) };
-        Ok(Some(Row { line, puts: record.and_then(|record| self.mapping.puts(record)) }))
+        let Some((line, record)) = self.ahead.take().unwrap_or_else(|| self.records.next())? else { return Ok(None) };
+        if std::mem::take(&mut self.may_be_wrapped)
+            && let Ok(record) = &record
+            && let Some(member) = self.array_of_rows(record)
+        {
+            self.ahead = Some(self.records.next());
+            if self.ahead.take_if(|next| matches!(next, Ok(None))).is_some() {
+                self.notices.push(format!("reading the rows of the array {}", quoted(&member)));
+                let text = text::Text::at_line(record.json.clone().unwrap_or_default(), line);
+                self.records = Box::new(JsonValues::new(text, vec![member]));
+                return self.next_row();
+            }
+        }
+        self.rows += 1;
+        Ok(Some(Row { line, puts: record.and_then(|record| self.mapping.puts(self.unwrapped(record)?, self.rows)) }))
+    }
+
+    /// What the user should know about how the file is read.
+    pub(super) fn take_notices(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.notices)
+    }
+
+    /// The only member of a record without a key that is an array of records with one.
+    fn array_of_rows(&self, record: &Record) -> Option<String> {
+        if self.mapping.finds_key(record) && !self.generates_keys {
+            return None;
+        }
+        let has_rows = |field: &Field| {
+            let Some(Field::Json(first)) = field.clone().child("0") else { return false };
+            let first = Record::of_json(&first).map_err(BadRow::from).and_then(|first| self.unwrapped(first));
+            first.is_ok_and(|first| self.mapping.finds_key(&first))
+        };
+        let mut arrays = record
+            .fields
+            .iter()
+            .filter(|(_, field)| matches!(field, Field::Json(json) if json.starts_with('[')) && has_rows(field));
+        arrays.next().filter(|_| arrays.next().is_none()).map(|(name, _)| name.clone())
+    }
+
+    /// DynamoDB's wrappers are removed when they hide the key, and MongoDB's on request.
+    fn unwrapped(&self, mut record: Record) -> Result<Record, BadRow> {
+        if !matches!(self.mapping, Mapping::Exported { .. })
+            && (self.generates_keys || !self.mapping.finds_key(&record))
+            && let Some(plain) = wrappers::of_dynamodb(&record)
+        {
+            return Ok(plain);
+        }
+        if !self.has_plain_values {
+            return Ok(record);
+        }
+        if let Some(json) = &record.json {
+            return Ok(Record::of_json(&wrappers::without_mongodb(json, 0))?);
+        }
+        for (_, field) in &mut record.fields {
+            match field {
+                Field::Plain(text) => *text = wrappers::object_id(text).map_or(text.clone(), |id| text.slice_ref(id)),
+                Field::Json(json) => *json = wrappers::without_mongodb(json, 0),
+            }
+        }
+        Ok(record)
     }
 }
 
@@ -148,8 +260,9 @@ impl Reader {
 fn guess_format(start: &[u8], path: &Path) -> Format {
     let first_line = start.split(|byte| *byte == b'\n').next().unwrap_or_default().trim_ascii_end();
     match (Format::of_extension(path), first_line) {
-        (Some(Format::Csv), _) => Format::Csv,
-        (_, [b'[', ..] | [b'{']) => Format::Json,
+        (Some(Format::Csv | Format::Tsv), _) => Format::Csv,
+        (_, [b'[', ..]) => Format::Json,
+        _ if start.contains(&b'\n') && json::is_unfinished(first_line) => Format::Json,
         (Some(_), _) | (_, [b'{', ..] | []) => Format::Jsonl,
         (None, _) => Format::Csv,
     }
@@ -166,7 +279,8 @@ fn too_long(line: u64, hint: &str) -> Failed {
 }
 
 fn unreadable(error: io::Error) -> Failed {
-    Failed::environment(format!("cannot read the input: {error}"))
+    let reason = format!("cannot read the input: {error}");
+    if error.kind() == io::ErrorKind::InvalidData { Failed::usage(reason) } else { Failed::environment(reason) }
 }
 
 /// The start of a user's text, for a message.

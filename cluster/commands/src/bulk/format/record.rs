@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
+use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::quoted;
@@ -12,7 +13,7 @@ use super::quoted;
 /// The most fields of one row, not counting nested ones.
 pub(super) const FIELDS_MAX: usize = 100_000;
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) enum Field {
     /// A field of a CSV file. It is binary only if it was encoded in base64.
     Plain(Bytes),
@@ -23,6 +24,14 @@ pub(super) enum Field {
 impl Field {
     pub(super) fn is_null(&self) -> bool {
         matches!(self, Self::Json(text) if text == "null")
+    }
+
+    /// A member of an object, or an element of an array.
+    pub(super) fn child(self, step: &str) -> Option<Self> {
+        let Self::Json(json) = self else { return None };
+        let member = || members(&json)?.into_iter().find(|(name, _)| name == step).map(|(_, value)| value);
+        let element = || elements(&json)?.get(step.parse::<usize>().ok()?).map(ToString::to_string);
+        member().or_else(element).map(Self::Json)
     }
 
     /// The content of a string, or the text of any other value.
@@ -60,10 +69,49 @@ impl Record {
         Ok(Self { fields, json: Some(text.to_string()) })
     }
 
+    pub(super) fn get(&self, name: &str) -> Option<&Field> {
+        self.fields.iter().find(|(found, _)| found == name).map(|(_, field)| field)
+    }
+
     pub(super) fn take(&mut self, name: &str) -> Option<Field> {
         let position = self.fields.iter().position(|(found, _)| found == name)?;
         Some(self.fields.remove(position).1)
     }
+}
+
+/// The members of a JSON object, each with its text; `None` for another value, or for too many.
+pub(super) fn members(json: &str) -> Option<Vec<(String, String)>> {
+    let Members(fields) = serde_json::from_str(json).ok().filter(|it: &Members| it.0.len() <= FIELDS_MAX)?;
+    fields
+        .into_iter()
+        .map(|(name, field)| if let Field::Json(json) = field { Some((name, json)) } else { None })
+        .collect()
+}
+
+/// The elements of a JSON array.
+pub(super) fn elements(json: &str) -> Option<Vec<&str>> {
+    Some(serde_json::from_str::<Vec<&RawValue>>(json).ok()?.into_iter().map(RawValue::get).collect())
+}
+
+/// The text of an object, from names and JSON texts.
+pub(super) fn object(members: impl IntoIterator<Item = (String, String)>) -> String {
+    let members = members.into_iter().map(|(name, json)| format!("{}:{json}", Value::from(name)));
+    format!("{{{}}}", Vec::from_iter(members).join(","))
+}
+
+pub(super) fn array(elements: Vec<String>) -> String {
+    format!("[{}]", elements.join(","))
+}
+
+/// A number in JSON's notation. Tables also write `.5`, `+1` and `1.`; a leading zero marks a code, and is refused.
+pub(super) fn json_number(text: &str) -> Option<String> {
+    let (sign, rest) = text.strip_prefix('-').map_or(("", text.strip_prefix('+').unwrap_or(text)), |rest| ("-", rest));
+    let number = match rest.as_bytes() {
+        [b'.', ..] => format!("{sign}0{rest}"),
+        [b'0'..=b'9', ..] => format!("{sign}{}", rest.strip_suffix('.').filter(|it| !it.contains('.')).unwrap_or(rest)),
+        _ => return None,
+    };
+    serde_json::from_str::<&RawValue>(&number).is_ok().then_some(number)
 }
 
 /// serde_json counts lines from the start of the row, which would contradict the line of the file.

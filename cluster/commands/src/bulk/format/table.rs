@@ -13,12 +13,18 @@ use serde_json::value::RawValue;
 use super::arguments::{ColumnType, InputArguments};
 use super::escape::{ESCAPED, unescape};
 use super::mapping::Mapping;
-use super::record::{FIELDS_MAX, Field, Record, compact};
+use super::record::{FIELDS_MAX, Field, Record, compact, json_number};
 use super::text::{LineCounter, Text, utf8};
 use super::{BadRow, Located, ROW_BYTES_MAX, Records, malformed, quoted, too_long, unreadable};
 use crate::error::Failed;
 
 const DELIMITERS: [u8; 4] = *b",;\t|";
+
+/// The name of a first column that has none, in which pandas and R write the labels of the rows.
+const INDEX: &str = "index";
+
+/// What R, pandas and SQL clients write for a missing number or truth value.
+const MISSING: [&str; 5] = ["", "NA", "NaN", "NULL", "\\N"];
 
 pub(super) struct Table {
     rows: RawRows,
@@ -29,6 +35,8 @@ pub(super) struct Table {
     has_escapes: bool,
     /// Whether the header has a space after each delimiter.
     is_padded: bool,
+    /// Whether the first column has no name of its own.
+    has_index: bool,
 }
 
 impl Table {
@@ -38,14 +46,21 @@ impl Table {
             [b's', b'e', b'p', b'=', delimiter, b'\r' | b'\n', ..] => text.skip_lines(1).map(|()| Some(delimiter))?,
             _ => None,
         };
-        let detected = detect_delimiter(text.peek().map_err(unreadable)?, mapping);
-        let mut rows = RawRows::new(text, arguments.delimiter.or(hinted).unwrap_or(detected));
+        let start = text.peek().map_err(unreadable)?;
+        let delimiter = arguments.delimiter.or(hinted).unwrap_or_else(|| detect_delimiter(start, mapping));
+        let lacks_first_name = arguments.stores_whole_rows() && has_row_names(start, delimiter);
+        let mut rows = RawRows::new(text, delimiter);
         let mut header = ByteRecord::new();
-        let has_escapes = arguments.key.is_none();
+        let has_escapes = !arguments.stores_whole_rows();
         let Some((line, read)) = rows.next(&mut header)? else {
-            return Ok(Self { rows, header, columns: Vec::new(), has_escapes, is_padded: false });
+            return Ok(Self { rows, header, columns: Vec::new(), has_escapes, is_padded: false, has_index: false });
         };
-        let columns = read.and_then(|()| columns(&header, arguments, mapping));
+        let mut names = Vec::from_iter(lacks_first_name.then_some(&b""[..]).into_iter().chain(&header));
+        let has_index = !has_escapes && names[0].trim_ascii().is_empty() && !names.contains(&INDEX.as_bytes());
+        if has_index {
+            names[0] = INDEX.as_bytes();
+        }
+        let columns = read.and_then(|()| columns(&names, arguments, mapping));
         let is_padded = header.iter().skip(1).all(|name| name.starts_with(b" "));
         Ok(Self {
             rows,
@@ -53,7 +68,13 @@ impl Table {
             columns: columns.map_err(|bad| malformed(line, &bad.message))?,
             has_escapes,
             is_padded,
+            has_index,
         })
+    }
+
+    /// A column whose name a path would not find.
+    pub(super) fn dotted_column(&self) -> Option<&str> {
+        self.columns.iter().map(|(name, _)| name.as_str()).find(|name| name.contains('.'))
     }
 
     fn record(&self, row: &ByteRecord) -> Result<Record, BadRow> {
@@ -75,6 +96,9 @@ impl Table {
                 [b' ', rest @ ..] if self.is_padded && position > 0 => rest,
                 field => field,
             };
+            if position == 0 && self.has_index && field.is_empty() {
+                continue;
+            }
             if !name.is_empty() {
                 let field = typed(utf8(field)?, *kind).map_err(|why| format!("column {}: {why}", quoted(name)))?;
                 record.fields.push((name.clone(), field));
@@ -104,11 +128,22 @@ fn detect_delimiter(start: &[u8], mapping: &Mapping) -> u8 {
         let is_key = |name| mapping.is_key_column(&mapping.column_name(&String::from_utf8_lossy(name)));
         (header.iter().any(is_key), header.len())
     };
-    DELIMITERS.into_iter().rev().max_by_key(score).unwrap_or(b',')
+    // R separates quoted names with spaces.
+    let first_line = start.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    let space = (start.starts_with(b"\"") && first_line.windows(3).any(|it| it == b"\" \"")).then_some(b' ');
+    DELIMITERS.into_iter().chain(space).rev().max_by_key(score).unwrap_or(b',')
+}
+
+/// Whether the rows start with a quoted label for which the header has no field, as R's `write.table` saves them.
+fn has_row_names(start: &[u8], delimiter: u8) -> bool {
+    let mut rows = reader(delimiter).from_reader(start).into_byte_records().map_while(Result::ok);
+    let Some((header, first)) = rows.next().zip(rows.next()) else { return false };
+    let is_quoted = start.split(|byte| *byte == b'\n').take(2).all(|line| line.starts_with(b"\""));
+    is_quoted && first.len() == header.len() + 1 && !first[header.len()].is_empty()
 }
 
 fn columns(
-    header: &ByteRecord,
+    header: &[&[u8]],
     arguments: &InputArguments,
     mapping: &Mapping,
 ) -> Result<Vec<(String, ColumnType)>, BadRow> {
@@ -131,25 +166,23 @@ fn columns(
     Ok(names.iter().map(|name| (name.clone(), kind(name))).collect())
 }
 
-/// Converts a field to the type of its column. An empty field of any type but string is null.
+/// Converts a field to the type of its column. A missing value of any type but string is null.
 fn typed(text: &str, kind: ColumnType) -> Result<Field, String> {
     let trimmed = text.trim();
-    let json = || serde_json::from_str::<&RawValue>(text).ok().map(RawValue::get);
+    let json = || serde_json::from_str::<&RawValue>(text).ok().map(|json| compact(json.get()));
     let (converted, expected) = match kind {
         ColumnType::String => return Ok(Field::Plain(Bytes::from(text.to_string()))),
-        _ if trimmed.is_empty() => return Ok(Field::Json("null".to_string())),
-        ColumnType::Number => (
-            json().filter(|json| matches!(json.as_bytes(), [b'-' | b'0'..=b'9', ..])),
-            "a number such as -1234.5, without leading zeros or thousands separators",
-        ),
-        ColumnType::Boolean => {
-            (["true", "false"].into_iter().find(|word| trimmed.eq_ignore_ascii_case(word)), "true or false")
+        _ if MISSING.contains(&trimmed) => return Ok(Field::Json("null".to_string())),
+        ColumnType::Number => {
+            (json_number(trimmed), "a number such as -1234.5, without leading zeros or thousands separators")
         }
+        ColumnType::Boolean => (
+            ["true", "false"].into_iter().find(|word| trimmed.eq_ignore_ascii_case(word)).map(String::from),
+            "true or false",
+        ),
         ColumnType::Json => (json(), "JSON"),
     };
-    converted
-        .map(|json| Field::Json(compact(json)))
-        .ok_or_else(|| format!("expected {expected}, found {}", quoted(text)))
+    converted.map(Field::Json).ok_or_else(|| format!("expected {expected}, found {}", quoted(text)))
 }
 
 fn remove_escapes(record: &mut Record) -> Result<(), BadRow> {

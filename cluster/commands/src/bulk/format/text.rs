@@ -1,10 +1,11 @@
-//! Turns a file in any encoding into a stream of UTF-8 without a byte order mark, and counts its lines.
+//! Turns a file in any encoding, with or without gzip, into a stream of UTF-8 without a byte order mark, and counts its lines.
 //!
 //! Nothing is replaced with U+FFFD. A malformed sequence comes out as invalid UTF-8, so that its row is rejected by line.
 
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 
 use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use flate2::read::MultiGzDecoder;
 
 use super::{BadRow, unreadable};
 use crate::error::Failed;
@@ -15,11 +16,15 @@ const BUFFER_BYTES: usize = 64 << 10;
 /// Never occurs in UTF-8.
 const MALFORMED: u8 = 0xff;
 
+const GZIP: &[u8] = b"\x1f\x8b";
+
 /// The first bytes of files that are not text, and the remedy.
-const OTHER_FILES: [(&[u8], &str); 7] = [
+const OTHER_FILES: [(&[u8], &str); 9] = [
     (b"\xff\xfe\0\0", "is encoded in UTF-32; save it as UTF-8"),
     (b"\0\0\xfe\xff", "is encoded in UTF-32; save it as UTF-8"),
-    (b"\x1f\x8b", "is compressed with gzip; use `gzip -dc FILE | stormglass import -`"),
+    (GZIP, "is compressed twice; unpack it once"),
+    (b"\xfd7zXZ\0", "is compressed with xz; use `xz -dc FILE | stormglass import -`"),
+    (b"BZh91AY&", "is compressed with bzip2; use `bzip2 -dc FILE | stormglass import -`"),
     (b"\x28\xb5\x2f\xfd", "is compressed with zstd; use `zstd -dc FILE | stormglass import -`"),
     (b"PK\x03\x04", "is a zip archive or a workbook; unpack it, or save it as CSV"),
     (b"\xd0\xcf\x11\xe0", "is an Excel workbook; save it as CSV"),
@@ -38,6 +43,10 @@ impl Text {
     pub(super) fn open(mut input: Box<dyn Read + Send>, encoding: Option<&'static Encoding>) -> Result<Self, Failed> {
         let mut start = Vec::new();
         input.by_ref().take(8).read_to_end(&mut start).map_err(unreadable)?;
+        if start.starts_with(GZIP) {
+            input = Box::new(Unzipped(MultiGzDecoder::new(Cursor::new(std::mem::take(&mut start)).chain(input))));
+            input.by_ref().take(8).read_to_end(&mut start).map_err(unreadable)?;
+        }
         if let Some((_, remedy)) = OTHER_FILES.iter().find(|(magic, _)| start.starts_with(magic)) {
             return Err(Failed::usage(format!("the input {remedy}")));
         }
@@ -62,6 +71,11 @@ impl Text {
             }),
         };
         Ok(Self { input, buffer: Vec::new(), consumed: 0, lines: LineCounter::at(1) })
+    }
+
+    /// Text that starts on this line of a file.
+    pub(super) fn at_line(text: String, line: u64) -> Self {
+        Self { input: Box::new(Cursor::new(text)), buffer: Vec::new(), consumed: 0, lines: LineCounter::at(line) }
     }
 
     /// The line of the next byte.
@@ -127,6 +141,20 @@ impl LineCounter {
             self.line += u64::from(*byte == b'\r' || (*byte == b'\n' && !self.is_after_return));
             self.is_after_return = *byte == b'\r';
         }
+    }
+}
+
+/// Tells a damaged archive from a failing disk.
+struct Unzipped<R>(MultiGzDecoder<R>);
+
+impl<R: Read> Read for Unzipped<R> {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        self.0.read(into).map_err(|error| match error.raw_os_error() {
+            Some(_) => error,
+            None => {
+                io::Error::new(io::ErrorKind::InvalidData, format!("its gzip data is truncated or corrupt ({error})"))
+            }
+        })
     }
 }
 

@@ -37,6 +37,7 @@ impl Encoder {
             Format::Jsonl => String::new(),
             Format::Json => "[".to_string(),
             Format::Csv => format!("{},{ESCAPED}\r\n", exported_fields(self.model).join(",")),
+            Format::Tsv => format!("{}\t{ESCAPED}\r\n", exported_fields(self.model).join("\t")),
         }
     }
 
@@ -47,22 +48,22 @@ impl Encoder {
     /// Encodes keys and values. `is_first` says that no row precedes them.
     pub(crate) fn rows(self, rows: &[BatchPut], is_first: bool) -> Result<Vec<u8>, Failed> {
         let names = exported_fields(self.model);
-        let mut table = csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
+        let delimiter = if self.format == Format::Tsv { b'\t' } else { b',' };
+        let mut table =
+            csv::WriterBuilder::new().delimiter(delimiter).terminator(csv::Terminator::CRLF).from_writer(Vec::new());
         let mut json = String::new();
         for row in rows {
             let fields = names.iter().copied().zip(self.fields(row)?);
             match self.format {
-                Format::Csv => table.write_record(csv_record(fields)).expect("every record has the same fields"),
+                Format::Csv | Format::Tsv => {
+                    table.write_record(csv_record(fields, delimiter)).expect("every record has the same fields")
+                }
                 Format::Jsonl => json += &format!("{}\n", json_object(fields)),
                 Format::Json if is_first && json.is_empty() => json += &format!("\n{}", json_object(fields)),
                 Format::Json => json += &format!(",\n{}", json_object(fields)),
             }
         }
-        Ok(if self.format == Format::Csv {
-            table.into_inner().expect("writing to memory succeeds")
-        } else {
-            json.into()
-        })
+        Ok(if self.format.is_table() { table.into_inner().expect("writing to memory succeeds") } else { json.into() })
     }
 
     /// In the order of [`exported_fields`].
@@ -77,11 +78,11 @@ impl Encoder {
     }
 }
 
-fn csv_record(fields: impl Iterator<Item = (&'static str, Bytes)>) -> Vec<String> {
+fn csv_record(fields: impl Iterator<Item = (&'static str, Bytes)>, delimiter: u8) -> Vec<String> {
     let mut record = Vec::new();
     let mut escapes = Vec::new();
     for (name, field) in fields {
-        let (text, escape) = escape(&field);
+        let (text, escape) = escape(&field, delimiter);
         record.push(text);
         escapes.extend(escape.map(|escape| format!("{name}:{escape}")));
     }

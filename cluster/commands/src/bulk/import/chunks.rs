@@ -13,10 +13,11 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stormglass_node::client::BatchPut;
 use stormglass_node::outcome::ErrorCode;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128};
 
 use super::State;
+use super::duplicates::{Duplicates, Replaced};
 use super::lane::Item;
 use crate::bulk::format::{BadRow, InputArguments, Model, Reader, Row, open_input};
 use crate::error::Failed;
@@ -52,6 +53,9 @@ pub(super) struct Chunk {
     pub(super) end: Position,
     /// How much of the file was read when the chunk ended.
     pub(super) input_bytes: u64,
+    /// Up to the end of the chunk.
+    pub(super) replaced: Replaced,
+    pub(super) notices: Vec<String>,
 }
 
 /// An open input.
@@ -72,13 +76,14 @@ impl Source {
 pub(super) struct Chunks(mpsc::Receiver<Result<Option<Chunk>, Failed>>);
 
 impl Chunks {
-    /// Starts after the rows that `state` covers. A chunk has about `items` writes.
-    pub(super) fn read(
+    /// Starts after the rows that `state` covers; `None` if those have changed. A chunk has about `items` writes.
+    pub(super) async fn read(
         source: Source,
         (arguments, model): (InputArguments, Model),
         state: &State,
         items: usize,
-    ) -> Result<Self, Failed> {
+    ) -> Result<Option<Self>, Failed> {
+        let (verdict, is_unchanged) = oneshot::channel();
         let (sender, receiver) = mpsc::channel(1);
         let State { started_micros, position, .. } = state.clone();
         let read = move || {
@@ -89,12 +94,13 @@ impl Chunks {
                 sender.blocking_send(Ok(Some(chunk))).is_ok()
             };
             let reader = Reader::new((input, &source.path), &arguments, model, started_micros);
-            let result = reader.and_then(|reader| cut(reader, model, position, items, send));
+            let result = reader.and_then(|reader| cut(reader, model, (position, verdict), items, send));
             drop(sender.blocking_send(result.map(|()| None)));
         };
         let spawned = std::thread::Builder::new().name("import".to_string()).spawn(read);
         spawned.map_err(|error| Failed::environment(format!("cannot start a thread: {error}")))?;
-        Ok(Self(receiver))
+        // Without a verdict, the first chunk is the error.
+        Ok(is_unchanged.await.unwrap_or(true).then_some(Self(receiver)))
     }
 
     /// Returns `None` at the end of the input. Cancel-safe.
@@ -103,27 +109,29 @@ impl Chunks {
     }
 }
 
-/// Passes chunks to `send` until it returns false.
+/// Tells `verdict` whether the rows up to `resumed` are unchanged, and then passes chunks to `send` until it returns false.
 fn cut(
     mut reader: Reader,
     model: Model,
-    resumed: Position,
+    (resumed, verdict): (Position, oneshot::Sender<bool>),
     items: usize,
     send: impl Fn(Chunk) -> bool,
 ) -> Result<(), Failed> {
     let mut position = Position::default();
     let mut repeats = Repeats::default();
+    let mut duplicates = Duplicates::default();
     let mut repeat = |put: &BatchPut| if model == Model::Siblings { repeats.count(put) } else { 0 };
     while position.rows < resumed.rows
         && let Some(row) = reader.next_row()?
     {
         position.pass(&row);
+        if model != Model::Siblings {
+            duplicates.pass(&row);
+        }
         row.puts.iter().flatten().for_each(|put| _ = repeat(put));
     }
-    if position != resumed {
-        let reason = "cannot resume: the rows that were already imported, or the options, have changed; run without \
-                      --resume to start over";
-        return Err(Failed::new(ErrorCode::InvalidState, reason));
+    if verdict.send(position == resumed).is_err() || position != resumed {
+        return Ok(());
     }
     let mut chunk = Chunk::default();
     let mut bytes = 0;
@@ -133,6 +141,9 @@ fn cut(
             end => break end.map(drop),
         };
         position.pass(&row);
+        if model != Model::Siblings {
+            duplicates.pass(&row);
+        }
         match row.puts {
             Ok(puts) => puts.into_iter().for_each(|put| {
                 bytes += put.bytes();
@@ -142,12 +153,17 @@ fn cut(
         }
         if chunk.items.len() + chunk.rejected.len() >= items || bytes >= CHUNK_BYTES {
             bytes = 0;
-            if !send(Chunk { end: position, ..std::mem::take(&mut chunk) }) {
+            if !send(Chunk {
+                end: position,
+                replaced: duplicates.replaced,
+                notices: reader.take_notices(),
+                ..std::mem::take(&mut chunk)
+            }) {
                 return Ok(());
             }
         }
     };
-    send(Chunk { end: position, ..chunk });
+    send(Chunk { end: position, replaced: duplicates.replaced, notices: reader.take_notices(), ..chunk });
     end
 }
 

@@ -10,6 +10,7 @@
 //! bounds the memory. A resumed import reads the file from its start again, and writes only the rows after the checkpoint.
 
 mod chunks;
+mod duplicates;
 mod lane;
 
 use std::collections::VecDeque;
@@ -21,14 +22,17 @@ use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use stormglass_node::limits::MAX_BATCH_ITEMS;
+use stormglass_node::outcome::ErrorCode;
 
 use self::chunks::{Chunk, Chunks, Position, Source};
+use self::duplicates::Replaced;
 use self::lane::{Lanes, Remark, Submitted};
 use super::checkpoint::{Checkpoint, with_suffix};
-use super::format::InputArguments;
+use super::format::{InputArguments, Model};
 use super::keyspace::{KeyspaceArguments, KeyspaceIdentity, WriteArguments};
 use super::nodes::{NodeArguments, Nodes};
 use super::progress::{Progress, interruptible, notice};
+use crate::data::keys::warn;
 use crate::error::Failed;
 use crate::output::{counted, print, say};
 
@@ -39,6 +43,7 @@ const CHUNKS_IN_FLIGHT: usize = 3;
 #[command(after_help = "Examples:\n  \
     stormglass import users.jsonl --keyspace users      # a file from `export`\n  \
     stormglass import people.csv --keyspace users --key id --type age=number\n  \
+    stormglass import prices.csv.gz --keyspace prices --key symbol --key day\n  \
     stormglass import readings.csv --keyspace metrics --key station \\\n      --family readings --time at\n  \
     stormglass import users.jsonl --keyspace users --resume\n\n\
     A row replaces the value of its key; in a keyspace with siblings, it adds one.\n\
@@ -46,7 +51,7 @@ const CHUNKS_IN_FLIGHT: usize = 3;
     Exit codes: 0 all rows were imported; 2 some were rejected, or the file is\n\
     malformed; 3 or 4 the import stopped early: continue it with --resume.")]
 pub(crate) struct Import {
-    /// JSON Lines, a JSON array or CSV; `-` is standard input.
+    /// JSON Lines, JSON, CSV or TSV, with or without gzip; `-` is standard input.
     file: PathBuf,
     #[command(flatten)]
     target: KeyspaceArguments,
@@ -82,6 +87,17 @@ struct State {
     position: Position,
     rejected: u64,
     first_rejected_line: Option<u64>,
+    /// A position before the first rejected row, from which a corrected file is written again.
+    #[serde(default)]
+    before_rejection: Option<Position>,
+}
+
+impl State {
+    /// The state before any row was rejected; `None` if none was.
+    fn rewound(&self) -> Option<Self> {
+        let State { keyspace, started_micros, before_rejection, .. } = self.clone();
+        Some(Self { keyspace, started_micros, position: before_rejection?, ..Self::default() })
+    }
 }
 
 pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Failed> {
@@ -91,18 +107,20 @@ pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Fail
         return Err(Failed::usage("to resume an import from a pipe, both runs need --checkpoint PATH"));
     }
     let keyspace = import.target.look_up().await?;
-    import.write.check(keyspace.model)?;
+    import.write.check(&keyspace)?;
     let nodes = Nodes::find(&import.target, &import.nodes, &keyspace).await?;
     let state = first_state(import, checkpoint.as_ref(), keyspace.identity, json)?;
     let lanes =
         Lanes::open(&nodes, (keyspace.model, import.write), import.concurrency.into(), import.batch_size.into())
             .await?;
-    let progress = Progress::new(source.bytes, json);
+    let bytes = source.bytes;
+    let (chunks, state) =
+        open_chunks(import, (source, keyspace.model), (state, checkpoint.as_ref()), lanes.capacity(), json).await?;
     let resumed_rows = state.position.rows;
-    let chunks = Chunks::read(source, (import.input.clone(), keyspace.model), &state, lanes.capacity())?;
-    let mut run = Run { import, state, checkpoint, progress, json };
+    let mut run =
+        Run { import, state, checkpoint, progress: Progress::new(bytes, json), replaced: Replaced::default(), json };
     let result = interruptible(run.write(chunks, &lanes)).await;
-    let Run { state, checkpoint, progress, .. } = run;
+    let Run { state, checkpoint, progress, replaced, .. } = run;
     let seconds = progress.seconds();
     drop(progress);
     if let Err(failed) = result {
@@ -115,7 +133,36 @@ pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Fail
         return Err(failed);
     }
     checkpoint.as_ref().map(Checkpoint::remove).transpose()?;
-    Ok(summarize(&state, resumed_rows, seconds, json))
+    Ok(summarize(&state, replaced, resumed_rows, seconds, json))
+}
+
+/// Reads up to the position of `state`. If rows before it were corrected, returns to the first that was rejected.
+async fn open_chunks(
+    import: &Import,
+    (source, model): (Source, Model),
+    (state, checkpoint): (State, Option<&Checkpoint>),
+    capacity: usize,
+    json: bool,
+) -> Result<(Chunks, State), Failed> {
+    let read = async |source, state: &State| Chunks::read(source, (import.input.clone(), model), state, capacity).await;
+    let refused = |reason| Failed::new(ErrorCode::InvalidState, format!("cannot resume: {reason}"));
+    let changed = || {
+        refused("the rows that were already imported, or the options, have changed; run without --resume to start over")
+    };
+    let is_pipe = source.bytes.is_none();
+    if let Some(chunks) = read(source, &state).await? {
+        return Ok((chunks, state));
+    }
+    let state = state.rewound().ok_or_else(changed)?;
+    if is_pipe {
+        checkpoint.map(|checkpoint| checkpoint.save(&state)).transpose()?;
+        return Err(refused(
+            "the input has changed, and a pipe cannot be read twice; repeat the command to continue at the first bad row",
+        ));
+    }
+    let chunks = read(Source::open(&import.file)?, &state).await?.ok_or_else(changed)?;
+    notice("the file has changed; continuing before its first bad row", json);
+    Ok((chunks, state))
 }
 
 /// Only a regular file has a default checkpoint.
@@ -154,6 +201,7 @@ struct Run<'a> {
     state: State,
     checkpoint: Option<Checkpoint>,
     progress: Progress,
+    replaced: Replaced,
     json: bool,
 }
 
@@ -190,6 +238,8 @@ impl Run<'_> {
 
     /// Reports the chunk's bad rows, and only then moves the checkpoint past them.
     fn finish(&mut self, chunk: Chunk, mut remarks: Vec<(u64, u64, Remark)>) -> Result<(), Failed> {
+        chunk.notices.iter().for_each(|text| self.progress.suspend(|| notice(text, self.json)));
+        self.replaced = chunk.replaced;
         remarks.extend(chunk.rejected.into_iter().map(|(row, line, bad)| (row, line, Remark::Rejected(bad))));
         remarks.sort_by_key(|(row, ..)| *row);
         let mut state = self.state.clone();
@@ -203,6 +253,7 @@ impl Run<'_> {
             self.progress.suspend(|| report(line, &remark, self.json));
             state.rejected += u64::from(is_rejection);
             state.first_rejected_line = state.first_rejected_line.or(is_rejection.then_some(line));
+            state.before_rejection = state.before_rejection.or(is_rejection.then_some(self.state.position));
             if is_rejection && state.rejected > self.import.max_errors {
                 let rejected = counted(state.rejected, "bad row", "bad rows");
                 let remedy = "correct the file or raise --max-errors, then add --resume";
@@ -240,12 +291,13 @@ fn report(line: u64, remark: &Remark, json: bool) {
 }
 
 /// The counts include the earlier runs of a resumed import.
-fn summarize(state: &State, resumed_rows: u64, seconds: f64, json: bool) -> ExitCode {
+fn summarize(state: &State, replaced: Replaced, resumed_rows: u64, seconds: f64, json: bool) -> ExitCode {
     let State { position, rejected, first_rejected_line, .. } = state;
     let imported = position.rows.saturating_sub(*rejected);
     if json {
         let summary = json!({
             "imported": imported, "rejected": rejected, "first_rejected_line": first_rejected_line,
+            "replaced": replaced.rows, "first_replacing_line": replaced.first_line,
             "resumed_after": resumed_rows, "seconds": seconds,
         });
         print(&summary.to_string());
@@ -255,6 +307,16 @@ fn summarize(state: &State, resumed_rows: u64, seconds: f64, json: bool) -> Exit
         if let Some(line) = first_rejected_line {
             print(&format!("rejected {}, the first on line {line}", counted(*rejected, "row", "rows")));
         }
+    }
+    if let Some(line) = replaced.first_line {
+        let least = if replaced.is_lower_bound { "at least " } else { "" };
+        let rows = counted(replaced.rows, "row", "rows");
+        warn(
+            &format!(
+                "{least}{rows} replaced earlier ones with the same key, first on line {line}; see --key, --generate-keys and --time"
+            ),
+            json,
+        );
     }
     if *rejected == 0 { ExitCode::SUCCESS } else { ExitCode::from(2) }
 }
