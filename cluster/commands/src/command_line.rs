@@ -1,6 +1,7 @@
 //! The top-level commands and their help.
 //! Each command declares its own arguments next to its code.
 
+use std::path::Path;
 use std::pin::Pin;
 use std::process::ExitCode;
 
@@ -259,6 +260,24 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// The data and backup directories that it may write to, its main target first.
+    pub(crate) fn written_directories(&self) -> Vec<&Path> {
+        match self {
+            Self::Get(Get { target, .. })
+            | Self::Put(Put { target, .. })
+            | Self::Delete(Delete { target, .. })
+            | Self::Scan(Scan { target, .. }) => Vec::from_iter(target.data.as_deref()),
+            Self::Flush(flush) => vec![&flush.data],
+            Self::Compact(compact) => Vec::from_iter(compact.data.as_deref()),
+            Self::Relink(relink) => vec![&relink.directory],
+            Self::Checkpoint(checkpoint) => vec![&checkpoint.directory, &checkpoint.new],
+            Self::Backup(backup) => vec![&backup.backups, &backup.directory],
+            Self::Backups(backups) => vec![&backups.backups],
+            Self::Restore(restore) => vec![&restore.new],
+            _ => Vec::new(),
+        }
+    }
+
     /// Whether it may connect to a cluster that it did not start itself.
     pub(crate) fn uses_credentials(&self) -> bool {
         use Command::{Backup, Backups, Cert, Checkpoint, Completions, Explain, Flush, Inspect};

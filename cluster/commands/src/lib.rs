@@ -8,7 +8,7 @@
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
 //!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
-//!   connection, arguments, values, error, output           shared by the groups
+//!   connection, arguments, files, values, error, output    shared by the groups
 //! ```
 //!
 //! Exit codes: 0 success; 1 a check failed or the key has no value; 2 invalid input or usage; 3 environment failure; 4 outcome unknown.
@@ -28,6 +28,7 @@ pub mod connection;
 pub mod data;
 mod diagnose;
 pub mod error;
+mod files;
 mod keyspace;
 mod manuals;
 pub mod output;
@@ -95,6 +96,9 @@ async fn run(arguments: Arguments, chosen: Chosen, extension: &Extension) -> Res
 }
 
 async fn dispatch(command: Command, extension: &Extension, json: bool) -> Result<ExitCode, Failed> {
+    let written = command.written_directories();
+    written.first().into_iter().for_each(|directory| files::keep_private(directory));
+    let _owners = files::Owners::of(written);
     match command {
         Command::Cert(command) => security::cert::cert(&command, json),
         Command::Access(command) => security::access::access(&command, json).await,

@@ -27,6 +27,7 @@ use super::arguments::{BackupCluster, RestoreCluster};
 use crate::arguments::load_serve_config;
 use crate::connection::{Grant, connect, connect_with};
 use crate::error::{Failed, checked};
+use crate::files::{Owners, keep_private};
 use crate::output::{print, say};
 use crate::storage::backup::{defect_of, restore_directory};
 
@@ -142,6 +143,8 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
     for Restored { config, backups, .. } in &nodes {
         let node = config.node;
         let data = &config.data;
+        keep_private(data);
+        let _owners = Owners::of([data.as_path()]);
         let backup = restore_directory(backups, Some(number), data, restore.allow_incomplete).await?.backup;
         print(&if json {
             json!({ "node": node, "directory": data, "backup": backup }).to_string()

@@ -7,7 +7,7 @@
 //! Each subdirectory is all that one node or client needs. A file is replaced by renaming, so a node that reloads never reads half of one.
 
 use std::io::Write as _;
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
@@ -20,6 +20,7 @@ use stormglass_node::world::NodeId;
 use stormglass_server::tls::{Authority, CertificateInfo, Issued};
 
 use crate::error::Failed;
+use crate::files::Owners;
 use crate::output::print;
 
 const CA_VALIDITY: Duration = Duration::from_secs(3_650 * 24 * 3_600);
@@ -182,11 +183,19 @@ fn read(path: &Path) -> Result<Vec<u8>, Failed> {
 fn write(path: &Path, contents: &[u8], mode: u32) -> Result<(), Failed> {
     let write = || {
         let directory = path.parent().expect("the file is in a directory");
+        let _owners = Owners::of([directory]);
         std::fs::create_dir_all(directory)?;
         // A temporary file is private from the start.
         let mut file = tempfile::NamedTempFile::new_in(directory)?;
         file.write_all(contents)?;
-        file.as_file().set_permissions(std::fs::Permissions::from_mode(mode))?;
+        // A renewed file keeps the owner and the mode with which the node could read it.
+        let old = std::fs::metadata(path).ok();
+        if let Some(old) = &old {
+            // Only root can change the user, and other users only to a group of their own.
+            let user = rustix::process::geteuid().is_root().then_some(old.uid());
+            let _ = fchown(file.as_file(), user, Some(old.gid()));
+        }
+        file.as_file().set_permissions(old.map_or(std::fs::Permissions::from_mode(mode), |old| old.permissions()))?;
         file.as_file().sync_all()?;
         file.persist(path)?;
         std::fs::File::open(directory)?.sync_all()

@@ -22,6 +22,7 @@ use stormglass_server::http::Origin;
     request_timeout: 1s\n\n\
     For a node that joins through `stormglass cluster init` or `stormglass cluster add`, replace `nodes` with:\n\n  \
     listen: 127.0.0.1:7101\n\n\
+    Beside `nodes`, `listen` is the address to bind, such as 0.0.0.0:7101.\n\n\
     Each option can also be a key of the file, such as `http: 127.0.0.1:8101`. A variable such as STORMGLASS_SERVE_HTTP \
     overrides its key, and an option overrides both.\n\n\
     The log goes to standard error. Each line has a time, a level (INFO, WARN, ERROR) and a message; with --json it is \

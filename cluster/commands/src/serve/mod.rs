@@ -8,6 +8,8 @@
 //! After a disk failure, `reopen.rs` repeats this from the port on. All messages go to the log, including startup errors.
 
 pub(crate) mod arguments;
+mod check;
+mod descriptors;
 pub(crate) mod log;
 mod monitor;
 mod network;
@@ -23,7 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Recovery;
-use stormglass_node::node::Node;
+use stormglass_node::node::{Node, usual_backups_folder};
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::security::{AuditLog, NodeSecurity};
@@ -36,6 +38,7 @@ use self::reopen::{Ended, Opening};
 use self::settings::Settings;
 use self::signals::Signals;
 use crate::error::Failed;
+use crate::files::{Owners, keep_private};
 use crate::output::{print, say, wrapped};
 
 /// Polling interval and timeout for sending the last responses at shutdown.
@@ -60,7 +63,7 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
 }
 
 fn check(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
-    let warnings: Vec<String> = [settings.warning(), settings.missing_directory()].into_iter().flatten().collect();
+    let warnings = [settings.warnings(), check::obstacles(&settings.config)].concat();
     let node = settings.config.node.node.to_string();
     let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
     if json {
@@ -78,9 +81,17 @@ async fn run(settings: &Settings) -> Result<ExitCode, Failed> {
     if settings.config.end_with_input {
         signals.listen_to_input().map_err(unheard)?;
     }
-    settings.warning().into_iter().for_each(|warning| tracing::warn!("{warning}"));
+    settings.warnings().into_iter().for_each(|warning| tracing::warn!("{warning}"));
+    let connections_max = descriptors::connections_per_port();
+    let config = &settings.config;
+    keep_private(&config.node.data);
+    let backups = config.backups.clone().unwrap_or_else(|| usual_backups_folder(&config.node.data));
+    let _owners = Owners::of([config.node.data.as_path(), &backups]);
+    check::foreign_file(&config.node.data).map_or(Ok(()), |problem| Err(Failed::environment(problem)))?;
     let (security, audit) = settings.start_security()?.unzip();
-    let open = async |signals: &mut Signals, opening| open(settings, security.clone(), signals, opening).await;
+    let open = async |signals: &mut Signals, opening| {
+        open((settings, connections_max), security.clone(), signals, opening).await
+    };
     let ended = reopen::keep_open(&mut signals, open).await;
     audit.iter().for_each(AuditLog::flush);
     ended
@@ -88,7 +99,7 @@ async fn run(settings: &Settings) -> Result<ExitCode, Failed> {
 
 /// Opens the node and serves, until a signal arrives or the node must be reopened.
 async fn open(
-    settings: &Settings,
+    (settings, connections_max): (&Settings, usize),
     security: Option<Arc<NodeSecurity>>,
     signals: &mut Signals,
     opening: Opening,
@@ -102,17 +113,28 @@ async fn open(
     let data = config.data.clone();
     let fixed = config.nodes.clone();
     // Bind the port first: a node that cannot listen should not touch its data.
-    let world = crate::serve::network::listen(&config, listen, security.clone()).await?;
+    let stopping = |signal| {
+        tracing::info!("{signal}: {name} is stopping during startup");
+        Ok(Ended::Exit(ExitCode::SUCCESS))
+    };
+    let socket = tokio::select! {
+    biased;
+    signal = signals.stop() => return stopping(signal),
+    socket = network::own_address(listen) => socket?,
+    };
+    check::stranded(file, socket.ip()).into_iter().for_each(|warning| tracing::warn!("{warning}"));
+    let world = network::listen(&config, (socket, connections_max), security.clone()).await?;
     let http_server = match &file.http {
-        Some(address) => Some(stormglass_server::http::listen(address, &settings.origins, security.clone()).await?),
+        Some(address) => Some(
+            stormglass_server::http::listen(address, &settings.origins, security.clone())
+                .await?
+                .with_connections_max(connections_max),
+        ),
         None => None,
     };
     let node = tokio::select! {
         biased;
-        signal = signals.stop() => {
-            tracing::info!("{signal}: {name} is stopping during startup");
-            return Ok(Ended::Exit(ExitCode::SUCCESS));
-        }
+        signal = signals.stop() => return stopping(signal),
         node = stormglass_real_node::start(world.clone(), config, file.cluster) => node?,
     };
     let _attached = security.as_ref().map(|security| security.attach(&node));

@@ -1,7 +1,9 @@
 //! Builds the real `World` of a node.
 //! This is the only place that sets its identity, listen address and connection logging.
 
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use engine::world::World;
 use engine::world::real::RealWorld;
@@ -12,20 +14,55 @@ use stormglass_server::security::NodeSecurity;
 
 use crate::error::Failed;
 
+/// How long a node waits for its own name. In Kubernetes, a pod's name enters DNS after the pod has started.
+const NAME_TIMEOUT: Duration = Duration::from_secs(120);
+const NAME_POLL: Duration = Duration::from_millis(500);
+
+/// Resolves the address to listen on. For a name, waits until it resolves to an address of this machine.
+pub(super) async fn own_address(address: &str) -> Result<SocketAddr, Failed> {
+    if let Ok(socket) = address.parse() {
+        return Ok(socket);
+    }
+    let started = Instant::now();
+    let mut is_logged = false;
+    loop {
+        let reason = match tokio::net::lookup_host(address).await.map(Vec::from_iter) {
+            Ok(resolved) => match resolved.iter().find(|socket| is_local(socket.ip())) {
+                Some(socket) => return Ok(*socket),
+                None => format!("it resolves to {resolved:?}, which is not on this machine"),
+            },
+            Err(error) => error.to_string(),
+        };
+        let problem = format!("cannot listen on {address}: {reason}");
+        if started.elapsed() >= NAME_TIMEOUT {
+            return Err(Failed::environment(problem));
+        }
+        if !std::mem::replace(&mut is_logged, true) {
+            tracing::warn!(
+                "{problem}; waiting for the name for two minutes. With `listen`, a node does not need its own name"
+            );
+        }
+        tokio::time::sleep(NAME_POLL).await;
+    }
+}
+
+/// Whether a socket can be bound to this address.
+pub(super) fn is_local(ip: IpAddr) -> bool {
+    UdpSocket::bind((ip, 0)).is_ok()
+}
+
 /// A node's world: listens on `address`, and knows its peers.
 pub(crate) async fn listen(
     config: &NodeConfig,
-    address: &str,
+    (socket, connections_max): (SocketAddr, usize),
     security: Option<Arc<NodeSecurity>>,
 ) -> Result<RealClusterWorld, Failed> {
     let world = RealWorld::new();
-    let refused = |error: std::io::Error| Failed::environment(format!("cannot listen on {address}: {error}"));
-    let mut resolved = tokio::net::lookup_host(address).await.map_err(refused)?;
-    let socket =
-        resolved.next().ok_or_else(|| Failed::environment(format!("{address} does not resolve to an address")))?;
+    let refused = |error: std::io::Error| Failed::environment(format!("cannot listen on {socket}: {error}"));
     // Membership changes, so the node checks the sender of each message instead of each connection.
     let mut settings = TcpSettings::new(0, world.rng("reconnect"));
     settings.hears_strangers = true;
+    settings.connections_max = connections_max;
     settings.on_event = Some(Arc::new(log_ending));
     let guard = security.map(|security| security as Arc<dyn Guard>);
     let network = TcpNetwork::listen_guarded(config.node, socket, config.nodes.clone(), settings, guard)

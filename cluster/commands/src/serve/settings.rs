@@ -4,6 +4,7 @@
 use std::net::{IpAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use stormglass_node::config::ServeConfig;
 use stormglass_server::http::Origin;
@@ -40,20 +41,23 @@ impl Settings {
         if config.http.is_none() && !origins.is_empty() {
             return Err(Failed::usage("HTTP origins need an HTTP address: pass --http, or set `http`"));
         }
+        super::check::refuse_impossible(&config).map_err(Failed::usage)?;
         let tls = config.security.as_ref().map(|security| Tls::load(&security.files, Role::Node(config.node.node)));
         Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins })
     }
 
-    /// Why the node would not start on this machine, although its settings are valid.
-    pub(super) fn missing_directory(&self) -> Option<String> {
-        let audit_log = self.config.security.as_ref().and_then(|security| security.audit_log.as_deref());
-        let mut parents = [self.config.node.data.as_path()].into_iter().chain(audit_log).filter_map(Path::parent);
-        let missing = parents.find(|parent| !parent.as_os_str().is_empty() && !parent.is_dir())?;
-        Some(format!("the node will not start until the directory {} exists", missing.display()))
+    /// What an operator should know about a node that can start.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        let expired = self.tls.as_ref().and_then(|tls| tls.ca_expires()).filter(|expires| *expires < SystemTime::now());
+        let expired = expired.map(|expires| {
+let expires = humantime::format_rfc3339_seconds(expires);
+format!("a trusted CA expired at {expires}: most HTTP clients refuse the certificates that it has signed; replace it")
+});
+        self.exposure().into_iter().chain(expired).collect()
     }
 
-    /// What an operator should know about who can use the node.
-    pub(super) fn warning(&self) -> Option<String> {
+    /// Who can use the node, if that is everybody.
+    fn exposure(&self) -> Option<String> {
         let is_remote = |address: &&String| {
             let resolved = address.to_socket_addrs().into_iter().flatten();
             resolved.map(|socket| socket.ip()).any(|ip: IpAddr| !ip.to_canonical().is_loopback())

@@ -20,7 +20,7 @@ use crate::output::print;
     stormglass relink ./data && stormglass verify ./data")]
 pub(crate) struct Relink {
     /// The data directory, which must not be in use.
-    directory: PathBuf,
+    pub(crate) directory: PathBuf,
 }
 
 pub(crate) async fn relink(Relink { directory }: &Relink, json: bool) -> Result<ExitCode, Failed> {

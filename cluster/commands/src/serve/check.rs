@@ -1,0 +1,92 @@
+//! Finds what would keep a node with a well-formed configuration from starting, or from being reached.
+//! What fails on any machine is an error. The rest is a warning, because a file is often checked before its machine is ready.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use rustix::fs::Access;
+use stormglass_node::config::{ServeConfig, check_address};
+
+use super::network::is_local;
+
+pub(super) fn refuse_impossible(config: &ServeConfig) -> Result<(), String> {
+    let Some(http) = &config.http else { return Ok(()) };
+    check_address(http).map_err(|reason| format!("http: {reason}"))?;
+    let is_same = match (http.parse::<SocketAddr>(), config.listen.parse::<SocketAddr>()) {
+        (Ok(one), Ok(other)) if one.ip().is_unspecified() || other.ip().is_unspecified() => one.port() == other.port(),
+        _ => *http == config.listen,
+    };
+    if is_same && !http.ends_with(":0") {
+        return Err(format!("http: {http} is the node's own port; HTTP needs another"));
+    }
+    Ok(())
+}
+
+/// Why the node would not start on this machine now, or would not join the others.
+pub(super) fn obstacles(config: &ServeConfig) -> Vec<String> {
+    let data = config.node.data.as_path();
+    let audit_log = config.security.as_ref().and_then(|security| security.audit_log.as_deref());
+    let mut found = Vec::from_iter(unusable(data, true).or_else(|| foreign_file(data)));
+    found.extend(audit_log.and_then(|file| unusable(file, false)));
+    for address in [&config.listen].into_iter().chain(&config.http) {
+        match address.to_socket_addrs().map(|mut resolved| resolved.find(|socket| is_local(socket.ip()))) {
+            Ok(Some(socket)) if *address == config.listen => found.extend(stranded(config, socket.ip())),
+            Ok(Some(_)) => {}
+            Ok(None) => {
+                found.push(format!("the node will not start here: {address} is not an address of this machine"))
+            }
+            Err(_) => found.push(format!("the node will not start until the name in {address} resolves")),
+        }
+    }
+    let mut addresses = BTreeSet::new();
+    let repeated = config.node.nodes.values().find(|address| !addresses.insert(*address));
+    found.extend(repeated.map(|address| format!("the cluster will not form: two nodes have the address {address}")));
+    found
+}
+
+fn unusable(path: &Path, is_directory: bool) -> Option<String> {
+    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let written = if path.exists() { path } else { parent };
+    let problem = match () {
+        () if !parent.is_dir() => format!("the directory {} exists", parent.display()),
+        () if path.exists() && path.is_dir() != is_directory => {
+            format!("{} is {}", path.display(), if is_directory { "a directory" } else { "a file" })
+        }
+        () if rustix::fs::access(written, Access::WRITE_OK).is_err() => {
+            format!("it may write to {}", written.display())
+        }
+        () => return None,
+    };
+    Some(format!("the node will not start until {problem}"))
+}
+
+/// A file that another user has left in the data directory, and that the node cannot use.
+pub(super) fn foreign_file(data: &Path) -> Option<String> {
+    let user = rustix::process::geteuid().as_raw();
+    let is_foreign = |path: &Path| {
+        let is_of_engine = path.file_name().is_some_and(|name| name != "lost+found");
+        let needed = if path.extension().is_some_and(|it| it == "log") { Access::WRITE_OK } else { Access::READ_OK };
+        is_of_engine
+            && path.metadata().is_ok_and(|found| found.uid() != user)
+            && rustix::fs::access(path, needed).is_err()
+    };
+    let entries =
+        [data.to_path_buf(), data.join("metadata")].into_iter().flat_map(std::fs::read_dir).flatten().flatten();
+    let foreign =
+        [data.to_path_buf()].into_iter().chain(entries.map(|entry| entry.path())).find(|path| is_foreign(path))?;
+    Some(format!("{} belongs to another user; as root, run: chown -R {user} {}", foreign.display(), data.display()))
+}
+
+/// A warning if the node listens on loopback only because its own name resolves to that, as Debian's `127.0.1.1` entry does.
+pub(super) fn stranded(config: &ServeConfig, bound: IpAddr) -> Option<String> {
+    let listen = &config.listen;
+    let (host, port) = listen.rsplit_once(':')?;
+    let is_meant = listen.parse::<SocketAddr>().is_ok() || host.split('.').any(|label| label == "localhost");
+    (bound.is_loopback() && !is_meant).then(|| {
+        format!(
+            "{host} resolves to {bound} here, so no other machine can reach this node; add `listen: 0.0.0.0:{port}`, or correct /etc/hosts"
+        )
+    })
+}
