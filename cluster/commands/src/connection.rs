@@ -30,6 +30,16 @@ pub async fn connect(address: &str) -> Result<Client<RealClusterWorld>, Failed> 
     Ok(Client::new(world, node))
 }
 
+/// Like [`connect`], for a command that is about one node. Failing over would make it act on another.
+pub(crate) async fn connect_to_one(address: &str) -> Result<Client<RealClusterWorld>, Failed> {
+    if address.contains(',') {
+        return Err(Failed::usage(format!(
+            "this command is about one node, and `{address}` names several; choose one with --node"
+        )));
+    }
+    connect(address).await
+}
+
 /// A client for the target's node and keyspace.
 pub(crate) async fn connect_to(target: &Target) -> Result<Client<RealClusterWorld>, Failed> {
     Ok(connect(&target.node).await?.in_keyspace(&target.keyspace))

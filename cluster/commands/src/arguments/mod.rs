@@ -4,12 +4,15 @@
 pub mod engine;
 pub(crate) mod unused;
 
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use stormglass_node::client::{Client, Expiry};
 use stormglass_node::config::{NodeConfig, ServeConfig, VARIABLE_PREFIX};
 use stormglass_node::coordinator::Level;
+use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::parse::timeout;
 
 use self::engine::EngineArguments;
@@ -29,7 +32,7 @@ pub fn usual_node() -> String {
 /// The node, or the directory, that a command works on.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Target {
-    /// The node to connect to; any node can serve any key.
+    /// The node to connect to; any node can serve any key. Of several, separated by commas, the first that answers is used.
     #[arg(long, value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     pub(crate) node: String,
     /// KEY is base64, as in the key_base64 field of --json output. Use this for binary keys.
@@ -55,10 +58,28 @@ pub(crate) struct Target {
     pub(crate) engine: EngineArguments,
 }
 
+/// The expiry of a write.
+#[derive(Debug, Clone, Copy, Args)]
+pub(crate) struct Ttl {
+    /// Expire the value after this time, such as 10s or 1h, or `none` for never [default: never; a patch or an increment keeps the expiry].
+    #[arg(long, value_name = "TIME", value_parser = stormglass_server::parse::ttl)]
+    pub(crate) ttl: Option<Expiry>,
+    /// An existing value keeps its expiry, and --ttl applies only to a new one. Needs a linearizable keyspace.
+    #[arg(long, conflicts_with = "data")]
+    keep_ttl: bool,
+}
+
+impl Ttl {
+    pub(crate) fn apply_to(self, client: &mut Client<RealClusterWorld>) {
+        client.set_expiry(self.ttl);
+        client.set_keeps_expiry(self.keep_ttl);
+    }
+}
+
 /// The node that a command is sent to.
 #[derive(Debug, Clone, Args)]
 pub struct Asked {
-    /// Any node of the cluster, as HOST:PORT.
+    /// Any node of the cluster, as HOST:PORT. Of several, separated by commas, the first that answers is used.
     #[arg(long = "node", value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     pub address: String,
     /// How long to wait for the cluster to respond.
@@ -73,7 +94,12 @@ pub(crate) fn load_config(file: &Path) -> Result<NodeConfig, Failed> {
 
 pub(crate) fn load_serve_config(file: &Path) -> Result<ServeConfig, Failed> {
     let wrong = |why: String| Failed::usage(format!("{}: {why}", file.display()));
-    let bytes = std::fs::read(file).map_err(|error| wrong(error.to_string()))?;
+    let mut bytes = Vec::new();
+    let limit = stormglass_node::text::YAML_BYTES_MAX;
+    let read = std::fs::File::open(file).and_then(|file| file.take(limit as u64 + 1).read_to_end(&mut bytes));
+    if read.map_err(|error| wrong(error.to_string()))? > limit {
+        return Err(wrong(format!("the file is longer than {limit} bytes; check that it is the right one")));
+    }
     let text = stormglass_node::text::decode(bytes).map_err(wrong)?;
     parse_serve_config(file, &text)
 }

@@ -13,12 +13,12 @@ use stormglass_server::members::{Roster, status_of};
 use super::STATUS;
 use super::arguments::{Recover, Rejoin};
 use crate::arguments::Asked;
-use crate::connection::{connect, wait_for};
+use crate::connection::{connect, connect_to_one, wait_for};
 use crate::error::Failed;
 use crate::output::{counted, harmless, print, say, wrapped};
 
 pub(super) async fn recover(Recover { dry_run, asked }: &Recover, json: bool) -> Result<ExitCode, Failed> {
-    let mut client = connect(&asked.address).await?;
+    let mut client = connect_to_one(&asked.address).await?;
     if *dry_run {
         client.administer(Request::CheckRecovery, asked.timeout).await?;
     }
@@ -71,7 +71,7 @@ async fn others(own: &GroupStatus, asked: &Asked) -> (Vec<NodeId>, Vec<NodeId>) 
 /// Returns once the node follows the recovered cluster's leader, because a restart before then would undo it.
 pub(super) async fn rejoin(rejoin: &Rejoin, json: bool) -> Result<ExitCode, Failed> {
     let Rejoin { cluster, dry_run, discard_changes, asked } = rejoin;
-    let mut client = connect(&asked.address).await?;
+    let mut client = connect_to_one(&asked.address).await?;
     let was_member = status_of(&mut client, asked.timeout).await?.cluster == *cluster;
     let mut ask = async |mode| client.administer(Request::Rejoin { cluster: *cluster, mode }, asked.timeout).await;
     if *dry_run {

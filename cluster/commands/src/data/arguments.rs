@@ -5,9 +5,8 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use clap::Args;
-use stormglass_node::client::Expiry;
 
-use crate::arguments::Target;
+use crate::arguments::{Target, Ttl};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -20,6 +19,9 @@ pub(crate) struct Get {
     /// The key.
     #[arg(allow_negative_numbers = true)]
     pub(crate) key: String,
+    /// Like --json, but print a value that is JSON in the field `document`, instead of as a string.
+    #[arg(long, conflicts_with = "data")]
+    pub(crate) json_values: bool,
     #[command(flatten)]
     pub(crate) target: Target,
 }
@@ -49,9 +51,8 @@ pub(crate) struct Put {
     /// The schema version that a document is written for. During a migration it is inferred by default.
     #[arg(long, value_name = "N", conflicts_with_all = ["data", "context"])]
     pub(crate) schema_version: Option<u32>,
-    /// Expire the value after this time, such as 10s or 1h [default: never].
-    #[arg(long, value_name = "TIME", value_parser = stormglass_server::parse::ttl)]
-    pub(crate) ttl: Option<Expiry>,
+    #[command(flatten)]
+    pub(crate) ttl: Ttl,
     #[command(flatten)]
     pub(crate) target: Target,
 }

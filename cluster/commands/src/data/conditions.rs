@@ -66,7 +66,7 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect_to(&put.target).await?;
     let target = &put.target;
     client.set_schema_version(put.schema_version);
-    client.set_expiry(put.ttl);
+    put.ttl.apply_to(&mut client);
     let condition = put.condition.condition();
     let completed = client.put_if(key.clone(), value, condition, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::Value;
-use stormglass_node::client::{Expiry, Patched, Versioned};
+use stormglass_node::client::{Patched, Versioned};
 use stormglass_node::coordinator::Completed;
 use stormglass_node::documents::{DocumentError, Patch, check};
 use stormglass_node::outcome::ErrorCode;
@@ -22,7 +22,7 @@ use super::arguments::{Delete, Get, Put};
 use super::conditions;
 use super::keys::{self, show_report, tell_warnings, value_to_put};
 use super::queries::{QueryDocuments, query};
-use crate::arguments::Target;
+use crate::arguments::{Target, Ttl};
 use crate::connection::connect_checked;
 use crate::error::Failed;
 use crate::output::{print, say};
@@ -71,9 +71,8 @@ pub(crate) struct PatchDocument {
     /// The schema version that the patch is written for. During a migration it is inferred by default.
     #[arg(long, value_name = "N")]
     schema_version: Option<u32>,
-    /// Expire the key this long from now, or `none` for never [default: keep its expiry].
-    #[arg(long, value_name = "TIME", value_parser = stormglass_server::parse::ttl)]
-    ttl: Option<Expiry>,
+    #[command(flatten)]
+    ttl: Ttl,
     #[command(flatten)]
     target: Target,
 }
@@ -139,7 +138,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
     patch.check()?;
     let (mut client, _) = connect_checked(target, Description::check_documents).await?;
     client.set_schema_version(wanted.schema_version);
-    client.set_expiry(wanted.ttl);
+    wanted.ttl.apply_to(&mut client);
     let completed = client.patch(key.clone(), &patch, wanted.if_version, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);
     show_report(&completed, target, json);

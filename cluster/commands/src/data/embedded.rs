@@ -41,7 +41,7 @@ pub(crate) async fn put(data: &Path, put: &Put, json: bool) -> Result<ExitCode, 
     let value = value_to_put(put)?;
     stormglass_node::limits::check_value(&value)?;
     let database = open(data, &put.target.engine, true).await?;
-    match put.ttl {
+    match put.ttl.ttl {
         Some(Expiry::After(ttl)) => {
             let now = RealWorld::new().clock().wall().micros;
             let micros = now.saturating_add(u64::try_from(ttl.as_micros()).unwrap_or(u64::MAX));

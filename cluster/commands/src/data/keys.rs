@@ -12,7 +12,9 @@ use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::admin::Description;
-use stormglass_server::render::{add_value, context_text, object_of_key, read_fields, report_json, with_expiry};
+use stormglass_server::render::{
+    add_value, context_text, fields_json, object_of_key, read_fields, report_json, with_expiry,
+};
 
 use super::arguments::{Delete, Get, Put};
 use crate::arguments::Target;
@@ -23,6 +25,7 @@ use crate::values::{typed_key, write_value};
 
 pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
     let target = &get.target;
+    let json = json || get.json_values;
     let key = typed_key(&get.key, target.key_base64)?;
     let mut client = connect_to(target).await?;
     let completed = Completed::from(client.read(key.clone(), target.consistency, target.timeout).await);
@@ -30,7 +33,7 @@ pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
     let read = completed.result.map_err(not_read)?;
     if json {
         let fields = with_expiry(read_fields(&key, &read.clone().into(), completed.report.as_ref()), read.expires);
-        print(&Value::Object(fields).to_string());
+        print(&fields_json(fields, get.json_values));
         return Ok(if read.values.is_empty() { ExitCode::from(1) } else { ExitCode::SUCCESS });
     }
     if read.values.is_empty() {
@@ -67,7 +70,7 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     stormglass_node::limits::check_value(&value)?;
     let mut client = connect_to(&put.target).await?;
     client.set_schema_version(put.schema_version);
-    client.set_expiry(put.ttl);
+    put.ttl.apply_to(&mut client);
     let context = put.context.clone().unwrap_or_default();
     let completed = client.put_knowing(key.clone(), value, context, put.target.consistency, put.target.timeout).await;
     tell_warnings(&mut client, json);

@@ -12,14 +12,14 @@ use std::process::ExitCode;
 
 use bytes::Bytes;
 use clap::Args;
-use engine::world::WallTime;
+
 use engine::world::real::RealWorld;
 use serde_json::{Map, Value};
-use stormglass_node::client::Rows;
+use stormglass_node::client::{Row, Rows, Search};
 use stormglass_node::embedded::Embedded;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_server::parse::narrowed;
-use stormglass_server::render::{add_bytes, base64_unless_text, object_of_key, with_expiry};
+use stormglass_server::render::{add_bytes, base64_unless_text, object_of_key, row_json};
 
 use crate::arguments::Target;
 use crate::connection::connect_to;
@@ -31,7 +31,7 @@ use crate::values::{row_text, typed_key};
 #[command(after_help = "Examples:\n  \
     stormglass scan --prefix user/ --limit 10\n  \
     stormglass scan --from b --until d --data ./data\n  \
-    stormglass scan --reverse --limit 1 --data ./data   # the last key\n  \
+    stormglass scan --reverse --limit 1   # the last key\n  \
     stormglass scan --all --json > rows.json\n\n\
     Each line is one row: key, tab, value. A newline within a row is shown as \\n. With --json, a key or value that is \
     not UTF-8 also has a key_base64 or value_base64 field; use that field when it is present. If rows remain at the \
@@ -47,8 +47,8 @@ pub(crate) struct Scan {
     /// Only keys with this prefix.
     #[arg(long, value_name = "PREFIX", default_value = "", allow_negative_numbers = true)]
     pub(crate) prefix: String,
-    /// Scan in descending key order (with --data).
-    #[arg(long, requires = "data")]
+    /// Scan in descending key order.
+    #[arg(long)]
     pub(crate) reverse: bool,
     /// Maximum number of rows.
     #[arg(long, value_name = "N", default_value_t = 100)]
@@ -56,12 +56,15 @@ pub(crate) struct Scan {
     /// Return all rows.
     #[arg(long, conflicts_with = "limit")]
     pub(crate) all: bool,
+    /// Like --json, but print a value that is JSON in the field `document`, instead of as a string.
+    #[arg(long, conflicts_with = "data")]
+    json_values: bool,
     #[command(flatten)]
     pub(crate) target: Target,
 }
 
-/// The expiry, key and value of a row.
-type Row = (Option<WallTime>, Bytes, Bytes);
+/// The key of a row, and its line.
+type Line = (Bytes, String);
 
 /// The flag and key that resume a truncated scan.
 struct Cut {
@@ -76,12 +79,18 @@ pub(crate) async fn on_node(scan: &Scan, json: bool) -> Result<ExitCode, Failed>
         return Err(Failed::usage("--report cannot be used with a scan, which has no consistency report"));
     }
     let mut client = connect_to(target).await?;
-    let page = async |start, limit| {
-        let page = client.read_range(start, until.clone(), limit, target.consistency, target.timeout).await;
-        let Rows { rows, next, .. } = page.result.map_err(|error| not_read(error.into()))?;
-        Ok((rows.into_iter().map(|row| (row.expires, row.key, row.value)).collect(), next))
+    let json = json || scan.json_values;
+    let search = Search::keys(from, until.clone()).descending(scan.reverse);
+    let line = |row: Row| {
+        let line = if json { row_json(&row, scan.json_values) } else { row_text(&row.key, &row.value) };
+        (row.key, line)
     };
-    let cut = forwards(from, most(scan), page, json).await?;
+    let page = async |after, limit| {
+        let page = client.search(&search, after, limit, target.consistency, target.timeout).await;
+        let Rows { rows, next, .. } = page.result.map_err(|error| not_read(error.into()))?;
+        Ok((rows.into_iter().map(line).collect(), next))
+    };
+    let cut = print_pages(scan, until, page).await?;
     tell(cut, json);
     Ok(ExitCode::SUCCESS)
 }
@@ -89,15 +98,17 @@ pub(crate) async fn on_node(scan: &Scan, json: bool) -> Result<ExitCode, Failed>
 pub(crate) async fn on_directory(data: &Path, scan: &Scan, json: bool) -> Result<ExitCode, Failed> {
     let (from, until) = range_of(scan)?;
     let database = Embedded::open_for_reading(RealWorld::new(), data, scan.target.engine.options(false)).await?;
-    let cut = if scan.reverse {
-        backwards(&database, &from, until, most(scan), json).await?
-    } else {
-        let page = async |start: Bytes, limit| {
-            let (rows, next) = database.scan(&start, &until, limit).await?;
-            Ok((rows.into_iter().map(|(key, value)| (None, key, value)).collect(), next))
+    let page = async |after: Bytes, limit| {
+        let (rows, next) = if scan.reverse {
+            let rows = database.scan_back(&from, if after.is_empty() { &until } else { &after }, limit).await?;
+            let next = rows.last().map(|(key, _)| key.clone());
+            (rows, next)
+        } else {
+            database.scan(&after.max(from.clone()), &until, limit).await?
         };
-        forwards(from, most(scan), page, json).await?
+        Ok((rows.into_iter().map(|(key, value)| (key.clone(), embedded_line(&key, &value, json))).collect(), next))
     };
+    let cut = print_pages(scan, until.clone(), page).await?;
     database.close().await?;
     tell(cut, json);
     Ok(ExitCode::SUCCESS)
@@ -117,59 +128,41 @@ fn range_of(scan: &Scan) -> Result<(Bytes, Bytes), Failed> {
     Ok(narrowed(from, until, &prefix))
 }
 
-async fn forwards(
-    from: Bytes,
-    mut left: usize,
-    mut page: impl AsyncFnMut(Bytes, usize) -> Result<(Vec<Row>, Option<Bytes>), Failed>,
-    json: bool,
+/// Prints rows up to the limit. `page` takes the cursor of the previous page, which is empty at first.
+async fn print_pages(
+    scan: &Scan,
+    mut until: Bytes,
+    mut page: impl AsyncFnMut(Bytes, usize) -> Result<(Vec<Line>, Option<Bytes>), Failed>,
 ) -> Result<Option<Cut>, Failed> {
-    let mut next = Some(from);
-    while let Some(start) = next.filter(|_| !is_unread()) {
+    let mut left = most(scan);
+    let mut next = Some(Bytes::new());
+    while let Some(after) = next.filter(|_| !is_unread()) {
         // At the limit, fetch one more row without printing it.
-        let (rows, behind) = page(start, left.clamp(1, MAX_SCAN_ROWS)).await?;
-        for (expires, key, value) in rows {
+        let (rows, behind) = page(after, left.clamp(1, MAX_SCAN_ROWS)).await?;
+        for (key, line) in rows {
             if left == 0 {
-                return Ok(Some(Cut { flag: "from", key }));
+                return Ok(Some(if scan.reverse {
+                    Cut { flag: "until", key: until }
+                } else {
+                    Cut { flag: "from", key }
+                }));
             }
-            print_row(&key, &value, expires, json);
+            print(&line);
             left -= 1;
+            until = key;
         }
         next = behind;
     }
     Ok(None)
 }
 
-async fn backwards(
-    database: &Embedded<RealWorld>,
-    from: &[u8],
-    mut until: Bytes,
-    mut left: usize,
-    json: bool,
-) -> Result<Option<Cut>, Failed> {
-    while !is_unread() {
-        let rows = database.scan_back(from, &until, left.clamp(1, MAX_SCAN_ROWS)).await?;
-        if rows.is_empty() {
-            break;
-        }
-        if left == 0 {
-            return Ok(Some(Cut { flag: "until", key: until }));
-        }
-        for (key, value) in rows {
-            print_row(&key, &value, None, json);
-            left -= 1;
-            until = key;
-        }
-    }
-    Ok(None)
-}
-
-fn print_row(key: &[u8], value: &[u8], expires: Option<WallTime>, json: bool) {
+fn embedded_line(key: &[u8], value: &[u8], json: bool) -> String {
     if !json {
-        return print(&row_text(key, value));
+        return row_text(key, value);
     }
     let mut row = object_of_key(key);
     add_bytes(&mut row, "value", value);
-    print(&Value::Object(with_expiry(row, expires)).to_string());
+    Value::Object(row).to_string()
 }
 
 /// Prints how to resume a truncated scan.

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use stormglass_node::config::parse_duration;
 
 use crate::arguments::{NODE_VARIABLE, USUAL_NODE};
-use crate::connection::connect;
+use crate::connection::connect_to_one;
 use crate::error::Failed;
 use crate::output::{print, say, wrapped};
 
@@ -63,7 +63,7 @@ pub(crate) async fn health(asked: &Health, json: bool) -> Result<ExitCode, Faile
 
 /// A timeout gives exit code 3, not 4, because the request changes nothing.
 async fn ask(asked: &Health) -> Result<Answer, Failed> {
-    let mut client = connect(&asked.node).await?;
+    let mut client = connect_to_one(&asked.node).await?;
     let facts = client.health(asked.timeout).await.map_err(|failure| {
         Failed::new(
             failure.code(),

@@ -9,13 +9,13 @@ use std::process::ExitCode;
 
 use clap::Args;
 use serde_json::{Value, json};
-use stormglass_node::system::TABLES;
+use stormglass_node::system::SYSTEM_TABLES;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::diagnostics::{Ask, Connections, roster};
 use stormglass_server::render::with_node;
 
 use crate::arguments::Asked;
-use crate::connection::connect;
+use crate::connection::{connect, connect_to_one};
 use crate::error::{Failed, not_read};
 use crate::output::print;
 use crate::values::typed_key;
@@ -72,11 +72,11 @@ pub(crate) struct System {
 
 pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Failed> {
     let Some(table) = &wanted.table else {
-        let width = TABLES.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-        let rows = TABLES.iter().map(|(name, about)| json!({ "table": name, "about": about }));
+        let width = SYSTEM_TABLES.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
+        let rows = SYSTEM_TABLES.iter().map(|(name, about)| json!({ "table": name, "about": about }));
         match json {
             true => print(&Value::Array(rows.collect()).to_string()),
-            false => TABLES.iter().for_each(|(name, about)| print(&format!("{name:width$}  {about}"))),
+            false => SYSTEM_TABLES.iter().for_each(|(name, about)| print(&format!("{name:width$}  {about}"))),
         }
         return Ok(ExitCode::SUCCESS);
     };
@@ -84,7 +84,9 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
         return Err(Failed::usage("the `explain` table requires --key KEY"));
     }
     let key = wanted.key.as_deref().map(|key| typed_key(key, false)).transpose()?.unwrap_or_default();
-    let mut client = connect(&wanted.asked.address).await?.in_keyspace(&wanted.keyspace);
+    let address = &wanted.asked.address;
+    let client = if wanted.all { connect(address).await } else { connect_to_one(address).await };
+    let mut client = client?.in_keyspace(&wanted.keyspace);
     let mut rows = Vec::new();
     if wanted.all {
         let nodes = roster(&mut client, &Default::default()).await;
