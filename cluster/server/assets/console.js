@@ -60,7 +60,7 @@ function showLogin(error) {
   byId("verdict").className = "verdict";
   byId("headline").textContent = "Log in to Stormglass";
   byId("about").textContent = token ? error.message : "Enter a token of a principal with the monitor grant.";
-  document.querySelector("main").hidden = document.querySelector("footer").hidden = true;
+  byId("pages").hidden = document.querySelector("main").hidden = document.querySelector("footer").hidden = true;
   byId("login").hidden = false;
   byId("login").elements.token.focus();
 }
@@ -107,7 +107,7 @@ function show(seen) {
   byId("nodes").tBodies[0].replaceChildren(...seen.nodes.map(row));
   seen.nodes.forEach((node) => note(node.node, node.summary && node.summary.latest));
   drawCharts();
-  drawRing(seen.partitions || []);
+  drawRing(seen.partitions || [], seen.nodes.filter((node) => !node.summary).map((node) => node.node));
 }
 
 function fill(id, lines) {
@@ -179,15 +179,27 @@ function drawCharts() {
   }));
 }
 
+// The smallest of 1, 2, 4, 6 and 8 times a power of ten that covers the value, so that its half is round too. Sizes take powers of two.
+function scaleFor(value, format) {
+  if (format === bytes) return 2 ** Math.ceil(Math.log2(value));
+  const power = 10 ** Math.floor(Math.log10(value));
+  return power * [1, 2, 4, 6, 8, 10].find((step) => step * power >= value);
+}
+
 function draw([title, field, format, mark], now, span) {
   const values = [...samples.values()].flat().filter((sample) => now - sample.at_micros <= span).map((sample) => sample[field]).filter(isNumber);
-  const most = Math.max(...values, mark || 0, 1);
+  const most = scaleFor(Math.max(...values, mark || 0, 2), format);
   const box = element("div", undefined, "chart");
   const head = element("h3", title);
   head.append(element("span", "max " + format(Math.max(...values, 0))));
-  const picture = svg("svg", { viewBox: "0 0 300 96", preserveAspectRatio: "none", role: "img" });
+  const picture = svg("svg", { viewBox: "0 0 300 96", preserveAspectRatio: "none", role: "img", "aria-label": title });
+  const scale = element("div", undefined, "scale");
+  for (const share of [1, 0.5, 0]) {
+    scale.append(element("span", share ? format(most * share) : "0"));
+    picture.append(svg("line", { x1: 0, x2: 300, y1: 92 - 88 * share, y2: 92 - 88 * share, "vector-effect": "non-scaling-stroke" }));
+  }
   const place = (sample) => [300 * (1 - (now - sample.at_micros) / span), 92 - 88 * (sample[field] / most)];
-  if (mark) picture.append(svg("line", { x1: 0, x2: 300, y1: 92 - (88 * mark) / most, y2: 92 - (88 * mark) / most, stroke: "currentColor", "stroke-dasharray": "4 4", opacity: 0.4, "vector-effect": "non-scaling-stroke" }));
+  if (mark) picture.append(svg("path", { d: `M0 ${92 - (88 * mark) / most}H300`, stroke: "currentColor", "stroke-dasharray": "4 4", opacity: 0.4, "vector-effect": "non-scaling-stroke" }));
   for (const [node, known] of samples) {
     let path = "";
     let before = null;
@@ -201,14 +213,18 @@ function draw([title, field, format, mark], now, span) {
     if (path) picture.append(svg("path", { d: path, fill: "none", stroke: colourOf(node), "stroke-width": 1.6, "vector-effect": "non-scaling-stroke" }));
   }
   const axis = element("div", undefined, "axis");
-  axis.append(element("span", Math.round(span / 60e6) + " min ago"), element("span", "now"));
-  box.append(head, picture, axis);
+  for (const share of now ? [1, 0.5, 0] : []) {
+    axis.append(element("span", new Date((now - span * share) / 1000).toLocaleTimeString([], { hourCycle: "h23" })));
+  }
+  const plot = element("div", undefined, "plot");
+  plot.append(scale, picture, axis);
+  box.append(head, plot);
   return box;
 }
 
-// ---- the ring: each partition an arc in the colour of its first replica
+// ---- the ring: each replica an arc in the colour of its node, or hollow while that node is unreachable
 
-function drawRing(partitions) {
+function drawRing(partitions, down) {
   const count = partitions.length;
   const shares = new Map();
   const picture = svg("svg", { viewBox: "-100 -100 200 200", role: "img" });
@@ -223,8 +239,10 @@ function drawRing(partitions) {
         d: `M${point(outer, from)}A${outer} ${outer} 0 ${large} 1 ${point(outer, until - 1e-4)}L${point(inner, until - 1e-4)}A${inner} ${inner} 0 ${large} 0 ${point(inner, from)}Z`,
         fill: colourOf(node), opacity: partition.moves_to.length ? 0.45 : 1,
       });
+      if (down.includes(node)) arc.setAttribute("class", "down");
       const title = svg("title", {});
-      title.textContent = "partition " + partition.partition + " on " + partition.replicas.join(", ") +
+      title.textContent = "partition " + partition.partition + " on " +
+        partition.replicas.map((replica) => replica + (down.includes(replica) ? " (unreachable)" : "")).join(", ") +
         (partition.moves_to.length ? ", moving to " + partition.moves_to.join(", ") : "");
       arc.append(title);
       picture.append(arc);
@@ -234,8 +252,10 @@ function drawRing(partitions) {
   });
   byId("ring").replaceChildren(picture);
   const owned = [...shares].sort().map(([node, share]) => node + " " + share).join(", ");
+  const affected = partitions.filter((partition) => partition.replicas.some((node) => down.includes(node))).length;
+  const outage = affected ? ` Hollow: ${affected} partitions have a replica on ${down.join(" or ")}, which is unreachable.` : "";
   byId("ring-about").textContent = count
-    ? `${count} partitions; primary replicas (outer ring): ${owned}. ` + (moving ? moving + " are moving." : "None is moving.")
+    ? `${count} partitions; primary replicas (outer ring): ${owned}. ` + (moving ? moving + " are moving." : "None is moving.") + outage
     : "No partitions yet.";
 }
 
@@ -291,6 +311,81 @@ async function open(table) {
   }
 }
 
+// ---- keyspaces, indexes, migrations and backups
+
+const keyspaceName = (row) => row.keyspace || "(default)";
+const total = (rows, field) => rows.reduce((sum, row) => sum + row[field], 0);
+const requests = (rows) => total(rows, "ok") + total(rows, "not_applied") + total(rows, "unknown");
+
+// The rows of all nodes, in groups that agree on these fields.
+function grouped(rows, ...fields) {
+  const groups = new Map();
+  for (const row of rows) {
+    const key = JSON.stringify(fields.map((field) => row[field]));
+    groups.set(key, [...(groups.get(key) || []), row]);
+  }
+  return [...groups.keys()].sort().map((key) => groups.get(key));
+}
+
+function showRows(id, names, rows, note) {
+  const line = (name, texts) => {
+    const made = element("tr");
+    made.append(...texts.map((text) => element(name, text, text.length > 40 ? "long" : "")));
+    return made;
+  };
+  byId(id).tHead.replaceChildren(...(rows.length ? [line("th", names)] : []));
+  byId(id).tBodies[0].replaceChildren(...rows.map((texts) => line("td", texts.map(String))));
+  byId(id).closest("section").querySelector("p").textContent = (rows.length ? "" : "None. ") + note;
+}
+
+function indexState(rows) {
+  const building = rows.filter((row) => !row.is_built);
+  return building.length ? "building: " + building.map((row) => `${row.node} ${row.partitions_built} of ${row.partitions_to_build}`).join(", ") : "built";
+}
+
+function migrationState(rows) {
+  const state = rows.some((row) => row.is_done) ? "done; close it" : rows[0].is_paused ? "paused" : "running";
+  return rows[0].is_undone ? "being undone: " + state : state;
+}
+
+const catalogTables = [
+  ["catalog", "keyspaces", ["keyspace", "kind", "conflicts", "replicas", "reads", "writes", "indexes", "schema"], (rows) =>
+    grouped(rows, "keyspace").map(([row]) => [keyspaceName(row), row.kind, row.conflict, row.replication, row.read, row.write, row.indexes, row.schema])],
+  ["operations", "operations", ["keyspace", "operation", "ok", "not applied", "unknown", "mean latency"], (rows) =>
+    grouped(rows, "keyspace", "operation").map((group) => [group[0].keyspace || "(default or none)", group[0].operation,
+      ...["ok", "not_applied", "unknown"].map((outcome) => whole(total(group, outcome))), time(total(group, "total_micros") / Math.max(1, requests(group)))])],
+  ["indexes", "indexes", ["keyspace", "index", "on", "queries", "state", "pages read"], (rows) =>
+    grouped(rows, "keyspace", "name").map((group) => [group[0].keyspace, group[0].name, group[0].on + (group[0].each ? " (each)" : ""),
+      group[0].range ? "ranges" : "equality", indexState(group), whole(total(group, "pages_read"))])],
+  ["migrations", "migrations", ["keyspace", "step", "state", "documents seen", "rewritten"], (rows) =>
+    grouped(rows, "keyspace").map((group) => [group[0].keyspace, group[0].step, migrationState(group),
+      whole(total(group, "documents_seen")), whole(total(group, "documents_rewritten"))])],
+  ["backups", "backups", ["node", "complete", "newest", "in progress", "last failure", "folder"], (rows) =>
+    rows.map((row) => [row.node, whole(row.complete), row.newest_micros ? clockTime(row.newest_micros) : "–",
+      row.in_progress ? `${bytes(row.done_bytes)} of ${bytes(row.total_bytes)}` : "–", row.last_failure || "–", row.folder])],
+];
+
+async function showCatalog([id, table, names, lines]) {
+  try {
+    const rows = await ask("v1/system/" + table + "?node=all");
+    const silent = rows.filter((row) => row.error).map((row) => row.node);
+    showRows(id, names, lines(rows.filter((row) => !row.error)), silent.length ? "No answer from " + silent.join(", ") + "." : "");
+  } catch (error) {
+    byId(id).closest("section").querySelector("p").textContent = "Cannot load the table: " + error.message;
+  }
+}
+
+function showPage() {
+  const page = location.hash === "#keyspaces" ? "keyspaces" : "overview";
+  for (const link of byId("pages").children) {
+    const isShown = link.hash === "#" + page;
+    link.setAttribute("aria-current", isShown ? "page" : "false");
+    byId("page-" + link.hash.slice(1)).hidden = !isShown;
+  }
+  if (page === "keyspaces") catalogTables.forEach(showCatalog);
+  else open(opened);
+}
+
 // ---- why
 
 byId("why").onsubmit = async (event) => {
@@ -340,6 +435,7 @@ async function refresh() {
     if (isRefusal(error)) return showLogin(error);
   }
   refresh();
-  open(opened);
-  setInterval(() => { if (!document.hidden && byId("login").hidden) open(opened); }, 10000);
+  showPage();
+  addEventListener("hashchange", showPage);
+  setInterval(() => { if (!document.hidden && byId("login").hidden) showPage(); }, 10000);
 })();

@@ -150,6 +150,12 @@ fn dashboard_shows_the_cluster(browser: &mut Chromium) {
     browser.says("#table td", "sorted runs in level 0");
     browser.click("nav button", "History");
     browser.says("#table td", "n4 joined");
+    browser.says(".chart .scale", "0");
+    browser.click("#pages a", "Keyspaces");
+    browser.says("#catalog td", "(default)");
+    browser.says("#backups td", "n4");
+    browser.is_well();
+    browser.click("#pages a", "Overview");
 }
 
 #[test]
