@@ -16,13 +16,14 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
   stop_grace_period: 30s
   healthcheck:
-    test: [CMD-SHELL, 'stormglass health --certs /certs --node "$$STORMGLASS_SERVE_NODE:7101"']
+    test: [CMD, stormglass, health, --certs, /certs]
     interval: 10s
     start_period: 30s
 
 x-environment: &environment
   STORMGLASS_SERVE_DATA: /var/lib/stormglass/data
   STORMGLASS_SERVE_NODES: '{ n1: "n1:7101", n2: "n2:7101", n3: "n3:7101" }'
+  STORMGLASS_SERVE_LISTEN: 0.0.0.0:7101
   STORMGLASS_SERVE_HTTP: 0.0.0.0:8101
   STORMGLASS_SERVE_SECURITY_CERTS: /certs
 

@@ -1,16 +1,20 @@
 # Three nodes with TLS, for Kubernetes 1.31 or newer. Set the image, and create the secret first:
 #
-#   stormglass cert init n{1,2,3}=stormglass-client,stormglass-client.NAMESPACE.svc
+#   hosts() { for name in stormglass-client stormglass-$1.stormglass; do echo $name $name.NAMESPACE{,.svc,.svc.cluster.local}; done | xargs | tr ' ' ,; }
+#   stormglass cert init $(for i in 1 2 3; do echo n$i=$(hosts $i); done)
 #   kubectl create secret generic stormglass-certs --from-file=certs/ca.crt \
-#       $(for n in n1 n2 n3; do echo --from-file=$n.crt=certs/$n/tls.crt --from-file=$n.key=certs/$n/tls.key; done)
+#       $(for n in $(ls certs | grep '^n[0-9]'); do echo --from-file=$n.crt=certs/$n/tls.crt --from-file=$n.key=certs/$n/tls.key; done) \
+#       --dry-run=client -o yaml | kubectl apply -f -
 #
-# Changing `replicas` changes no membership: use `stormglass cluster add` and `cluster drain`.
+# ../docs/deployment.md has the steps for a restart and for another node.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: stormglass }
 data:
   node.yaml: |
     data: /var/lib/stormglass/data
+    listen: 0.0.0.0:7101
+    # The initial members. A pod that is not among them waits for `stormglass cluster add`.
     nodes:
       n1: stormglass-1.stormglass:7101
       n2: stormglass-2.stormglass:7101
@@ -50,8 +54,10 @@ spec:
   serviceName: stormglass
   replicas: 3
   ordinals: { start: 1 }
-  # No node is ready until all three have bootstrapped the cluster. Updates still replace one pod at a time.
+  # No node is ready until a majority runs, so pods cannot start one after the other.
   podManagementPolicy: Parallel
+  # With that policy, a rolling update may delete a pod while another is not ready.
+  updateStrategy: { type: OnDelete }
   minReadySeconds: 10
   selector: { matchLabels: { app.kubernetes.io/name: stormglass } }
   template:
