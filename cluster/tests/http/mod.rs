@@ -3,6 +3,7 @@
 mod administration;
 mod expiry;
 mod input;
+mod pages;
 pub(crate) mod served;
 
 use std::net::TcpStream;

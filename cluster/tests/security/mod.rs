@@ -2,6 +2,8 @@
 //! `requests.rs` and `routes.rs` try every request type and every route with every kind of credential.
 
 mod certificates;
+mod counting;
+mod monitoring;
 mod operation;
 mod requests;
 mod routes;

@@ -26,7 +26,7 @@ fn encoded(request: impl Into<Bytes>) -> Body {
 }
 
 /// Each request, with the roles that may make it.
-fn requests() -> Vec<(&'static str, Body)> {
+pub(super) fn requests() -> Vec<(&'static str, Body)> {
     let (key, keyspace) = (|| Bytes::from_static(b"k"), || "kv".to_string());
     let json = |request: serde_json::Value| encoded(request.to_string());
     let change = |command| json(json!({ "change": command }));
@@ -90,7 +90,7 @@ fn requests() -> Vec<(&'static str, Body)> {
     ]
 }
 
-fn guard(secured: &Secured, certs: &str, token: Option<&str>) -> Arc<ClientSecurity> {
+pub(super) fn guard(secured: &Secured, certs: &str, token: Option<&str>) -> Arc<ClientSecurity> {
     let mut files = TlsFiles::in_directory(&secured.path(certs));
     files.ca = secured.path("certs/ca.crt");
     Arc::new(ClientSecurity::new(
@@ -100,13 +100,13 @@ fn guard(secured: &Secured, certs: &str, token: Option<&str>) -> Arc<ClientSecur
 }
 
 /// Every client has the same id, which must not let one take over another's connection.
-async fn connect(secured: &Secured, certs: &str, token: Option<&str>) -> Result<TcpNetwork, Ending> {
+pub(super) async fn connect(secured: &Secured, certs: &str, token: Option<&str>) -> Result<TcpNetwork, Ending> {
     let (settings, guard) = (TcpSettings::new(0, Rng::from_seed(1)), guard(secured, certs, token));
     let network = TcpNetwork::client_guarded(ClientId(1), BTreeMap::new(), settings, Some(guard));
     network.dial(&secured.address).await.map(|_| network)
 }
 
-async fn code(network: &TcpNetwork, number: u64, body: &Body) -> Option<ErrorCode> {
+pub(super) async fn code(network: &TcpNetwork, number: u64, body: &Body) -> Option<ErrorCode> {
     network.send(Peer::Node(NodeId(1)), wire::encode(number, 0, body.clone()));
     let (_, frame) = tokio::time::timeout(PATIENCE, network.recv()).await.unwrap();
     let Body::ClientReply(reply) = wire::decode(frame).unwrap().body else { panic!("not a reply") };

@@ -14,7 +14,7 @@ const DESCRIBE: &str = "rwbamc";
 const ADMIN: &str = "ac";
 
 /// An operation, the roles that may use it, a valid request and its body.
-const ROUTES: &[(&str, &str, &str, &str)] = &[
+pub(super) const ROUTES: &[(&str, &str, &str, &str)] = &[
     ("get_dashboard", PUBLIC, "GET /", ""),
     ("get_script", PUBLIC, "GET /console.js", ""),
     ("get_style", PUBLIC, "GET /console.css", ""),

@@ -8,6 +8,8 @@
 
 mod arguments;
 mod escape;
+#[cfg(test)]
+mod foreign_tests;
 mod json;
 mod keys;
 mod mapping;

@@ -35,7 +35,7 @@ fn read(text: &[u8], options: &str, model: Model) -> (Vec<Row>, Option<Failed>) 
 }
 
 /// `LINE KEY=VALUE` for each write, `LINE: MESSAGE` for a bad row, and the message of a fatal error.
-fn listed(text: impl AsRef<[u8]>, options: &str, model: Model) -> Vec<String> {
+pub(super) fn listed(text: impl AsRef<[u8]>, options: &str, model: Model) -> Vec<String> {
     let (rows, failed) = read(text.as_ref(), options, model);
     let mut lines = Vec::new();
     for Row { line, puts } in rows {
@@ -51,7 +51,7 @@ fn listed(text: impl AsRef<[u8]>, options: &str, model: Model) -> Vec<String> {
 }
 
 #[track_caller]
-fn assert_starts(found: Vec<String>, expected: &[&str]) {
+pub(super) fn assert_starts(found: Vec<String>, expected: &[&str]) {
     let is_same =
         found.len() == expected.len() && found.iter().zip(expected).all(|(found, start)| found.starts_with(start));
     assert!(is_same, "{found:#?}");
