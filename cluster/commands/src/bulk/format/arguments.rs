@@ -20,7 +20,7 @@ pub(crate) struct InputArguments {
     pub(super) key_separator: Option<String>,
     /// Like --key, with a new UUID for each row, in the order of the file.
     #[arg(long, requires = "file", group = "keying")]
-    pub(super) generate_keys: bool,
+    pub(in crate::bulk) generate_keys: bool,
     /// The path of the array that has the rows, in a JSON object around it.
     #[arg(long, value_name = "PATH", requires = "file")]
     pub(super) rows: Option<String>,

@@ -132,7 +132,15 @@ pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Fail
         }
         return Err(failed);
     }
-    checkpoint.as_ref().map(Checkpoint::remove).transpose()?;
+    match checkpoint {
+        // Starting over would write every good row again, under another key.
+        Some(checkpoint) if import.input.generate_keys && state.rejected > 0 => {
+            checkpoint.save(&state)?;
+            notice("correct the bad rows in place, then add --resume: the other rows keep their keys", json);
+        }
+        Some(checkpoint) => checkpoint.remove()?,
+        None => {}
+    }
     Ok(summarize(&state, replaced, resumed_rows, seconds, json))
 }
 
