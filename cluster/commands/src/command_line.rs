@@ -146,7 +146,7 @@ pub(crate) enum Command {
     Put(Put),
     /// Delete a key.
     Delete(Delete),
-    /// Atomically add to an integer.
+    /// Atomically add to a number.
     Increment(crate::data::increment::Increment),
     /// List keys in order.
     Scan(Scan),
@@ -168,9 +168,9 @@ pub(crate) enum Command {
         after_help = "Examples:\n  stormglass batch put user1 Ada user2 Grace\n  stormglass batch get user1 user2"
     )]
     Batch(crate::bulk::batch::Batch),
-    /// Load JSON Lines, a JSON array or CSV into a keyspace.
+    /// Load JSON Lines, JSON, CSV or TSV into a keyspace.
     Import(crate::bulk::import::Import),
-    /// Save a keyspace as JSON Lines, a JSON array or CSV.
+    /// Save a keyspace as JSON Lines, JSON, CSV or TSV.
     Export(crate::bulk::export::Export),
     /// Show a node's state and counters; the exit code says whether it can write.
     #[command(

@@ -44,7 +44,7 @@ pub(crate) enum Document {
     /// Delete a document.
     #[command(after_help = "Example:\n  stormglass document delete ada --keyspace users")]
     Delete(Delete),
-    /// Find documents by a field's value, using an index.
+    /// Find documents by their fields, with or without an index.
     Query(QueryDocuments),
 }
 

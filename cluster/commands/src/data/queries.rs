@@ -49,7 +49,7 @@ pub(crate) struct QueryDocuments {
     /// Upper bound, exclusive.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true, value_parser = value, requires = "on")]
     until: Option<String>,
-    /// Keep only documents that meet this condition: a path, one of = != < <= > >=, and a value. Repeat it to require several.
+    /// Keep only documents that meet this condition: a path, one of = != < <= > >= (or eq ne lt le gt ge), and a value. Repeat it to require several.
     #[arg(long = "where", value_name = "CONDITION", value_parser = condition)]
     conditions: Vec<(String, Comparison, String)>,
     /// Return only this path of each document. Repeat it for several.

@@ -26,7 +26,7 @@ const COLUMNS_MAX: usize = 9;
 const WIDTH_MAX: usize = 100;
 
 /// Fields that come first; the rest follow in alphabetical order.
-const FIRST: [&str; 16] = [
+const FIRST: [&str; 17] = [
     "node",
     "at_micros",
     "what",
@@ -38,6 +38,7 @@ const FIRST: [&str; 16] = [
     "percent",
     "kind",
     "keyspace",
+    "operation",
     "key",
     "key_base64",
     "partition",

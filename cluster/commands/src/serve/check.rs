@@ -50,7 +50,7 @@ fn unusable(path: &Path, is_directory: bool) -> Option<String> {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let written = if path.exists() { path } else { parent };
     let problem = match () {
-        () if !parent.is_dir() => format!("the directory {} exists", parent.display()),
+        () if !parent.is_dir() => format!("the directory `{}` exists", parent.display()),
         () if path.exists() && path.is_dir() != is_directory => {
             format!("{} is {}", path.display(), if is_directory { "a directory" } else { "a file" })
         }

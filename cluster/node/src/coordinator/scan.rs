@@ -473,7 +473,8 @@ mod tests {
 
     #[test]
     fn rows_that_are_too_many_or_too_large_wait_for_the_next_page() {
-        let row = |bytes: usize| (Bytes::from_static(b"k"), Tagged::plain(Bytes::from(vec![0; bytes])));
+        let version = Stamp { time: 1, node: NodeId(1) };
+        let row = |bytes: usize| (Bytes::from_static(b"k"), (Tagged::plain(Bytes::from(vec![0; bytes])), version));
         assert_eq!(fitting(&[row(1), row(1), row(1)], 3), None);
         assert_eq!(fitting(&[row(1), row(1), row(1)], 2), Some(2));
         assert_eq!(fitting(&[row(PAGE_BYTES), row(1)], 3), Some(1));
