@@ -11,10 +11,10 @@ campaign: storm fuzz scenarios/scan-page-boundary.yaml
 edits:
   - item: Replica::scan
     replace: |-
-      page.cut(next.slice(PREFIX_BYTES..));
+      page.cut_before(&next.slice(PREFIX_BYTES..));
     with: |-
-      page.complete_until = Some(next.slice(PREFIX_BYTES..));
+      page.complete_until = Some(order.boundary_before(&next.slice(PREFIX_BYTES..)));
   - item: Replica::scan
     replace: |-
-      let until = page.complete_until.as_deref().unwrap_or(until);
+      let (from, until) = order.up_to((from.clone(), until.clone()), page.complete_until());
     with: ""

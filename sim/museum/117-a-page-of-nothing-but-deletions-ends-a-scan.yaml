@@ -12,12 +12,12 @@ edits:
   - item: Coordinator::scan_in_epoch
     replace: |-
       if let Some(cut) = fitting(&rows, limit) {
-          next = Some(rows[cut].0.clone());
+          next = Some(listing.order.boundary_before(&rows[cut].0));
           rows.truncate(cut);
       }
     with: |-
       if let Some(cut) = fitting(&rows, limit) {
-          next = Some(rows[cut].0.clone());
+          next = Some(listing.order.boundary_before(&rows[cut].0));
           rows.truncate(cut);
       }
       if rows.is_empty() {

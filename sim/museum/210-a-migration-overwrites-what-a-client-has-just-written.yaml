@@ -8,10 +8,10 @@ campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 edits:
   - item: Backfill::reshape_page
     replace: |-
-      for (key, document) in rows
+      for (key, (document, _)) in rows
     with: |-
       let mut scanned = BTreeMap::new();
-      for (key, document) in rows
+      for (key, (document, _)) in rows
   - item: Backfill::reshape_page
     replace: |-
       Ok(converted) => old.extend(converted.map(|_| key)),

@@ -12,7 +12,7 @@ blind: true
 edits:
   - item: Coordinator::scan_in_epoch
     replace: |-
-      let is_here = |at: &Bytes| *at >= listing.from && next.as_ref().is_none_or(|next| at < next);
+      let is_here = |at: &Bytes| listing.covers(at, next.as_ref());
       read_again.insert(key.clone(), at.filter(is_here).zip(value));
     with: |-
       read_again.insert(key.clone(), at.zip(value));

@@ -9,6 +9,6 @@ campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 edits:
   - item: merge
     replace: |-
-      return (merged, Some(key.clone()));
+      return (merged, Some(order.boundary_before(key)));
     with: |-
       return (merged, Some(Bytes::from([&key[..], &[0]].concat())));

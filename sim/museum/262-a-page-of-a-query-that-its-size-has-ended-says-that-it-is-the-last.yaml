@@ -9,5 +9,5 @@ campaign: storm fuzz scenarios/documents-index-recreate.yaml
 edits:
   - item: Replica::scan_index
     replace: |-
-      page.complete_until = Some(entry);
+      page.complete_until = Some(order.boundary_before(&entry));
     with: ""
