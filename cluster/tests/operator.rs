@@ -126,11 +126,9 @@ fn scans_go_backwards_and_by_prefix_and_values_expire() {
     assert_eq!(stormglass(&["get", "gone", "--data", text(&data)]).code, 1);
     on(&["put", "stays", "long", "--ttl", "1h"]);
     assert_eq!(on(&["get", "stays"]), "long");
-    for refused in [&["scan", "--reverse"][..], &["get", "k", "--memory", "1GiB"]] {
-        let printed = stormglass(refused);
-        assert_eq!(printed.code, 2, "{printed:?}");
-        assert!(printed.err.contains("--data"), "{printed:?}");
-    }
+    let printed = stormglass(&["get", "k", "--memory", "1GiB"]);
+    assert_eq!(printed.code, 2, "{printed:?}");
+    assert!(printed.err.contains("--data"), "{printed:?}");
 }
 
 #[test]

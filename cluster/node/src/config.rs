@@ -413,8 +413,8 @@ mod tests {
         let text = "node: n4\ndata: n4\nlisten: 10.0.0.4:7101\n";
         let config = NodeConfig::parse(Path::new("n4.yaml"), text).unwrap();
         assert!(config.is_in_group && config.nodes[&NodeId(4)] == "10.0.0.4:7101");
-        let both = refused(&format!("{GOOD}listen: 127.0.0.1:1\n"));
-        assert!(both.starts_with("etc/node.yaml:6: listen: cannot be used with `nodes`"), "{both}");
+        let both = ServeConfig::parse(Path::new("n"), &format!("{GOOD}listen: 0.0.0.0:1\n")).unwrap();
+        assert_eq!((&*both.listen, &*both.node.nodes[&NodeId(1)]), ("0.0.0.0:1", "127.0.0.1:7101"));
         let more = refused(&format!("{text}replication: 3\n"));
         assert!(more.starts_with("etc/node.yaml:4: replication: this is a cluster-wide setting"), "{more}");
         let nowhere = refused("node: n4\ndata: n4\n");

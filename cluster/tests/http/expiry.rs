@@ -76,6 +76,8 @@ fn a_batch_has_an_outcome_for_each_item_and_a_query_filters_projects_and_counts(
 
     let query = |more: &str| served.json(&format!("GET /v1/documents/d?on=n&equals=1&{more}"), b"");
     wait_until("the index is built", || query("count").0 == 200);
-    assert_eq!(query("where=age%3E%3D18&field=age").1["documents"], json!([{ "key": "c", "document": { "age": 30 } }]));
+    let adults = query("where=age%3E%3D18&field=age").1["documents"].take();
+    assert!(adults[0]["version"].is_string(), "{adults}");
+    assert_eq!(adults, json!([{ "key": "c", "document": { "age": 30 }, "version": adults[0]["version"] }]));
     assert_eq!((query("count").1["count"].as_u64(), query("count&limit=1").0), (Some(2), 400));
 }

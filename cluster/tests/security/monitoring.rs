@@ -12,6 +12,7 @@ fn the_hot_keys_of_a_truncated_keyspace_are_not_shown_as_the_default_keyspaces()
     }
     let secured = Secured::new();
     secured.must("keyspace create payroll");
+    secured.must("put --keyspace payroll salary 100");
     let operator = secured.principal("operator", "--monitor --read=");
     secured.must(&format!("batch get --keyspace payroll{}", " salary".repeat(200)));
     assert!(secured.must("system hot --json").contains("salary"));

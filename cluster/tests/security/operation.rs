@@ -75,11 +75,9 @@ fn monitoring_shows_no_key_or_value_and_no_log_or_file_has_a_token() {
     wait_until("the denial is audited", || {
         audit().contains(r#""outcome":"permission_denied","principal":"o","target":"private""#)
     });
-    assert!(
-        audit().contains(
-            r#""action":"create_keyspace","denied":false,"outcome":"ok","principal":"root","target":"private""#
-        )
-    );
+    let created = audit().lines().find(|line| line.contains(r#""action":"create_keyspace""#)).unwrap().to_string();
+    assert!(created.contains(r#""denied":false,"outcome":"ok","principal":"root","target":"private""#), "{created}");
+    assert!(created.contains(r#""address":"127.0.0.1:"#), "{created}");
     assert!(!audit().contains("secret"), "{}", audit());
     let stored = secured.must("metadata get principal/") + &audit() + &secured.server.log();
     assert!([monitor, reader, other].iter().all(|token| !stored.contains(token)));

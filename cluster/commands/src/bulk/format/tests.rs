@@ -127,7 +127,7 @@ fn an_option_or_a_header_that_does_not_fit_fails_before_any_row() {
         ("id,name\n1,2", "-", Model::Documents, "line 1: unknown field `id`"),
         ("id,a,a\n1,2,3", "- --key id", Model::Documents, "line 1: the header has the column `a` twice"),
         ("id\n1", "- --key id --type n=number", Model::Documents, "line 1: --type: the column `n`"),
-        ("{}", "- --delimiter ;", Model::Values, "--delimiter and --type apply only to CSV"),
+        ("{}", "- --delimiter ;", Model::Values, "--delimiter, --type and --nest apply only to CSV"),
         ("{}", "- --key id", Model::Cells, "in a wide keyspace, --key needs --family"),
         ("PK\x03\x04", "-", Model::Values, "the input is a zip archive"),
     ] {
