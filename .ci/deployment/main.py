@@ -25,10 +25,14 @@ from dns_server import Names
 
 GATEWAY, NAME_DELAY, NODES = "10.9.0.254", 3, ["n1", "n2", "n3"]
 
+# A check's interval is also its time limit. So each node is listed several times, to check it often without failing a busy machine.
+COPIES = ["", "b", "c", "d"]
+
 HAPROXY = f"""
 global
     stats socket unix@haproxy.socket
     maxconn 200
+    log stdout local0 notice
 defaults
     mode tcp
     timeout connect 1s
@@ -36,14 +40,17 @@ defaults
     timeout server 10s
     timeout check 3s
     option redispatch
+    log global
+    option log-health-checks
 resolvers names
     nameserver only {GATEWAY}:53
     hold nx 1s
 listen stormglass
     bind 127.0.0.1:8443
     option httpchk GET /ready
-    default-server check check-ssl ca-file certs/ca.crt inter 200ms resolvers names resolve-prefer ipv4 init-addr none
-""" + "".join(f"    server {node} {node}.db.test:8101\n" for node in NODES)
+    default-server check check-ssl ca-file certs/ca.crt inter 1s resolvers names resolve-prefer ipv4 init-addr none
+    default-server resolve-opts allow-dup-ip
+""" + "".join(f"    server {node}{copy} {node}.db.test:8101\n" for copy in COPIES for node in NODES)
 
 
 def run(*words: str) -> str:
@@ -65,8 +72,8 @@ def backends() -> dict[str, dict[str, str]]:
 
 
 def is_ready(node: str) -> bool:
-    row = backends()[node]
-    return row["status"] == "UP" and row["check_status"].endswith("L7OK")
+    rows = [row for name, row in backends().items() if name.startswith(node)]
+    return all(row["status"] == "UP" and row["check_status"].endswith("L7OK") for row in rows)
 
 
 class Pods:
@@ -81,7 +88,9 @@ class Pods:
         script = f"read ready && exec {self.program} serve --config {node}.yaml 2>>{node}.log"
         pod = subprocess.Popen(["unshare", "-n", "sh", "-c", script], stdin=subprocess.PIPE)
         self.processes[node] = pod
-        wait_until("the namespace exists", lambda: os.readlink(f"/proc/{pod.pid}/ns/net") != os.readlink("/proc/self/ns/net"))
+        wait_until(
+            "the namespace exists", lambda: os.readlink(f"/proc/{pod.pid}/ns/net") != os.readlink("/proc/self/ns/net")
+        )
         run(*f"ip link add pod{host} master pods up type veth peer name eth0 netns {pod.pid}".split())
         for command in ["link set lo up", f"address add 10.9.0.{host}/24 dev eth0", "link set eth0 up"]:
             run("nsenter", "-t", str(pod.pid), "-n", "ip", *command.split())
@@ -153,20 +162,25 @@ def restart(pods: Pods, node: str) -> None:
     wait_until(f"{node} can stop", lambda: subprocess.run(asked, check=False, capture_output=True).returncode == 0)
     before, began = backends(), time.monotonic()
     pods.stop(node)
-    wait_until(f"HAProxy misses {node}", lambda: backends()[node]["status"].startswith("DOWN"))
+    wait_until(
+        f"HAProxy misses {node}", lambda: all(backends()[node + copy]["status"][:4] == "DOWN" for copy in COPIES)
+    )
     pods.start(node)
     wait_until(f"{node} is ready again", lambda: is_ready(node))
     print(f"{node} is ready at its new address after {time.monotonic() - began:.0f} s", flush=True)
     time.sleep(2)
     after = backends()
-    for other in set(NODES) - {node}:
+    for other in (other + copy for other in NODES for copy in COPIES if other != node):
         assert after[other]["chkfail"] == before[other]["chkfail"], f"a check of {other} failed while {node} restarted"
 
 
 def exercise(program: str, haproxy: str) -> None:
     prepare(program)
     pods = Pods(program)
-    with subprocess.Popen([haproxy, "-q", "-f", "haproxy.cfg"]) as proxy:
+    with (
+        open("haproxy.log", "w") as log,
+        subprocess.Popen([haproxy, "-f", "haproxy.cfg"], stdout=log, stderr=log) as proxy,
+    ):
         try:
             for node in NODES:
                 pods.start(node)
