@@ -11,7 +11,8 @@ fn json(printed: &Printed) -> Value {
 #[test]
 fn quorums_survive_one_down_node_and_read_repair_updates_it() {
     let folder = tempfile::tempdir().unwrap();
-    let cluster = ClusterFiles::new(folder.path(), 3, "durability: always\n");
+    // A hint could reach n3 before the first read does.
+    let cluster = ClusterFiles::new(folder.path(), 3, "durability: always\nhints: 0\n");
     let (first, second, third) = (cluster.serve(1), cluster.serve(2), cluster.serve(3));
     let (n1, n2) = (cluster.address(1), cluster.address(2));
 
