@@ -79,6 +79,11 @@ fn a_batch_deletes_and_checks_conditions() {
     ]));
     let codes = Vec::from_iter(second.iter().map(|item| item["code"].as_str().unwrap_or("ok")));
     assert_eq!(codes, ["condition_failed", "ok", "condition_failed", "ok"]);
+    served.expect(
+        400,
+        "POST /v1/batch/put?keyspace=s",
+        r#"{"items": [{"key": "e", "value": "1", "if_version": null}]}"#,
+    );
     assert_eq!(served.command("batch put a 3 --if-absent --keyspace s").code, 1);
     served.must("batch delete a --keyspace s");
     assert_eq!(keys(&served, "GET /v1/keys?keyspace=s"), ["c", "d"]);

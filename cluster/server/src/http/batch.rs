@@ -61,10 +61,18 @@ struct BatchWrite {
     #[serde(default)]
     delete: bool,
     /// Only if the key has this version. Conditions need a linearizable keyspace.
+    #[serde(default, deserialize_with = "not_null")]
+    #[schema(nullable = false)]
     if_version: Option<String>,
     /// Only if the key has no value.
     #[serde(default)]
     if_absent: bool,
+}
+
+/// A read returns the version `null` for a missing key. Passed back, it must not make the write unconditional.
+fn not_null<'de, D: serde::Deserializer<'de>>(input: D) -> Result<Option<String>, D::Error> {
+    let refusal = || serde::de::Error::custom("`if_version` is null; for a key without a value, use `if_absent`");
+    Option::deserialize(input)?.map(Some).ok_or_else(refusal)
 }
 
 pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
@@ -114,6 +122,9 @@ impl BatchWrite {
             _ if self.delete => return Err("`delete` cannot be combined with a value or `ttl`".to_string()),
             (Some(document), None, None) => document.get().to_string().into(),
             (Some(_), ..) => return Err("expected `document` or `value`, not both".to_string()),
+            (None, None, None) => {
+                return Err("expected `value`, `value_base64`, `delete` or a `document` that is not null".to_string());
+            }
             (None, text, encoded) => one_of("value", text, encoded)?,
         };
         let context = self.context.as_deref().map(parse::context).transpose()?.unwrap_or_default();
