@@ -119,6 +119,7 @@ async fn batches_imports_and_exports_work_in_every_kind_of_keyspace() {
     );
     assert!([3, 4].contains(&stopped.code), "{stopped:?}");
     assert_eq!(cluster.json("import few.csv --resume", 0)[0]["imported"], 3);
+    assert_eq!(cluster.json("import few.csv --resume --generate-keys", 2)[0]["code"], "invalid_state");
 }
 
 fn random_bytes(rng: &mut Rng, least: u64) -> Vec<u8> {

@@ -19,6 +19,8 @@ fn mongoexport_files_import_under_their_ids() {
     }
     let plain = r#"1 65e1={"_id":"65e1","at":"1969-12-31T00:00:00Z","n":[7]}"#;
     assert_eq!(documents(row, "f --key _id --plain-values"), [plain]);
+    let uuid = r#"{"_id":{"$binary":{"base64":"AAECAwQFBgcICQoLDA0ODw==","subType":"04"}}}"#;
+    assert_starts(documents(uuid, "f --key _id"), &["1 00010203-0405-0607-0809-0a0b0c0d0e0f="]);
     let id = "65e1c2a0aaaaaaaaaaaaaa01";
     let table = format!("_id,home.city,name,home.zip\nObjectId({id}),Oslo,Ada,0150\n");
     let nested = format!(r#"2 {id}={{"_id":"{id}","home":{{"city":"Oslo","zip":"0150"}},"name":"Ada"}}"#);
@@ -98,4 +100,35 @@ fn composite_keys_are_unambiguous_and_generated_ones_repeatable() {
 fn a_time_before_1970_is_refused() {
     let rows = listed("id,day,t\na,1950-01-01,1\n", "f --key id --family f --time day", Model::Cells);
     assert_starts(rows, &["2: time `1950-01-01` is out of range"]);
+}
+
+#[test]
+fn one_row_with_a_field_too_many_does_not_shift_the_columns() {
+    let text = "\"id\",\"name\"\n\"1\",Lee, Bo\n\"2\",Ada\n";
+    assert_starts(documents(text, "f --key id"), &["2: expected 2 fields", r#"3 2={"id":"2","name":"Ada"}"#]);
+    assert_starts(documents("\"id\",\"name\"\n\"1\",Lee,Bo\n", "f --key id"), &["2: expected 2 fields"]);
+}
+
+#[test]
+fn a_lone_row_with_an_array_keeps_its_fields_under_a_generated_key() {
+    let order = r#"{"total":5,"items":[{"sku":"a"},{"sku":"b"}]}"#;
+    let rows = documents(order, "f --generate-keys");
+    assert!(rows.len() == 1 && rows[0].ends_with(order), "{rows:?}");
+    assert_eq!(documents(order, "f --generate-keys --rows items").len(), 2);
+    assert_eq!(documents(r#"{"items":[{"sku":"a"},{"sku":"b"}]}"#, "f --generate-keys").len(), 2);
+}
+
+#[test]
+fn a_refusal_names_what_the_other_tool_wrote() {
+    let carriage_returns = "{\"id\":1}\r{\"id\":2}\r";
+    for (text, cause) in [
+        (r#"{"id":1,"n":NaN}"#, "no NaN"),
+        (carriage_returns, "carriage return"),
+        ("```json\n", "Markdown"),
+        (r#"{"columns":["id"],"data":[[1]]}"#, "pandas"),
+    ] {
+        let rows = documents(text, "f.jsonl --key id");
+        assert!(rows[0].contains(cause), "{rows:?}");
+    }
+    assert_eq!(documents(carriage_returns, "f --key id --format json").len(), 2);
 }

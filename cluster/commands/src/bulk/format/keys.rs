@@ -62,9 +62,14 @@ fn generated(now_micros: u64, number: u64) -> String {
     uuid::Builder::from_unix_timestamp_millis(now_micros / 1_000, bits).into_uuid().to_string()
 }
 
+const PANDAS_HINT: &str = r#"; in pandas, save with orient="records""#;
+
 /// The text of a field that must be a string or a number.
 pub(super) fn key_part(record: &Record, name: &str) -> Result<Bytes, BadRow> {
-    let missing = || format!("the field {} is missing or null", quoted(name));
+    let missing = || {
+        let is_split = record.get("columns").and(record.get("data")).is_some();
+        format!("the field {} is missing or null{}", quoted(name), if is_split { PANDAS_HINT } else { "" })
+    };
     let field = match find(record, name)?.filter(|field| !field.is_null()).ok_or_else(missing)? {
         Field::Json(json) => Field::Json(wrappers::of_mongodb(&json).unwrap_or(json)),
         plain => plain,
@@ -72,7 +77,7 @@ pub(super) fn key_part(record: &Record, name: &str) -> Result<Bytes, BadRow> {
     if let Field::Json(json) = &field
         && json.starts_with(['{', '[', 't', 'f'])
     {
-        let hint = if json.starts_with(r#"{"0":"#) { r#"; in pandas, save with orient="records""# } else { "" };
+        let hint = if json.starts_with(r#"{"0":"#) { PANDAS_HINT } else { "" };
         return Err(
             format!("the key {} must be a string or a number, found {}{hint}", quoted(name), quoted(json)).into()
         );

@@ -185,6 +185,10 @@ impl Reader {
                 notices.extend(dotted.map(|name| {
                     format!("the column {} is stored under that one name; for nested members, add --nest", quoted(name))
                 }));
+                if table.lacks_first_name {
+                    notices
+                        .push("the rows have one field more than the header; reading the first as `index`".to_string());
+                }
                 Box::new(table)
             }
         };
@@ -201,7 +205,12 @@ impl Reader {
             && let Some(member) = self.array_of_rows(record)
         {
             self.ahead = Some(self.records.next());
-            if self.ahead.take_if(|next| matches!(next, Ok(None))).is_some() {
+            let is_alone = matches!(self.ahead, Some(Ok(None)));
+            // Without a key to look for, an order with its items looks like an envelope around rows.
+            if is_alone && self.generates_keys && record.fields.len() > 1 {
+                self.notices.push(format!("the file is one row; to import its array {}, use --rows", quoted(&member)));
+            } else if is_alone {
+                self.ahead = None;
                 self.notices.push(format!("reading the rows of the array {}", quoted(&member)));
                 let text = text::Text::at_line(record.json.clone().unwrap_or_default(), line);
                 self.records = Box::new(JsonValues::new(text, vec![member]));

@@ -57,7 +57,7 @@ impl Record {
     pub(super) fn of_json(text: &str) -> Result<Self, String> {
         let Members(fields) = serde_json::from_str(text).map_err(|error| match error.is_data() {
             true => format!("expected a JSON object, found {}", quoted(text)),
-            false => json_fault(&error),
+            false => json_fault(&error) + likely_cause(text, &error),
         })?;
         if fields.len() > FIELDS_MAX {
             return Err(format!("the row has more than {FIELDS_MAX} fields"));
@@ -122,6 +122,20 @@ fn json_fault(error: &serde_json::Error) -> String {
     match error.line() {
         0 | 1 => format!("invalid JSON: {message} at byte {column} of the row"),
         line => format!("invalid JSON: {message} in line {line} of the row"),
+    }
+}
+
+/// What tools write that is not JSON, as the end of a message.
+fn likely_cause(text: &str, error: &serde_json::Error) -> &'static str {
+    let line = text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or_default();
+    let (before, rest) = line.split_at_checked(error.column().saturating_sub(1)).unwrap_or_default();
+    match () {
+        () if rest.starts_with("NaN") || rest.starts_with("Infinity") => "; JSON has no NaN or Infinity, so write null",
+        () if before.ends_with("}\r") => "; the lines end with a carriage return alone, so add --format json",
+        () if ["#", "//", "/*", "```"].iter().any(|mark| text.starts_with(mark)) => {
+            "; remove comments and Markdown fences, or see --skip-lines"
+        }
+        () => "",
     }
 }
 

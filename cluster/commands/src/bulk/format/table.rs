@@ -37,6 +37,8 @@ pub(super) struct Table {
     is_padded: bool,
     /// Whether the first column has no name of its own.
     has_index: bool,
+    /// Whether the header has no field for that column at all.
+    pub(super) lacks_first_name: bool,
 }
 
 impl Table {
@@ -53,7 +55,15 @@ impl Table {
         let mut header = ByteRecord::new();
         let has_escapes = !arguments.stores_whole_rows();
         let Some((line, read)) = rows.next(&mut header)? else {
-            return Ok(Self { rows, header, columns: Vec::new(), has_escapes, is_padded: false, has_index: false });
+            return Ok(Self {
+                rows,
+                header,
+                columns: Vec::new(),
+                has_escapes,
+                is_padded: false,
+                has_index: false,
+                lacks_first_name,
+            });
         };
         let mut names = Vec::from_iter(lacks_first_name.then_some(&b""[..]).into_iter().chain(&header));
         let has_index = !has_escapes && names[0].trim_ascii().is_empty() && !names.contains(&INDEX.as_bytes());
@@ -69,6 +79,7 @@ impl Table {
             has_escapes,
             is_padded,
             has_index,
+            lacks_first_name,
         })
     }
 
@@ -85,7 +96,9 @@ impl Table {
         if row.len() < named || row.len() > self.columns.len() {
             let found = row.len();
             let expected = self.columns.len();
-            return Err(format!("expected {expected} fields as in the header, found {found}").into());
+            let is_numbered = found == expected + 1 && &row[0] == b"1";
+            let hint = if is_numbered { "; if the first is a row name of R, save with row.names=FALSE" } else { "" };
+            return Err(format!("expected {expected} fields as in the header, found {found}{hint}").into());
         }
         let mut record = Record::default();
         for (position, ((name, kind), field)) in self.columns.iter().zip(row).enumerate() {
@@ -135,11 +148,17 @@ fn detect_delimiter(start: &[u8], mapping: &Mapping) -> u8 {
 }
 
 /// Whether the rows start with a quoted label for which the header has no field, as R's `write.table` saves them.
+/// One such row may be a mistake, unless it is separated by spaces, as only R does.
 fn has_row_names(start: &[u8], delimiter: u8) -> bool {
     let mut rows = reader(delimiter).from_reader(start).into_byte_records().map_while(Result::ok);
-    let Some((header, first)) = rows.next().zip(rows.next()) else { return false };
-    let is_quoted = start.split(|byte| *byte == b'\n').take(2).all(|line| line.starts_with(b"\""));
-    is_quoted && first.len() == header.len() + 1 && !first[header.len()].is_empty()
+    let Some(header) = rows.next() else { return false };
+    let sample = Vec::from_iter(rows.take(2));
+    let is_quoted = start.split(|byte| *byte == b'\n').take(1 + sample.len()).all(|line| line.starts_with(b"\""));
+    let is_labelled = |row: &ByteRecord| row.len() == header.len() + 1;
+    is_quoted
+        && sample.len() > usize::from(delimiter != b' ')
+        && sample.iter().all(is_labelled)
+        && sample.iter().any(|row| !row[header.len()].is_empty())
 }
 
 fn columns(
@@ -173,9 +192,10 @@ fn typed(text: &str, kind: ColumnType) -> Result<Field, String> {
     let (converted, expected) = match kind {
         ColumnType::String => return Ok(Field::Plain(Bytes::from(text.to_string()))),
         _ if MISSING.contains(&trimmed) => return Ok(Field::Json("null".to_string())),
-        ColumnType::Number => {
-            (json_number(trimmed), "a number such as -1234.5, without leading zeros or thousands separators")
-        }
+        ColumnType::Number => (
+            json_number(trimmed),
+            "a number such as -1234.5, with a decimal point and without leading zeros or thousands separators",
+        ),
         ColumnType::Boolean => (
             ["true", "false"].into_iter().find(|word| trimmed.eq_ignore_ascii_case(word)).map(String::from),
             "true or false",

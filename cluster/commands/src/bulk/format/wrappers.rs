@@ -6,7 +6,9 @@
 //! ```
 
 use serde_json::Value;
+use stormglass_server::parse::base64;
 use stormglass_server::render::date_text;
+use uuid::Uuid;
 
 use super::record::{Record, array, elements, json_number, members, object};
 
@@ -53,9 +55,17 @@ pub(super) fn of_mongodb(json: &str) -> Option<String> {
             let millis = sole_member(&value).map_or(Some(value), |(_, long)| quoted_number(&long))?;
             Some(Value::from(date_text(millis.parse().ok()?)?).to_string())
         }
+        "$binary" => binary_uuid(&value).map(|uuid| Value::from(uuid.to_string()).to_string()),
         "$numberInt" | "$numberLong" | "$numberDouble" | "$numberDecimal" => quoted_number(&value),
         _ => None,
     }
+}
+
+/// BSON stores a UUID as binary data of subtype 4.
+fn binary_uuid(json: &str) -> Option<Uuid> {
+    let binary: Value = serde_json::from_str(json).ok()?;
+    let bytes = base64(binary["base64"].as_str()?).ok()?;
+    Uuid::from_slice(&bytes).ok().filter(|_| matches!(binary["subType"].as_str(), Some("04" | "4")))
 }
 
 /// Applies [`of_mongodb`] throughout a value.

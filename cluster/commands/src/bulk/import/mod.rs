@@ -196,6 +196,11 @@ fn first_state(
             notice("an earlier import did not finish; starting over, as --resume is not set", json);
             checkpoint.remove()?;
         }
+        None if import.resume && import.input.generate_keys => {
+            let reason = "cannot resume: there is no checkpoint, so the import is complete or has not begun; \
+                          without --resume, --generate-keys adds every row under a new key";
+            return Err(Failed::new(ErrorCode::InvalidState, reason));
+        }
         None if import.resume => notice("there is no checkpoint; starting from the first row", json),
         None => {}
     }
