@@ -40,11 +40,15 @@ pub fn condition(text: &str) -> Result<(String, Comparison, String), String> {
     Ok((path.to_string(), comparison, json))
 }
 
-/// The text after `and`, `or`, `&&` or `||`, or after a JSON value and a separator.
+/// The text after `and`, `or`, `&&` or `||`, or after a value and a separator.
 fn after_connective(value: &str) -> Option<String> {
     let value = value.to_ascii_lowercase();
     let worded = [" and ", " or ", "&&", "||"].iter().find_map(|word| value.split_once(word));
-    let listed = || value.split_once([',', ';', '&', ' ']).filter(|(first, _)| typed_value(first) == *first);
+    let is_listed = |(first, _): &(&str, &str)| {
+        // A URL or a connection string has a sign before its first separator.
+        typed_value(first) == *first || !(first.contains(['=', ':', '/', '?']) || value[first.len()..].starts_with(' '))
+    };
+    let listed = || value.split_once([',', ';', '&', ' ']).filter(is_listed);
     worded.or_else(listed).map(|(_, rest)| rest.to_string())
 }
 
@@ -71,9 +75,17 @@ mod tests {
         ] {
             assert_eq!(condition(text), Ok(("a".to_string(), comparison, value.to_string())));
         }
-        for text in
-            ["b=1 and s=Ada", "s=Ada OR b>1", "b=1&&s=x", "b=1,s=x", "b ge 1 and b lt 5", "s='Ada'", "b==1", "b"]
-        {
+        for text in [
+            "b=1 and s=Ada",
+            "s=Ada OR b>1",
+            "b=1&&s=x",
+            "b=1,s=x",
+            "s=Oslo,b=3",
+            "b ge 1 and b lt 5",
+            "s='Ada'",
+            "b==1",
+            "b",
+        ] {
             assert!(condition(text).is_err(), "{text}");
         }
     }

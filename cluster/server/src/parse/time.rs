@@ -58,6 +58,11 @@ fn micros_since_1970(text: &str, now: Timestamp) -> Result<i128, String> {
     if let Ok(number) = text.parse::<u64>() {
         return match OTHER_UNITS.iter().find(|(range, ..)| range.contains(&number)) {
             None => Ok(number.into()),
+            Some(_) if is_compact_date(text) => Err(format!(
+                "ambiguous time `{text}`: write a date as {}T{}Z, or microseconds since 1970 as @{number}us",
+                &text[..8],
+                &text[8..]
+            )),
             Some((_, unit, suffix)) => Err(format!(
                 "ambiguous time `{text}`: a number counts microseconds since 1970, but this looks like {unit}; write \
                  @{number}{suffix}, or @{number}us if it is microseconds"
@@ -75,6 +80,11 @@ fn micros_since_1970(text: &str, now: Timestamp) -> Result<i128, String> {
              age such as 5m, or microseconds since 1970"
         )
     })
+}
+
+/// Whether digits read as `YYYYMMDDhhmmss`.
+fn is_compact_date(digits: &str) -> bool {
+    digits.len() == 14 && dated(&format!("{}T{}", &digits[..8], &digits[8..])).is_some()
 }
 
 fn counted(text: &str) -> Option<i128> {
@@ -126,6 +136,8 @@ mod tests {
         }
         assert_eq!(timestamp("2026-12-22T14:00:00.25+02:00"), Ok(NOON + 250_000));
         assert_eq!(timestamp("17"), Ok(17));
+        assert!(timestamp("20261222120000").unwrap_err().contains("20261222T120000Z"));
+        assert_eq!(timestamp("20261222T120000Z"), Ok(NOON));
         assert_eq!(micros_since_1970("1.5m", Timestamp::UNIX_EPOCH), Ok(-90_000_000));
     }
 
