@@ -79,6 +79,9 @@ fn the_check_names_what_cannot_start() {
         ("data: d\nhttp: 0.0.0.0:7101".to_string(), 2, "HTTP needs another"),
         (format!("data: {}", "[".repeat(200_000)), 2, "nested more than"),
         ("data: n1.yaml".to_string(), 0, "is a directory"),
+        ("data: d\nhttp: localhost:7101".to_string(), 2, "HTTP needs another"),
+        ("data: d\nbackups: n1.yaml/copies".to_string(), 0, "backups will fail"),
+        ("data: d\nnodes: {n1: \"127.0.0.1:7102\"}".to_string(), 0, "is forwarded to port 7101"),
     ] {
         fs::write(&file, format!("node: n1\nlisten: 127.0.0.1:7101\n{keys}")).unwrap();
         let printed = stormglass(&["serve", "--check", "--json", "--config", file.to_str().unwrap()]);

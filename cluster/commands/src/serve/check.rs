@@ -14,8 +14,11 @@ use super::network::is_local;
 pub(super) fn refuse_impossible(config: &ServeConfig) -> Result<(), String> {
     let Some(http) = &config.http else { return Ok(()) };
     check_address(http).map_err(|reason| format!("http: {reason}"))?;
-    let is_same = match (http.parse::<SocketAddr>(), config.listen.parse::<SocketAddr>()) {
+    // Only `localhost` means the same on every machine.
+    let socket = |address: &str| address.replace("localhost:", "127.0.0.1:").parse::<SocketAddr>();
+    let is_same = match (socket(http), socket(&config.listen)) {
         (Ok(one), Ok(other)) if one.ip().is_unspecified() || other.ip().is_unspecified() => one.port() == other.port(),
+        (Ok(one), Ok(other)) => one == other,
         _ => *http == config.listen,
     };
     if is_same && !http.ends_with(":0") {
@@ -40,10 +43,27 @@ pub(super) fn obstacles(config: &ServeConfig) -> Vec<String> {
             Err(_) => found.push(format!("the node will not start until the name in {address} resolves")),
         }
     }
+    found.extend(config.backups.as_deref().and_then(unwritable_backups));
+    found.extend(forwarded_port(config));
     let mut addresses = BTreeSet::new();
     let repeated = config.node.nodes.values().find(|address| !addresses.insert(*address));
     found.extend(repeated.map(|address| format!("the cluster will not form: two nodes have the address {address}")));
     found
+}
+
+/// Missing parents of this folder are created with the first backup.
+fn unwritable_backups(folder: &Path) -> Option<String> {
+    let existing = folder.ancestors().find(|path| path.exists())?;
+    let is_usable = existing.is_dir() && rustix::fs::access(existing, Access::WRITE_OK).is_ok();
+    (!is_usable)
+        .then(|| format!("backups will fail until {} is a directory that the node may write to", existing.display()))
+}
+
+fn forwarded_port(config: &ServeConfig) -> Option<String> {
+    let advertised = config.node.nodes.get(&config.node.node)?;
+    let [port, listened] = [advertised, &config.listen].map(|address| address.rsplit(':').next().unwrap_or_default());
+    (port != listened)
+        .then(|| format!("peers will not reach this node unless {advertised} is forwarded to port {listened}"))
 }
 
 fn unusable(path: &Path, is_directory: bool) -> Option<String> {

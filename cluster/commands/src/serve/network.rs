@@ -2,7 +2,7 @@
 //! This is the only place that sets its identity, listen address and connection logging.
 
 use std::net::{IpAddr, SocketAddr, UdpSocket};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use engine::world::World;
@@ -17,6 +17,8 @@ use crate::error::Failed;
 /// How long a node waits for its own name. In Kubernetes, a pod's name enters DNS after the pod has started.
 const NAME_TIMEOUT: Duration = Duration::from_secs(120);
 const NAME_POLL: Duration = Duration::from_millis(500);
+
+const REFUSAL_LOG_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Resolves the address to listen on. For a name, waits until it resolves to an address of this machine.
 pub(super) async fn own_address(address: &str) -> Result<SocketAddr, Failed> {
@@ -63,7 +65,8 @@ pub(crate) async fn listen(
     let mut settings = TcpSettings::new(0, world.rng("reconnect"));
     settings.hears_strangers = true;
     settings.connections_max = connections_max;
-    settings.on_event = Some(Arc::new(log_ending));
+    let log = EndingLog::default();
+    settings.on_event = Some(Arc::new(move |event| log.record(event)));
     let guard = security.map(|security| security as Arc<dyn Guard>);
     let network = TcpNetwork::listen_guarded(config.node, socket, config.nodes.clone(), settings, guard)
         .await
@@ -72,10 +75,24 @@ pub(crate) async fn listen(
 }
 
 /// Logs why a connection ended, except for a normal close or an I/O error.
-fn log_ending(event: &NetworkEvent) {
-    // A stranger's failure to authenticate is in the audit log, which limits its rate.
-    let is_distrusted_node = matches!(event.peer, Some(Peer::Node(_))) && event.ending.is_unauthenticated();
-    if is_distrusted_node || !matches!(event.ending, Ending::Closed | Ending::InputOutput(_)) {
-        tracing::warn!("{event}");
+#[derive(Default)]
+struct EndingLog {
+    /// When a refusal for lack of room was last logged. They come in floods.
+    last_refusal: Mutex<Option<Instant>>,
+}
+
+impl EndingLog {
+    fn record(&self, event: &NetworkEvent) {
+        // A stranger's failure to authenticate is in the audit log, which limits its rate.
+        let is_distrusted_node = matches!(event.peer, Some(Peer::Node(_))) && event.ending.is_unauthenticated();
+        if matches!(event.ending, Ending::TooManyConnections) {
+            let mut last = self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner);
+            if last.is_none_or(|last| last.elapsed() >= REFUSAL_LOG_INTERVAL) {
+                *last = Some(Instant::now());
+                tracing::warn!("{event}; this is logged once a minute");
+            }
+        } else if is_distrusted_node || !matches!(event.ending, Ending::Closed | Ending::InputOutput(_)) {
+            tracing::warn!("{event}");
+        }
     }
 }
