@@ -368,8 +368,8 @@ const catalogTables = [
 async function showCatalog([id, table, names, lines]) {
   try {
     const rows = await ask("v1/system/" + table + "?node=all");
-    const silent = rows.filter((row) => row.error).map((row) => row.node);
-    showRows(id, names, lines(rows.filter((row) => !row.error)), silent.length ? "No answer from " + silent.join(", ") + "." : "");
+    const missing = rows.filter((row) => row.error).map((row) => `${row.node}: ${row.error.includes("unknown system table") ? "its build lacks this table" : "no answer"}.`);
+    showRows(id, names, lines(rows.filter((row) => !row.error)), missing.join(" "));
   } catch (error) {
     byId(id).closest("section").querySelector("p").textContent = "Cannot load the table: " + error.message;
   }
