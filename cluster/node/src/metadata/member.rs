@@ -215,6 +215,8 @@ impl<W: ClusterWorld> Participant<W> {
             && self.addresses.moved(&self.local).is_some()
             // After a restore, no other member can answer before this one has led.
             && self.local.metadata.has_started(self.local.node)
+            // A new disk that is still replaying the log sees the records of its predecessor, and must go on.
+            && self.local.members.get(&self.local.node).is_some_and(|own| own.disk == self.local.identity.disk)
     }
 
     /// Processes an event. `carry_out` performs the resulting work.

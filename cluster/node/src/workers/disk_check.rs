@@ -247,11 +247,11 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
                 return Next::Continue;
             }
             tokio::select! {
-                            biased;
-                            () = self.group.rolled_back() => return Next::Continue,
-                            () = self.group.matches_leader() => {}
-            () = self.held_back() => return Next::Continue,
-                        }
+                biased;
+                () = self.group.rolled_back() => return Next::Continue,
+                () = self.group.matches_leader() => {}
+                () = self.held_back() => return Next::Continue,
+            }
             if !self.check_rows(disk).await {
                 return Next::Sleep(PAUSE);
             }
