@@ -34,6 +34,10 @@ const PROBE_INTERVAL_MICROS: u64 = 250_000;
 /// A timeout must allow for this many of the slowest round trips and disk calls.
 const SLACK: u64 = 8;
 
+/// With smaller WAL segments, most commits also seal one segment and begin the next, which takes this many syncs in a row.
+const SEGMENT_BYTES_SMALL: u64 = 4 << 10;
+const SYNCS_OF_A_NEW_SEGMENT: u64 = 4;
+
 /// One readiness check. Times count from the start of the run.
 #[derive(Debug, Clone)]
 pub(super) struct Probe {
@@ -128,7 +132,8 @@ impl Judge<'_> {
     fn is_fast_enough(&self, node: NodeId) -> bool {
         let Scenario { cluster, network, disk, .. } = self.plan;
         let own = disk.nodes.iter().find(|(slow, _)| *slow == node).map_or(disk.latency, |(_, latency)| *latency);
-        (network.latency.p99_micros + own.p99_micros) * SLACK <= cluster.coordinator_timeout_micros
+        let syncs = if cluster.wal_segment_bytes < SEGMENT_BYTES_SMALL { SYNCS_OF_A_NEW_SEGMENT } else { 1 };
+        (network.latency.p99_micros + syncs * own.p99_micros) * SLACK <= cluster.coordinator_timeout_micros
     }
 
     fn working(&self, samples: &[Sample], during: &Range<u64>) -> BTreeSet<NodeId> {
