@@ -17,6 +17,7 @@
 pub mod real;
 
 pub use stormglass_world::{
-    Access, Buggify, Clock, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Instant, Rng,
-    Space, TaskEnd, TaskHandle, Tasks, WallTime, World, buggify, clock, contract, disk, linger, rng, tasks,
+    Access, Buggify, Clock, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Instant, Limit,
+    Rng, Space, TaskEnd, TaskHandle, Tasks, WallTime, World, buggify, clock, contract, disk, invariant, linger,
+    observer, probe, rng, tasks,
 };

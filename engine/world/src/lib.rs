@@ -5,7 +5,7 @@
 //! ```text
 //!   clock, disk, tasks, rng   the parts of a `World`            network    frames, which a `ClusterWorld` adds
 //!   buggify                   rare but legal behaviour          contract   checks that an implementation keeps the guarantees
-//!   quantity                  sizes and counts with units
+//!   observer                  probes, invariants and limits     quantity   sizes and counts with units
 //! ```
 //!
 //! Each trait documents what it does and does not guarantee. Only optional optimisations have a default body, so an incomplete
@@ -17,6 +17,7 @@ pub mod clock;
 pub mod contract;
 pub mod disk;
 pub mod network;
+pub mod observer;
 pub mod quantity;
 pub mod rng;
 pub mod tasks;
@@ -25,6 +26,7 @@ pub use buggify::{Buggify, linger};
 pub use clock::{Clock, Instant, WallTime};
 pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Space};
 pub use network::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
+pub use observer::{Limit, invariant, probe};
 pub use rng::Rng;
 pub use tasks::{TaskEnd, TaskHandle, Tasks};
 
