@@ -36,12 +36,12 @@ use crate::format::segment::BACKUP_MAGIC;
 use crate::format::{Fault, Sequence};
 use crate::table::Table;
 use crate::version::{self, OpenTable, Piece, TableRecord, VersionEdit, VersionState, check_table, look};
-use crate::world::{Clock, Directory, Disk, DiskError, DiskErrorKind, File, World};
+use crate::world::{Clock, Directory, Disk, DiskError, DiskErrorKind, File, Limit, World};
 use folder::{backup_name, backup_number, claim, long_name, stored_name, temporary};
 pub use restore::{restore, restore_with, verify};
 
 /// Bytes that are copied at once.
-const COPY_BYTES: usize = 1024 * 1024;
+const COPY_BYTES: Limit<usize> = Limit::new("bytes in a step of a backup copy", 1024 * 1024, 256);
 
 /// Operator advice for a damaged backup.
 const ADVICE: &str = "this backup cannot be restored; try another (`stormglass backups` lists them); the next \
@@ -299,7 +299,7 @@ async fn store<D: Disk>(
 async fn copy_table<F: File>(table: &Table<F>, bytes: u64, copy: &F) -> Result<(), Error> {
     let mut offset = 0;
     while offset < bytes {
-        let wanted = usize::try_from(bytes - offset).unwrap_or(COPY_BYTES).min(COPY_BYTES);
+        let wanted = usize::try_from(bytes - offset).unwrap_or(usize::MAX).min(COPY_BYTES.get());
         let chunk = table.read_raw(offset, wanted).await?;
         if chunk.is_empty() {
             return Err(DiskError::new(DiskErrorKind::InputOutput, "read", table.path()).into());

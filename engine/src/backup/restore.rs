@@ -141,7 +141,7 @@ async fn copy<D: Disk>(disk: &D, from: &Path, bytes: u64, to: &Path) -> Result<(
     let copy = disk.create(to).await?;
     let mut offset = 0;
     while offset < bytes {
-        let wanted = usize::try_from(bytes - offset).unwrap_or(COPY_BYTES).min(COPY_BYTES);
+        let wanted = usize::try_from(bytes - offset).unwrap_or(usize::MAX).min(COPY_BYTES.get());
         let chunk = source.read_at(offset, wanted).await?;
         if chunk.is_empty() {
             return Err(DiskError::new(DiskErrorKind::InputOutput, "read", from).into());

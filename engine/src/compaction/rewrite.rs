@@ -21,7 +21,7 @@ use crate::format::properties::Properties;
 use crate::merge::Stripes;
 use crate::merge::retain::{Dropped, Readers, Retain};
 use crate::table::{Builder, TableOptions};
-use crate::world::{Disk, DiskError, Instant};
+use crate::world::{Disk, DiskError, Instant, Limit};
 
 /// Bounds on the size of one append. On a slow device WAL writes queue behind each append, so its size adapts to the device's speed.
 const WRITE_BYTES_MIN: usize = 8 * 1024;
@@ -31,7 +31,7 @@ const WRITE_BYTES_MAX: usize = 512 * 1024;
 const WRITE_TIME_MAX: Duration = Duration::from_millis(4);
 
 /// Entries processed between checks for cancellation.
-const STEP_ENTRIES: usize = 4096;
+const STEP_ENTRIES: Limit<usize> = Limit::new("entries in a step of a table rewrite", 4096, 1);
 
 /// How output tables are built and split.
 #[derive(Debug, Clone)]
@@ -169,7 +169,7 @@ fn step<D: Disk, C: Cursor>(
     writer: &mut Writer<'_, D>,
     books: &mut Books,
 ) -> Step {
-    for _ in 0..STEP_ENTRIES {
+    for _ in 0..STEP_ENTRIES.get() {
         match cursor.at() {
             At::Unloaded => return Step::Load,
             At::End => return writer.step_at_end(),

@@ -18,7 +18,7 @@ use crate::format::segment::Start;
 use crate::table::table_name;
 use crate::version::{ManifestState, OpenTable, VersionState};
 use crate::wal::{self, LogStart};
-use crate::world::{Disk, World};
+use crate::world::{Disk, World, probe};
 
 /// The number of the copy's first segment and manifest.
 const FIRST: u32 = 1;
@@ -63,6 +63,7 @@ pub(super) async fn hold<W: World>(core: &Arc<Core<W>>) -> Result<Held<W>, Error
     check_prefix(core, &state)?;
     // The table set changes only under the manifest lock, so this view matches `state`.
     let tables = core.view.load_full().tables().cloned().collect();
+    probe("backup: the tables of a checkpoint are held");
     Ok(Held { state, tables })
 }
 

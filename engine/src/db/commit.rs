@@ -39,7 +39,7 @@ use crate::format::entry::{EntryRef, RangeTombstone, key_hash};
 use crate::format::operation::OperationRef;
 use crate::memtable::Memtable;
 use crate::wal::{self, Append, Writer};
-use crate::world::{Clock, DiskError, DiskErrorKind, Tasks, World, linger};
+use crate::world::{Clock, DiskError, DiskErrorKind, Tasks, World, linger, probe};
 
 /// The smallest memtable size at which allocated memory is a good measure of the contents.
 const COARSE_BYTES: usize = 4 * 1024 * 1024;
@@ -250,12 +250,14 @@ impl<W: World> Committer<W> {
     async fn commit(&mut self, core: &Arc<Core<W>>, mut group: Vec<WriteRequest>) {
         if let Some(cause) = core.lack_of_room().await {
             let puts = group.extract_if(.., |request| puts_something(&request.batch)).collect();
+            probe("commit: a full disk refuses puts");
             refuse(&Error::OutOfSpace { cause }, puts);
             if group.is_empty() {
                 return;
             }
         }
         if let Err(error) = self.make_room(core).await {
+            probe("commit: a group is refused before its append");
             return refuse(&error, group);
         }
         let mut before = StateBefore::default();
@@ -264,17 +266,29 @@ impl<W: World> Committer<W> {
         }
         let next_sequence = core.published().plus(1);
         let admissions = admit(group.iter().map(|request| &request.batch), next_sequence, &before);
+        if let Some(shadowed) = &core.shadowed {
+            shadowed.record(core.published(), group.iter().map(|request| &request.batch).zip(&admissions));
+        }
         match self.append(core, &group, &admissions).await {
             Ok(()) => self.succeed(core, group, admissions),
             // The append was rolled back. If releasing the reserve freed space, requeue so that delete-only batches are retried.
             Err(cause) if self.is_only_full(&cause) => match Box::pin(core.run_out_of_space(&cause)).await {
-                true => group
-                    .into_iter()
-                    .rev()
-                    .for_each(|request| core.queue().requests.push_front(Request::Write(request))),
-                false => refuse(&Error::OutOfSpace { cause: Arc::new(cause) }, group),
+                true => {
+                    probe("commit: a group is retried on the reserve");
+                    group
+                        .into_iter()
+                        .rev()
+                        .for_each(|request| core.queue().requests.push_front(Request::Write(request)));
+                }
+                false => {
+                    probe("commit: a group finds no space for its append");
+                    refuse(&Error::OutOfSpace { cause: Arc::new(cause) }, group)
+                }
             },
-            Err(cause) => fail(&core.poison(cause), group, &admissions),
+            Err(cause) => {
+                probe("commit: an append or its sync fails");
+                fail(&core.poison(cause), group, &admissions)
+            }
         }
     }
 
@@ -290,6 +304,7 @@ impl<W: World> Committer<W> {
         }
         let frozen_bytes = core.frozen_bytes();
         if frozen_bytes > core.options.memory_bytes.saturating_mul(2).max(core.options.memtable_bytes * 8) as u64 {
+            probe("commit: too many memtables await a flush");
             return Err(Error::Overloaded { frozen_bytes });
         }
         Box::pin(self.freeze_or_say_why(core)).await
@@ -307,11 +322,15 @@ impl<W: World> Committer<W> {
             && self.is_only_full(cause)
             && core.run_out_of_space(cause).await
         {
+            probe("commit: a memtable switch is retried on the reserve");
             frozen = self.freeze(core).await;
         }
         frozen.map_err(|cause| match self.is_only_full(&cause) {
             true => Error::OutOfSpace { cause: Arc::new(cause) },
-            false => Error::Poisoned { cause: core.poison(cause) },
+            false => {
+                probe("commit: a memtable switch fails");
+                Error::Poisoned { cause: core.poison(cause) }
+            }
         })
     }
 
@@ -332,6 +351,7 @@ impl<W: World> Committer<W> {
         self.writer.rotate(last.plus(1)).await?;
         self.is_sync_due = false;
         self.report(core);
+        probe("commit: a memtable is frozen");
         let full = mem::replace(&mut self.memtable, Arc::new(Memtable::new(core.options.memtable_bytes)));
         let frozen = Arc::new(Frozen { memtable: full, log: self.writer.began(), last });
         core.install(|view| {
@@ -401,6 +421,9 @@ impl<W: World> Committer<W> {
             self.recent.forget(published);
         }
         core.published.store(published.0, Ordering::Release);
+        if core.options.durability == Durability::Always && published > before {
+            self.promise(core);
+        }
         core.counters.batches_committed.fetch_add(committed, Ordering::Relaxed);
         core.counters.operations_committed.fetch_add(published.0 - before.0, Ordering::Relaxed);
         core.counters.user_bytes.fetch_add(user_bytes, Ordering::Relaxed);
@@ -409,6 +432,7 @@ impl<W: World> Committer<W> {
             let answer = match admission {
                 Admission::Admitted(first) => Ok(Sequence(first.plus(u64::from(request.batch.count())).0 - 1)),
                 Admission::Refused(key) => {
+                    probe("commit: a precondition fails");
                     core.counters.batches_refused.fetch_add(1, Ordering::Relaxed);
                     Err(Error::PreconditionFailed { key: user_key(&key) })
                 }
@@ -426,7 +450,12 @@ impl<W: World> Committer<W> {
         }
         let synced = self.writer.sync().await;
         self.report(core);
-        synced.map_err(|cause| Error::CommitFailed { cause: core.poison(cause) })
+        synced.map(|()| self.promise(core)).map_err(|cause| Error::CommitFailed { cause: core.poison(cause) })
+    }
+
+    /// Tells the shadow that everything published is durable.
+    fn promise(&self, core: &Core<W>) {
+        core.shadowed.iter().for_each(|shadowed| shadowed.promise(core.published(), &self.writer.path()));
     }
 
     /// Seals the WAL and rejects all later requests.
@@ -442,6 +471,7 @@ impl<W: World> Committer<W> {
                 if let Err(cause) = &sealed
                     && self.is_only_full(cause)
                 {
+                    probe("commit: the final seal finds no space");
                     // All writes are durable. Without a seal, the next open only reports an unclean shutdown.
                     core.run_out_of_space(cause).await;
                     let again = self.writer.seal(core.published().plus(1)).await;
@@ -523,6 +553,7 @@ async fn look_up<W: World>(
                 }
             };
             if let Err(error) = looked_up {
+                probe("commit: a precondition cannot be read");
                 let _ = request.reply.send(Err(error));
                 continue 'next;
             }

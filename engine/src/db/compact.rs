@@ -31,13 +31,13 @@ use crate::merge::{MergeCursor, Stripes};
 use crate::shape::{Added, Edit};
 use crate::table::CursorSettings;
 use crate::version::{OpenTable, RunCursor, Source, VersionEdit};
-use crate::world::{Clock, Disk, DiskErrorKind, Instant, Tasks, World, linger};
+use crate::world::{Clock, Disk, DiskErrorKind, Instant, Limit, Tasks, World, linger, probe};
 
 /// Bytes that a merge reads from a table at once.
-pub(super) const READAHEAD_BYTES: usize = 256 * 1024;
+pub(super) const READAHEAD_BYTES: Limit<usize> = Limit::new("bytes of readahead in a compaction", 256 * 1024, 128);
 
 /// The number of recent jobs kept for the statistics.
-const RECENT_JOBS: usize = 32;
+const RECENT_JOBS: Limit<usize> = Limit::new("compaction reports kept", 32, 1);
 
 /// Running and requested compactions.
 #[derive(Debug, Default)]
@@ -133,7 +133,8 @@ impl Schedule {
 
     fn remember(&mut self, job: &Job, report: JobReport) {
         self.set_aside.forget(job);
-        if self.recent.len() == RECENT_JOBS {
+        if self.recent.len() == RECENT_JOBS.get() {
+            probe("compaction: the oldest job report is dropped");
             self.recent.pop_front();
         }
         self.recent.push_back(report);
@@ -227,6 +228,7 @@ async fn run_job<W: World>(core: &Arc<Core<W>>, number: u64, job: Job) {
         core.schedule().remember(&job, JobReport::of(&job, books, took));
     }
     let retry_at = done.as_ref().err().and_then(|error| {
+        probe("compaction: a job fails");
         core.note_failure(error);
         let (view, now) = (core.view.load(), core.world.clock().now());
         core.schedule().set_aside.note(&job, error, &view.shape, now)
@@ -269,7 +271,7 @@ async fn merge<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<Books, Error>
     }
     let oldest = tables().map(|table| table.facts.created_micros).min();
     plan.created_micros = oldest.unwrap_or(plan.created_micros);
-    let settings = CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES };
+    let settings = CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES.get() };
     let sources = inputs.iter().map(|run| Source::Run(RunCursor::new(run.clone(), settings))).collect();
     let cursor: MergeCursor<Source<FileOf<W>>> = MergeCursor::new(sources);
     let mut making = Making::new(core);
@@ -282,6 +284,7 @@ async fn merge<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<Books, Error>
             return Err(Error::Closed);
         }
         Err(error) => {
+            probe("compaction: a merge cannot write its tables");
             making.undo().await?;
             return Err(error);
         }
@@ -297,17 +300,20 @@ async fn merge<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<Books, Error>
             let added = if outputs.is_empty() { Vec::new() } else { vec![place(job, outputs)] };
             linger(&core.world, "a merge waits before the manifest names its tables").await;
             if let Err(error) = replace(core, Edit { removed: job.removed(), added }).await {
+                probe("compaction: a manifest edit fails");
                 making.undo_unless_named().await;
                 return Err(error);
             }
         }
         Err(error) => {
+            probe("compaction: an output cannot be opened");
             making.undo().await?;
             return Err(error);
         }
     }
     core.counters.compactions.add(job.input_bytes(), &books);
     drop(view);
+    probe("compaction: the inputs of a merge are removed");
     remove_files(core, inputs.into_iter().flatten()).await;
     Ok(books)
 }
@@ -317,6 +323,7 @@ async fn relocate<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Error>
     let view = core.view.load_full();
     let tables: Vec<_> = inputs(&view, job).into_iter().flatten().collect();
     core.counters.trivial_moves.fetch_add(tables.len() as u64, Ordering::Relaxed);
+    probe("compaction: tables move to another level");
     replace(core, Edit { removed: job.removed(), added: vec![place(job, tables)] }).await
 }
 
@@ -325,6 +332,7 @@ async fn drop_tables<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Err
     let inputs = inputs(&core.view.load_full(), job);
     replace(core, Edit { removed: job.removed(), added: Vec::new() }).await?;
     core.counters.tables_dropped.fetch_add(job.removed().len() as u64, Ordering::Relaxed);
+    probe("compaction: tables are dropped without a merge");
     remove_files(core, inputs.into_iter().flatten()).await;
     Ok(())
 }

@@ -25,6 +25,7 @@ use super::counters::Counters;
 use super::latency::Latency;
 use super::options::Options;
 use super::pressure::Pressure;
+use super::shadow::Shadowed;
 use super::snapshot::{Registry, Snapshot};
 use super::watchdog::Watchdog;
 use crate::cache::BlockCache;
@@ -132,6 +133,8 @@ pub(super) struct Core<W: World> {
     pub(super) options: Options,
     pub(super) recovery: Recovery,
     pub(super) read_only: bool,
+    /// Set only in a simulation.
+    pub(super) shadowed: Option<Shadowed>,
     pub(super) view: ArcSwap<View<W>>,
     /// Held while a view is replaced, so that no change is lost.
     pub(super) installing: Mutex<()>,

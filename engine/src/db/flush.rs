@@ -25,7 +25,7 @@ use crate::shape::{Added, Edit};
 use crate::table::{Table, TableOptions, table_name};
 use crate::version::{OpenTable, TableRecord, VersionEdit};
 use crate::wal;
-use crate::world::{Clock, Disk, DiskErrorKind, File, Instant, World, linger};
+use crate::world::{Clock, Disk, DiskErrorKind, File, Instant, World, linger, probe};
 
 /// The delay before a failed job is retried.
 pub(super) const RETRY_AFTER: Duration = Duration::from_millis(200);
@@ -58,6 +58,7 @@ async fn flush_all<W: World>(core: &Arc<Core<W>>) {
                 core.done_bell.notify_waiters();
             }
             Err(error) => {
+                probe("flush: a failed attempt is retried");
                 core.note_failure(&error);
                 {
                     let mut trouble = core.trouble();
@@ -86,6 +87,7 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
     let deleted = core.trouble().unflushed_deletions.clone();
     let mut omitted = Tally::default();
     let made = if let Some(deleted) = &deleted {
+        probe("flush: durably deleted ranges are left out");
         let cursor = Survivors::new(frozen.memtable.cursor(), &deleted.ranges, &mut omitted);
         let input = Input { cursor, tombstones: &tombstones, readers: &readers, plan: &plan };
         rewrite(core.world.disk(), input, &mut job).await
@@ -97,6 +99,7 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
         Ok(Some(made)) => made,
         Ok(None) => return job.undo().await,
         Err(error) => {
+            probe("flush: a table cannot be written");
             job.undo().await?;
             return Err(error);
         }
@@ -108,6 +111,7 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
     let tables = match opened {
         Ok(tables) => tables,
         Err(error) => {
+            probe("flush: a table cannot be opened");
             job.undo().await?;
             return Err(error);
         }
@@ -117,9 +121,11 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
     }
     linger(&core.world, "a flush waits before the manifest names its tables").await;
     if let Err(error) = install(core, frozen, &tables).await {
+        probe("flush: a manifest edit fails");
         job.undo_unless_named().await;
         return Err(error);
     }
+    probe("flush: the manifest names the new tables");
     core.trouble().unflushed_deletions.take_if(|deleted| deleted.newest <= frozen.last);
     core.counters.flushes.add(0, &books);
     core.pressure.flushed(books.bytes_out, core.world.clock().now().saturating_since(began));
@@ -203,12 +209,19 @@ pub(super) async fn remove_segments<W: World>(core: &Core<W>, first_needed: u32)
         // Remove oldest first and sync in between. A gap could be mistaken for the end of the WAL if the last manifest edit and the
         // start of the segment after the gap were both damaged.
         if index > 0 && disk.sync_dir(&core.directory).await.is_err() {
+            probe("wal: a directory sync fails between removals");
             break;
         }
         match disk.remove(&core.directory.join(&entry.name)).await {
-            Ok(()) => (removed, removed_bytes) = (removed + 1, removed_bytes + entry.length_bytes),
+            Ok(()) => {
+                probe("wal: an obsolete segment is removed");
+                (removed, removed_bytes) = (removed + 1, removed_bytes + entry.length_bytes);
+            }
             Err(error) if error.kind == DiskErrorKind::NotFound => {}
-            Err(_) => break,
+            Err(_) => {
+                probe("wal: a segment cannot be removed");
+                break;
+            }
         }
     }
     core.counters.oldest_segment.store(u64::from(oldest_kept), Ordering::Relaxed);
@@ -293,12 +306,16 @@ impl<W: World> Core<W> {
             && manifest.is_intact()
             && self.run_out_of_space(cause).await
         {
+            probe("manifest: an edit is retried on the reserve");
             committed = manifest.commit(edit).await;
         }
         self.counters.manifest_bytes_written.store(manifest.bytes_written(), Ordering::Relaxed);
         committed.map_err(|cause| match manifest.is_intact() {
             true => Error::Disk(cause),
-            false => Error::Poisoned { cause: self.poison(cause) },
+            false => {
+                probe("manifest: a failed edit stops all writes");
+                Error::Poisoned { cause: self.poison(cause) }
+            }
         })
     }
 }

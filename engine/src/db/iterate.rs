@@ -18,6 +18,7 @@ use bytes::Bytes;
 
 use super::Entry;
 use super::core::{FileOf, View};
+use super::shadow::{ScanCheck, Shadowed};
 use crate::cost::ReadCost;
 use crate::cursor::{At, Cursor, Seek};
 use crate::error::Error;
@@ -28,13 +29,13 @@ use crate::memtable::Memtable;
 use crate::merge::{Fragments, MergeCursor};
 use crate::table::CursorSettings;
 use crate::version::{RunCursor, Source};
-use crate::world::{WallTime, World};
+use crate::world::{Limit, WallTime, World};
 
 /// The maximum number of entries examined in one step.
-const STEP_ENTRIES: usize = 1024;
+const STEP_ENTRIES: Limit<usize> = Limit::new("entries in a step of an iterator", 1024, 1);
 
 /// How many versions of a key are skipped one by one before seeking to the next key.
-const PASSED_MOST: u32 = 16;
+const PASSED_MOST: Limit<u32> = Limit::new("versions skipped before a seek", 16, 1);
 
 /// The direction of a range scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -97,12 +98,18 @@ pub(super) struct Iteration<W: World> {
     key: Vec<u8>,
     /// How many older versions of `key` have been skipped.
     passed: u32,
+    /// [`PASSED_MOST`] and [`STEP_ENTRIES`], read once.
+    passed_most: u32,
+    step_entries: usize,
     best: Option<(Sequence, Option<Bytes>, u64)>,
     cost: ReadCost,
+    /// Set only in a simulation.
+    check: Option<Box<ScanCheck>>,
 }
 
 impl<W: World> Iteration<W> {
-    pub(super) fn new(view: &View<W>, plan: Plan) -> Self {
+    pub(super) fn new(view: &View<W>, plan: Plan, shadowed: Option<&Shadowed>) -> Self {
+        let check = shadowed.map(|shadowed| Box::new(shadowed.scan(&plan)));
         let mut cost = ReadCost::default();
         let is_empty = plan.start >= plan.end;
         let sources = if is_empty { Vec::new() } else { sources(view, &plan, Sequence::ZERO, &mut cost) };
@@ -122,13 +129,22 @@ impl<W: World> Iteration<W> {
             is_done: is_empty,
             key: Vec::new(),
             passed: 0,
+            passed_most: PASSED_MOST.get(),
+            step_entries: STEP_ENTRIES.get(),
             best: None,
             cost,
+            check,
         }
+    }
+
+    /// The key that was last yielded, with its keyspace.
+    pub(super) fn internal_key(&self) -> &[u8] {
+        &self.key
     }
 
     /// Treats every quarantined block as empty, also those that may hold visible entries.
     pub(super) fn skip_all_gaps(&mut self) {
+        self.check = None;
         self.merged.sources_mut().iter_mut().for_each(|source| source.skip_gaps(|_, _| true));
     }
 
@@ -150,10 +166,14 @@ impl<W: World> Iteration<W> {
                 Direction::Backward => self.step_backward(),
             };
             match moved {
-                Moved::Yield(key, entry) => return Ok(Some((key, entry))),
+                Moved::Yield(key, entry) => {
+                    self.check.iter_mut().for_each(|check| check.step(Some((&self.key, &entry))));
+                    return Ok(Some((key, entry)));
+                }
                 Moved::Load => self.merged.load().await?,
                 Moved::Look => {}
                 Moved::End => {
+                    self.check.iter_mut().for_each(|check| check.step(None));
                     self.is_done = true;
                     return Ok(None);
                 }
@@ -167,6 +187,7 @@ impl<W: World> Iteration<W> {
             return;
         }
         (self.is_begun, self.is_done, self.passed, self.best) = (true, false, 0, None);
+        self.check.iter_mut().for_each(|check| check.seek(key));
         self.key.clear();
         match self.plan.direction {
             Direction::Forward => self.merged.seek(Seek::AtOrBehind(key.max(&self.plan.start))),
@@ -184,7 +205,7 @@ impl<W: World> Iteration<W> {
     }
 
     fn step_forward(&mut self) -> Moved {
-        for _ in 0..STEP_ENTRIES {
+        for _ in 0..self.step_entries {
             match self.merged.at() {
                 At::Unloaded => return Moved::Load,
                 At::End => return Moved::End,
@@ -196,7 +217,7 @@ impl<W: World> Iteration<W> {
             }
             // Only the newest visible version of a key counts; skip older ones.
             let is_decided = !self.key.is_empty() && self.key == entry.key;
-            if is_decided && self.passed >= PASSED_MOST {
+            if is_decided && self.passed >= self.passed_most {
                 // Appending a zero byte gives the key's immediate successor.
                 self.key.push(0);
                 self.merged.seek(Seek::AtOrBehind(&self.key));
@@ -222,7 +243,7 @@ impl<W: World> Iteration<W> {
     }
 
     fn step_backward(&mut self) -> Moved {
-        for _ in 0..STEP_ENTRIES {
+        for _ in 0..self.step_entries {
             let at = self.merged.at();
             if at == At::Unloaded {
                 return Moved::Load;

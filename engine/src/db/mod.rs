@@ -19,7 +19,7 @@
 //!   checkpoint   hard-linked copies                   explain      cost breakdown of one read
 //!   counters, statistics                              metrics
 //!   watch        turns task panics into errors        watchdog     detects a hung or failed disk
-//!   relink       rewrites a lost manifest pointer
+//!   relink       rewrites a lost manifest pointer     shadow       invariants, checked in simulations
 //! ```
 //!
 //! After a write failure, reads continue to see everything that was published. `Drop` does no I/O: an engine that was not closed
@@ -48,6 +48,7 @@ mod reclaim;
 mod relink;
 mod scrub;
 mod set_aside;
+mod shadow;
 mod snapshot;
 mod space;
 mod statistics;
@@ -92,6 +93,8 @@ pub use reclaim::Reclaimer;
 pub use relink::relink;
 pub use scrub::{LiveTable, QuarantinedBlock};
 pub use set_aside::TableSetAside;
+#[doc(hidden)]
+pub use shadow::{Shadow, WriteWatcher, check_recovery};
 pub use snapshot::Snapshot;
 pub use statistics::{LevelStatistics, MergeStatistics, Statistics};
 pub use transaction::{Isolation, Transaction};
@@ -200,6 +203,7 @@ impl<W: World> Db<W> {
             Err((view, paused)) => Box::pin(read::resume(&view, lookup, paused, &mut cost)).await?,
         };
         let value = found.and_then(|version| read::value_of(version, || self.core.world.clock().wall()));
+        lookup.check(&self.core, value.as_ref());
         self.core.counters.get(value.is_some(), &cost);
         if let Some(began) = began {
             self.core.get_latency.record(self.now().saturating_since(began));
@@ -223,6 +227,7 @@ impl<W: World> Db<W> {
         // The snapshot may have expired during the lookup.
         snapshot.check(self.core.world.clock().now())?;
         let value = found.and_then(|version| read::value_of(version, || snapshot.wall()));
+        lookup.check(&self.core, value.as_ref());
         self.core.counters.get(value.is_some(), &cost);
         Ok(value.map(|(value, sequence)| Entry { value, sequence }))
     }
@@ -432,7 +437,7 @@ impl<W: World> Db<W> {
         let view = self.core.view.load_full();
         // The snapshot may have expired, and its versions been compacted away, before the view was loaded.
         snapshot.check(self.core.world.clock().now())?;
-        let inner = Iteration::new(&view, plan);
+        let inner = Iteration::new(&view, plan, self.core.shadowed.as_ref());
         let (core, keyspace, cost) = (Arc::clone(&self.core), self.keyspace, ReadCost::default());
         Ok(Iter { core, keyspace, inner, entries: 0, cost, began: self.now() })
     }

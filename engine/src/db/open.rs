@@ -25,6 +25,7 @@ use super::counters::Counters;
 use super::latency::Latency;
 use super::options::Options;
 use super::pressure::Pressure;
+use super::shadow::Shadowed;
 use super::snapshot::Registry;
 use super::watchdog::Watchdog;
 use super::{directory, flush, keyspace, space};
@@ -41,7 +42,7 @@ use crate::version::{
     placing_all,
 };
 use crate::wal::{self, LogStart, Recovery, Writer};
-use crate::world::{Directory, Disk, DiskErrorKind, World, linger};
+use crate::world::{Directory, Disk, DiskErrorKind, Limit, World, linger, probe};
 
 /// Pinned filters may take 1/N of the memory that the memtable leaves.
 const FILTER_SHARE: usize = 8;
@@ -53,7 +54,7 @@ const QUEUE_BYTES: usize = 64 * 1024 * 1024;
 const MANIFEST_BYTES_MIN: u64 = 1024 * 1024;
 
 /// How many tables are opened concurrently. Opening one takes several sequential reads.
-const OPENING_MOST: usize = 16;
+const OPENING_MOST: Limit<usize> = Limit::new("tables opened concurrently", 16, 1);
 
 /// The maximum number of attempts of a read-only open that races with a running engine.
 const READ_ONLY_TRIES: u32 = 10;
@@ -83,10 +84,12 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
         match begin::<W>(&world, directory, &options, &found, full_disk.is_some()).await {
             // A partial open is equivalent to a crash, so it is safe to free space and start over.
             Err(Error::Disk(cause)) if cause.kind == DiskErrorKind::NoSpace && full_disk.is_none() => {
+                probe("recovery: a full disk is cleared of leftovers");
                 space::make_room(disk, directory, &found.entries, found.content.as_ref()).await?;
                 full_disk = Some(cause);
             }
             Err(Error::Disk(cause)) if cause.kind == DiskErrorKind::NoSpace => {
+                probe("recovery: the disk is still full");
                 return Err(Error::OutOfSpace { cause: Arc::new(cause) });
             }
             begun => break (found, begun?),
@@ -110,6 +113,7 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
     core.reserve_bytes.store(reserve_bytes, std::sync::atomic::Ordering::Relaxed);
     core.set_full_disk(full_disk);
     if is_uncopied {
+        probe("recovery: an uncopied segment forces a flush");
         // The replayed segment may not be durable, so flush its contents to a table first.
         commit::send(&core, commit::Request::Freeze(tokio::sync::oneshot::channel().0));
     }
@@ -231,7 +235,7 @@ async fn look_through<W: World>(
     let mut placing = Edit::none();
     for added in placing_all(&state.shape).added {
         let opening = added.tables.iter().map(|record| open_table::<W>(&files, directory, &entries, record, &cache));
-        let opened: Result<Vec<_>, Error> = side_by_side(opening, OPENING_MOST).await.into_iter().collect();
+        let opened: Result<Vec<_>, Error> = side_by_side(opening, OPENING_MOST.get()).await.into_iter().collect();
         let tables = opened.map_err(|error| blame(directory, &content, error))?;
         placing.added.push(shape::Added { level: added.level, place: added.place, tables });
     }
@@ -377,6 +381,7 @@ async fn remove_orphans<D: Disk>(
             None => version::manifest_number(&entry.name).is_some() || entry.name == CURRENT_TEMPORARY,
         };
         if is_orphan {
+            probe("recovery: an orphaned file is removed");
             disk.remove(&directory.join(&entry.name)).await.or_else(|error| match error.kind {
                 crate::world::DiskErrorKind::NotFound => Ok(()),
                 _ => Err(error),
@@ -404,7 +409,9 @@ fn assemble<W: World>(
         state.keyspaces.iter().map(|(number, name)| (name.clone(), *number)).collect();
     let numbers: BTreeSet<u16> = keyspaces.values().copied().collect();
     assert_eq!(numbers.len(), keyspaces.len(), "duplicate keyspace name");
+    let shadowed = committer.as_ref().and_then(|_| Shadowed::after_recovery(directory, &options, published));
     let core = Arc::new(Core {
+        shadowed,
         directory: directory.to_path_buf(),
         registry: Arc::new(Registry::new(options.snapshot_age_max)),
         options,

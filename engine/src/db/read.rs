@@ -46,6 +46,12 @@ impl<'a> Lookup<'a> {
     pub(super) fn hashed(key: &'a [u8], hash: u64, at: Sequence) -> Self {
         Self { key, hash, at }
     }
+
+    /// In a simulation, compares the result with what was written.
+    #[inline]
+    pub(super) fn check<W: World>(self, core: &Core<W>, found: Option<&(Bytes, Sequence)>) {
+        core.shadowed.iter().for_each(|shadowed| shadowed.check_get(self.key, self.at, found));
+    }
 }
 
 /// A read that stopped at a cache miss. It can be resumed only in the same view.

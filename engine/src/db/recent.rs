@@ -19,10 +19,10 @@ use super::read;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::operation::OperationRef;
-use crate::world::World;
+use crate::world::{Limit, World};
 
 /// The buffer's capacity in bytes.
-const BYTES_MAX: usize = 1024 * 1024;
+const BYTES_MAX: Limit<usize> = Limit::new("bytes of recent writes kept for range preconditions", 1024 * 1024, 64);
 
 /// Overhead charged per write, in addition to its keys.
 const WRITE_BYTES: usize = 64;
@@ -35,11 +35,12 @@ pub(super) struct Recent {
     /// A key, or a deleted range.
     writes: Vec<(Sequence, Bytes, Option<Bytes>)>,
     bytes: usize,
+    bytes_max: usize,
 }
 
 impl Recent {
     pub(super) fn new(from: Sequence) -> Self {
-        Self { from, writes: Vec::new(), bytes: 0 }
+        Self { from, writes: Vec::new(), bytes: 0, bytes_max: BYTES_MAX.get() }
     }
 
     pub(super) fn note(&mut self, sequence: Sequence, operation: &OperationRef<'_>) {
@@ -48,7 +49,7 @@ impl Recent {
             OperationRef::DeleteRange { start, end } => (*start, Some(*end)),
         };
         self.bytes += start.len() + end.map_or(0, <[u8]>::len) + WRITE_BYTES;
-        if self.bytes > BYTES_MAX {
+        if self.bytes > self.bytes_max {
             return self.forget(sequence);
         }
         self.writes.push((sequence, Bytes::copy_from_slice(start), end.map(Bytes::copy_from_slice)));
@@ -118,7 +119,7 @@ mod tests {
     fn it_stays_within_its_bytes_and_says_so() {
         let (mut recent, key) = (Recent::new(Sequence(0)), [7; 1000]);
         (1..=2_000).for_each(|sequence| recent.note(Sequence(sequence), &OperationRef::Delete { key: &key }));
-        assert!(recent.bytes <= BYTES_MAX && recent.from > Sequence(0));
+        assert!(recent.bytes <= BYTES_MAX.usual() && recent.from > Sequence(0));
         assert_eq!(recent.change(&[0], &[9], Sequence(0)), None);
         assert_eq!(recent.change(&[0], &[9], Sequence(1_999)), Some(Some(Sequence(2_000))));
     }

@@ -33,7 +33,7 @@ use crate::merge::{Fragments, Stripes};
 use crate::shape::{Added, Edit, HasFacts, Place, Shape, TableFacts};
 use crate::table::{CursorSettings, table_name};
 use crate::version::OpenTable;
-use crate::world::{Clock, DiskError, TaskHandle, Tasks, World};
+use crate::world::{Clock, DiskError, TaskHandle, Tasks, World, probe};
 
 /// At most this many bytes are rewritten for each byte freed.
 const AMPLIFICATION_MAX: u64 = 16;
@@ -110,7 +110,10 @@ impl<W: World> Reclaimer<W> {
         drop(view);
         if no_space.is_none() && (frees_log || (is_unflushed && !chosen.is_empty())) {
             match self.db.flush().await {
-                Err(Error::OutOfSpace { cause }) => no_space = Some(cause),
+                Err(Error::OutOfSpace { cause }) => {
+                    probe("reclaim: a flush finds no space");
+                    no_space = Some(cause);
+                }
                 flushed => flushed?,
             }
         }
@@ -133,6 +136,7 @@ impl<W: World> Reclaimer<W> {
         self.db.sync().await?;
         let mut trouble = self.db.core.trouble();
         if trouble.unflushed_deletions.as_ref().is_none_or(|known| known.newest < newest) {
+            probe("reclaim: deletions rely on the WAL alone");
             trouble.unflushed_deletions = Some(UnflushedDeletions { ranges: Arc::clone(ranges), newest, cause });
         }
         Ok(())
@@ -244,15 +248,18 @@ async fn replace_table<W: World>(
     let mut making = Making::new(core);
     let replaced = async {
         let outputs = if is_deleted(&open.facts, deleted) {
+            probe("reclaim: a fully deleted table is dropped");
             core.counters.tables_dropped.fetch_add(1, Ordering::Relaxed);
             Vec::new()
         } else {
+            probe("reclaim: a table is rewritten without deleted rows");
             write_survivors(core, (level, &open), deleted, &mut making).await?
         };
         replace_with(core, |view| substitution(&view.shape, level, &open.facts, outputs)).await
     }
     .await;
     if let Err(error) = replaced {
+        probe("reclaim: a table cannot be replaced");
         making.undo_unless_named().await;
         return Err(error);
     }
@@ -275,7 +282,7 @@ async fn write_survivors<W: World>(
     let is_current = snapshots.first().is_none_or(|oldest| *oldest >= facts.max_sequence);
     let mut gaps = open.table.quarantine().gaps();
     gaps.retain(|gap| is_current && deleted.hides(&gap.start, &gap.end, facts.max_sequence));
-    let mut cursor = open.table.cursor(CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES });
+    let mut cursor = open.table.cursor(CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES.get() });
     cursor.skip_blocks(gaps.iter().map(|gap| gap.offset));
     let readers = Readers { snapshots, is_bottom: false, expired_until_micros: 0 };
     let tombstones = Stripes::new(open.table.range_tombstones().to_vec(), &readers);
@@ -289,6 +296,7 @@ async fn write_survivors<W: World>(
         let hash = open.table.properties().tally.set_hash.wrapping_sub(omitted.set_hash);
         books.check(facts.entries.saturating_sub(omitted.entries), hash)?;
     } else {
+        probe("reclaim: quarantined blocks are removed");
         // The table's totals include entries that cannot be read.
         books.check(books.entries_in, books.hash_in)?;
     }

@@ -20,7 +20,7 @@ use super::flush::RETRY_AFTER;
 use crate::compaction::{Claim, HasFacts, Job, Shape};
 use crate::error::Error;
 use crate::table::table_number;
-use crate::world::{DiskErrorKind, Instant};
+use crate::world::{DiskErrorKind, Instant, probe};
 
 /// The maximum number of times the backoff doubles.
 const DOUBLINGS_MOST: u32 = 7;
@@ -80,6 +80,7 @@ impl SetAside {
         let doublings = if is_full { 0 } else { (failures - 1).min(DOUBLINGS_MOST) };
         let wait: Duration = RETRY_AFTER * (1 << doublings);
         let until = (!is_damaged).then_some(now + wait);
+        probe("compaction: the inputs of a failed job are set aside");
         for number in tables {
             let Some((level, table)) = shape.table(number) else { continue };
             let claim = Claim::of_table(level, table.facts());

@@ -31,7 +31,7 @@ use crate::format::Sequence;
 use crate::format::operation::OperationRef;
 use crate::table::table_number;
 use crate::version::{ManifestContent, VersionEdit};
-use crate::world::{Access, Clock, Directory, Disk, DiskError, DiskErrorKind, File, Rng, World};
+use crate::world::{Access, Clock, Directory, Disk, DiskError, DiskErrorKind, File, Rng, World, probe};
 
 /// The name of the reserve file.
 const RESERVE: &str = "RESERVE";
@@ -62,7 +62,10 @@ impl<W: World> Db<W> {
         let clock = self.core.world.clock();
         for _ in 0..RESERVE_RETRIES {
             match self.write(batch.clone()).await {
-                Err(Error::OutOfSpace { .. }) => clock.sleep_until(clock.now() + RESERVE_RETRY_AFTER).await,
+                Err(Error::OutOfSpace { .. }) => {
+                    probe("space: a write waits for the reserve");
+                    clock.sleep_until(clock.now() + RESERVE_RETRY_AFTER).await
+                }
                 written => return written,
             }
         }
@@ -102,6 +105,7 @@ pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
     while !core.is_stopping() {
         let has_room = look_for_room(&core).await.is_ok();
         if has_room && core.full_disk().is_some() {
+            probe("space: a full disk has room again");
             core.set_full_disk(None);
             // Flush: tables are smaller than the WAL, and the open may have lacked the space to rewrite the last segment.
             commit::send(&core, Request::Freeze(oneshot::channel().0));
@@ -151,6 +155,7 @@ async fn fill_reserve<W: World>(core: &Core<W>) -> Result<(), DiskError> {
             written = file.sync().await;
         }
         if let Err(error) = written {
+            probe("space: the reserve cannot be filled");
             // Less space was available than reported, because of a quota or another writer.
             drop(file);
             core.remove_reserve().await;
@@ -182,6 +187,7 @@ impl<W: World> Core<W> {
     /// Records that the WAL or the manifest ran out of space, and removes the reserve. Returns true if that freed space, so that the
     /// failed operation is worth retrying.
     pub(super) async fn run_out_of_space(&self, cause: &DiskError) -> bool {
+        probe("space: the reserve is given up");
         self.set_full_disk(Some(cause.clone()));
         let had_reserve = self.remove_reserve().await;
         self.space_bell.notify_one();

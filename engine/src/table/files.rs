@@ -18,10 +18,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use arc_swap::ArcSwapOption;
 
-use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
+use crate::world::{Access, Disk, DiskError, DiskErrorKind, File, Limit, probe};
 
 /// The open file limit if neither the options nor the disk provide one.
-const FILES_MOST: usize = 1_000;
+const FILES_MOST: Limit<usize> = Limit::new("open table files", 1_000, 1);
 
 type Opening<F> = Pin<Box<dyn Future<Output = Result<F, DiskError>> + Send>>;
 
@@ -50,7 +50,7 @@ pub(crate) struct TableFile<F> {
 impl<F: File> OpenFiles<F> {
     /// Keeps at most `most` files open; `None` uses the disk's recommended limit.
     pub(crate) fn new<D: Disk<File = F>>(disk: &D, most: Option<usize>) -> Arc<Self> {
-        let most = most.or_else(|| disk.open_files_most()).unwrap_or(FILES_MOST).max(1);
+        let most = most.or_else(|| disk.open_files_most()).unwrap_or(FILES_MOST.get()).max(1);
         let disk = disk.clone();
         let open = move |path: PathBuf| -> Opening<F> {
             let disk = disk.clone();
@@ -70,6 +70,7 @@ impl<F: File> OpenFiles<F> {
         let opened = match (self.open)(slot.path.clone()).await {
             // Other parts of the process may have exhausted the file descriptors. Close some tables and retry.
             Err(error) if error.kind == DiskErrorKind::InputOutput && self.close_half() => {
+                probe("table: an open is retried with fewer files");
                 (self.open)(slot.path.clone()).await?
             }
             opened => opened?,
@@ -115,6 +116,7 @@ fn close_down_to<F>(closable: &mut VecDeque<Weak<Slot<F>>>, most: usize) {
         if slot.was_read.swap(false, Ordering::Relaxed) {
             closable.push_back(oldest);
         } else {
+            probe("table: a file is closed at the open-file limit");
             slot.file.store(None);
         }
     }

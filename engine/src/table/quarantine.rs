@@ -12,6 +12,7 @@ use std::sync::{Mutex, PoisonError};
 use bytes::Bytes;
 
 use crate::error::Error;
+use crate::world::probe;
 
 /// A quarantined block.
 #[derive(Debug, Clone)]
@@ -61,6 +62,7 @@ impl Quarantine {
 
     /// Releases the block at `offset` after it was read intact.
     pub(super) fn release(&self, offset: u64) {
+        probe("table: a quarantined block is released");
         self.gaps.lock().unwrap_or_else(PoisonError::into_inner).retain(|gap| gap.offset != offset);
     }
 
@@ -69,6 +71,7 @@ impl Quarantine {
         let Err(error @ Error::Corrupt { offset, length, .. }) = read else { return read.map(Some) };
         let mut gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
         if gaps.iter().all(|gap| gap.offset != offset) {
+            probe("table: a corrupt block is quarantined");
             gaps.push(Gap { offset, length, start: start.clone(), end: end.clone(), error });
         }
         self.has_gaps.store(true, Ordering::Release);

@@ -23,7 +23,7 @@ use crate::format::record::{self, Body, HEADER_BYTES, Header, Kind, Place};
 use crate::format::segment::{MANIFEST_MAGIC, Magic, PREAMBLE_BYTES, decode_preamble, put_preamble};
 use crate::format::{Fault, Sequence};
 use crate::table::table_number;
-use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File};
+use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File, probe};
 
 /// The format of the manifests that this program writes, and the newest that it reads.
 pub(crate) const FORMAT_VERSION: u32 = 1;
@@ -67,6 +67,7 @@ impl<D: Disk> ManifestWriter<D> {
 
     /// Makes a prepared manifest current.
     pub(crate) async fn switch(self, disk: &D, directory: &Path) -> Result<Self, DiskError> {
+        probe("manifest: CURRENT switches to a new manifest");
         disk.rename(&directory.join(CURRENT_TEMPORARY), &directory.join(CURRENT)).await?;
         disk.sync_dir(directory).await?;
         Ok(self)
@@ -84,6 +85,7 @@ impl<D: Disk> ManifestWriter<D> {
         self.is_intact = false;
         let offset = match self.file.append(vec![buffer.freeze()]).await {
             Err(error) if error.kind == DiskErrorKind::NoSpace => {
+                probe("manifest: an append without space is undone");
                 self.is_intact = self.take_back(disk).await.is_ok();
                 return Err(error);
             }
@@ -151,7 +153,10 @@ async fn write_pointer<D: Disk>(disk: &D, directory: &Path, number: u32) -> Resu
     match disk.remove(&temporary).await {
         // Make the removal durable before reusing the name. Otherwise a power loss could persist only the rename, and the stale
         // file would become `CURRENT`.
-        Ok(()) => disk.sync_dir(directory).await?,
+        Ok(()) => {
+            probe("manifest: a leftover pointer file is removed");
+            disk.sync_dir(directory).await?
+        }
         Err(error) if error.kind == DiskErrorKind::NotFound => {}
         Err(error) => return Err(error),
     }
@@ -218,7 +223,10 @@ pub(crate) async fn read<D: Disk>(disk: &D, path: &Path, number: u32) -> Result<
     for piece in look.pieces {
         match piece {
             Piece::Edit { offset, payload } => edits.push((offset, payload)),
-            Piece::Damage { offset, fault, torn: true, .. } => torn = Some((offset, fault)),
+            Piece::Damage { offset, fault, torn: true, .. } => {
+                probe("manifest: a torn edit is ignored");
+                torn = Some((offset, fault));
+            }
             Piece::Damage { offset, length, fault, torn: false } => {
                 return Err(Error::Corrupt { file: path.to_path_buf(), offset, length, fault, advice: ADVICE });
             }

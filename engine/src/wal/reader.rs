@@ -19,9 +19,9 @@ use crate::error::Error;
 use crate::format::Fault;
 use crate::format::record::{Body, HEADER_BYTES, Header, Place};
 use crate::format::segment::{self, BEGINNING_BYTES, FORMAT_VERSION, PREAMBLE_BYTES, WAL_MAGIC};
-use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
+use crate::world::{Access, Disk, DiskError, DiskErrorKind, File, Limit};
 
-const WINDOW_BYTES: usize = 256 * 1024;
+const WINDOW_BYTES: Limit<usize> = Limit::new("bytes in a read of the WAL", 256 * 1024, 256);
 
 /// A valid record.
 #[derive(Debug)]
@@ -152,7 +152,7 @@ impl<F: File> Reader<F> {
         }
         let mut from = offset + 1;
         while from + HEADER_BYTES as u64 <= self.file_bytes && !evidence.proven_by_record {
-            let length = WINDOW_BYTES.min(usize_of(self.file_bytes - from));
+            let length = WINDOW_BYTES.get().min(usize_of(self.file_bytes - from));
             let chunk = self.read(from, length).await?;
             for candidate in plausible_headers(&chunk, self.place(from), self.file_bytes) {
                 if let Ok((header, _)) = self.record_at(candidate).await? {
@@ -167,7 +167,7 @@ impl<F: File> Reader<F> {
 
     async fn is_zero_from(&mut self, mut offset: u64) -> Result<bool, DiskError> {
         while offset < self.file_bytes {
-            let chunk = self.read(offset, WINDOW_BYTES.min(usize_of(self.file_bytes - offset))).await?;
+            let chunk = self.read(offset, WINDOW_BYTES.get().min(usize_of(self.file_bytes - offset))).await?;
             if chunk.iter().any(|byte| *byte != 0) {
                 return Ok(false);
             }
@@ -194,7 +194,7 @@ impl<F: File> Reader<F> {
         let end = offset + length as u64;
         assert!(end <= self.file_bytes, "read past the end of the file");
         if offset < self.window_offset || end > self.window_offset + self.window.len() as u64 {
-            let wanted = length.max(WINDOW_BYTES).min(usize_of(self.file_bytes - offset));
+            let wanted = length.max(WINDOW_BYTES.get()).min(usize_of(self.file_bytes - offset));
             self.window = self.fill(offset, wanted).await?;
             self.window_offset = offset;
         }

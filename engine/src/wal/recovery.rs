@@ -37,9 +37,9 @@ use crate::format::operation::OperationRef;
 use crate::format::record::Body;
 use crate::format::segment::Start;
 use crate::format::{Fault, Sequence};
-use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File};
+use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File, Limit, probe};
 
-const COPY_BYTES: usize = 1024 * 1024;
+const COPY_BYTES: Limit<usize> = Limit::new("bytes in a step of a WAL segment copy", 1024 * 1024, 256);
 
 /// The result of recovering a data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -161,7 +161,10 @@ pub(crate) async fn read_log<D: Disk>(
                 return Err(corrupt(directory, Damage { number: *number, offset: 0, length, fault }));
             }
             Ending::Torn { offset, .. } => *offset,
-            Ending::Corrupt(damage) => return Err(corrupt(directory, damage.clone())),
+            Ending::Corrupt(damage) => {
+                probe("wal: recovery finds a corrupt segment");
+                return Err(corrupt(directory, damage.clone()));
+            }
         };
         last = Some((*number, ending));
     }
@@ -209,6 +212,7 @@ pub(crate) struct Repaired {
 /// copy of the last segment is skipped when it does not fit.
 pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_full: bool) -> Result<Repaired, Error> {
     for name in &log.temporaries {
+        probe("wal: a leftover temporary file is removed");
         disk.remove(&directory.join(name)).await?;
     }
     if !log.temporaries.is_empty() {
@@ -230,8 +234,10 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
             let file = directory.join(segment_name(*number));
             let tail = (!zeros).then(|| directory.join(tail_name(*number, *offset)));
             if *offset == 0 {
+                probe("wal: a segment with a torn header is set aside");
                 set_aside_whole(disk, &file, tail.as_deref()).await?;
             } else {
+                probe("wal: a torn tail is truncated");
                 set_aside_tail(disk, directory, &file, *offset, tail.as_deref()).await?;
             }
             torn_tail = Some(TornTail {
@@ -249,6 +255,7 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
     if let Some(number) = log.last_begun.filter(|number| !has_copy(*number)) {
         match copy_segment(disk, directory, number).await {
             Err(error) if is_full && error.kind == DiskErrorKind::NoSpace => {
+                probe("wal: no space is left to copy the last segment");
                 disk.remove(&temporary_path(&directory.join(copy_name(number)))).await?;
                 copied = None;
             }
@@ -266,9 +273,16 @@ async fn settle<D: Disk>(disk: &D, directory: &Path, leftover: &Leftover) -> Res
     let path = directory.join(copy_name(number));
     match (is_intact, is_due) {
         (true, false) => Ok(()),
-        (true, true) => replace(disk, directory, number).await,
-        (false, false) => disk.remove(&path).await,
+        (true, true) => {
+            probe("wal: a leftover copy replaces its segment");
+            replace(disk, directory, number).await
+        }
+        (false, false) => {
+            probe("wal: a damaged copy is removed");
+            disk.remove(&path).await
+        }
         (false, true) => {
+            probe("wal: a damaged copy is written again");
             // The damaged copy gives up its space and keeps its name, which is the only record that the replacement is due.
             disk.open(&path, Access::Append).await?.truncate(0).await?;
             copy_segment(disk, directory, number).await?;
@@ -280,7 +294,10 @@ async fn settle<D: Disk>(disk: &D, directory: &Path, leftover: &Leftover) -> Res
 /// Replaces the last segment with its copy. The next segment must already exist.
 pub(crate) async fn replace_last<D: Disk>(disk: &D, directory: &Path, repaired: &Repaired) -> Result<(), DiskError> {
     match repaired.copied {
-        Some(number) => replace(disk, directory, number).await,
+        Some(number) => {
+            probe("wal: the last segment is replaced by its copy");
+            replace(disk, directory, number).await
+        }
         None => Ok(()),
     }
 }
@@ -346,7 +363,7 @@ async fn copy<D: Disk>(disk: &D, file: &Path, range: Range<u64>, to: &Path) -> R
     let copy = disk.create(&temporary).await?;
     let mut position = range.start;
     while position < range.end {
-        let wanted = usize::try_from(range.end - position).unwrap_or(COPY_BYTES).min(COPY_BYTES);
+        let wanted = usize::try_from(range.end - position).unwrap_or(usize::MAX).min(COPY_BYTES.get());
         let chunk: Bytes = original.read_at(position, wanted).await?;
         if chunk.is_empty() {
             return Err(DiskError::new(DiskErrorKind::InputOutput, "read", file));

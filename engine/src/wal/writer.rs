@@ -23,10 +23,10 @@ use crate::format::Sequence;
 use crate::format::operation;
 use crate::format::record::{self, HEADER_BYTES, Kind, Place};
 use crate::format::segment::{self, BEGINNING_BYTES, Start};
-use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
+use crate::world::{Access, Disk, DiskError, DiskErrorKind, File, Limit, probe};
 
 /// Unsynced records are written back in chunks of this size, so that a rotation does not wait for a whole segment.
-const WRITEBACK_BYTES: u64 = 1024 * 1024;
+const WRITEBACK_BYTES: Limit<u64> = Limit::new("bytes in a writeback of the WAL", 1024 * 1024, 64);
 
 /// An atomic batch, ready to be written.
 #[derive(Debug, Clone, Copy)]
@@ -95,6 +95,7 @@ impl<D: Disk> Writer<D> {
         let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
         let is_full = self.length > BEGINNING_BYTES && self.length + group_bytes as u64 > self.segment_bytes;
         if is_full || self.is_sealed {
+            probe("wal: an append starts a new segment");
             Box::pin(self.rotate(first.first_sequence)).await?;
         }
         let mut buffer = BytesMut::with_capacity(group_bytes);
@@ -158,6 +159,11 @@ impl<D: Disk> Writer<D> {
         self.counters
     }
 
+    /// The segment that is being written.
+    pub(crate) fn path(&self) -> PathBuf {
+        self.directory.join(segment_name(self.number))
+    }
+
     /// Seals the segment and starts the next, which receives the caller's next write.
     pub(crate) async fn rotate(&mut self, next_sequence: Sequence) -> Result<(), DiskError> {
         self.seal(next_sequence).await?;
@@ -166,6 +172,7 @@ impl<D: Disk> Writer<D> {
         self.is_intact = false;
         let (file, length) = match begin_segment(&self.disk, &self.directory, number, start, next_sequence).await {
             Err(error) if error.kind == DiskErrorKind::NoSpace => {
+                probe("wal: a new segment finds no space");
                 // Nothing references the new segment yet, and a retry needs its name.
                 self.is_intact = match self.disk.remove(&self.directory.join(segment_name(number))).await {
                     Ok(()) => true,
@@ -191,6 +198,7 @@ impl<D: Disk> Writer<D> {
         self.is_intact = false;
         let offset = match self.file.append(vec![bytes]).await {
             Err(error) if error.kind == DiskErrorKind::NoSpace => {
+                probe("wal: an append without space is undone");
                 self.is_intact = Box::pin(self.take_back()).await.is_ok();
                 return Err(error);
             }
@@ -213,7 +221,7 @@ impl<D: Disk> Writer<D> {
     /// Truncates a partial append after running out of space, because recovery would replay any complete records in it.
     /// The old file handle is poisoned, so the writer continues with a new one.
     async fn take_back(&mut self) -> Result<(), DiskError> {
-        let file = self.disk.open(&self.directory.join(segment_name(self.number)), Access::Append).await?;
+        let file = self.disk.open(&self.path(), Access::Append).await?;
         file.truncate(self.length).await?;
         file.sync().await?;
         (self.file, self.synced) = (file, self.length);
@@ -226,8 +234,7 @@ impl<D: Disk> Writer<D> {
     }
 
     fn error(&self, operation: &'static str, detail: &str) -> DiskError {
-        let path = self.directory.join(segment_name(self.number));
-        let mut error = DiskError::new(DiskErrorKind::InputOutput, operation, &path);
+        let mut error = DiskError::new(DiskErrorKind::InputOutput, operation, &self.path());
         error.detail = detail.to_string();
         error
     }
@@ -242,7 +249,8 @@ impl Append<'_> {
 
 /// The writeback chunks that an append of `start..end` completes, if any.
 fn completed_chunks(start: u64, end: u64) -> Option<Range<u64>> {
-    Some(start - start % WRITEBACK_BYTES..end - end % WRITEBACK_BYTES).filter(|range| !range.is_empty())
+    let chunk_bytes = WRITEBACK_BYTES.get();
+    Some(start - start % chunk_bytes..end - end % chunk_bytes).filter(|range| !range.is_empty())
 }
 
 /// Creates an empty WAL that starts at `log`.
@@ -290,7 +298,7 @@ mod tests {
 
     #[test]
     fn each_chunk_is_written_back_by_the_append_that_completes_it() {
-        const CHUNK: u64 = WRITEBACK_BYTES;
+        const CHUNK: u64 = WRITEBACK_BYTES.usual();
         assert_eq!(completed_chunks(10, CHUNK - 1), None);
         assert_eq!(completed_chunks(CHUNK - 1, CHUNK), Some(0..CHUNK));
         assert_eq!(completed_chunks(CHUNK, CHUNK + 1), None);

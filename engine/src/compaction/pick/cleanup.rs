@@ -12,9 +12,10 @@ use super::Context;
 use super::selection::{Goal, LAST_RUN, Position, gather};
 use crate::compaction::job::{Job, Reason};
 use crate::shape::{HasFacts, Place, Shape};
+use crate::world::Limit;
 
 /// Candidate tables examined per run.
-const TRIED_MOST: usize = 16;
+const TRIED_MOST: Limit<usize> = Limit::new("candidate tables of a cleanup compaction", 16, 1);
 
 pub(super) fn pick<T: HasFacts + Clone>(shape: &Shape<T>, table_bytes: u64, context: &Context) -> Option<Job> {
     let positions = || {
@@ -25,7 +26,7 @@ pub(super) fn pick<T: HasFacts + Clone>(shape: &Shape<T>, table_bytes: u64, cont
     };
     let now = context.now_micros;
     let expired = positions().find_map(|(position, run)| {
-        let tables = run.wanted(TRIED_MOST, |totals| totals.expires_min_micros <= now);
+        let tables = run.wanted(TRIED_MOST.get(), |totals| totals.expires_min_micros <= now);
         tables.into_iter().find_map(|table| {
             let reason = Reason::Expired { table: table.facts().number };
             shed(shape, context, position, table, (reason, table_bytes))
@@ -33,7 +34,7 @@ pub(super) fn pick<T: HasFacts + Clone>(shape: &Shape<T>, table_bytes: u64, cont
     });
     expired.or_else(|| {
         positions().find_map(|(position, run)| {
-            let tables = run.wanted(TRIED_MOST, |totals| totals.dense_sequence_min <= context.oldest_snapshot.0);
+            let tables = run.wanted(TRIED_MOST.get(), |totals| totals.dense_sequence_min <= context.oldest_snapshot.0);
             tables.into_iter().find_map(|table| {
                 let facts = table.facts();
                 let (tombstones, entries) = (facts.tombstones, facts.entries);

@@ -17,9 +17,10 @@ use super::selection::{Goal, LAST_RUN, gather, hull};
 use crate::compaction::job::{Job, Reason};
 use crate::compaction::strategy::Leveled;
 use crate::shape::{HasFacts, Place, Shape};
+use crate::world::Limit;
 
 /// Candidate tables tried per level when running jobs conflict with the first.
-const TRIED_MOST: usize = 8;
+const TRIED_MOST: Limit<usize> = Limit::new("candidate tables of a leveled compaction", 8, 1);
 
 /// Target size of each level.
 pub(super) struct Targets {
@@ -150,7 +151,8 @@ fn down<T: HasFacts + Clone>(
     let run = shape.runs(level).first()?;
     let cursor = context.cursors.of(level);
     let behind = run.from(cursor);
-    let turns = behind.chain(run.iter().take_while(|table| table.facts().smallest[..] < *cursor)).take(TRIED_MOST);
+    let turns =
+        behind.chain(run.iter().take_while(|table| table.facts().smallest[..] < *cursor)).take(TRIED_MOST.get());
     turns.filter(|table| !context.is_busy(table.facts().number)).find_map(|table| {
         let facts = table.facts();
         let bytes = shape.bytes(level);

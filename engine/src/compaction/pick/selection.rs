@@ -14,6 +14,7 @@ use bytes::Bytes;
 use super::Context;
 use crate::compaction::job::{Claim, Input, Job, Kind, Reason};
 use crate::shape::{HasFacts, Place, Run, Shape};
+use crate::world::Limit;
 
 /// A level, and a run of it counted from the newest.
 pub(super) type Position = (usize, usize);
@@ -22,7 +23,7 @@ pub(super) type Position = (usize, usize);
 pub(super) const LAST_RUN: usize = usize::MAX;
 
 /// An output table may overlap up to this multiple of its target size in the level below.
-const OVERLAP_TABLES_MOST: u64 = 10;
+const OVERLAP_TABLES_MOST: Limit<u64> = Limit::new("tables that a compaction output overlaps", 10, 1);
 
 /// Tables that go into a job together.
 pub(super) struct Selection<'a, T> {
@@ -162,7 +163,7 @@ impl<T: HasFacts + Clone> Selection<'_, T> {
 
     /// Split keys that limit each output table's overlap with `level`.
     fn cuts(&self, shape: &Shape<T>, level: usize, table_bytes: u64) -> Vec<Bytes> {
-        let most = table_bytes.saturating_mul(OVERLAP_TABLES_MOST);
+        let most = table_bytes.saturating_mul(OVERLAP_TABLES_MOST.get());
         let Some(run) = shape.runs(level).last() else { return Vec::new() };
         let (mut cuts, mut first) = (Vec::new(), run.overlapping(&self.smallest, &self.end).next());
         while let Some(facts) = first.map(HasFacts::facts) {
