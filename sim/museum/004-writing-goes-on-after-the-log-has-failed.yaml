@@ -9,6 +9,6 @@ campaign: storm crashes
 edits:
   - item: Committer::commit
     replace: |-
-      Err(cause) => fail(&core.poison(cause), group, &admissions),
+      fail(&core.poison(cause), group, &admissions)
     with: |-
-      Err(cause) => fail(&Arc::new(cause), group, &admissions),
+      fail(&Arc::new(cause), group, &admissions)

@@ -9,13 +9,6 @@ campaign: storm crashes
 edits:
   - item: Core::commit_edit
     replace: |-
-      committed.map_err(|cause| match manifest.is_intact() {
-          true => Error::Disk(cause),
-          false => Error::Poisoned { cause: self.poison(cause) },
-      })
+      match manifest.is_intact()
     with: |-
-      let is_full = |cause: &crate::world::DiskError| cause.kind == crate::world::DiskErrorKind::NoSpace;
-      committed.map_err(|cause| match manifest.is_intact() || is_full(&cause) {
-          true => Error::Disk(cause),
-          false => Error::Poisoned { cause: self.poison(cause) },
-      })
+      match manifest.is_intact() || cause.kind == crate::world::DiskErrorKind::NoSpace

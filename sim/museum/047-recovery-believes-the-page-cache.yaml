@@ -8,6 +8,6 @@ campaign: library
 edits:
   - item: replace_last
     replace: |-
-      Some(number) => replace(disk, directory, number).await,
+      replace(disk, directory, number).await
     with: |-
-      Some(number) => disk.remove(&directory.join(copy_name(number))).await,
+      disk.remove(&directory.join(copy_name(number))).await

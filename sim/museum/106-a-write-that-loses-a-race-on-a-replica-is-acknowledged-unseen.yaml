@@ -12,7 +12,7 @@ campaign: not known
 edits:
   - item: Replica::put
     replace: |-
-      Err(engine::Error::PreconditionFailed { .. }) => {}
+      Err(engine::Error::PreconditionFailed { .. }) =>
     with: |-
       Err(engine::Error::PreconditionFailed { .. }) if origin == Origin::New => return Ok(stamp),
-      Err(engine::Error::PreconditionFailed { .. }) => {}
+      Err(engine::Error::PreconditionFailed { .. }) =>

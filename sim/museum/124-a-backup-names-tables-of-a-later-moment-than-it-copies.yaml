@@ -11,10 +11,12 @@ edits:
     replace: |-
       let manifest = core.manifest.lock().await;
       let state = manifest.as_ref().ok_or(Error::ReadOnly)?.state.clone();
+      check_prefix(core, &state)?;
     with: ""
   - item: hold
     replace: |-
       Ok(Held { state, tables })
     with: |-
       let state = core.manifest.lock().await.as_ref().ok_or(Error::ReadOnly)?.state.clone();
+      check_prefix(core, &state)?;
       Ok(Held { state, tables })

@@ -17,6 +17,7 @@ edits:
   - item: Participant::hear
     replace: |-
       if message.is_answer() && local.members.get(&from).is_some_and(|member| member.disk != message.from_disk) {
+          probe("metadata: a reply from a replaced disk is ignored");
           return;
       }
     with: ""

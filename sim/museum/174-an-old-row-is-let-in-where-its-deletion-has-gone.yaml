@@ -8,13 +8,9 @@ campaign: storm fuzz scenarios/tombstone-delayed-write.yaml
 edits:
   - item: Replica::take_distinct
     replace: |-
-      if !fills && self.watermarks.above(of, time).is_some_and(|floor| time < floor.closed) {
-          continue;
-      }
+      if !fills && self.watermarks.above(of, time).is_some_and(|floor| time < floor.closed)
     with: |-
-      if !fills && self.watermarks.above(of, time).is_some_and(|floor| floor.closed == 1) {
-          continue;
-      }
+      if !fills && self.watermarks.above(of, time).is_some_and(|floor| floor.closed == 1)
   - item: Replica::put
     replace: |-
       if expected == Expected::Absent && stamp.time < floor.closed

@@ -10,8 +10,8 @@ campaign: storm fuzz swarm
 edits:
   - item: Replica::take_distinct
     replace: |-
-      Err(engine::Error::PreconditionFailed { .. }) => {}
+      Err(engine::Error::PreconditionFailed { .. }) =>
     with: |-
-      Err(engine::Error::PreconditionFailed { .. }) if fills => {}
       // Replicas are compared in rounds: the next one begins with what is here then.
-      Err(engine::Error::PreconditionFailed { .. }) => return Ok(0),
+      Err(engine::Error::PreconditionFailed { .. }) if !fills => return Ok(0),
+      Err(engine::Error::PreconditionFailed { .. }) =>

@@ -9,7 +9,10 @@ campaign: storm fuzz scenarios/cas-read-committed-value.yaml
 edits:
   - item: Coordinator::look
     replace: |-
-      Some((_, false)) => return None,
+      Some((_, false)) => {
+          probe("paxos: a read finds a row that is not chosen");
+          return None;
+      }
     with: |-
       Some((row, false)) => {
           let seen = agreement.pending.state().proposer.seen(row.as_ref());

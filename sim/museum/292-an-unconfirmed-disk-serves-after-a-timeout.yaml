@@ -7,6 +7,6 @@ campaign: storm fuzz swarm
 edits:
   - item: Epochs::confirmed
     replace: |-
-      () = clock.sleep_until(until) => return Err(Refusal::definite(UNCONFIRMED)),
+      return Err(Refusal::definite(UNCONFIRMED));
     with: |-
-      () = clock.sleep_until(until) => return Ok(()),
+      return Ok(());

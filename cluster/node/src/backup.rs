@@ -23,7 +23,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use engine::backup::{self as parts, Checkpoint, Removed};
-use engine::world::{DiskErrorKind, World};
+use engine::world::{DiskErrorKind, World, probe};
 use engine::{Db, Error, Options};
 use serde::Serialize;
 
@@ -133,10 +133,14 @@ impl<W: World> NodeCheckpoint<W> {
         let made = rows.back_up(backups, number, progress, async |number| {
             if let Some(metadata) = metadata {
                 let folder = backups.join(FOLDER);
+                probe("backup: the metadata is copied");
                 made_of_metadata = Some(metadata.back_up(&folder, Some(number), |_, _| (), async |_| Ok(())).await?);
             }
             match manifest {
-                Some(manifest) => manifest.store(world.disk(), backups).await?,
+                Some(manifest) => {
+                    probe("backup: the manifest is stored");
+                    manifest.store(world.disk(), backups).await?
+                }
                 // An interrupted backup of this number may have left one.
                 None => Manifest::remove(world.disk(), backups, number).await?,
             }
@@ -264,6 +268,7 @@ async fn restore_metadata<W: World>(
         Err(error) => return absent(error),
     };
     parts::restore(world.disk(), backups, Some(number), directory).await?;
+    probe("backup: restored metadata is marked");
     mark_restored(world.clone(), directory).await?;
     Ok(Some(found))
 }

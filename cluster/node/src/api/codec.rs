@@ -76,6 +76,13 @@ macro_rules! table {
                 }
             }
 
+            /// The probe that shows whether a simulation sends this type of request.
+            pub(crate) fn probe_name(&self) -> &'static str {
+                match self {
+                    $(Self::$name(_) => concat!("request: ", stringify!($name)),)*
+                }
+            }
+
             /// Its tag and payload; the request itself if it has no tag.
             fn into_payload(self) -> Result<(u32, bytes::Bytes), Box<Self>> {
                 match self {

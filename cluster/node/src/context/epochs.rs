@@ -10,7 +10,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, probe};
 
 use super::{NodeContext, Target};
 use crate::coordinator::{Coordinator, Late, Tried};
@@ -99,6 +99,7 @@ impl<W: ClusterWorld> NodeContext<W> {
             () = group.knows_epoch(epoch) => {}
             () = self.world.clock().sleep_until(deadline) => return None,
         }
+        probe("coordinator: an operation restarts in a newer epoch");
         Metrics::add(&self.metrics.operations_begun_again, 1);
         self.successor(coordinator.placement()).ok()
     }

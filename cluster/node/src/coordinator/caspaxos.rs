@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, probe};
 
 use super::fail_fast::{Wanted as Asked, in_vain};
 use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
@@ -151,9 +151,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         };
         let (result, newer_epoch, late) = match round {
             Round::Ended(Some(ended), late) => (Ok(ended), None, late.map(|late| *late)),
-            Round::Ended(None, late) => (Err(hidden_by_other_writes()), None, late.map(|late| *late)),
+            Round::Ended(None, late) => {
+                probe("paxos: later writes hide an outcome");
+                (Err(hidden_by_other_writes()), None, late.map(|late| *late))
+            }
             Round::Failed(failure) => (Err(agreement.failed(failure)), None, None),
             Round::NewerEpoch(epoch) => {
+                probe("paxos: a proposer meets a newer epoch");
                 let reason = format!("the coordinator has not received epoch {epoch} yet; try again");
                 (Err(agreement.failed(Error::not_applied(ErrorCode::Unavailable, reason))), Some(epoch), None)
             }
@@ -207,10 +211,14 @@ impl<W: ClusterWorld> Coordinator<W> {
             () = clock.sleep_until(agreement.deadline) => None,
         };
         if let Some((ended, shared)) = pending.take_answer() {
+            probe("paxos: a request is answered by another's batch");
             *report = shared;
             return Round::Ended(ended, None);
         }
-        let Some(mut turn) = turn else { return Round::Failed(not_its_turn()) };
+        let Some(mut turn) = turn else {
+            probe("paxos: a request times out in the queue");
+            return Round::Failed(not_its_turn());
+        };
         if turn.newer_epoch > self.placement.epoch() {
             drop(place);
             return Round::NewerEpoch(turn.newer_epoch);
@@ -218,6 +226,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         loop {
             match self.propose(agreement, asking, report, (&place, &mut turn)).await {
                 Round::Beaten => {
+                    probe("paxos: a ballot is preempted");
                     Metrics::add(&self.metrics.proposals_beaten, 1);
                     place.queue.set_contended(Some(clock.now() + self.vote_latency.contention_timeout()));
                     agreement.beaten += 1;
@@ -270,6 +279,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 // A ballot settles a disagreement, and gives a replica that refused another chance.
                 Ok(false) if patience.is_some() || votes.held.values().any(Option::is_none) => return None,
                 Ok(false) => {
+                    probe("paxos: a read asks silent acceptors again");
                     votes.ask_again(self, asking, look.clone());
                     agreement.silence *= 2;
                     silence = clock.now() + agreement.silence;
@@ -283,12 +293,19 @@ impl<W: ClusterWorld> Coordinator<W> {
                     return Some(Round::Failed(refused(report)));
                 }
                 _ if heard == Standing::InVain => {}
-                Some((Some(row), true)) if self.has_expired(&agreement.key, row.expires) => return None,
+                Some((Some(row), true)) if self.has_expired(&agreement.key, row.expires) => {
+                    probe("paxos: a read finds an expired row");
+                    return None;
+                }
                 Some((row, true)) => {
+                    row.iter().for_each(|row| self.replica.check_returned(&agreement.key, row, agreement.level));
                     let seen = agreement.pending.state().proposer.seen(row.as_ref());
                     return seen.map(|ended| Round::Ended(Some(ended), None));
                 }
-                Some((_, false)) => return None,
+                Some((_, false)) => {
+                    probe("paxos: a read finds a row that is not chosen");
+                    return None;
+                }
                 None if heard == Standing::Enough && patience.is_none() => {
                     // Wait as long again as the request has taken so far.
                     let now = clock.now();
@@ -323,7 +340,10 @@ impl<W: ClusterWorld> Coordinator<W> {
         let promised = turn.take(self.placement.epoch(), began).filter(|_| agreement.beaten == 0);
         let prepared = match promised {
             // The cached row has not been reconfirmed, so it does not count as chosen.
-            Some((row, ballot)) => Ok((ballot, Some(row), false)),
+            Some((row, ballot)) => {
+                probe("paxos: a promised ballot skips the prepare phase");
+                Ok((ballot, Some(row), false))
+            }
             None => self.prepare(agreement, asking, report).await,
         };
         agreement.took = self.world.clock().now().saturating_since(began);
@@ -332,18 +352,23 @@ impl<W: ClusterWorld> Coordinator<W> {
             Err(round) => return round,
         };
         let has_expired = newest.as_ref().is_some_and(|row| self.has_expired(&agreement.key, row.expires));
-        let newest = Newest { row: newest.as_ref(), is_chosen, has_expired };
+        let held = newest.as_ref();
+        let newest = Newest { row: held, is_chosen, has_expired };
         let (batch, Decision { row, results }) = decide(&waiting, agreement.level, ballot, newest);
-        let Some(row) = row else { return Round::Ended(answer(&batch, results, report), None) };
+        let Some(row) = row else {
+            held.iter().for_each(|row| self.replica.check_returned(&agreement.key, row, Level::Quorum));
+            return Round::Ended(answer(&batch, results, report), None);
+        };
         let at = self.world.clock().now();
         // Leave space for the versions of the next batch.
-        let above_versions = Stamp { time: ballot.stamp.time.saturating_add(BATCH_MAX as u64), ..ballot.stamp };
+        let above_versions = Stamp { time: ballot.stamp.time.saturating_add(BATCH_MAX.get() as u64), ..ballot.stamp };
         let next = turn.expects_another(&row, at).then(|| self.ballot_above(Some(above_versions)));
         let key = agreement.key.clone();
         let new = Some(row.stored.clone());
         let accept = ReplicaVote { key: key.clone(), ballot: next.map(Into::into), row: new };
         match self.gather_votes(accept, agreement, (asking, asking.required), report).await {
             Ok(Votes { exchange, held, .. }) => {
+                self.replica.check_written(&key, || Some(row.clone()), agreement.level);
                 let has_it = |node: &NodeId| held.get(node).is_some_and(Option::is_some);
                 let missed: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !has_it(node)).collect();
                 let awaited = missed.iter().copied().filter(|node| !held.contains_key(node)).collect();
@@ -395,10 +420,16 @@ impl<W: ClusterWorld> Coordinator<W> {
                 match &ask.row {
                     _ if clock.now() >= agreement.deadline => break,
                     // No ballot is promised twice.
-                    None => return Err(Round::Silence),
+                    None => {
+                        probe("paxos: a prepare times out and is retried");
+                        return Err(Round::Silence);
+                    }
                     // The silent replicas may be down, leaving no quorum without those that promised a higher ballot.
                     Some(_) if votes.is_beaten => return Err(Round::Beaten),
-                    Some(_) => votes.ask_again(self, asking, ask.clone()),
+                    Some(_) => {
+                        probe("paxos: an accept is sent again");
+                        votes.ask_again(self, asking, ask.clone())
+                    }
                 }
                 agreement.silence *= 2;
                 sent = clock.now();
@@ -411,7 +442,10 @@ impl<W: ClusterWorld> Coordinator<W> {
                     return Ok(votes);
                 }
                 Standing::InVain if votes.is_beaten => return Err(Round::Beaten),
-                Standing::InVain if report.silent().is_empty() => return Err(Round::Failed(refused(report))),
+                Standing::InVain if report.silent().is_empty() => {
+                    probe("paxos: too many acceptors refuse");
+                    return Err(Round::Failed(refused(report)));
+                }
                 // The rest may be down while the other proposer advances, so wait only as long again.
                 Standing::Open if votes.is_beaten => {
                     let now = clock.now();
@@ -421,6 +455,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Standing::InVain | Standing::Open => {}
             }
         }
+        probe("paxos: a ballot reaches its deadline");
         self.vote_latency.note_timeout(agreement.timeout());
         let failure = timed_out(report);
         // A promise alone changes nothing.

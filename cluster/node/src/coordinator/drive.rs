@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, probe};
 
 use super::fail_fast::{Wanted, in_vain};
 use super::read::{ReadOperation, ReadStep};
@@ -116,6 +116,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             };
             let clocks_differ = self.watch_clock(from, &reply, started);
             if reply.newer_epoch > self.placement.epoch() {
+                probe("coordinator: a write meets a newer epoch");
                 return Err(operation.on_newer_epoch(reply.newer_epoch));
             }
             let answer = write_answer(reply, stamp);
@@ -131,6 +132,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     fn judge_lost(&self, answer: WriteAnswer, clocks_differ: bool) -> WriteAnswer {
         match answer.said {
             Said::Superseded(held) if clocks_differ || self.replica.is_too_far_ahead(held) => {
+                probe("coordinator: a write loses to a suspect clock");
                 let reason = format!(
                     "the replica has version {held}, which may be older: its clock and that of {} differ by more \
                      than max_clock_offset; use another node, and synchronize the clocks",
@@ -169,6 +171,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         self.ask(&exchange, &replicas, &ReplicaRequest::Get(ReplicaGet { key: key.clone() }));
         let mut late = LateAnswers { operation, exchange, key, deadline: started + timeout };
         let result = self.drive_read(&mut late, started).await;
+        result.iter().flatten().for_each(|row| self.replica.check_returned(&late.key, row, level));
         late.operation.report.took_micros = self.micros_since(started);
         let completed = Reported { result, report: Some(late.operation.report.clone()) };
         let unfinished =
@@ -187,12 +190,14 @@ impl<W: ClusterWorld> Coordinator<W> {
                 (from, reply) = read.exchange.reply() => {
                     self.watch_clock(from, &reply, started);
                     if reply.newer_epoch > self.placement.epoch() {
+                        probe("coordinator: a read meets a newer epoch");
                         return Err(read.operation.on_newer_epoch(reply.newer_epoch));
                     }
                     read.operation.on_answer(from, read_answer(reply), self.micros_since(started))
                 }
                 (from, stored, newer_epoch) = stored(&mut write_back) => {
                     if newer_epoch > self.placement.epoch() {
+                        probe("coordinator: a write-back meets a newer epoch");
                         return Err(read.operation.on_newer_epoch(newer_epoch));
                     }
                     if stored { read.operation.on_stored(from) } else { read.operation.on_not_stored(from) }
@@ -201,6 +206,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             };
             // After a process pause, both may be ready. The reply may be stale: its value may since have been deleted and purged.
             if self.world.clock().now() > read.deadline {
+                probe("coordinator: a read reply arrives after the deadline");
                 return Err(read.operation.on_deadline());
             }
             match step {
@@ -208,6 +214,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Some(ReadStep::Answer(row)) => return Ok(row),
                 Some(ReadStep::Fail(failure)) => return Err(failure),
                 Some(ReadStep::WriteBack { row, mut to }) => {
+                    probe("coordinator: a read writes the newest row back");
                     Metrics::add(&self.metrics.read_write_backs, 1);
                     if self.world.buggify().fires_one_in(2, "a row is written back to those who hold it too") {
                         to = read.operation.report.answers.keys().copied().collect();
@@ -258,6 +265,7 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     fn repair_one(&self, read: &LateAnswers, node: NodeId) {
         if let Some(row) = read.operation.repair_of(node) {
+            probe("coordinator: a late read repair is sent");
             Metrics::add(&self.metrics.read_repairs_late, 1);
             // Fire and forget: the exchange is dropped immediately.
             self.ask(&self.exchanges.open(), &[node], &repair(read.key.clone(), row));

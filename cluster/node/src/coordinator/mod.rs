@@ -46,6 +46,7 @@ use crate::replica::{Replica, is_point_read, serve_replica};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
 use crate::swim::DownNodes;
+use crate::versioning::ReadRow;
 use crate::versioning::{ClockWatch, Expires, HybridClock, Row, Stamp};
 use crate::wire::{self};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
@@ -274,6 +275,9 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let (mut operation, mut exchange) = (write::WriteOperation::new(report, counted), self.exchanges.open());
         let result = self.drive_write(&mut operation, &mut exchange, write).await;
+        if result.is_ok() {
+            self.replica.check_written(&write.key, || ReadRow::decode(write.row.clone()).ok(), write.level);
+        }
         let late = LateWrite::of((&operation, result.is_ok()), exchange, write);
         let newer_epoch = operation.newer_epoch;
         let mut report = operation.report;

@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, Limit, probe};
 use tokio::sync::{Notify, OwnedMutexGuard};
 
 use super::{ConsistencyReport, Level};
@@ -25,8 +25,8 @@ use crate::register::{BATCH_MAX, Ballot, Ended, Proposer};
 use crate::versioning::{ReadRow, Stamp};
 
 /// At `KEYS_MAX` cached keys, all idle ones are evicted. Rows above `ROW_BYTES_MAX` get no piggybacked promise.
-const KEYS_MAX: usize = 1_024;
-const ROW_BYTES_MAX: usize = 4 << 10;
+const KEYS_MAX: Limit<usize> = Limit::new("proposal queues kept", 1_024, 1);
+const ROW_BYTES_MAX: Limit<usize> = Limit::new("bytes in a row kept for the next ballot", 4 << 10, 32);
 
 /// Requests beyond this many for one key are rejected, so that a hot key leaves request slots for the others.
 pub(super) const WAITING_MAX: usize = 2_048;
@@ -100,7 +100,8 @@ impl Queues {
     /// Appends a request to a key's queue; `None` if that is full.
     pub(super) fn join(&self, keyspace: u32, key: &[u8], pending: &Arc<Pending>, terms: Terms) -> Option<Place> {
         let mut queues = lock(&self.0);
-        if queues.len() >= KEYS_MAX {
+        if queues.len() >= KEYS_MAX.get() {
+            probe("paxos: idle proposal queues are evicted");
             queues.retain(|_, queue| Arc::strong_count(queue) > 1);
         }
         let queue = queues.entry((keyspace, Bytes::copy_from_slice(key))).or_default().clone();
@@ -156,7 +157,7 @@ impl Place {
     pub(super) fn batch(&self) -> Vec<Arc<Pending>> {
         let waiting = lock(&self.queue.waiting);
         let others = waiting.iter().filter(|other| !Arc::ptr_eq(other, &self.pending));
-        std::iter::once(&self.pending).chain(others).take(BATCH_MAX).cloned().collect()
+        std::iter::once(&self.pending).chain(others).take(BATCH_MAX.get()).cloned().collect()
     }
 }
 
@@ -227,7 +228,7 @@ impl Last {
 
     /// Whether to request a promise for the next proposal.
     pub(super) fn expects_another(&self, row: &ReadRow, now: Instant) -> bool {
-        row.stored.len() <= ROW_BYTES_MAX && self.is_soon(now)
+        row.stored.len() <= ROW_BYTES_MAX.get() && self.is_soon(now)
     }
 
     /// Records an accepted row and the promise for the next ballot, if any, requested at time `at`.

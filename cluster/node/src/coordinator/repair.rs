@@ -9,6 +9,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use engine::world::probe;
 
 use super::Coordinator;
 use crate::message::{ReplicaReply, ReplicaRequest};
@@ -92,6 +93,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             Metrics::add(&self.metrics.repair_rows_healed, stored);
             if stored == 0 || round == ROUNDS_MAX {
                 if stored > 0 {
+                    probe("repair: replicas differ after the last round");
                     comparison.pass.obstacle = "replicas still differed after the last repair round".to_string();
                 }
                 Metrics::add(&self.metrics.repair_pages, 1);
@@ -113,6 +115,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         for other in comparison.others.clone() {
             if self.ask_to_repair(other, ReplicaRequest::Settle(step), &mut comparison.pass).await.is_err() {
+                probe("repair: a replica misses a watermark step");
                 return false;
             }
         }
@@ -169,6 +172,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         if rows.is_empty() {
             return Ok(0);
         }
+        probe("repair: rows are sent to a replica that lacks them");
         let (_, compared) = self.ask_to_repair(other, ReplicaRequest::Heal(ReplicaHeal { rows }), pass).await?;
         Ok(u64::from(compared.stored))
     }
@@ -194,6 +198,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         pass.sent_bytes += reply.encoded_len() as u64;
         let ReplicaReply { refused, rows, newer_epoch, compared, .. } = reply;
         if newer_epoch > self.placement.epoch() {
+            probe("repair: a comparison meets a newer epoch");
             return Err(Failed::Stopped(Stopped::Epoch));
         }
         match (refused, compared) {
@@ -208,6 +213,7 @@ impl<W: ClusterWorld> Coordinator<W> {
 
 impl Comparison {
     fn strike_off(&mut self, other: NodeId, failed: Failed) {
+        probe("repair: a replica is left out of a comparison");
         self.others.retain(|node| *node != other);
         let reason = match failed {
             Failed::Refused(reason) => reason,
@@ -223,6 +229,7 @@ impl Comparison {
 /// Truncates a page to another replica's page end, if that is earlier.
 fn shorten(range: &mut RepairRange, tree: &mut Tree, until: Bytes) {
     if !until.is_empty() && until > range.from && (range.until.is_empty() || until < range.until) {
+        probe("repair: a replica shortens a page");
         tree.cut(&until);
         range.until = until;
     }

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, Limit, probe};
 
 use super::quorum::wanted;
 use super::read::ReadOperation;
@@ -34,7 +34,7 @@ use crate::versioning::{ReadRow, Stamp, Tagged};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
-const CONCURRENT_READS: usize = 128;
+const CONCURRENT_READS: Limit<usize> = Limit::new("rows of a scan read again concurrently", 128, 1);
 
 /// After a page without a live row, the coordinator reads one that is this many times larger.
 const PAGE_GROWTH: usize = 4;
@@ -149,6 +149,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             if timeout.is_zero() {
                 break;
             }
+            probe("scan: a page of dead rows is skipped");
             (wider.from, wider.until) = listing.order.beyond((wider.from, wider.until), next);
             wider.limit = (wider.limit * PAGE_GROWTH).min(MAX_SCAN_ROWS);
             let Ok(more) = self.scan_in_epoch(&wider, listing.limit, (level, timeout), &mut None).await else { break };
@@ -187,6 +188,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut differing = BTreeSet::new();
         let mut read_again = BTreeMap::new();
         for row in merged {
+            if let (Merged::Agreed(at, _), Some(_)) = (&row, self.replica.db().shadow()) {
+                let (replicas, _) =
+                    through.wanted(self.placement.replicas(self.placement.partition_of(&listing.key(at))));
+                let newest =
+                    replicas.iter().filter_map(|node| pages.get(node)?.rows.get(at)).max_by_key(|row| row.row.stamp);
+                newest.into_iter().for_each(|row| self.replica.check_returned(&listing.key(at), row, level));
+            }
             match row {
                 // In a linearizable keyspace, only a proposal can decide that a value has expired.
                 Merged::Agreed(at, Some((value, _))) if self.has_expired(&listing.key(&at), value.expires) => {
@@ -196,7 +204,8 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Merged::Differs(at) => _ = differing.insert(listing.key(&at)),
             }
         }
-        for keys in Vec::from_iter(differing).chunks(CONCURRENT_READS) {
+        for keys in Vec::from_iter(differing).chunks(CONCURRENT_READS.get()) {
+            probe("scan: rows that differ are read again");
             let values = self.read_all_again(listing, keys, (level, started + timeout), newer_epoch).await?;
             for (key, value) in keys.iter().zip(values) {
                 // A concurrently updated row may have moved in the index. Return it only at its new position.
@@ -233,7 +242,10 @@ impl<W: ClusterWorld> Coordinator<W> {
             values.push(match read {
                 Ok(value) => value,
                 // Alone this time, because a busy replica may have refused the burst.
-                Err(_) => self.read_again(listing, key, terms(), newer_epoch).await?,
+                Err(_) => {
+                    probe("scan: a failed read of a row is retried");
+                    self.read_again(listing, key, terms(), newer_epoch).await?
+                }
             });
         }
         Ok(values)
@@ -294,6 +306,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 }
             };
             if reply.newer_epoch > self.placement.epoch() {
+                probe("scan: a page comes from a newer epoch");
                 *newer_epoch = Some(reply.newer_epoch);
                 let reason = format!("the coordinator has not received epoch {} yet; try again", reply.newer_epoch);
                 return Err(Error::not_applied(ErrorCode::Unavailable, reason));
@@ -303,6 +316,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 return Ok(heard.pages);
             }
             if heard.pages.len() + heard.refused.len() == members.len() {
+                probe("scan: too many replicas refuse");
                 return Err(through.refusal(&heard.refused));
             }
         }

@@ -11,6 +11,8 @@
 
 use std::collections::BTreeMap;
 
+use engine::world::probe;
+
 use super::{ConsistencyReport, Counted, Said};
 use crate::outcome::{Error, ErrorCode};
 use crate::world::NodeId;
@@ -86,6 +88,7 @@ impl WriteOperation {
 
     /// The failure to report on timeout.
     pub(super) fn on_deadline(&self) -> Error {
+        probe("coordinator: a write times out");
         let stored = self.stored();
         let required = self.report.required;
         let mut others = self.refusals();
@@ -136,6 +139,7 @@ impl WriteOperation {
         if !self.answered.values().any(|answer| answer.is_stored() || answer.may_have_applied) {
             Error::not_applied(ErrorCode::Unavailable, reason)
         } else {
+            probe("coordinator: a refused write may have been applied");
             Error::unknown(ErrorCode::Unavailable, reason)
         }
     }

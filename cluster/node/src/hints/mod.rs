@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use engine::world::World;
+use engine::world::{Limit, World, probe};
 use engine::{Batch, Db, ScanLimits};
 use prost::Message;
 use tokio::sync::Notify;
@@ -34,7 +34,7 @@ const NAME: &[u8] = b"hint/";
 const ROOM_BYTES: u64 = 128 << 20;
 
 /// The limit on buffered hints not yet written, across all targets.
-const WAITING_BYTES_MAX: u64 = 8 << 20;
+const WAITING_BYTES_MAX: Limit<u64> = Limit::new("bytes of hints waiting to be stored", 8 << 20, 64);
 
 /// The bytes charged per hint in addition to its key and row.
 const OVERHEAD_BYTES: u64 = 32;
@@ -117,9 +117,10 @@ impl Hints {
     pub(crate) fn note(&self, node: NodeId, partition: PartitionId, hint: Hint) -> bool {
         let mut queues = self.lock();
         let bytes = hint.bytes();
-        let has_room = queues.waiting_bytes + bytes <= WAITING_BYTES_MAX;
+        let has_room = queues.waiting_bytes + bytes <= WAITING_BYTES_MAX.get();
         let queue = queues.of.entry(node).or_default();
         if !has_room || queue.bytes + bytes > self.room_bytes.load(Ordering::Relaxed) {
+            probe("hints: there is no room for a hint");
             queue.beyond.insert((hint.keyspace, partition));
             return false;
         }
@@ -180,6 +181,7 @@ impl Hints {
         }
         let stored = db.write(batch).await.map(drop);
         if stored.is_err() {
+            probe("hints: a batch cannot be stored");
             let mut queues = self.lock();
             for (node, partition, hint) in waiting {
                 let queue = queues.of.entry(node).or_default();

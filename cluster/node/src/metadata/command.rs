@@ -158,6 +158,11 @@ impl Command {
     pub(super) fn changes_cluster(&self) -> bool {
         !matches!(self, Self::Set { .. } | Self::Compare { .. })
     }
+
+    /// The probe that shows whether a simulation applies this type of command.
+    pub(super) fn probe_name(&self) -> String {
+        format!("command: {}", format!("{self:?}").split([' ', '(']).next().unwrap_or_default())
+    }
 }
 
 /// The payload of a log entry.

@@ -24,7 +24,7 @@ use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use engine::Db;
-use engine::world::{Clock, Instant, Tasks};
+use engine::world::{Clock, Instant, Tasks, probe};
 use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, mpsc, oneshot};
 
@@ -316,6 +316,7 @@ impl<W: ClusterWorld> Group<W> {
             {
                 Response::Done(answer)
             } else {
+                probe("metadata: a placement is fetched from a peer");
                 group.forward(from, &read(true), ((0, 0), 0), PATIENCE).await
             };
             group.shared.is_learning.store(false, Ordering::Relaxed);
@@ -481,6 +482,7 @@ impl<W: ClusterWorld> Group<W> {
                 Response::Done(answer) => return Ok(answer),
                 Response::Rejected(error) => return Err(error),
                 Response::Unknown(why) => {
+                    probe("metadata: a request has an unknown outcome");
                     may_have_applied |= matches!(request, Request::Change(_));
                     why
                 }

@@ -9,6 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::world::probe;
 use serde::{Deserialize, Serialize};
 
 use super::outcome::{Done, Refused};
@@ -55,6 +56,7 @@ impl Metadata {
     /// Begins an epoch with the same plan.
     pub(super) fn next_epoch(&mut self) {
         if let Some(plan) = self.table.get::<Plan>("placement") {
+            probe("metadata: an epoch begins for a hand-over");
             self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
         }
         self.refresh_caches();
@@ -126,6 +128,7 @@ impl Metadata {
             }
             handover.set_backlogs(backlogs);
         });
+        probe("metadata: a replica has caught up with its backlog");
         self.next_epoch();
         Ok(Done::PartitionsFilled(node))
     }
@@ -139,6 +142,7 @@ impl Metadata {
             handover.abandoned.retain(|other| *other != node || is_needed);
         });
         if has_changed {
+            probe("metadata: a source is abandoned");
             self.next_epoch();
         }
     }
@@ -154,6 +158,7 @@ impl Metadata {
     /// Clears a node's abandoned mark.
     pub(super) fn reinstate(&mut self, node: NodeId) {
         if self.update_handover(|handover| _ = handover.abandoned.remove(&node)) {
+            probe("metadata: an abandoned source is reinstated");
             self.next_epoch();
         }
     }

@@ -34,7 +34,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, probe};
 use tokio::sync::oneshot;
 
 use self::addresses::Addresses;
@@ -267,10 +267,12 @@ impl<W: ClusterWorld> Participant<W> {
         // A response counts only if it comes from the disk that the request was sent to. Requests from an unknown disk are accepted,
         // because this node's metadata may be stale.
         if message.is_answer() && local.members.get(&from).is_some_and(|member| member.disk != message.from_disk) {
+            probe("metadata: a reply from a replaced disk is ignored");
             return;
         }
         self.contacts.hear(from, &message, local.now());
         if local.identity.cluster == 0 {
+            probe("metadata: a new disk joins the cluster");
             // A leader addressed this exact disk, so this node joins its cluster.
             local.identity.cluster = message.cluster;
             local.is_identity_unsaved = true;

@@ -11,6 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use engine::world::Limit;
+use engine::world::observer::probe_named;
 use serde::{Deserialize, Serialize};
 
 use super::check::check;
@@ -30,7 +32,7 @@ use crate::ring::{Arrangement, Placement, PlacementError};
 use crate::world::NodeId;
 
 /// Entries between sweeps of expired records in cluster version 1. Later versions use eight times this.
-const SWEEP_ENTRIES: u64 = 1_024;
+const SWEEP_ENTRIES: Limit<u64> = Limit::new("entries between metadata sweeps", 1_024, 1);
 
 /// For how many entries a client's last result is kept.
 const REMEMBERED_ENTRIES: u64 = 1 << 17;
@@ -249,6 +251,7 @@ impl Metadata {
         let applied = self.change(index, &proposal.command);
         let version = self.version();
         if let Ok(done) = &applied {
+            probe_named(|| proposal.command.probe_name());
             if affects_requests(&proposal.command) {
                 self.refresh_caches();
             }
@@ -269,7 +272,7 @@ impl Metadata {
 
     /// Periodically removes expired client results and history. Call after every entry, of any type.
     pub fn sweep(&mut self, index: u64) {
-        let every = if self.supports(Feature::ResultCodes) { 8 * SWEEP_ENTRIES } else { SWEEP_ENTRIES };
+        let every = if self.supports(Feature::ResultCodes) { 8 } else { 1 } * SWEEP_ENTRIES.get();
         if !index.is_multiple_of(every) {
             return;
         }

@@ -216,7 +216,7 @@ fn a_retry_whose_result_expired_is_not_applied_again() {
     let proposal =
         |client, since| Proposal { client, sequence: 1, since, at_micros: 0, command: set("x", Some("1"), None) };
     tried.metadata.apply(2, &proposal(5, 1)).unwrap();
-    let far = REMEMBERED_ENTRIES + 16 * SWEEP_ENTRIES;
+    let far = REMEMBERED_ENTRIES + 16 * SWEEP_ENTRIES.usual();
     tried.metadata.sweep(far);
     assert!(!tried.metadata.documents("client/", "").any(|_| true));
     assert_eq!(tried.metadata.apply(far + 1, &proposal(5, 1)), Err(NotDone::Forgotten));

@@ -8,12 +8,12 @@
 //! Nothing is acknowledged until the last batch is durable. A power failure in between can leave orphaned pieces, which the next
 //! start deletes; a shorter log; or partly written documents, which are rebuilt from the snapshot because `applied` is 0.
 
-use engine::world::World;
+use engine::world::{Limit, World};
 use engine::{Batch, Db};
 
 /// Size limits of a batch and of a snapshot piece, well below the engine's limits.
 const BATCH_BYTES: usize = 4 << 20;
-pub(super) const PIECE_BYTES: usize = 1 << 20;
+pub(super) const PIECE_BYTES: Limit<usize> = Limit::new("bytes in a stored piece of a metadata snapshot", 1 << 20, 64);
 
 /// An ordered sequence of batches.
 #[derive(Default)]

@@ -15,11 +15,12 @@
 //!
 //! Each round of the group writes one batch with one sync, unless it is too large: see `steps`.
 
-use std::ops::Bound;
+mod invariants;
+
 use std::path::Path;
 
 use bytes::{Buf, Bytes};
-use engine::world::World;
+use engine::world::{Limit, World, probe};
 use engine::{Batch, Db, Options, ScanLimits};
 use prost::Message as _;
 
@@ -37,6 +38,10 @@ pub(crate) const FOLDER: &str = "metadata";
 
 /// The engine's memory budget. It fits all of the metadata and most of the log.
 const MEMORY_BYTES: usize = 16 << 20;
+
+/// The engine accepts no memtable below 1,024 bytes.
+const MEMTABLE_BYTES: Limit<usize> = Limit::new("bytes in a metadata memtable", MEMORY_BYTES / 4, 1_024);
+const SEGMENT_BYTES: Limit<u64> = Limit::new("bytes in a metadata WAL segment", MEMORY_BYTES as u64 / 4, 1_024);
 
 /// The identity of a data directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,6 +64,7 @@ pub enum OpenError {
 }
 
 /// The state loaded from a directory.
+#[derive(Default)]
 pub(super) struct Found {
     pub(super) identity: Option<Identity>,
     /// The incarnation number, counting this start.
@@ -97,8 +103,8 @@ pub(super) struct Write {
 fn options() -> Options {
     Options {
         memory_bytes: MEMORY_BYTES,
-        memtable_bytes: MEMORY_BYTES / 4,
-        segment_bytes: MEMORY_BYTES as u64 / 4,
+        memtable_bytes: MEMTABLE_BYTES.get(),
+        segment_bytes: SEGMENT_BYTES.get(),
         compaction_jobs: 1,
         ..Options::default()
     }
@@ -143,42 +149,16 @@ impl<W: World> Store<W> {
     /// Opens the store under the data directory, creating it if needed.
     pub(super) async fn open(world: W, data: &Path) -> Result<(Self, Found), OpenError> {
         let (db, _) = Db::open(world, &data.join(FOLDER), options()).await?;
-        let mut found = Found {
-            identity: None,
-            starts: 0,
-            listened: Listened::default(),
-            restored: None,
-            acknowledged: Acknowledgements::default(),
-            history: Vec::new(),
-            stored: Stored::default(),
-            metadata: Metadata::default(),
-            applied: 0,
-            pieces: (0, 0),
-            found_pieces: Vec::new(),
-        };
-        let mut documents = Vec::new();
-        let mut from = Bound::Unbounded;
-        loop {
-            let limits = ScanLimits { entries: 1_000, bytes: 4 << 20 };
-            let page = db.scan((from, Bound::Unbounded), limits, &db.snapshot()).await?;
-            for (key, entry) in page.entries {
-                match key.strip_prefix(b"state/") {
-                    Some(name) => documents.push((String::from_utf8_lossy(name).into_owned(), entry.value)),
-                    None => found.take(&key, entry.value)?,
-                }
-            }
-            match page.next {
-                Some(next) => from = Bound::Included(next),
-                None => break,
-            }
-        }
-        found.metadata = Metadata::from_documents(documents)?;
+        let all = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
+        let records = db.scan(engine::db::all_keys(), all, &db.snapshot()).await?.entries;
+        let mut found = Found::from_records(records.into_iter().map(|(key, entry)| (key, entry.value)))?;
         let is_restored = found.restored.is_some();
         found.starts += 1;
         let orphans = found.take_pieces()?;
         let batch = Batch::new().put("starts", found.starts.to_be_bytes());
         db.write_using_reserve(orphans.into_iter().fold(batch, Batch::delete)).await?;
         if found.applied < found.stored.snapshot.index {
+            probe("metadata: a restart loads the state from the snapshot");
             // Only some of the documents were written.
             found.metadata.replace(&found.stored.snapshot.data)?;
             found.applied = found.stored.snapshot.index;
@@ -294,13 +274,14 @@ impl<W: World> Store<W> {
 
 /// Splits snapshot data that is too large for one value; empty otherwise.
 fn pieces_of(snapshot: &Snapshot) -> impl Iterator<Item = &[u8]> {
-    let data: &[u8] = if snapshot.data.len() > PIECE_BYTES { &snapshot.data } else { &[] };
-    data.chunks(PIECE_BYTES)
+    let data: &[u8] = if snapshot.data.len() > PIECE_BYTES.get() { &snapshot.data } else { &[] };
+    data.chunks(PIECE_BYTES.get())
 }
 
 /// Pieces are written first. They have no effect until the snapshot header refers to them.
 fn put_pieces(steps: &mut Steps, snapshot: &Snapshot) {
     for (piece, data) in (0..).zip(pieces_of(snapshot)) {
+        probe("metadata: a snapshot is stored in pieces");
         steps.put(piece_key(snapshot.index, piece), data);
     }
     steps.next();
@@ -329,6 +310,19 @@ fn put_documents(steps: &mut Steps, (documents, applied): (Changed, u64)) {
 }
 
 impl Found {
+    fn from_records(records: impl IntoIterator<Item = (Bytes, Bytes)>) -> Result<Self, Unreadable> {
+        let mut found = Self::default();
+        let mut documents = Vec::new();
+        for (key, value) in records {
+            match key.strip_prefix(b"state/") {
+                Some(name) => documents.push((String::from_utf8_lossy(name).into_owned(), value)),
+                None => found.take(&key, value)?,
+            }
+        }
+        found.metadata = Metadata::from_documents(documents)?;
+        Ok(found)
+    }
+
     fn forget_restored(&mut self) {
         if self.restored.take().is_some() {
             self.identity = self.identity.map(|identity| Identity { cluster: 0, ..identity });
@@ -418,7 +412,7 @@ fn decode_vote(bytes: &[u8]) -> Option<HardState> {
 
 /// Layout: index, term, membership length, membership, then the data unless it is stored in pieces.
 fn encode_snapshot(snapshot: &Snapshot) -> Vec<u8> {
-    let data: &[u8] = if snapshot.data.len() > PIECE_BYTES { &[] } else { &snapshot.data };
+    let data: &[u8] = if snapshot.data.len() > PIECE_BYTES.get() { &[] } else { &snapshot.data };
     let members = Members::from(&snapshot.membership).encode_to_vec();
     let length = members.len() as u64;
     let numbers = [snapshot.index, snapshot.term, length].map(u64::to_be_bytes).concat();

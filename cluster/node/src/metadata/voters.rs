@@ -9,6 +9,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::world::Limit;
+
 use super::records::Member;
 use super::version::newest_supported;
 use crate::Feature;
@@ -23,7 +25,7 @@ const VOTERS_MAX: usize = 5;
 const SAFE: usize = 3;
 
 /// How many entries a learner may lag and still be promoted.
-const BEHIND_MAX: u64 = 64;
+const BEHIND_MAX: Limit<u64> = Limit::new("entries that a promoted learner may lag", 64, 1);
 
 /// The next membership change towards the desired voters; `None` if none is needed.
 ///
@@ -43,7 +45,8 @@ pub(super) fn next_membership(
     let is_usable =
         |node: &NodeId| members.get(node).is_some_and(|member| member.disk != 0) && !strangers.contains(node);
     let usable: BTreeSet<NodeId> = members.keys().copied().filter(is_usable).collect();
-    let has_log = |node: &NodeId| status.held.get(node).is_some_and(|held| held + BEHIND_MAX >= status.last_index);
+    let has_log =
+        |node: &NodeId| status.held.get(node).is_some_and(|held| held + BEHIND_MAX.get() >= status.last_index);
     let stays = |node: &&NodeId| !members[node].is_draining;
     // Prefer current voters, to avoid needless changes.
     let mut voting: Vec<NodeId> =

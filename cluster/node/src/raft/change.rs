@@ -8,6 +8,8 @@
 //! A membership takes effect as soon as its entry is in the log, committed or not (thesis, section 4.1). Only one change runs at a
 //! time, and none before the leader has committed an entry of its own term (Ongaro's correction of 2015).
 
+use engine::world::probe;
+
 use super::log::Body;
 use super::machine::{Leadership, Machine, Refusal, Role, Successor};
 use super::membership::Membership;
@@ -36,6 +38,7 @@ impl Machine {
         let target = target.without_outgoing();
         // Changing only learners affects no quorum, so it needs no joint phase.
         let next = if target.voters == membership.voters { target } else { membership.joined_with(&target) };
+        probe("raft: a membership change begins");
         self.change_to(next);
         Ok(self.finish())
     }
@@ -58,9 +61,11 @@ impl Machine {
             return;
         }
         if membership.is_joint() {
+            probe("raft: a joint membership is left");
             let settled = membership.without_outgoing();
             self.change_to(settled);
         } else if !membership.is_voter(self.id) {
+            probe("raft: a leader is no longer a voter");
             // This leader is no longer a voter. Hand over at once to the most up-to-date voter.
             let membership = membership.clone();
             let Role::Leader(Leadership { progress, .. }) = &self.role else { return };
@@ -98,6 +103,7 @@ impl Machine {
         let Role::Leader(Leadership { successor: Some(successor), progress, .. }) = &mut self.role else { return };
         let has_all = progress.get(&successor.node).is_some_and(|progress| progress.held == last);
         if has_all && !std::mem::replace(&mut successor.is_called, true) {
+            probe("raft: leadership is handed over");
             let to = successor.node;
             self.send(to, MessageBody::Campaign);
         }

@@ -10,6 +10,8 @@
 
 use std::collections::BTreeMap;
 
+use engine::world::probe;
+
 use super::log::Body;
 use super::machine::{Leadership, Machine, Role, Successor};
 use super::message::MessageBody;
@@ -23,6 +25,7 @@ impl Machine {
         if !self.may_lead() {
             return;
         }
+        probe("raft: a node starts a pre-vote");
         self.leader = None;
         self.role = Role::PreCandidate(BTreeMap::new());
         let (last_index, last_term) = (self.log.last_index(), self.log.last_term());
@@ -39,6 +42,7 @@ impl Machine {
         if !self.may_lead() {
             return;
         }
+        probe("raft: a candidate starts a term");
         self.rest();
         self.leader = None;
         self.set_hard_state(HardState { term: self.hard_state.term + 1, vote: Some(self.id) });
@@ -94,6 +98,7 @@ impl Machine {
         let is_free = vote.is_none() || vote == Some(from);
         let is_granted = is_free && self.leader.is_none() && self.log.is_covered_by(last_index, last_term);
         if is_granted {
+            probe("raft: a vote is granted");
             self.set_hard_state(HardState { term, vote: Some(from) });
             self.rest();
         }
@@ -108,12 +113,14 @@ impl Machine {
         if membership.is_quorum(|node| votes.get(&node) == Some(&true)) {
             self.lead();
         } else if !membership.is_quorum(|node| votes.get(&node) != Some(&false)) {
+            probe("raft: a candidate loses an election");
             self.follow(self.hard_state.term, None);
         }
     }
 
     /// Becomes the leader of this term.
     fn lead(&mut self) {
+        probe("raft: a candidate becomes the leader");
         self.role = Role::Leader(Leadership::default());
         self.leader = Some(self.id);
         self.incoming = None;
@@ -139,6 +146,7 @@ impl Machine {
             let progress = &leadership.progress;
             let hears = |node| node == id || progress.get(&node).is_some_and(|progress| progress.is_active);
             if !membership.is_quorum(hears) {
+                probe("raft: a leader loses its quorum");
                 // Step down: the others may have a new leader, and clients should not wait for this one.
                 return self.follow(self.hard_state.term, None);
             }

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::mem;
 
-use engine::world::Rng;
+use engine::world::{Limit, Rng, probe};
 
 use super::log::{Body, Entry, Log};
 use super::membership::Membership;
@@ -20,6 +20,10 @@ use super::progress::Progress;
 use super::reads::Reads;
 use super::snapshot::{Incoming, Snapshot};
 use crate::world::NodeId;
+
+/// The defaults of the [`Settings`] of the same names.
+const ENTRIES_A_MESSAGE: Limit<usize> = Limit::new("entries in a Raft append", 64, 1);
+const MESSAGES_IN_FLIGHT: Limit<usize> = Limit::new("Raft appends in flight", 64, 1);
 
 /// Tuning parameters. They may differ between members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -41,8 +45,8 @@ impl Default for Settings {
         Self {
             election_ticks: 10,
             heartbeat_ticks: 1,
-            entries_a_message: 64,
-            messages_in_flight: 64,
+            entries_a_message: ENTRIES_A_MESSAGE.get(),
+            messages_in_flight: MESSAGES_IN_FLIGHT.get(),
             piece_bytes: 1 << 20,
         }
     }
@@ -323,7 +327,10 @@ impl Machine {
             match body {
                 // Tell a stale leader about the newer term. Otherwise this node, whose term may have run ahead in a failed election,
                 // would ignore that leader forever.
-                body if body.is_from_leader() => self.reply(message.from, MessageBody::NewerTerm),
+                body if body.is_from_leader() => {
+                    probe("raft: a stale leader is told of a newer term");
+                    self.reply(message.from, MessageBody::NewerTerm)
+                }
                 MessageBody::PreVote { .. } => {
                     self.reply(message.from, MessageBody::PreVoted { is_granted: false });
                 }
@@ -373,9 +380,11 @@ impl Machine {
     /// Becomes a follower in `term`, whose leader may be unknown.
     pub(super) fn follow(&mut self, term: u64, leader: Option<NodeId>) {
         if term > self.hard_state.term {
+            probe("raft: a follower adopts a newer term");
             self.set_hard_state(HardState { term, vote: None });
         }
         if let Role::Leader(leadership) = mem::replace(&mut self.role, Role::Follower) {
+            probe("raft: a leader steps down");
             let reads = leadership.reads.numbers().map(|read| ReadReady { read, index: None });
             self.outputs.reads.extend(reads);
         }

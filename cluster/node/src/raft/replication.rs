@@ -6,6 +6,8 @@
 //!                                  append after (3, t2): 4 4 4 ─▶ 3 3 is truncated ─▶ appended 6, once durable
 //! ```
 
+use engine::world::{Limit, probe};
+
 use super::log::Entry;
 use super::machine::{Leadership, Machine, Role};
 use super::message::{Message, MessageBody};
@@ -13,7 +15,7 @@ use super::progress::{Mode, Progress};
 use crate::world::NodeId;
 
 /// Size limit for the entries of one message. A single entry may exceed it.
-const BYTES_A_MESSAGE: usize = 1 << 20;
+const BYTES_A_MESSAGE: Limit<usize> = Limit::new("bytes in a Raft append", 1 << 20, 1);
 
 impl Machine {
     /// Updates the tracked followers to match the current membership.
@@ -53,7 +55,7 @@ impl Machine {
             let (start, last) = (self.log.start_index(), self.log.last_index());
             let Some(next) = self.progress(to).map(|progress| progress.next) else { return };
             let count = match next > start {
-                true => self.log.from_within(next, settings.entries_a_message, BYTES_A_MESSAGE).len(),
+                true => self.log.from_within(next, settings.entries_a_message, BYTES_A_MESSAGE.get()).len(),
                 false => 0,
             };
             let Some(progress) = self.progress(to) else { return };
@@ -61,7 +63,10 @@ impl Machine {
                 _ if next <= start => return self.send_snapshot(to),
                 Mode::Snapshot { .. } | Mode::Probe { is_waiting: true } => return,
                 Mode::Probe { is_waiting } => *is_waiting = true,
-                Mode::Stream(sent) if sent.len() >= settings.messages_in_flight => return,
+                Mode::Stream(sent) if sent.len() >= settings.messages_in_flight => {
+                    probe("raft: the window of appends is full");
+                    return;
+                }
                 Mode::Stream(_) if next > last && !is_asking => return,
                 Mode::Stream(sent) => {
                     let until = next + count as u64 - 1;
@@ -125,6 +130,7 @@ impl Machine {
         }
         if self.log.term_at(previous_index) != Some(previous_term) {
             let (index, term) = self.log.last_within(previous_index, previous_term);
+            probe("raft: a follower rejects an append");
             return self.reply(from, MessageBody::Conflict { previous_index, index, term });
         }
         let last = previous_index + entries.len() as u64;
@@ -135,6 +141,9 @@ impl Machine {
             if after < self.committed {
                 // Some disk lost acknowledged entries. Ignoring the message keeps this node correct, and it shows up as lagging.
                 return;
+            }
+            if after < self.log.last_index() {
+                probe("raft: a follower truncates conflicting entries");
             }
             self.log.truncate_after(after);
             new.into_iter().for_each(|entry| self.log.push(entry));
@@ -169,6 +178,7 @@ impl Machine {
         };
         if is_present {
             let before = (progress.next, matches!(progress.mode, Mode::Probe { .. }));
+            probe("raft: a leader backs up after a conflict");
             progress.probe(next.min(previous_index));
             if before == (progress.next, true) || !progress.may_ask_at_once() {
                 // The follower rejects entries that it acknowledged, so its disk was rolled back. An immediate retry would fail the

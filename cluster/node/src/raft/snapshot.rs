@@ -8,6 +8,7 @@
 //! offset to resume from.
 
 use bytes::Bytes;
+use engine::world::probe;
 
 use super::log::Log;
 use super::machine::{Machine, Role};
@@ -47,6 +48,7 @@ impl Machine {
         if index > self.log.start_index() {
             let term = self.log.term_at(index).expect("entries after the snapshot are in the log");
             let membership = self.log.membership_at(index).clone();
+            probe("raft: the log is compacted");
             self.log.compact(index);
             self.snapshot = Snapshot { index, term, membership, data };
         }
@@ -93,9 +95,11 @@ impl Machine {
         }
         let received_bytes = incoming.received.len() as u64;
         if received_bytes < total_bytes {
+            probe("raft: a follower stores part of a snapshot");
             self.incoming = Some(incoming);
             return self.reply(from, MessageBody::Received { index, offset: received_bytes });
         }
+        probe("raft: a follower installs a snapshot");
         // The snapshot's membership replaces the local one.
         self.log = Log::behind(index, term, membership.clone());
         self.snapshot = Snapshot { index, term, membership, data: incoming.received.into() };

@@ -8,15 +8,17 @@
 //! Each write gets its own version, counting down from the ballot. Only the last one enters the row's history, so a request that may have
 //! been accepted remembers the ballot of its batch, together with its own result.
 
+use engine::world::Limit;
+
 use super::{Ballot, Current, Effect, Ended, Proposer, Rejection, Wanted, Written};
 use crate::documents::DocumentError;
 use crate::versioning::{Agreed, ReadRow, Row, Stamp};
 
 /// The most requests in one ballot.
-pub(crate) const BATCH_MAX: usize = 256;
+pub(crate) const BATCH_MAX: Limit<usize> = Limit::new("requests in a ballot", 256, 1);
 
 /// No further request joins a batch that has computed this many bytes.
-const BATCH_BYTES: usize = 8 << 20;
+const BATCH_BYTES: Limit<usize> = Limit::new("bytes computed in a ballot", 8 << 20, 1);
 
 /// The next action after a majority has promised.
 #[derive(Debug)]
@@ -101,7 +103,7 @@ fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> 
     // The versions must exceed that of the newest row.
     let versions = ballot.stamp.time.saturating_sub(newest.map_or(0, |row| row.row.stamp.time));
     let versions = versions.saturating_sub(has_expired.into());
-    let count = usize::try_from(versions).unwrap_or(usize::MAX).clamp(1, BATCH_MAX);
+    let count = usize::try_from(versions).unwrap_or(usize::MAX).clamp(1, BATCH_MAX.get());
     let (mut state, mut bytes, mut steps) = (Current::of(newest), 0, Vec::new());
     if has_expired {
         state = Current { value: None, version: Some(ballot.stamp) };
@@ -125,7 +127,7 @@ fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> 
             matches!(&step, Step::Settled(Some(Ended::Rejected(Rejection::Inapplicable(DocumentError::TooLarge(_))))));
         steps.push(step);
         bytes += state.value.as_ref().map_or(0, |value| value.value.len());
-        if bytes >= BATCH_BYTES || is_costly {
+        if bytes >= BATCH_BYTES.get() || is_costly {
             break;
         }
     }

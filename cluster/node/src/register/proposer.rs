@@ -9,6 +9,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::world::probe;
+
 use super::{Ballot, Current, Effect, Rejection, Update, Written};
 use crate::replica_set::Configuration;
 use crate::versioning::{ReadRow, Stamp, covers};
@@ -153,7 +155,10 @@ impl Proposer {
         for (version, ended) in &self.sent {
             // A row with a lower stamp cannot include this attempt, which would supersede it.
             match newest.filter(|row| row.row.stamp >= *version).map(|row| includes(row, *version)) {
-                Some(Some(true)) => made = Some(Some(ended.clone())),
+                Some(Some(true)) => {
+                    probe("paxos: a retry finds its earlier write applied");
+                    made = Some(Some(ended.clone()));
+                }
                 Some(None) => return Some(None),
                 Some(Some(false)) | None => {}
             }

@@ -9,19 +9,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use engine::world::Limit;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::versioning::{MalformedRow, Merged, ReadRow, merge};
 
 /// Target rows per leaf. It trades off the digests sent per differing leaf against the leaves sent per differing page.
-const ROWS_IN_LEAF: usize = 32;
+const ROWS_IN_LEAF: Limit<usize> = Limit::new("rows in a Merkle leaf", 32, 1);
 
 /// Most leaves that a tree may have.
 pub(crate) const LEAVES_MAX: u32 = 4_096;
 
 /// The leaf count for `rows` rows, a power of two.
 pub(crate) fn leaves_for(rows: usize) -> u32 {
-    let leaves = (rows / ROWS_IN_LEAF).clamp(1, LEAVES_MAX as usize / 2).next_power_of_two();
+    let leaves = (rows / ROWS_IN_LEAF.get()).clamp(1, LEAVES_MAX as usize / 2).next_power_of_two();
     leaves as u32
 }
 

@@ -10,7 +10,7 @@
 //! loses state breaks consensus.
 
 use bytes::Bytes;
-use engine::world::{Clock, World};
+use engine::world::{Clock, World, probe};
 use engine::{Batch, Entry, Expected, Snapshot};
 
 use super::promises::{promise_key, read, write};
@@ -48,11 +48,15 @@ impl<W: World> Replica<W> {
             let found = self.find(&keys).await?;
             let promise = match found.acceptor.prepare(ballot) {
                 Ok(promise) => promise,
-                Err(refused) => return Ok(Err(refused)),
+                Err(refused) => {
+                    probe("paxos: an acceptor refuses a prepare");
+                    return Ok(Err(refused));
+                }
             };
             let batch = Batch::new().put(&keys.1, write(promise));
             let batch = batch.require(&keys.0, found.row_at).require(&keys.1, found.promise_at);
             if self.write_vote(batch).await? {
+                probe("paxos: an acceptor promises a ballot");
                 taken.done(self.world.clock().now());
                 return Ok(Ok(self.vote(found)));
             }
@@ -83,14 +87,21 @@ impl<W: World> Replica<W> {
             match found.acceptor.accept(ballot, next) {
                 Ok(true) => {}
                 Ok(false) => {
+                    probe("paxos: an acceptor sees a duplicate accept");
                     self.sync_relaxed_writes().await?;
                     return Ok(Ok(ballot.stamp));
                 }
-                Err(refused) => return Ok(Err(refused)),
+                Err(refused) => {
+                    probe("paxos: an acceptor refuses an accept");
+                    return Ok(Err(refused));
+                }
             }
             let batch = Batch::new().put(&keys.0, &new.stored);
             let batch = match next {
-                Some(next) => batch.put(&keys.1, write(Promise { ballot: next, told: Some(ballot) })),
+                Some(next) => {
+                    probe("paxos: an accept promises the next ballot");
+                    batch.put(&keys.1, write(Promise { ballot: next, told: Some(ballot) }))
+                }
                 None if found.acceptor.promised.is_some() => batch.delete(&keys.1),
                 None => batch,
             };
@@ -113,10 +124,13 @@ impl<W: World> Replica<W> {
     fn judge_proposal(&self, key: &[u8], stamp: Stamp) -> Result<(), Refusal> {
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
         match self.watermarks.above(of, stamp.time) {
-            Some(floor) if stamp.time < floor.promised => Err(Refusal::definite(format!(
-                "the proposal's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",
-                stamp.node
-            ))),
+            Some(floor) if stamp.time < floor.promised => {
+                probe("paxos: a proposal is below the GC watermark");
+                Err(Refusal::definite(format!(
+                    "the proposal's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",
+                    stamp.node
+                )))
+            }
             _ => Ok(()),
         }
     }
@@ -158,8 +172,14 @@ impl<W: World> Replica<W> {
     async fn write_vote(&self, batch: Batch) -> Result<bool, Refusal> {
         match self.db.write(batch).await {
             Ok(_) => self.sync_relaxed_writes().await.map(|()| true),
-            Err(engine::Error::PreconditionFailed { .. }) => Ok(false),
-            Err(error) => Err(Refusal::of_write(&error)),
+            Err(engine::Error::PreconditionFailed { .. }) => {
+                probe("paxos: a vote races with another write");
+                Ok(false)
+            }
+            Err(error) => {
+                probe("paxos: a vote cannot be stored");
+                Err(Refusal::of_write(&error))
+            }
         }
     }
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use engine::world::{Clock, World};
+use engine::world::{Clock, Limit, World, probe};
 use engine::{Direction, IterateOptions, ScanPage, Sequence};
 
 use super::keys::PREFIX_BYTES;
@@ -28,7 +28,7 @@ use crate::wire::{CellsCost, ReplicaCells, ReplicaRow};
 const PASSED_MOST: u32 = 1;
 
 /// Maximum tombstones in a page, in addition to the selected cells.
-const DELETIONS_MOST: usize = 1_000;
+const DELETIONS_MOST: Limit<usize> = Limit::new("tombstones in a page of cells", 1_000, 4);
 
 /// Consecutive non-matching cells after which a page ends.
 const IN_VAIN_MOST: u64 = 50_000;
@@ -50,6 +50,8 @@ struct Page {
     rows: BTreeMap<Bytes, (Bytes, bool)>,
     /// The maximum and current number of selected cells.
     limit: usize,
+    /// The limit on all rows, tombstones included.
+    rows_most: usize,
     taken: usize,
     bytes: usize,
     complete_until: Option<Bytes>,
@@ -69,7 +71,8 @@ impl Page {
         self.bytes += key.len() + row.len();
         self.taken += usize::from(is_taken);
         self.rows.insert(key, (row, is_taken));
-        while self.taken > self.limit || self.rows.len() > DELETIONS_MOST + self.limit || self.is_too_large() {
+        while self.taken > self.limit || self.rows.len() > self.rows_most || self.is_too_large() {
+            probe("cells: a page is cut at its limit");
             let Some((last, _)) = self.rows.last_key_value() else { return };
             self.cut(last.clone());
         }
@@ -116,7 +119,9 @@ impl<W: World> Replica<W> {
         let cost = CellsCost { node: u32::from(self.node.0), ..CellsCost::default() };
         let from = selection.from.clone();
         let limit = selection.limit as usize;
-        let mut page = Page { from, rows: BTreeMap::new(), limit, taken: 0, bytes: 0, complete_until: None, cost };
+        let rows_most = limit + DELETIONS_MOST.get();
+        let mut page =
+            Page { from, rows: BTreeMap::new(), limit, rows_most, taken: 0, bytes: 0, complete_until: None, cost };
         for partition in partitions {
             let mut picker = Picker::new(&selection, &layout, ask.now_micros, ask.whole);
             self.pick_from(partition, &selection, &mut picker, &mut page).await?;
@@ -316,6 +321,7 @@ impl<W: World> Replica<W> {
         }
         let gone = reclaimer.take_gone();
         if !gone.is_empty() {
+            probe("cells: dropped cells are removed");
             Metrics::add(&self.metrics.cells_reclaimed, gone.len() as u64);
             let key = |(key, at): (Bytes, Sequence)| (engine_key(keyspace, partition, &key), at);
             self.remove(gone.into_iter().map(key).collect()).await?;
@@ -333,7 +339,8 @@ mod tests {
         let cost = CellsCost::default();
         let from = Bytes::new();
         let rows = BTreeMap::new();
-        let mut page = Page { from, rows, limit: 2, taken: 0, bytes: 0, complete_until: None, cost };
+        let rows_most = 2 + DELETIONS_MOST.usual();
+        let mut page = Page { from, rows, limit: 2, rows_most, taken: 0, bytes: 0, complete_until: None, cost };
         for key in ["c", "f", "b", "a"] {
             page.add(Bytes::from(key), Bytes::from_static(b"row"), true);
         }

@@ -152,6 +152,9 @@ impl<W: World> Replica<W> {
             let has_old_sibling =
                 siblings.is_some_and(|siblings| siblings.has_value_within(range.closed..floor.promised));
             if is_deleted_before(purged) {
+                if !has_cells {
+                    self.check_purge(partition, &key, &stored);
+                }
                 gone.push((key, entry.sequence));
             } else if (row.stamp.time < range.before || has_old_sibling) && !is_deleted_before(range.closed) {
                 old_deletions += u64::from(is_deleted_before(old));

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, probe};
 use tokio::sync::Notify;
 
 use super::Refusal;
@@ -99,7 +99,10 @@ impl Epochs {
             tokio::select! {
                 biased;
                 () = &mut rung => {}
-                () = clock.sleep_until(until) => return Err(Refusal::definite(UNCONFIRMED)),
+                () = clock.sleep_until(until) => {
+                    probe("replica: an unconfirmed disk refuses a request");
+                    return Err(Refusal::definite(UNCONFIRMED));
+                }
             }
         }
     }
@@ -151,6 +154,7 @@ impl Epochs {
                 return Ok(());
             }
             if self.has_failed.load(Ordering::Acquire) {
+                probe("replica: an epoch could not be stored");
                 return Err(Refusal::definite(format!(
                     "the replica cannot persist epoch {epoch}; free disk space, or repair the disk if it has failed"
                 )));
@@ -159,6 +163,7 @@ impl Epochs {
                 biased;
                 () = &mut rung => {}
                 () = &mut deadline => {
+                    probe("replica: storing an epoch times out");
                     return Err(Refusal::definite(format!("the replica timed out persisting epoch {epoch}: its disk \
                         is too slow")));
                 }

@@ -8,16 +8,16 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use engine::ScanLimits;
-use engine::world::{Clock, World};
+use engine::world::{Clock, Limit, World, probe};
 
 use super::{Refusal, Replica, ReplicaPage, engine_key, keys_of};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 
 /// Keyspace ids from here on hold index entries and promises.
-const KEYSPACES_END: u32 = 1 << 29;
+pub(super) const KEYSPACES_END: u32 = 1 << 29;
 
 /// A page ends at this many ranges or after this much time.
-const PAGE_RANGES: usize = 2_048;
+const PAGE_RANGES: Limit<usize> = Limit::new("ranges in a page of an inventory", 2_048, 1);
 const PAGE_TIME: Duration = Duration::from_millis(200);
 
 /// The keyspace and partition of an engine key.
@@ -47,7 +47,8 @@ impl<W: World> Replica<W> {
                 unreachable!("a partition is a half-open range")
             };
             page.rows.push((prefix, Bytes::new()));
-            if page.rows.len() == PAGE_RANGES || self.world.clock().now() >= deadline {
+            if page.rows.len() == PAGE_RANGES.get() || self.world.clock().now() >= deadline {
+                probe("streaming: an inventory page ends at its limit");
                 return Ok(ReplicaPage { complete_until: Some(next), ..page });
             }
             from = next;

@@ -19,6 +19,7 @@ mod fitness;
 mod gc_clock;
 pub(crate) mod generation;
 mod indexes;
+mod invariants;
 mod inventory;
 mod keys;
 mod owner;
@@ -38,7 +39,7 @@ use std::sync::atomic::{self, AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, WallTime, World};
+use engine::world::{Clock, WallTime, World, probe};
 use engine::{Batch, Db, Expected};
 
 use crate::Feature;
@@ -189,6 +190,7 @@ impl<W: World> Replica<W> {
         (max_clock_offset, is_durable): (Duration, bool),
         metrics: Arc<Metrics>,
     ) -> Self {
+        invariants::watch_writes(&db, node);
         let life = if is_durable { 0 } else { world.clock().wall().micros };
         let epochs = Arc::new(epochs);
         let disk = Arc::new(AtomicU64::new(disk));
@@ -384,12 +386,14 @@ impl<W: World> Replica<W> {
             // Check the stamp only if the row would change: a duplicate of a stored row is not rejected.
             if let Some(floor) = self.watermarks.above(of, stamp.time) {
                 if origin == Origin::New && stamp.time < floor.promised {
+                    probe("replica: a write is below the GC watermark");
                     return Err(Refusal::definite(format!(
                         "the write's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",
                         stamp.node
                     )));
                 }
                 if expected == Expected::Absent && stamp.time < floor.closed {
+                    probe("replica: a write arrives for a purged key");
                     // The row was deleted, and its tombstone has been purged.
                     let is_deletion = incoming.deleted_at().is_some_and(|time| time < floor.closed);
                     return if is_deletion { Ok(stamp) } else { Err(Refusal::definite(DELETED)) };
@@ -413,8 +417,13 @@ impl<W: World> Replica<W> {
                     return Ok(new.row.stamp);
                 }
                 // A concurrent write changed this key and may be newer; retry.
-                Err(engine::Error::PreconditionFailed { .. }) => {}
-                Err(error) => return Err(Refusal::of_write(&error)),
+                Err(engine::Error::PreconditionFailed { .. }) => {
+                    probe("replica: a put races with another write");
+                }
+                Err(error) => {
+                    probe("replica: a put cannot be stored");
+                    return Err(Refusal::of_write(&error));
+                }
             }
         }
     }
@@ -427,6 +436,7 @@ impl<W: World> Replica<W> {
     fn judge(&self, stamp: Stamp) -> Result<(), Refusal> {
         let wall = self.guarded_time();
         if HybridClock::too_far_ahead(stamp, wall, self.max_clock_offset) {
+            probe("replica: a write is too far ahead of the clock");
             let ahead = Duration::from_micros(stamp.wall_micros() - wall.micros);
             return Err(Refusal::definite(format!(
                 "the write's timestamp {stamp} is {ahead:?} ahead of this node's clock, more than max_clock_offset \
@@ -466,8 +476,14 @@ impl<W: World> Replica<W> {
             _ if !self.placement.concerned(partition).contains(&self.node) => {
                 Err(Refusal::definite(format!("{} is not a replica of partition {partition}", self.node)))
             }
-            _ if configuration.has(own) => Err(Refusal::definite("the replica is being rebuilt")),
-            _ => Err(Refusal::definite("the cluster has a different disk registered for this node")),
+            _ if configuration.has(own) => {
+                probe("replica: a request arrives during a rebuild");
+                Err(Refusal::definite("the replica is being rebuilt"))
+            }
+            _ => {
+                probe("replica: another disk is registered for the node");
+                Err(Refusal::definite("the cluster has a different disk registered for this node"))
+            }
         }
     }
 

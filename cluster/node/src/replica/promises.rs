@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::world::World;
+use engine::world::{Limit, World, probe};
 use engine::{Batch, Entry, Expected, ScanLimits};
 
 use super::{PREFIX_BYTES, Refusal, Replica, engine_key, keys_of};
@@ -28,7 +28,8 @@ const BESIDE: u32 = 1 << 31;
 const BALLOT_BYTES: usize = 18;
 
 /// The page size for scanning promises.
-const PAGE: ScanLimits = ScanLimits { entries: 1_000, bytes: 1 << 20 };
+const PAGE_PROMISES: Limit<usize> = Limit::new("promises in a page", 1_000, 1);
+const PAGE_BYTES: usize = 1 << 20;
 
 /// The engine key of a key's promise.
 pub(super) fn promise_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> Bytes {
@@ -58,17 +59,33 @@ pub(super) fn write(promise: Promise) -> Vec<u8> {
 }
 
 pub(super) fn read(entry: &Entry) -> Result<Promise, Refusal> {
-    let ballot = |bytes: &[u8]| {
-        let (epoch, rest) = bytes.split_first_chunk::<8>()?;
-        let (time, node) = rest.split_first_chunk::<8>()?;
-        let stamp = Stamp { time: u64::from_be_bytes(*time), node: NodeId(u16::from_be_bytes(node.try_into().ok()?)) };
-        Some(Ballot { epoch: u64::from_be_bytes(*epoch), stamp })
-    };
-    let ballots: Option<Vec<Ballot>> = entry.value.chunks(BALLOT_BYTES).map(ballot).collect();
+    let ballots: Option<Vec<Ballot>> = entry.value.chunks(BALLOT_BYTES).map(ballot_in).collect();
     match ballots.as_deref() {
         Some([ballot]) => Ok(Promise { ballot: *ballot, told: None }),
         Some([ballot, told]) => Ok(Promise { ballot: *ballot, told: Some(*told) }),
         _ => Err(Refusal { is_damage: true, ..Refusal::definite("a stored Paxos promise is corrupt") }),
+    }
+}
+
+/// The first ballot of a stored promise.
+pub(super) fn ballot_in(bytes: &[u8]) -> Option<Ballot> {
+    let (epoch, rest) = bytes.split_first_chunk::<8>()?;
+    let (time, node) = rest.split_first_chunk::<8>()?;
+    let stamp = Stamp { time: u64::from_be_bytes(*time), node: NodeId(u16::from_be_bytes(*node.first_chunk()?)) };
+    Some(Ballot { epoch: u64::from_be_bytes(*epoch), stamp })
+}
+
+pub(super) fn is_promise_keyspace(keyspace: u32) -> bool {
+    keyspace & BESIDE != 0
+}
+
+/// An error if a stored promise is replaced by a lower one.
+pub(super) fn check_advance(before: Option<&Bytes>, after: Option<&[u8]>) -> Result<(), String> {
+    match (before.and_then(|before| ballot_in(before)), after.and_then(ballot_in)) {
+        (Some(before), Some(after)) if after < before => {
+            Err(format!("ballot {} replaces {}", after.stamp, before.stamp))
+        }
+        _ => Ok(()),
     }
 }
 
@@ -85,12 +102,14 @@ impl<W: World> Replica<W> {
         let (epoch, mut from, mut left) = (self.placement.epoch(), Bytes::copy_from_slice(from), 0);
         loop {
             let keys = keys_of(self.placement.keyspace() | BESIDE, partition, &from, until);
+            let limits = ScanLimits { entries: PAGE_PROMISES.get(), bytes: PAGE_BYTES };
             let found =
-                self.db.scan(keys, PAGE, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+                self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
             for (key, entry) in found.entries {
                 let promised = read(&entry)?.ballot;
                 let is_reached = rows.get(&key[PREFIX_BYTES..]).is_some_and(|held| *held >= promised);
                 if promised.epoch < epoch || promised.stamp.time < closed || is_reached {
+                    probe("paxos: an obsolete promise is removed");
                     let batch = Batch::new().delete(&key).require(&key, Expected::At(entry.sequence));
                     // On a write error or a conflict with a proposer, the next pass retries.
                     let _ = self.db.write(batch).await;

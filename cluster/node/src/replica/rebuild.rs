@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
 use bytes::Bytes;
-use engine::world::World;
+use engine::world::{Limit, World, probe};
 use engine::{Batch, Snapshot};
 
 use super::{PREFIX_BYTES, Refusal, Replica, generation};
@@ -19,8 +19,8 @@ use crate::healing::rebuilt;
 use crate::ring::PartitionId;
 
 /// The size of a batch. The key limit is halved after each conflict.
-const KEYS_MAX: usize = 1_024;
-const SALVAGED_BYTES_MAX: usize = 1 << 20;
+const KEYS_MAX: Limit<usize> = Limit::new("keys in a batch of a range rebuild", 1_024, 1);
+const SALVAGED_BYTES_MAX: Limit<usize> = Limit::new("bytes salvaged in a batch of a range rebuild", 1 << 20, 1);
 
 /// Consecutive conflicts after which the range is left for the next attempt.
 const CONFLICTS_MAX: usize = 64;
@@ -54,17 +54,18 @@ impl<W: World> Replica<W> {
         candidates: &Candidates,
         replacement: Replacement<'_>,
     ) -> Result<(), Refusal> {
-        let (mut keys_max, mut conflicts) = (KEYS_MAX, 0);
+        let (mut keys_max, mut conflicts) = (KEYS_MAX.get(), 0);
         while !range.is_empty() {
             let snapshot = self.db.snapshot();
             let draft =
                 self.draft(&range, candidates, keys_max, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
             let end = draft.end.clone();
             match self.db.write(self.complete(draft, candidates, &replacement).await?).await {
-                Ok(_) => (range.start, keys_max, conflicts) = (end, KEYS_MAX.min(keys_max * 2), 0),
+                Ok(_) => (range.start, keys_max, conflicts) = (end, KEYS_MAX.get().min(keys_max * 2), 0),
                 Err(engine::Error::PreconditionFailed { .. } | engine::Error::BatchTooLarge { .. })
                     if conflicts < CONFLICTS_MAX =>
                 {
+                    probe("healing: a range replacement is retried");
                     (keys_max, conflicts) = (keys_max.div_ceil(2), conflicts + 1);
                 }
                 Err(error) => return Err(Refusal::of_write(&error)),
@@ -84,7 +85,7 @@ impl<W: World> Replica<W> {
         let (mut keys, mut bytes, mut end) = (BTreeMap::new(), 0, range.end.clone());
         let mut salvage = self.db.salvage(until(&end), snapshot)?;
         while let Some((key, entry)) = salvage.next().await? {
-            if keys.len() >= keys_max || bytes >= SALVAGED_BYTES_MAX {
+            if keys.len() >= keys_max || bytes >= SALVAGED_BYTES_MAX.get() {
                 end = key;
                 break;
             }
@@ -102,7 +103,10 @@ impl<W: World> Replica<W> {
             match self.db.get_at(&key, snapshot).await {
                 Ok(Some(entry)) => batch = batch.put(key, entry.value),
                 Ok(None) => {}
-                Err(error) if self.db.is_quarantined(&error) => lost.push((key, salvaged)),
+                Err(error) if self.db.is_quarantined(&error) => {
+                    probe("healing: a lost row is rebuilt");
+                    lost.push((key, salvaged))
+                }
                 Err(error) => return Err(error),
             }
         }

@@ -35,6 +35,7 @@ pub(crate) fn is_point_read(request: &ReplicaRequest) -> bool {
 /// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
 pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> ReplicaReply {
     let own = replica.placement().epoch();
+    let serving = replica.begin_check(&request);
     let mut answer = Ok(ReplicaReply::default());
     let mut has_made_dot = false;
     let is_probe = matches!(request, ReplicaRequest::Probe);
@@ -65,6 +66,7 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: Repli
             Error::not_applied(refusal.code.unwrap_or(general), refusal.reason).unknown_if(refusal.may_have_applied);
         ReplicaReply { refused: Some(error), ..Default::default() }
     });
+    serving.iter().for_each(|serving| replica.check_reply(serving, &reply));
     let Readings { wall, guarded } = replica.time().read(replica.world().clock());
     ReplicaReply { wall_micros: guarded.micros, unguarded_micros: is_probe.then_some(wall.micros), ..reply }
 }

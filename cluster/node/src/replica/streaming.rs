@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use engine::world::{World, linger};
+use engine::world::{World, linger, probe};
 use engine::{Batch, Expected, ScanLimits, Sequence};
 
 use super::scan::ReplicaPage;
@@ -77,8 +77,10 @@ impl<W: World> Replica<W> {
                 let own = self.decode(entry.value)?;
                 if own.siblings.as_ref().is_some_and(|siblings| siblings.has_value_within(0..closed)) {
                     let source = place.map(|place| self.decode(rows[place].1.clone())).transpose()?;
+                    probe("streaming: purged siblings are dropped");
                     self.drop_purged_siblings(&key, source.as_ref(), closed).await?;
                 } else if place.is_none() && own.row.stamp.time < closed {
+                    probe("streaming: a row that the source purged is removed");
                     gone.push((key, entry.sequence));
                 }
             }
@@ -116,6 +118,7 @@ impl<W: World> Replica<W> {
             Ok(_) => Ok(()),
             // A client write intervened. Retry one by one, so that the other rows are still deleted.
             Err(engine::Error::PreconditionFailed { .. }) if rows.len() > 1 => {
+                probe("replica: a removal races with a write");
                 for row in rows {
                     Box::pin(self.remove(vec![row])).await?;
                 }
@@ -168,6 +171,7 @@ impl<W: World> Replica<W> {
                         let time = incoming.row.stamp.time;
                         // The row was deleted, and its tombstone has been purged.
                         if !fills && self.watermarks.above(of, time).is_some_and(|floor| time < floor.closed) {
+                            probe("replica: a purged row is not taken back");
                             continue;
                         }
                         if !fills && let Some(kept) = without_purged(&incoming, None, self.watermarks.of(of).closed) {
@@ -187,7 +191,9 @@ impl<W: World> Replica<W> {
             match self.db.write(batch).await {
                 Ok(_) => return Ok(count),
                 // A concurrent client write changed one of the keys; retry.
-                Err(engine::Error::PreconditionFailed { .. }) => {}
+                Err(engine::Error::PreconditionFailed { .. }) => {
+                    probe("replica: a page of rows races with a write");
+                }
                 // Documents with many indexed values produce many entries.
                 Err(engine::Error::BatchTooLarge { .. }) if rows.len() > 1 => {
                     let (first, second) = rows.split_at(rows.len() / 2);

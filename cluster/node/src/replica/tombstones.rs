@@ -4,7 +4,7 @@
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use engine::world::World;
+use engine::world::{World, probe};
 
 use super::{Refusal, Replica, engine_key};
 use crate::ring::PartitionId;
@@ -17,6 +17,7 @@ impl<W: World> Replica<W> {
         if !self.is_too_far_ahead(newest) {
             return newest;
         }
+        probe("replica: the newest write is ahead of the clock");
         // The clock has been corrected since that write, which must not block all others.
         let time = Stamp::time_of_wall(self.guarded_time().micros);
         self.newest_write.fetch_min(time, Ordering::AcqRel);

@@ -18,7 +18,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Instant, WallTime, World};
+use engine::world::{Instant, WallTime, World, probe};
 use engine::{Batch, Db, ScanLimits};
 
 use serde::{Deserialize, Serialize};
@@ -219,6 +219,7 @@ impl GcWatermarks {
             let record = [floor.promised.to_be_bytes(), floor.closed.to_be_bytes()].concat();
             db.put(name(of), record).await.map_err(|error| Refusal::of_write(&error))?;
             db.sync().await.map_err(|error| Refusal::of_write(&error))?;
+            probe("replica: a GC watermark is raised durably");
             self.put(of, floor);
         }
         Ok(())
@@ -252,10 +253,34 @@ fn name((keyspace, partition): (u32, PartitionId)) -> Bytes {
 fn read(key: &[u8], record: &[u8], now: Instant) -> Option<((u32, PartitionId), Watermark)> {
     let name = key.get(super::PREFIX_BYTES + NAME.len()..)?;
     let (keyspace, partition) = name.split_first_chunk::<4>()?;
-    let (promised, closed) = record.split_first_chunk::<8>()?;
+    let (promised, closed) = times_in(record)?;
     let of = (u32::from_be_bytes(*keyspace), PartitionId(u16::from_be_bytes(partition.try_into().ok()?)));
-    let closed = u64::from_be_bytes(closed.try_into().ok()?);
-    Some((of, Watermark::stored(u64::from_be_bytes(*promised), closed, now)))
+    Some((of, Watermark::stored(promised, closed, now)))
+}
+
+/// An error if a write lowers a stored watermark.
+pub(super) fn check_advance(key: &[u8], before: Option<&Bytes>, after: Option<&[u8]>) -> Result<(), String> {
+    let is_watermark = key[super::PREFIX_BYTES..].starts_with(NAME);
+    match (before.and_then(|before| times_in(before)), after.and_then(times_in)) {
+        (Some(before), Some(after)) if is_watermark && (after.0 < before.0 || after.1 < before.1) => {
+            Err(format!("{after:?} replaces {before:?}"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The key of a partition's watermarks, and a test of whether its value has reached these times.
+pub(super) fn record_at_least(of: (u32, PartitionId), least: (u64, u64)) -> (Bytes, impl Fn(Option<&Bytes>) -> bool) {
+    (name(of), move |record: Option<&Bytes>| {
+        let (promised, closed) = record.and_then(|record| times_in(record)).unwrap_or_default();
+        promised >= least.0 && closed >= least.1
+    })
+}
+
+/// The promised and the closed time of a record.
+fn times_in(record: &[u8]) -> Option<(u64, u64)> {
+    let (promised, closed) = record.split_first_chunk::<8>()?;
+    Some((u64::from_be_bytes(*promised), u64::from_be_bytes(closed.try_into().ok()?)))
 }
 
 #[cfg(test)]

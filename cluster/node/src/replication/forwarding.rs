@@ -10,7 +10,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, probe};
 
 use crate::Feature;
 use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
@@ -43,6 +43,7 @@ pub(super) async fn forward<W: ClusterWorld>(
         RegisterRequest { keyspace: target.keyspace.clone(), level: target.level.to_wire(), command: command.clone() };
     let started = clock.now();
     let mut completed = context.call_node(proposer, Box::new(request), timeout).await.unwrap_or_else(|| {
+        probe("forwarding: the proposer does not answer");
         let reason = format!("timed out waiting for {proposer}, which proposes for this contended key");
         Reported { result: Err(Error::unknown(ErrorCode::Timeout, reason)), report: None }
     });
@@ -52,6 +53,7 @@ pub(super) async fn forward<W: ClusterWorld>(
         target.coordinator.set_contended(&command.key, failure.is_none_or(|it| it.code == ErrorCode::Overloaded));
     }
     if failure.is_some_and(|it| is_read || (!it.is_unknown() && it.code != ErrorCode::Timeout)) {
+        probe("forwarding: a failed request is proposed locally");
         return None;
     }
     if let Some(report) = &mut completed.report {

@@ -8,7 +8,7 @@ use std::num::NonZeroU64;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, probe};
 
 use super::plan::{Plan, StatedVersions};
 use super::rows::LiveRow;
@@ -162,7 +162,10 @@ impl<'a, C: Clock> Loader<'a, C> {
         let overwrites = self.overwrites && !seems_expired;
         let is_same_expiry = current.expires.map(|time| time.micros) == expires.map(NonZeroU64::get);
         let (values, mut context) = match decide(wanted, &current.values, overwrites) {
-            Action::Keep => return Ok(Outcome::Kept),
+            Action::Keep => {
+                probe("restore: a newer value is kept");
+                return Ok(Outcome::Kept);
+            }
             Action::Add(_) if overwrites && !is_same_expiry => (wanted.to_vec(), current.context),
             Action::Add(missing) if missing.is_empty() => return Ok(Outcome::Unchanged),
             Action::Add(missing) => (missing, Bytes::new()),

@@ -9,7 +9,7 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use engine::world::{Clock, World};
+use engine::world::{Clock, Limit, World};
 use engine::{Db, ScanLimits};
 
 use super::RestoreError;
@@ -22,7 +22,7 @@ use crate::ring::PartitionId;
 use crate::versioning::{Expires, Merged, ReadRow, merge};
 
 const PAGE: ScanLimits = ScanLimits { entries: 1_024, bytes: 256 << 10 };
-const BATCH_ROWS: usize = 1_024;
+const BATCH_ROWS: Limit<usize> = Limit::new("rows in a batch of a restore", 1_024, 1);
 const BATCH_BYTES: usize = 4 << 20;
 
 /// The rows of one node of the backup.
@@ -103,7 +103,7 @@ impl<'a, W: World> PartitionRows<'a, W> {
         let watermark = self.cursors.iter().map(|cursor| cursor.watermark).max().unwrap_or(0);
         let mut batch = Vec::new();
         let mut bytes = 0;
-        while batch.len() < BATCH_ROWS && bytes < BATCH_BYTES {
+        while batch.len() < BATCH_ROWS.get() && bytes < BATCH_BYTES {
             for cursor in &mut self.cursors {
                 cursor.refill(self.range).await?;
             }

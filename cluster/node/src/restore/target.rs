@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, probe};
 use serde_json::Value;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -33,8 +33,10 @@ impl<C: Clock> Retry<'_, C> {
     pub(super) async fn back_off(&self, began: Instant, failure: Failure) -> Result<(), Failure> {
         let elapsed = self.clock.now().saturating_since(began);
         if failure.kind == FailureKind::BadRequest || elapsed >= self.timeout.saturating_mul(RETRY_TIMEOUTS) {
+            probe("restore: a request fails for good");
             return Err(failure);
         }
+        probe("restore: a request is retried");
         self.clock
             .sleep_until(self.clock.now() + elapsed.clamp(Duration::from_millis(20), Duration::from_secs(1)))
             .await;
@@ -104,6 +106,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
     pub(super) async fn prepare(&mut self, plan: &mut Plan) -> Result<(), RestoreError> {
         if plan.record.stage == Stage::Creating {
             self.record(plan).await?;
+            probe("restore: the keyspace is created");
             plan.record.keyspace_id = self.create(plan).await?;
             plan.record.stage = Stage::Loading;
         }

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, TaskHandle, Tasks};
+use engine::world::{Clock, Instant, Limit, TaskHandle, Tasks};
 
 use super::data::DataService;
 use super::follow_up::FollowUps;
@@ -34,7 +34,7 @@ use crate::wire::{ClientDelete, ClientGet, ClientPut, SiblingValues, Version};
 use crate::world::ClusterWorld;
 
 /// The items of one batch that run at the same time.
-const TASKS_MAX: usize = 64;
+const TASKS_MAX: Limit<usize> = Limit::new("items of a batch run concurrently", 64, 1);
 
 /// Limits on the batches in progress. A batch of gets counts as a full reply.
 const BATCHES_MAX: usize = 256;
@@ -112,7 +112,8 @@ impl<W: ClusterWorld> Batches<W> {
         let chains = chains(items);
         // The first task uses the slot of the batch itself. A busy node grants fewer of the others.
         let more_slots = std::iter::repeat_with(|| self.shared.admission.client_slot().ok()).map_while(|slot| slot);
-        let slots: Vec<_> = [None].into_iter().chain(more_slots.map(Some)).take(chains.len().min(TASKS_MAX)).collect();
+        let slots: Vec<_> =
+            [None].into_iter().chain(more_slots.map(Some)).take(chains.len().min(TASKS_MAX.get())).collect();
         let run = Arc::new(Run { call, deadline, chains: Mutex::new(chains), reply_bytes: AtomicUsize::new(0) });
         let mut tasks = Vec::new();
         for slot in slots {

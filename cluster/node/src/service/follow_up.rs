@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use engine::world::Limit;
 
 use crate::context::{FollowUp, NodeContext};
 use crate::coordinator::{Coordinator, Late, LateWrite, majority};
@@ -14,8 +15,8 @@ use crate::rpc::Slots;
 use crate::world::{ClusterWorld, NodeId};
 
 /// Limits on the requests that still wait for slow replicas. Beyond them, read repair is left to the next read.
-const WAITING_MAX: usize = 1_024;
-const WAITING_BYTES_MAX: usize = 16 << 20;
+const WAITING_MAX: Limit<usize> = Limit::new("requests awaiting late replies", 1_024, 1);
+const WAITING_BYTES_MAX: Limit<usize> = Limit::new("bytes of requests awaiting late replies", 16 << 20, 1);
 
 /// How often an under-replicated row is forwarded. The partition may move again during a replay.
 const PASSES: u32 = 2;
@@ -28,7 +29,7 @@ pub(super) struct FollowUps<W: ClusterWorld> {
 
 impl<W: ClusterWorld> FollowUps<W> {
     pub(super) fn new(context: Arc<NodeContext<W>>, hints: Arc<Hints>) -> Self {
-        Self { context, hints, slots: Slots::within(WAITING_MAX, WAITING_BYTES_MAX) }
+        Self { context, hints, slots: Slots::within(WAITING_MAX.get(), WAITING_BYTES_MAX.get()) }
     }
 
     /// The memory held by follow-ups in progress.

@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use engine::world::probe;
+
 use super::Admission;
 use super::admin::Admin;
 use super::admission::Class;
@@ -130,6 +132,7 @@ impl<W: ClusterWorld> Handlers<W> {
 
     /// Executes a request. All but the most frequent are boxed, to keep their future small.
     pub(super) async fn call(&self, call: Call, request: Request) -> Outcome<Reply, W> {
+        probe(request.probe_name());
         // A script may use a single node as soon as it has started.
         if let Some(group) = self.admin.context.group.as_ref().filter(|group| group.is_about_to_bootstrap()) {
             Box::pin(group.await_bootstrap()).await;

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use arc_swap::{ArcSwap, Guard};
 use bytes::Bytes;
-use engine::world::{Instant, Rng};
+use engine::world::{Instant, Rng, probe};
 use foca::{AccumulatingRuntime, Config, Foca, NoCustomBroadcast, PostcardCodec, Timer};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
@@ -60,6 +60,7 @@ impl DownNodes {
         heard.retain(|_, at| *at + HEARD > now);
         gone.retain(|node| !heard.contains_key(node));
         if **self.load() != gone {
+            probe("swim: the set of down nodes changes");
             self.nodes.store(Arc::new(gone));
         }
     }
@@ -84,6 +85,7 @@ impl foca::Identity for Life {
     type Addr = u16;
 
     fn renew(&self) -> Option<Self> {
+        probe("swim: a node declared down renews its identity");
         let later_micros = 1_000_000 << self.renewed.min(40);
         let began_micros = self.began_micros.saturating_add(later_micros);
         Some(Self { began_micros, renewed: self.renewed.saturating_add(1), ..*self })

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, probe};
 
 pub(crate) use self::status::Repairs;
 use super::{Next, Worker};
@@ -206,7 +206,10 @@ impl<W: ClusterWorld> AntiEntropy<W> {
                     self.rest(PAUSE, begun).await;
                     return None;
                 }
-                Err(Stopped::Own(reason)) => comparison.pass.obstacle = format!("{node}: {reason}"),
+                Err(Stopped::Own(reason)) => {
+                    probe("repair: the local page cannot be read");
+                    comparison.pass.obstacle = format!("{node}: {reason}")
+                }
             }
             let is_hasty = self.repairs.is_hasty((coordinator.placement().keyspace(), partition));
             self.rest_after_page(began, is_hasty || comparison.pass.healed_rows > healed, begun).await;
@@ -219,6 +222,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         // Every replica confirms the epoch before any of them closes the watermark. None promises again: a disk that was rolled back
         // since the comparison has lost its promise, and must not close.
         if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, 0, 0).await {
+            probe("repair: a pass closes a GC watermark");
             coordinator.settle(&mut comparison, floor, floor).await;
         }
         let Comparison { mut pass, silent, .. } = comparison;

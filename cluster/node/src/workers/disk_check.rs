@@ -17,7 +17,7 @@ mod rows;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, Rng};
+use engine::world::{Clock, Instant, Rng, probe};
 use serde::de::DeserializeOwned;
 
 use super::incarnation::Incarnation;
@@ -64,6 +64,7 @@ async fn begin<W: ClusterWorld>(context: &NodeContext<W>, group: &Group<W>, toke
 
 async fn persist<W: ClusterWorld>(context: &NodeContext<W>, start: Incarnation) -> Incarnation {
     while start.store(&context.db()).await.is_err() {
+        probe("disk check: storing an incarnation is retried");
         context.sleep(PAUSE).await;
     }
     start
@@ -151,6 +152,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
         // Each address change is a new request: it may be refused while another node is still registered at that address.
         self.moves += 1;
         let Some((address, instead_of)) = moved else { return Ok(()) };
+        probe("disk check: a new address is reported");
         let command = Command::MoveNode { node: self.context.config.node, address, instead_of };
         self.group.execute(Request::Change(command), (self.client ^ MOVE, self.moves), REQUEST_TIMEOUT).await.map(drop)
     }
@@ -160,6 +162,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
         if let Some(known) = self.read_own::<Started>("start").await
             && known.is_later(disk, starts, by)
         {
+            probe("disk check: an old copy of the data is detected");
             tracing::warn!(
                 "the data directory is an old copy; it gets a new disk id and is rebuilt from the other replicas"
             );
@@ -195,6 +198,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
         }
         // The group looks for the new disk at the recorded address. A refusal means that an earlier attempt has changed it.
         if !self.report_address().await.is_err_and(|error| is_unanswered(&error)) {
+            probe("disk check: a rolled-back disk is replaced");
             tracing::warn!(
                 "the data directory was rolled back; it gets a new disk id and is rebuilt from the other replicas"
             );
@@ -216,6 +220,7 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
             () = self.group.knows_epoch(1), if !self.is_done => {}
         }
         if self.context.witness.is_contradicted() {
+            probe("disk check: a witness contradicts the disk");
             self.context.coordinator().replica().epochs().wait_for_group(self.context.world.clock().now());
             self.is_done = false;
         }
@@ -243,6 +248,7 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
         }
         if answer.is_ok() {
             if let Some(own) = start.successor(self.client) {
+                probe("disk check: an unrecorded start is succeeded");
                 self.start = Some(persist(&self.context, own).await);
                 return Next::Continue;
             }
@@ -255,6 +261,7 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
             if !self.check_rows(disk).await {
                 return Next::Sleep(PAUSE);
             }
+            probe("disk check: the group confirms the disk");
             self.context.coordinator().replica().epochs().is_known();
             // If the write fails, the next start announces this incarnation again.
             let _ = Incarnation { is_recorded: true, ..start }.store(&self.context.db()).await;

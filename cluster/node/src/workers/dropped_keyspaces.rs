@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::time::Duration;
 
-use engine::world::World;
+use engine::world::{World, probe};
 use engine::{Batch, Db, ScanLimits};
 
 use super::{Next, Worker};
@@ -39,6 +39,7 @@ impl<W: ClusterWorld> Worker for DroppedKeyspaces<W> {
         let keyspaces = self.group.keyspaces();
         for keyspace in keyspaces.removed() {
             if !self.deleted.contains(&keyspace) && forget(&self.db, keyspace).await.is_err() {
+                probe("keyspaces: a deletion is retried");
                 return Next::Sleep(RETRY);
             }
             self.deleted.insert(keyspace);
@@ -55,6 +56,7 @@ async fn forget<W: World>(db: &Db<W>, keyspace: u32) -> Result<(), engine::Error
     let range = (Bound::Included(from.clone()), Bound::Excluded(until.clone()));
     let page = db.scan(range, ScanLimits { entries: 1, bytes: 1 }, &db.snapshot()).await?;
     if !page.entries.is_empty() || db.get(&catalogue_key(keyspace)).await?.is_some() {
+        probe("keyspaces: the rows of a dropped keyspace are deleted");
         let batch = forget_promises_of_keyspace(keyspace, Batch::new().delete_range(from, Some(&until)));
         let batch = forget_entries_of_keyspace(keyspace, batch);
         db.write_using_reserve(GcWatermarks::forget_keyspace(keyspace, batch)).await?;

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use engine::QuarantinedBlock;
-use engine::world::{Clock, Tasks};
+use engine::world::{Clock, Tasks, probe};
 
 use super::recheck::Recheck;
 use crate::context::NodeContext;
@@ -106,6 +106,7 @@ impl Healer {
                 let rebuilt = pass.rebuild(found, start..next.clone(), &mut recheck).await;
                 recheck.run_if_due(context).await;
                 if recheck.has_released() {
+                    probe("healing: a released block ends a pass");
                     return result;
                 }
                 result = result.and(rebuilt);
@@ -144,6 +145,7 @@ impl Healer {
                     documents.remove("placement").map(serde_json::from_value)
                 && epoch == after_epoch
             {
+                probe("healing: a new epoch is requested as a fence");
                 // Refused if another change came first, which fences just as well.
                 let place = Request::Change(Command::Place { after_epoch, nodes, replication });
                 let _ = group.execute(place, (client, 1), TIMEOUT).await;
@@ -203,6 +205,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
                 return Ok(());
             }
             Some((Content::IndexEntries(keyspace), partition)) => {
+                probe("healing: index entries are derived again");
                 let derived = self.coordinator(keyspace)?.replica().derive_entries(partition, &range).await;
                 let derived = derived.map_err(|refusal| refusal.reason)?;
                 candidates.extend(derived.into_iter().map(|key| (key, vec![Bytes::new()])));
@@ -233,6 +236,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
             false => (Vec::new(), true),
         };
         if !suffice && !self.accepts_loss {
+            probe("healing: too few replicas hold a range");
             return Err(format!("too few other replicas hold it; {GIVE_UP}"));
         }
         let from = range.start.slice(PREFIX_BYTES.min(range.start.len())..);
@@ -247,7 +251,10 @@ impl<W: ClusterWorld> Pass<'_, W> {
                 Err(failure) if failure.code == ErrorCode::CorruptData => {
                     return Err(format!("it is corrupt on {node} too; if that lasts, {GIVE_UP}"));
                 }
-                Err(failure) => return Err(format!("{node}: {}", failure.message)),
+                Err(failure) => {
+                    probe("healing: a source fails to send a page");
+                    return Err(format!("{node}: {}", failure.message));
+                }
             };
             if page.newer_epoch > 0 {
                 return Err("the placement has changed".to_string());
@@ -301,6 +308,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
     /// Every system record that safety depends on must be a candidate here, except the placement, which the fence has rewritten.
     /// The others (hints, progress, repair history) are dropped.
     async fn rebuild_system(&self, range: Range<Bytes>) -> Result<(), String> {
+        probe("healing: system records are rebuilt");
         let coordinator = self.context.coordinator();
         let replica = coordinator.replica();
         let placement = coordinator.placement();

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, probe};
 
 use super::{Next, Status, Worker};
 use crate::context::NodeContext;
@@ -51,6 +51,7 @@ impl<W: ClusterWorld> Worker for HintWriter<W> {
             self.hints.keep_within(1 << 10);
         }
         let Err(error) = self.hints.load(&self.context.db()).await else { return Next::Continue };
+        probe("hints: stored hints cannot be read");
         tracing::warn!("cannot read the stored hints ({error}); until a restart, missed writes are left to repair");
         self.hints.keep_within(0);
         Next::Stop
@@ -116,12 +117,14 @@ impl<W: ClusterWorld> HintReplay<W> {
             let began = self.context.world.clock().now();
             self.give_page(node, &page).await?;
             self.pass_on(node, &page);
+            probe("hints: delivered hints are removed");
             self.hints.forget(&db, node, &page).await.map_err(|_| Later)?;
             Metrics::add(&self.context.metrics.hints_given, page.hints.len() as u64);
             self.context.sleep(self.context.world.clock().now().saturating_since(began)).await;
         }
         let beyond = self.hints.beyond(node);
         if is_member && !beyond.is_empty() {
+            probe("hints: a node is told of writes without hints");
             self.tell_beyond(node, &beyond).await?;
         }
         self.hints.forget_beyond(node, &beyond);
@@ -170,6 +173,7 @@ impl<W: ClusterWorld> HintReplay<W> {
             let placement = coordinator.placement();
             let partition = placement.partition_of(&hint.key);
             for other in placement.concerned(partition).iter().filter(|other| **other != node) {
+                probe("hints: a hint is passed on to another replica");
                 self.hints.note(*other, partition, Hint { passes: hint.passes - 1, ..hint.clone() });
             }
         }

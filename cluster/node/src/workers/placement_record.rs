@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::World;
+use engine::world::{World, probe};
 use engine::{Batch, Db};
 use serde::{Deserialize, Serialize};
 
@@ -54,6 +54,7 @@ pub(crate) async fn load<W: World>(db: &Db<W>) -> Result<Option<Placement>, Star
 
 /// Deletes the stored placement and rebuild progress from restored data, because their epoch numbers may be reused.
 pub(crate) async fn forget<W: World>(db: &Db<W>) -> Result<(), engine::Error> {
+    probe("placement: the stored record is deleted");
     db.write(streaming::forget(Batch::new()).delete(system_key(NAME))).await?;
     db.sync().await
 }
@@ -97,9 +98,11 @@ impl<W: ClusterWorld> Worker for EpochKeeper<W> {
         let kept = if is_stored { Ok(()) } else { keep(coordinator.replica().db(), &placement).await };
         epochs.store(kept.is_ok().then_some(placement.epoch()));
         if kept.is_err() {
+            probe("placement: storing an epoch is retried");
             // A full disk may regain space. On a failed disk, the retries fail until the node restarts.
             return Next::Sleep(PAUSE);
         }
+        probe("placement: a node enters an epoch");
         // Delete in this task: no newer epoch is served until it is done, so no partition is deleted after moving back here.
         *epoch = placement.epoch();
         release.plan(&placement, &keyspaces, context.config.node);

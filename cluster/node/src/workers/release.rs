@@ -13,7 +13,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, World};
+use engine::world::{Clock, World, probe};
 use engine::{Batch, ScanLimits};
 
 use crate::context::NodeContext;
@@ -98,7 +98,10 @@ impl Release {
                 let cursor = self.due.get_mut(&range).expect("the entry was just listed");
                 let may_delete = tokio::select! {
                     biased;
-                    () = group.knows_epoch(epoch + 1) => return,
+                    () = group.knows_epoch(epoch + 1) => {
+                        probe("release: a new epoch interrupts a hand-over");
+                        return;
+                    }
                     offered = offer(context, range, cursor) => offered.is_some(),
                 };
                 if may_delete && delete(coordinator.replica(), range).await.is_ok() {
@@ -127,6 +130,7 @@ async fn offer<W: ClusterWorld>(
         if !page.rows.is_empty() {
             // The rows of an unconfirmed disk may be of a diverged epoch.
             coordinator.replica().enter().await.ok()?;
+            probe("release: rows are offered to the new replicas");
             let rows = page.rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
             let heal = ReplicaRequest::Heal(ReplicaHeal { rows });
             for replica in coordinator.placement().concerned(partition).iter() {
@@ -153,6 +157,7 @@ async fn delete<W: World>(replica: &Replica<W>, range @ (keyspace, partition): R
     if first.is_ok_and(|first| first.entries.is_empty()) && watermarks.of(range).promised == 0 {
         return Ok(());
     }
+    probe("release: a partition is deleted");
     let batch = generation::advance(db, partition, Batch::new().delete_range(from, Some(&until))).await?;
     let batch = forget_entries(keyspace, partition, forget_promises(keyspace, partition, batch));
     db.write_using_reserve(watermarks.forget(range, batch)).await.map(drop)

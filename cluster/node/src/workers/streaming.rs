@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::Batch;
-use engine::world::{Clock, Rng};
+use engine::world::{Clock, Rng, probe};
 use tokio::sync::Notify;
 
 use self::stream::{Stream, Timeouts};
@@ -96,6 +96,7 @@ impl<W: ClusterWorld> Worker for Streaming<W> {
         status.set_progress(plan.progress());
         if plan.is_empty() {
             if had_work {
+                probe("streaming: finished progress is deleted");
                 // If the delete fails, later epochs ignore the record.
                 let _ = context.db().write(Batch::new().delete(system_key(PROGRESS))).await;
             }
@@ -105,7 +106,9 @@ impl<W: ClusterWorld> Worker for Streaming<W> {
         let round = Round { context, status, group, coordinator, plan: Mutex::new(plan), changed: Notify::new() };
         tokio::select! {
             biased;
-            () = group.knows_epoch(epoch + 1) => {}
+            () = group.knows_epoch(epoch + 1) => {
+                probe("streaming: a new epoch interrupts a transfer");
+            }
             () = keyspace_dropped(group, keyspaces) => {}
             () = round.run(timeouts, clients.next_u64()) => {}
         }
@@ -184,10 +187,17 @@ impl<W: ClusterWorld> Round<'_, W> {
             }
             number += 1;
             match self.report(command, (client, number)).await {
-                Ok(()) if is_fill => has_reported_fill = true,
+                Ok(()) if is_fill => {
+                    probe("streaming: a completed fill is reported");
+                    has_reported_fill = true;
+                }
                 // The report has started the next epoch.
-                Ok(()) => return,
+                Ok(()) => {
+                    probe("streaming: a completed catch-up is reported");
+                    return;
+                }
                 Err(reason) => {
+                    probe("streaming: a report is retried");
                     let obstacle = Some(reason);
                     self.status.set_progress(self.status.progress().map(|progress| Progress { obstacle, ..progress }));
                     self.context.sleep(PAUSE).await;

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{Tasks, World};
+use engine::world::{Tasks, World, probe};
 use engine::{Db, Recovery};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -106,6 +106,7 @@ async fn exchange<W: ClusterWorld>(context: Arc<NodeContext<W>>, group: Group<W>
     let others = status.disks.keys().copied().filter(|member| *member != status.node);
     // A process at a new address may be a copy, which only `disk_check.rs` can rule out.
     if is_first && !group.is_rolled_back() && group.moved().is_none() && context.witness.own().is_vouched_for(others) {
+        probe("witness: peers vouch for a restarted disk");
         coordinator.replica().epochs().vouch();
     }
 }

@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, Limit, probe};
 
 use super::SchemaVersions;
 use crate::api::{MigrationReport, Unconverted};
@@ -35,7 +35,7 @@ use crate::world::ClusterWorld;
 const PAGE: usize = 200;
 
 /// Documents rewritten concurrently. Each rewrite mostly waits for disk I/O.
-const AT_ONCE: usize = 32;
+const AT_ONCE: Limit<usize> = Limit::new("documents converted concurrently", 32, 1);
 
 /// The timeout for reading a page or rewriting a document.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -123,6 +123,7 @@ impl Progress {
         self.left_before = std::mem::take(&mut self.left);
         self.is_done = self.rewritten == self.rewritten_before && self.pass_began >= self.known_since + SETTLED;
         if !self.is_done {
+            probe("backfill: another pass begins");
             (self.from, self.seen, self.rewritten_before, self.pass_began) = (Bytes::new(), 0, self.rewritten, now);
         }
     }
@@ -231,7 +232,8 @@ impl<W: ClusterWorld> Backfill<W> {
                 Err(reason) => progress.left.note(&key, reason),
             }
         }
-        for keys in old.chunks(AT_ONCE) {
+        for keys in old.chunks(AT_ONCE.get()) {
+            probe("backfill: documents are converted");
             let rewriting = keys.iter().map(|key| {
                 Box::pin(async {
                     let wanted = |rules| Ok(Wanted::Change(conversion(&rules)));

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use engine::world::Limit;
 
 use crate::cells::{Picked, Picker, Resume, Scopes};
 use crate::coordinator::{ReadOperation, Through, wanted};
@@ -13,7 +14,7 @@ use crate::wire::CellsCost;
 use crate::world::NodeId;
 
 /// Maximum cells read-repaired per response. The rest is left to anti-entropy repair.
-const BEHIND_MOST: usize = 100;
+const BEHIND_MOST: Limit<usize> = Limit::new("cells repaired by a read", 100, 1);
 
 /// One node's answer, decoded.
 #[derive(Debug, Clone, Default)]
@@ -150,7 +151,7 @@ pub(super) fn merge(
         // A replica that stopped before this key may still have it.
         let stopped_before = |node: &NodeId| stops.get(column)?.get(node).map(|stop| stop < key);
         lack.retain(|node| stopped_before(node) != Some(true));
-        if picked != Picked::Passed && is_held && !lack.is_empty() && behind.len() < BEHIND_MOST {
+        if picked != Picked::Passed && is_held && !lack.is_empty() && behind.len() < BEHIND_MOST.get() {
             behind.push(Behind { key: key.clone(), row: stored.clone(), nodes: lack });
         }
         match (picked, &newest.value) {

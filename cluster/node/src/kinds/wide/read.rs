@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, Limit};
 
 use super::merge::{Answers, Behind, Merged, NodePage, decode_page, merge, stops};
 use crate::Feature;
@@ -32,10 +32,10 @@ use crate::wire::{CellsCost, ReplicaCells, ReplicaPut, ReplicaRow};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Cells re-read concurrently.
-const READ_AT_ONCE: usize = 16;
+const READ_AT_ONCE: Limit<usize> = Limit::new("cells read again concurrently", 16, 1);
 
 /// Rows located per step of a reverse read.
-const ROWS_BACK: usize = 64;
+const ROWS_BACK: Limit<usize> = Limit::new("rows in a step of a reverse read", 64, 1);
 
 /// A page of cells for the client.
 #[derive(Debug, Default)]
@@ -252,7 +252,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         let mut has_vanished = false;
         let mut merged = merged.into_iter().peekable();
         while merged.peek().is_some() {
-            let several: Vec<Merged> = merged.by_ref().take(READ_AT_ONCE).collect();
+            let several: Vec<Merged> = merged.by_ref().take(READ_AT_ONCE.get()).collect();
             let left = terms.deadline.saturating_since(self.world.clock().now());
             let read = several.iter().filter_map(|cell| match cell {
                 Merged::Differs(key) | Merged::Hides(key, _) => {
@@ -330,7 +330,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         newer_epoch: &mut Option<u64>,
     ) -> Result<CellsFound, Error> {
         let Selection { from, until, limit, .. } = &section.selection;
-        let mut count = ROWS_BACK.min(*limit as usize);
+        let mut count = ROWS_BACK.get().min(*limit as usize);
         let ask = Selection { limit: count as u32, ..section.selection.clone() };
         let ask = Section { partition: section.partition, selection: ask, next: None };
         let pages = self.gather_cells(&ask, false, terms, newer_epoch).await?;

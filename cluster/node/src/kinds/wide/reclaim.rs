@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, probe};
 
 use crate::context::NodeContext;
 use crate::ring::has_partitioner;
@@ -70,6 +70,7 @@ impl<W: ClusterWorld> CellReclaimer<W> {
                     let throttle = THROTTLE[usize::from(self.repairs.is_awaited())];
                     context.sleep(clock.now().saturating_since(began) * throttle).await;
                     if replica.newer_epoch().is_some() {
+                        probe("cells: a new epoch interrupts reclaiming");
                         break;
                     }
                 }

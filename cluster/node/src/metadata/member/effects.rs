@@ -1,6 +1,8 @@
 //! Performs what the Raft machine and the jobs have asked for, in the order that Raft requires: send, write, reply, apply.
 //! A reply is sent only once the state that it promises is durable, and an entry is applied only once it is durable locally.
 
+use engine::world::probe;
+
 use super::writer::Promised;
 use super::{Participant, Stopped};
 use crate::compat::metadata::decode_entry;
@@ -17,6 +19,7 @@ impl<W: ClusterWorld> Participant<W> {
     /// write.
     pub(in crate::metadata) async fn carry_out(&mut self, is_due: bool) -> Result<(), Stopped> {
         if let Some(index) = self.forks.differs_at() {
+            probe("metadata: a member stops because its state diverged");
             return Err(Diverged::State { index }.into());
         }
         self.bootstrap().await?;
@@ -52,6 +55,7 @@ impl<W: ClusterWorld> Participant<W> {
         let local = &self.local;
         let Identity { cluster, disk } = local.identity;
         for message in messages {
+            self.writer.store.check_promise(&message);
             let mut body = GroupMessage::new(cluster, disk, 0, &message);
             let to_disk = match body.is_answer() {
                 true => self.contacts.disk_of(message.to),
@@ -85,6 +89,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
         let (persist, mark) = self.local.outputs.persist.take().unzip();
         if let Some(Persist { snapshot: Some(snapshot), .. }) = &persist {
+            probe("metadata: a snapshot replaces the state");
             // Install the leader's snapshot.
             self.local.metadata.replace(&snapshot.data)?;
             self.local.applied = snapshot.index;
@@ -113,6 +118,10 @@ impl<W: ClusterWorld> Participant<W> {
     pub(in crate::metadata) async fn written(&mut self) -> Result<(), engine::Error> {
         let Promised { mark, replies } = self.writer.finished().await?;
         self.send(replies);
+        // A member that rejoins keeps its former log on disk until it has the leader's snapshot.
+        if self.local.outputs.persist.is_none() && !self.local.is_identity_unsaved && !self.successors.is_joining {
+            self.writer.store.check_reload(&self.local.machine, &self.local.metadata);
+        }
         if let Some(mark) = mark {
             let outputs = self.local.machine.persisted(mark);
             self.local.outputs.and_then(outputs);

@@ -1,6 +1,7 @@
 //! The requests that replace a member's log or identity: bootstrap, recovery, rejoin, restart after a restore, and a reset of the disk.
 //! Each waits for the write in flight first. Whether one is allowed is decided in the file of its job.
 
+use engine::world::probe;
 use tokio::sync::oneshot;
 
 use super::rejoin::{self, Successors};
@@ -60,6 +61,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
         match begin(self.local.node, &founding) {
             Ok((identity, stored, metadata, applied)) => {
+                probe("metadata: a cluster is bootstrapped");
                 self.local.restart_machine(stored);
                 self.local.identity = identity;
                 self.local.is_identity_unsaved = true;
@@ -99,6 +101,7 @@ impl<W: ClusterWorld> Participant<W> {
 
     pub(super) async fn restart_restored(&mut self) -> Result<(), Stopped> {
         if self.restored.as_ref().is_some_and(|restored| restored.may_restart(&self.local, self.contacts.started)) {
+            probe("metadata: a restored node restarts the cluster");
             self.start_alone().await?;
         }
         Ok(())
@@ -111,6 +114,7 @@ impl<W: ClusterWorld> Participant<W> {
         if let Some(disks) = restored_disks {
             self.local.metadata.know_restored(&disks);
         }
+        probe("metadata: a survivor starts a new group");
         recovery::start_alone(&mut self.local);
         self.clearance = Clearance::Cleared;
         self.leadership.reset();
@@ -127,6 +131,7 @@ impl<W: ClusterWorld> Participant<W> {
                 return Ok(());
             }
             self.finish_write().await?;
+            probe("metadata: a member rejoins a recovered cluster");
             // The old log may be of a later term than the new one, and must win no election there.
             self.discard_log(Stored { hard_state: self.local.machine.stored().0, ..Stored::default() });
             self.local.identity.cluster = cluster;
@@ -159,6 +164,7 @@ impl<W: ClusterWorld> Participant<W> {
         self.finish_write().await?;
         let documents = self.local.metadata.documents("", "").map(|(name, _)| name.to_string()).collect();
         let disk = self.local.new_id();
+        probe("metadata: the log is discarded for a new disk id");
         self.writer.store.reset_disk(disk, documents).await?;
         self.discard_log(Stored::default());
         self.affiliation.ties.rows = self.local.identity.cluster;

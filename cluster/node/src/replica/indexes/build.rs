@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::world::{World, linger};
+use engine::world::{Limit, World, linger, probe};
 use engine::{Batch, Expected, ScanLimits};
 
 use super::{Catalogue, KeptIndex, PROGRESS, Stage, prefix};
@@ -26,7 +26,7 @@ use crate::ring::PartitionId;
 const PAGE_BYTES: usize = 128 << 10;
 
 /// Empty partitions skipped per batch. A synced write for each would make a build take minutes on a slow disk.
-const EMPTY_PARTITIONS_MAX: usize = 256;
+const EMPTY_PARTITIONS_MAX: Limit<usize> = Limit::new("empty partitions skipped in a step of an index build", 256, 1);
 
 /// What is left to do for the indexes of a keyspace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,6 +55,7 @@ impl<W: World> Replica<W> {
                 stage: Stage::Building,
                 unswept: BTreeSet::new(),
             });
+            probe("index: a build begins");
             let indexes = catalogue.indexes.iter().cloned().chain(new).collect();
             return self.write_catalogue(catalogue, indexes, Batch::new()).await.map(|()| Work::More);
         }
@@ -94,6 +95,7 @@ impl<W: World> Replica<W> {
                 batch = batch.delete_range(from, Some(&until));
             }
         }
+        probe("index: the entries of a dropped index are removed");
         let left = catalogue.indexes.iter().filter(|index| *index != old).cloned().collect();
         self.write_catalogue(catalogue, left, batch).await?;
         self.index_usage.forget(old.id);
@@ -125,6 +127,7 @@ impl<W: World> Replica<W> {
         let all: Vec<PartitionId> = self.placement.all().collect();
         let done = all.iter().filter(|partition| u32::from(partition.0) < first).count();
         let Some(mut partition) = all.get(done).copied() else {
+            probe("index: a build completes");
             let mut indexes = catalogue.indexes.clone();
             indexes.iter_mut().filter(|other| *other == index).for_each(|index| index.stage = Stage::Built);
             self.write_catalogue(catalogue, indexes, Batch::new().delete(key)).await?;
@@ -133,7 +136,7 @@ impl<W: World> Replica<W> {
         };
         self.index_usage.note_built(index.id, done, all.len());
         let mut from = if u32::from(partition.0) == first { from } else { Bytes::new() };
-        let mut following = all[done + 1..].iter().copied().take(EMPTY_PARTITIONS_MAX);
+        let mut following = all[done + 1..].iter().copied().take(EMPTY_PARTITIONS_MAX.get());
         let is_small = self.world.buggify().fires_one_in(2, "an index grows by a few rows at a time");
         let mut bytes = if is_small { 1 } else { PAGE_BYTES };
         loop {
@@ -173,6 +176,7 @@ impl<W: World> Replica<W> {
                 Err(engine::Error::PreconditionFailed { key }) if key == catalogue.key => return Ok(()),
                 // A client write changed and indexed one of the rows. Retry with a smaller page.
                 Err(engine::Error::PreconditionFailed { .. } | engine::Error::BatchTooLarge { .. }) => {
+                    probe("index: a page of entries races with a write");
                     bytes = (bytes / 2).max(1);
                 }
                 Err(error) => return Err(Refusal::of_write(&error)),

@@ -9,14 +9,60 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use engine::ScanLimits;
 use engine::world::World;
+use engine::world::{invariant, observer};
 
 use super::{ENTRIES, Stage, prefix};
+use super::{KeptIndex, catalogue_key};
 use crate::replica::{PREFIX_BYTES, Refusal, Replica, keys_of};
+use crate::ring::PartitionId;
 
 /// Maximum faults reported.
 const FAULTS_MAX: usize = 10;
 
+/// A partition with more rows is checked only at rest.
+const ROWS_MAX: usize = 16;
+
 impl<W: World> Replica<W> {
+    /// In a simulation, checks the built indexes of one partition against the engine's shadow.
+    pub(in crate::replica) fn check_entries_of(&self, partition: PartitionId) {
+        let Some((shadow, at)) = self.db.shadow().filter(|_| self.model.has_indexes() && observer::is_disk_sound())
+        else {
+            return;
+        };
+        let keyspace = self.placement.keyspace();
+        let stored = |keyspace| self.shadowed_entries(keyspace, partition, (&[], &[]), at);
+        let rows = stored(keyspace).filter(|rows| rows.len() <= ROWS_MAX);
+        let catalogue = shadow.value(&catalogue_key(keyspace), at).flatten();
+        let (Some(rows), Some(catalogue), Some(entries)) = (rows, catalogue, stored(keyspace | ENTRIES)) else {
+            return;
+        };
+        invariant("index entries equal those recomputed from the rows", || {
+            let indexes: Vec<KeptIndex> = serde_json::from_slice(&catalogue).map_err(|error| error.to_string())?;
+            let (mut expected, mut found) = (BTreeSet::new(), BTreeSet::new());
+            for index in indexes.iter().filter(|index| index.stage == Stage::Built && index.unswept.is_empty()) {
+                for (key, row) in &rows {
+                    expected.extend(self.entries_of_row(index, partition, key, row).map_err(|refusal| refusal.reason)?);
+                }
+                let prefix = prefix(keyspace, partition, index.id);
+                found.extend(entries.iter().map(|(key, _)| key.clone()).filter(|key| key.starts_with(&prefix)));
+            }
+            faults(&expected, &found).into_iter().next().map_or(Ok(()), Err)
+        });
+    }
+
+    /// The engine keys of a stored row's entries in an index.
+    fn entries_of_row(
+        &self,
+        index: &KeptIndex,
+        partition: PartitionId,
+        key: &[u8],
+        row: &Bytes,
+    ) -> Result<Vec<Bytes>, Refusal> {
+        let Some(document) = self.decode(row.clone())?.row.value else { return Ok(Vec::new()) };
+        let prefix = prefix(self.placement.keyspace(), partition, index.id);
+        let entries = index.on.entries(&key[PREFIX_BYTES..], &document);
+        Ok(entries.keys().map(|entry| Bytes::from([&prefix, &entry[..]].concat())).collect())
+    }
     /// Returns the number of entries checked and the faults found, or `None` while an index is being built, swept or dropped. For tests and
     /// tools only: it holds all entries in memory.
     pub(crate) async fn check_indexes(&self) -> Result<Option<(usize, Vec<String>)>, Refusal> {
@@ -31,11 +77,8 @@ impl<W: World> Replica<W> {
             let all = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
             let rows = self.db.scan(keys_of(keyspace, partition, &[], &[]), all, &snapshot).await;
             for (key, entry) in rows.map_err(|error| Refusal::of_read(&error))?.entries {
-                let Some(document) = self.decode(entry.value)?.row.value else { continue };
                 for index in &indexes {
-                    let entries = index.on.entries(&key[PREFIX_BYTES..], &document);
-                    let prefix = prefix(keyspace, partition, index.id);
-                    expected.extend(entries.keys().map(|entry| Bytes::from([&prefix, &entry[..]].concat())));
+                    expected.extend(self.entries_of_row(index, partition, &key, &entry.value)?);
                 }
             }
             let entries = self.db.scan(keys_of(keyspace | ENTRIES, partition, &[], &[]), all, &snapshot).await;
@@ -45,9 +88,13 @@ impl<W: World> Replica<W> {
         if indexes.iter().any(|index| !index.unswept.is_empty()) {
             return Ok(None);
         }
-        let told = |what: &str, entry: &Bytes| format!("{what} {}", entry[PREFIX_BYTES..].escape_ascii());
-        let missing = expected.difference(&found).map(|entry| told("missing index entry:", entry));
-        let stale = found.difference(&expected).map(|entry| told("index entry without a row:", entry));
-        Ok(Some((expected.len(), missing.chain(stale).take(FAULTS_MAX).collect())))
+        Ok(Some((expected.len(), faults(&expected, &found))))
     }
+}
+
+fn faults(expected: &BTreeSet<Bytes>, found: &BTreeSet<Bytes>) -> Vec<String> {
+    let told = |what: &str, entry: &Bytes| format!("{what} {}", entry[PREFIX_BYTES..].escape_ascii());
+    let missing = expected.difference(found).map(|entry| told("missing index entry:", entry));
+    let stale = found.difference(expected).map(|entry| told("index entry without a row:", entry));
+    missing.chain(stale).take(FAULTS_MAX).collect()
 }

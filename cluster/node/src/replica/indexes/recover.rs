@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
 use bytes::Bytes;
-use engine::world::World;
+use engine::world::{World, probe};
 use engine::{Batch, Direction, Expected};
 
 use super::{ENTRIES, KeptIndex, Stage, prefix};
@@ -123,6 +123,7 @@ impl<W: World> Replica<W> {
             let is_stale = document.is_none_or(|document| !index.on.entries(&key, &document).contains_key(&entry));
             // A client write may have deleted the entry since the snapshot.
             if is_stale && self.db.get(&entry_key).await.map_err(of_read)?.is_some() {
+                probe("index: a stale entry is swept");
                 let batch = Batch::new().delete(entry_key).require(row_key, unchanged);
                 self.db.write(batch).await.map_err(|error| Refusal::of_write(&error))?;
                 tracing::debug!("deleted a stale entry of index {} in partition {partition}", index.id);

@@ -10,7 +10,7 @@ use std::ops::Bound;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, World};
+use engine::world::{Clock, Instant, Limit, World};
 use engine::{Batch, Db, ScanLimits};
 use tokio::sync::Notify;
 
@@ -28,7 +28,7 @@ const NAME: &[u8] = b"repaired/";
 const BEHIND: &[u8] = b"repaired0";
 
 /// Passes per record, about 200 KiB.
-const IN_RECORD: usize = 1_000;
+const IN_RECORD: Limit<usize> = Limit::new("repair passes in a stored record", 1_000, 1);
 
 /// The minimum interval between saves, so that an idle node rarely writes.
 const KEPT_EVERY: Duration = Duration::from_secs(600);
@@ -194,7 +194,7 @@ impl Repairs {
             state.kept_at = now;
             let passes: Vec<_> = state.passes.iter().collect();
             passes
-                .chunks(IN_RECORD)
+                .chunks(IN_RECORD.get())
                 .map(|passes| serde_json::to_vec(passes).expect("repair passes serialize to JSON"))
                 .collect()
         };

@@ -11,7 +11,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, Limit, probe};
 
 use super::{PAUSE, Round};
 use crate::coordinator::Coordinator;
@@ -24,10 +24,10 @@ use crate::wire::ReplicaFill;
 use crate::world::{ClusterWorld, NodeId};
 
 /// Replica sets that are read from one source at a time.
-const LANES: usize = 2;
+const LANES: Limit<usize> = Limit::new("streaming lanes per source", 2, 1);
 
 /// Nearly empty keyspaces of one set that are read at a time.
-const WIDTH_MAX: usize = 16;
+const WIDTH_MAX: Limit<usize> = Limit::new("pages streamed concurrently in a lane", 16, 1);
 
 const TIMEOUT_MIN: Duration = Duration::from_secs(2);
 const TIMEOUT_MAX: Duration = Duration::from_secs(128);
@@ -73,7 +73,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
             match self.inventory().await {
                 Ok(inventory) => {
                     let queue = Mutex::new(VecDeque::from(left));
-                    together((0..LANES).map(|_| Box::pin(self.lane(&queue, &inventory))).collect()).await;
+                    together((0..LANES.get()).map(|_| Box::pin(self.lane(&queue, &inventory))).collect()).await;
                 }
                 Err(setback) => self
                     .round
@@ -97,12 +97,14 @@ impl<W: ClusterWorld> Stream<'_, W> {
             let ask = ReplicaRequest::Inventory { from };
             let reply = self.round.coordinator.ask_one(self.source, &ask, TIMEOUT_MIN).await.ok_or(Setback::Silent)?;
             if reply.refused.is_some() {
+                probe("streaming: a source refuses its inventory");
                 return Ok(None);
             }
             ranges.extend(reply.rows.iter().filter_map(|row| range_of(&row.key)));
             if reply.complete_until.is_empty() {
                 return Ok(Some(ranges));
             }
+            probe("streaming: an inventory continues on another page");
             from = reply.complete_until;
         }
     }
@@ -150,7 +152,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
                 }
             }
             self.round.update(|plan| plan.advance(id, self.source, left.front().cloned()));
-            *width = if is_large { 1 } else { WIDTH_MAX.min(*width * 2) };
+            *width = if is_large { 1 } else { WIDTH_MAX.get().min(*width * 2) };
             if is_large {
                 self.round.context.sleep(self.round.context.world.clock().now().saturating_since(began)).await;
             }
@@ -175,6 +177,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
         let rows: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
         let closed = compared.map_or(0, |compared| compared.closed);
         let local = |refusal: Refusal| {
+            probe("streaming: a page cannot be stored");
             replica.note(&refusal);
             Setback::Local(refusal.reason)
         };
@@ -185,6 +188,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
         };
         let missing = missing.map_err(local)?;
         if complete_until.is_empty() && !serves {
+            probe("streaming: a source's GC watermark is adopted");
             // From now on this disk must keep purged rows out, as its source does.
             replica
                 .watermarks()
@@ -209,10 +213,12 @@ impl<W: ClusterWorld> Stream<'_, W> {
         let began = clock.now();
         let ask = ReplicaRequest::Fill(ReplicaFill { partition: u32::from(partition.0), from });
         let Some(mut reply) = coordinator.ask_one(self.source, &ask, timeout).await else {
+            probe("streaming: a page times out");
             self.timeouts.set(self.source, timeout * 2);
             return Err(Setback::Silent);
         };
         if let Some(refused) = reply.refused.take() {
+            probe("streaming: a source refuses a page");
             return Err(Setback::Refused(refused.message));
         }
         self.timeouts.set(self.source, (clock.now().saturating_since(began) * 4).max(timeout * 3 / 4));
