@@ -25,6 +25,10 @@ pub(super) fn set_running(process: Option<ProcessIndex>) {
     RUNNING.set(process);
 }
 
+pub(super) fn running() -> Option<ProcessIndex> {
+    RUNNING.get()
+}
+
 pub(super) fn world_of(process: ProcessIndex) -> Option<NodeWorld> {
     WORLDS.with_borrow(|worlds| worlds.get(process.0 as usize).cloned())
 }

@@ -20,6 +20,7 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use stormglass_world::Rng;
 
+use super::causes;
 use super::confined::Confined;
 use super::current;
 use super::state::{ProcessIndex, Shared};
@@ -227,9 +228,13 @@ pub(super) fn spawn<T: Send + 'static>(shared: &Arc<Shared>, owner: Owner, futur
             let _place = place;
             future.await
         },
-        move |task| table.tasks.lock().ready.push(Some(task)),
+        move |task| {
+            causes::woken(number);
+            table.tasks.lock().ready.push(Some(task));
+        },
     );
     shared.tasks.lock().existing[number] = Some((owner, task.waker()));
+    causes::spawned(number);
     task.schedule();
     handle
 }
@@ -276,6 +281,7 @@ pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Out
                 Some(Next::Poll(task)) => _ = entered(task).run(),
                 Some(Next::Main) => {
                     current::set_running(None);
+                    causes::running(None);
                     main_wake.is_ready.store(false, Ordering::Relaxed);
                     if let Poll::Ready(value) = main.as_mut().poll(&mut Context::from_waker(&main_waker)) {
                         return value;
@@ -283,8 +289,12 @@ pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Out
                 }
             }
         }
+        causes::running(None);
         while wakers.is_empty() {
-            let went_on = shared.lock().fire_next_moment(&mut wakers);
+            let mut state = shared.lock();
+            let went_on = state.fire_next_moment(&mut wakers);
+            state.take_branch(&mut order);
+            drop(state);
             assert!(went_on, "deadlock: every task is blocked and no event is pending");
         }
         wakers.drain(..).for_each(Waker::wake);
@@ -295,6 +305,7 @@ pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Out
 #[inline]
 fn entered(task: Runnable) -> Runnable {
     current::set_running(task.metadata().owner.0.checked_sub(1).map(|process| ProcessIndex(process as u32)));
+    causes::running(Some(task.metadata().number));
     task
 }
 

@@ -12,22 +12,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::future::Future;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use stormglass_world::{Buggify, Rng};
 use stormglass_world::{ClientId, NodeId, Peer};
 
+use super::causes::{self, CauseLog};
 use super::clock::ClockState;
 use super::counters::Counters;
-use super::disk::DiskSettings;
 use super::disk::file_system::FileSystem;
+use super::disk::{Auditor, DiskSettings};
 use super::events::Wait;
 use super::executor::{self, Owner};
 use super::messages::MessageLog;
 use super::network::NetworkControl;
 use super::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};
+use super::observer::{ProbeHits, ProbeTrigger, Violated};
 use super::protocol::Protocol;
-use super::state::{BUGGIFY, SeatIndex, Shared};
+use super::state::{Audits, BUGGIFY, SeatIndex, Shared};
 use super::tasks::SimulatedTask;
 use super::trace::TraceHash;
 use super::watch::{Mark, Watch, WatchHandle};
@@ -63,6 +65,9 @@ impl Simulator {
 
     /// Ends every process and every task, and drops them.
     pub(super) fn close(&self) {
+        // Their callbacks hold the simulator.
+        let triggers = std::mem::take(&mut self.shared.lock().observations.triggers);
+        drop(triggers);
         let ended: Vec<_> = {
             let mut state = self.shared.lock();
             let seats = u32::try_from(state.seats.len()).expect("task slot indexes fit in 32 bits");
@@ -197,6 +202,73 @@ impl Simulator {
         WatchHandle::set(&self.shared, watch)
     }
 
+    /// Calls back when a probe is hit. Until then, the run is the same as without the trigger.
+    #[doc(hidden)]
+    pub fn on_probe(&self, trigger: ProbeTrigger) {
+        assert!(trigger.count >= 1, "a trigger's count is at least 1");
+        self.shared.lock().observations.triggers.push(trigger);
+    }
+
+    /// Lets the seed reduce limits even if no machine has buggify.
+    pub fn reduce_limits(&self) {
+        self.shared.lock().observations.reduces_limits = true;
+    }
+
+    /// Reports a violation if a running node still holds a slice of a frame that it received before `micros`. Where memory for
+    /// received frames is bounded, such a slice keeps its whole frame in that budget.
+    pub fn check_frames_released(&self, micros: u64) {
+        let mut state = self.shared.lock();
+        let held = state.processes.iter().filter(|process| process.alive).find_map(|process| {
+            let Peer::Node(node) = state.seat(process.seat).peer else { return None };
+            Some((node, process.frames.held_since(micros)?))
+        });
+        if let Some((node, (received_micros, frame))) = held {
+            let (name, age) = ((state.protocol.name)(&frame), state.now_micros() - received_micros);
+            let detail = format!("a `{name}` message is still held after {} ms", age / 1_000);
+            state.note_violation(
+                "state that outlives a request holds no slice of a received frame",
+                detail,
+                Some(node),
+            );
+        }
+    }
+
+    /// Forgets when probes were hit so far, but not that they were.
+    pub fn time_probes(&self) {
+        self.shared.lock().observations.hits.values_mut().for_each(BTreeMap::clear);
+    }
+
+    /// The probes that were hit.
+    pub fn probe_hits(&self) -> ProbeHits {
+        self.shared.lock().observations.hits.clone()
+    }
+
+    /// Stores the first violated invariant in `slot`, which outlives a run that panics. Call it before any process starts.
+    pub fn report_violation_to(&self, slot: Arc<OnceLock<Violated>>) {
+        self.shared.lock().observations.violated = slot;
+    }
+
+    /// Has `auditor` examine each directory that has a ghost value, after every call that changes it. Does not affect the run.
+    #[doc(hidden)]
+    pub fn audit_with(&self, auditor: Auditor) {
+        self.shared.lock().auditor = Some(Audits(auditor));
+    }
+
+    /// Starts logging which event caused which. Does not affect the run.
+    pub fn keep_causes(&self) {
+        causes::begin();
+    }
+
+    /// Ends that log and returns it.
+    pub fn take_causes(&self) -> CauseLog {
+        causes::take()
+    }
+
+    /// From `micros` on, latencies, losses, torn writes and the order of tasks follow other random streams, which `label` selects.
+    pub fn branch_at(&self, micros: u64, label: &str) {
+        self.shared.lock().branch = Some((micros, label.to_string()));
+    }
+
     /// Reports a harness action that triggers may be waiting for.
     pub fn mark(&self, mark: Mark) {
         self.shared.lock().mark(mark);
@@ -217,8 +289,10 @@ impl Simulator {
 
     /// The sites of `engine::world::buggify` that were active and visited, and how often each fired, over all processes.
     pub fn buggified(&self) -> BTreeMap<&'static str, u64> {
-        let mut sums = BTreeMap::new();
-        for (site, fired) in self.shared.lock().buggified.iter().flat_map(Buggify::fired) {
+        let state = self.shared.lock();
+        let reduced = state.observations.limits.iter().filter(|(_, value)| value.is_some());
+        let mut sums: BTreeMap<_, _> = reduced.map(|(name, _)| (*name, 1)).collect();
+        for (site, fired) in state.buggified.iter().flat_map(Buggify::fired) {
             *sums.entry(site).or_default() += fired;
         }
         sums

@@ -18,6 +18,7 @@
 //!
 //! When the body returns, every process is killed and every task is dropped, so a run leaks no memory.
 
+mod causes;
 mod clock;
 mod compat;
 mod confined;
@@ -26,11 +27,13 @@ mod current;
 mod disk;
 mod events;
 mod executor;
+mod frames;
 mod harness;
 mod latency;
 mod messages;
 mod network;
 mod node;
+mod observer;
 mod predicate;
 mod protocol;
 mod rules;
@@ -46,11 +49,14 @@ use std::future::Future;
 use std::sync::Arc;
 use std::thread;
 
+pub use self::causes::{CauseLog, Deed, Step};
 #[doc(hidden)]
 pub use self::clock::Skew;
 pub use self::clock::{ClockControl, SimulatedClock, WALL_ZERO_MICROS};
 pub use self::compat::{Laboratory, laboratory_rng};
 pub use self::counters::{Counters, DiskCounters, SeatCounters};
+#[doc(hidden)]
+pub use self::disk::Auditor;
 pub use self::disk::{
     BlockingFile, Boundary, Casualties, DiskControl, DiskCopy, DiskFault, DiskImage, DiskRule, DiskRuleId,
     DiskSettings, Fate, PowerLoss, SimulatedDisk, SimulatedFile, SimulatedLock, Survival, Survivor,
@@ -60,6 +66,9 @@ pub use self::latency::Latency;
 pub use self::messages::{MessageLog, SeenMessage};
 pub use self::network::{LinkSettings, NetworkControl, PartitionId, SimulatedNetwork};
 pub use self::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};
+#[doc(hidden)]
+pub use self::observer::ProbeTrigger;
+pub use self::observer::{ProbeHits, Violated};
 pub use self::predicate::{FileKind, FileOperation, Hit, MessageKind};
 pub use self::protocol::Protocol;
 pub use self::rules::{NetworkRule, NetworkVerdict, RuleId};
@@ -137,6 +146,7 @@ where
         let shared = Arc::new(Shared::new(State::new(seed, recording)));
         let mut simulate = Some(move || {
             let _registry = current::Registry;
+            let _observer = observer::Installed::of_run(&shared);
             let _tail = TailOfPanic(Arc::clone(&shared));
             let simulator = Simulator::new(Arc::clone(&shared));
             let order = shared.lock().rng.fork("order");

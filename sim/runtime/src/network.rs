@@ -22,6 +22,7 @@ use stormglass_world::Rng;
 use stormglass_world::{MAX_FRAME_BYTES, Network, NodeId, Peer};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::causes;
 use super::events::Action;
 use super::latency::Latency;
 use super::rules::{Fate, Rules};
@@ -101,7 +102,7 @@ struct Flight {
 /// The network's part of the state.
 #[derive(Debug)]
 pub(super) struct NetworkState {
-    rng: Rng,
+    pub(super) rng: Rng,
     default_link: LinkSettings,
     near_link: LinkSettings,
     overrides: BTreeMap<(Peer, Peer), LinkOverride>,
@@ -215,6 +216,7 @@ impl State {
         }
         self.record("send", from, &[who(to), frame_hash, frame.len() as u64]);
         self.watch_message(from, to, &frame);
+        causes::sent(self.now_micros(), (from, to), frame_hash, || (self.protocol.name)(&frame));
         let to_seat = self.route(identity, to);
         let receiver = to_seat.and_then(|seat| self.seat(seat).process);
         self.network.frames_sent += 1;
@@ -380,12 +382,14 @@ impl Network for SimulatedNetwork {
     fn recv(&self) -> impl Future<Output = (Peer, Bytes)> + Send {
         poll_fn(move |context| {
             let mut state = self.identity.shared.lock();
+            let now = state.now_micros();
             let process = &mut state.processes[self.identity.process.0 as usize];
             if !process.alive {
                 return Poll::Pending;
             }
-            if let Some(arrived) = process.inbox.pop_front() {
-                return Poll::Ready(arrived);
+            if let Some((from, frame)) = process.inbox.pop_front() {
+                causes::received(now, (from, self.identity.peer), || xxh3_64(&frame));
+                return Poll::Ready((from, process.frames.track(frame, now)));
             }
             let outdated = process.receiver.replace(context.waker().clone());
             drop(state);

@@ -21,13 +21,15 @@ use tokio::sync::mpsc::UnboundedSender;
 use super::clock::ClockState;
 use super::confined::Confined;
 use super::counters::{Counters, SeatCounters};
-use super::disk::Casualties;
 use super::disk::file_system::FileSystem;
 use super::disk::positional::PositionalFiles;
+use super::disk::{Auditor, Casualties};
 use super::events::{Action, Schedule, Wait};
 use super::executor::TaskTable;
+use super::frames::Frames;
 use super::messages::MessageLog;
 use super::network::NetworkState;
+use super::observer::Observations;
 use super::protocol::Protocol;
 use super::stream::Stream;
 use super::trace::{Recording, Trace, WHO_CLIENT, WHO_HARNESS};
@@ -70,10 +72,20 @@ pub(super) struct Process {
     pub(super) alive: bool,
     pub(super) inbox: VecDeque<(Peer, Bytes)>,
     pub(super) receiver: Option<Waker>,
+    pub(super) frames: Frames,
     /// The address that it knows for each node.
     pub(super) routes: BTreeMap<NodeId, String>,
     /// Where the streams to each port go.
     pub(super) listeners: BTreeMap<u16, UnboundedSender<Stream>>,
+}
+
+/// The run's auditor.
+pub(super) struct Audits(pub(super) Auditor);
+
+impl std::fmt::Debug for Audits {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("Audits")
+    }
 }
 
 /// The complete state of one run.
@@ -92,6 +104,10 @@ pub(super) struct State {
     pub(super) peers: BTreeMap<Peer, SeatIndex>,
     pub(super) processes: Vec<Process>,
     pub(super) watches: Watches,
+    pub(super) observations: Observations,
+    pub(super) auditor: Option<Audits>,
+    /// From this time on, the run makes other random choices, which this label selects.
+    pub(super) branch: Option<(u64, String)>,
     /// The buggify state of each process that has it enabled.
     pub(super) buggified: Vec<Buggify>,
     /// The active sites; `None` if the seed selects them.
@@ -116,6 +132,9 @@ impl State {
             peers: BTreeMap::new(),
             processes: Vec::new(),
             watches: Watches::default(),
+            observations: Observations::default(),
+            auditor: None,
+            branch: None,
             buggified: Vec::new(),
             buggify_sites: None,
             rng,
@@ -192,6 +211,7 @@ impl State {
             alive: true,
             inbox: VecDeque::new(),
             receiver: None,
+            frames: Frames::default(),
             routes: BTreeMap::new(),
             listeners: BTreeMap::new(),
         });
@@ -233,6 +253,14 @@ impl State {
         let casualties =
             Casualties { tasks: tasks.count(index) as u64, frames_unread: inbox.len() as u64, bytes_unsynced };
         Some(EndedProcess { casualties, process: index, _inbox: inbox, _receiver: receiver })
+    }
+
+    /// Once the time of the branch has come, gives the network, the disks and the order of tasks other random streams.
+    pub(super) fn take_branch(&mut self, order: &mut Rng) {
+        let now = self.now_micros();
+        let Some((_, label)) = self.branch.take_if(|(micros, _)| now >= *micros) else { return };
+        let disks = self.seats.iter_mut().map(|seat| &mut seat.files.rng);
+        disks.chain([order, &mut self.network.rng]).for_each(|rng| *rng = rng.fork(&label));
     }
 
     /// Advances to the next instant, runs its events and collects their wakers. Returns false if no event is pending.

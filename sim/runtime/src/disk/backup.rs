@@ -47,6 +47,7 @@ impl FileSystem {
         self.things = files.chain(folders).collect();
         // The copy may come from another machine.
         self.next_number = self.things.keys().fold(self.next_number, |next, inode| next.max(inode.0 + 1));
+        self.ghosts.forget();
         self.changes.clear();
         self.syncs.clear();
         self.open.clear();

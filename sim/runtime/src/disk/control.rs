@@ -36,7 +36,10 @@ impl DiskControl {
 
     /// Replaces the settings for subsequent operations. A quota below the current usage makes the disk full.
     pub fn set(&self, settings: DiskSettings) {
-        self.shared.lock().seat_mut(self.seat).files.settings = settings;
+        let mut state = self.shared.lock();
+        let files = &mut state.seat_mut(self.seat).files;
+        files.settings = settings;
+        files.ghosts.note_settings(&settings);
     }
 
     /// Makes the next `count` file syncs fail. Their data is marked clean and is lost at the next power loss, even if later
@@ -145,6 +148,12 @@ impl DiskControl {
     /// An image of the current disk state. Does not affect the run or its trace.
     pub fn image(&self) -> DiskImage {
         self.shared.lock().seat(self.seat).files.image()
+    }
+
+    /// Discards what invariants keep about a directory, because something other than its owner has changed it.
+    #[doc(hidden)]
+    pub fn forget_ghost(&self, directory: &Path) {
+        self.shared.lock().seat_mut(self.seat).files.forget_ghost(directory);
     }
 
     /// The contents of the file at `path`; `None` if it does not exist. Does not affect the run or its trace.

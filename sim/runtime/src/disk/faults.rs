@@ -185,6 +185,7 @@ impl FileSystem {
     /// Flips the bits of `mask` in the byte at `offset` of a file, on the medium and in the page cache. False when there
     /// is no such byte.
     pub(crate) fn rot(&mut self, path: &Path, offset: u64, mask: u8) -> bool {
+        self.ghosts.note_damage();
         let Ok(inode) = self.find(path) else { return false };
         self.content_mut(inode).is_ok_and(|content| content.change(offset, 1, |_, byte| byte ^ mask) == 1)
     }
@@ -197,6 +198,7 @@ impl FileSystem {
     }
 
     pub(super) fn overwrite_inode(&mut self, inode: Inode, offset: u64, bytes: &[u8]) -> usize {
+        self.ghosts.note_damage();
         let change = |index: usize, _| bytes[index];
         self.content_mut(inode).map_or(0, |content| content.change(offset, bytes.len(), change))
     }

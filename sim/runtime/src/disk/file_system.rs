@@ -18,6 +18,7 @@ use stormglass_world::{Directory, DirectoryEntry, DiskErrorKind, EntryKind, Rng}
 use super::content::Content;
 use super::durability::{Change, ChangeKind, PendingSync};
 use super::faults::Faults;
+use super::ghosts::Ghosts;
 use super::image::Recording;
 use super::rules::{DiskFault, Landing, Struck};
 use super::settings::DiskSettings;
@@ -55,11 +56,14 @@ pub(crate) struct FileSystem {
     pub(super) used_bytes: u64,
     pub(super) faults: Faults,
     pub(super) recording: Option<Recording>,
+    pub(super) ghosts: Ghosts,
 }
 
 impl FileSystem {
     pub(crate) fn new(settings: DiskSettings, rng: Rng) -> Self {
         let root = Thing::Folder { now: Names::new(), durable: Names::new() };
+        let mut ghosts = Ghosts::default();
+        ghosts.note_settings(&settings);
         Self {
             settings,
             rng,
@@ -73,6 +77,7 @@ impl FileSystem {
             used_bytes: 0,
             faults: Faults::default(),
             recording: None,
+            ghosts,
         }
     }
 

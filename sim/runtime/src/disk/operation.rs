@@ -10,14 +10,19 @@ use std::future::pending;
 use std::path::Path;
 use std::sync::Arc;
 
+use stormglass_world::Peer;
 use stormglass_world::{DiskError, DiskErrorKind};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::file_system::{FileSystem, Inode};
 use super::settings::DiskSettings;
+use crate::causes;
 use crate::counters::DiskCounters;
 use crate::events::{Action, Wait};
 use crate::latency::Latency;
+use crate::observer::Installed;
+use crate::predicate::FileOperation;
+use crate::state::Audits;
 use crate::state::{Identity, SeatIndex, State};
 
 /// An operation's class, which selects its latency and counter.
@@ -89,6 +94,7 @@ impl Call<'_> {
             state.is_alive(self.identity.process).then(|| begin(&self, &mut state))
         };
         let Some(Begun { result, due_micros }) = begun else { return pending().await };
+        self.audit();
         Wait::until(&self.identity.shared, Some(self.identity.process), due_micros).await;
         result.map_err(|kind| DiskError::new(kind, self.operation, self.path))
     }
@@ -115,6 +121,7 @@ impl Call<'_> {
         state.counters.disk.faults_injected += injected;
         let outcome = result.as_ref().err().map_or(0, |kind| 1 + *kind as u64);
         state.record(self.operation, self.identity.peer, &[path_hash(self.path), outcome, words[0], words[1]]);
+        causes::disk(now, self.identity.peer, (self.operation, self.path), result.is_err());
         state.watch_operation(self.identity.peer, self.operation, (self.path, self.other), now);
         Begun { result, due_micros }
     }
@@ -132,6 +139,23 @@ impl Call<'_> {
             state.schedule.push(begun.due_micros, Action::Synced { seat: self.identity.seat.0, sync });
         }
         Begun { result: begun.result.map(|_sync| ()), due_micros: begun.due_micros }
+    }
+
+    /// Shows the auditor the directory that this call has changed.
+    fn audit(&self) {
+        let Identity { shared, seat, peer, .. } = &**self.identity;
+        let operation = FileOperation::of_call(self.operation).filter(|operation| *operation != FileOperation::Read);
+        let (Some(operation), Peer::Node(node)) = (operation, *peer) else { return };
+        let state = shared.lock();
+        let Some(Audits(auditor)) = &state.auditor else { return };
+        let files = &state.seat(*seat).files;
+        let Some((directory, ghost)) = files.ghost_around(self.path) else { return };
+        let _unobserved = Installed::none();
+        let audited = auditor(operation, directory, ghost, &|| files.image());
+        drop(state);
+        if let Err((invariant, detail)) = audited {
+            shared.lock().note_violation(invariant, detail, Some(node));
+        }
     }
 
     /// The file system the call is made on.

@@ -71,6 +71,14 @@ impl DiskFault {
             Self::LyingSyncDir => FileOperation::SyncDir,
         }
     }
+
+    /// Whether the call reports success, and data that it was given may be lost.
+    fn is_silent(self) -> bool {
+        matches!(
+            self,
+            Self::LostWrite | Self::MisdirectedWrite | Self::LyingSync | Self::StaleBlock | Self::LyingSyncDir
+        )
+    }
 }
 
 /// The active rules.
@@ -141,6 +149,9 @@ impl FileSystem {
             let is_about = rule.fault.operation() == operation && rule.file.is_none_or(|file| Some(file) == kind);
             (is_about && aim.strikes()).then(|| (rule.fault, aim.stream().next_u64()))
         })?;
+        if fault.is_silent() {
+            self.ghosts.note_damage();
+        }
         self.faults.injected += 1;
         Some(Struck { fault, draw })
     }
@@ -218,6 +229,7 @@ impl FileSystem {
                 offset -= length_bytes;
             }
         }
+        self.ghosts.note_damage();
         self.faults.injected += flipped;
         flipped
     }
