@@ -75,9 +75,18 @@ pub fn write_campaign_with_matrix(
     facts: &CampaignFacts,
     matrix: Option<&campaign::OverlapMatrix>,
 ) -> Result<PathBuf, ReportError> {
-    let page = campaign::page_with_matrix(facts, matrix)?;
+    write_campaign_with(directory, facts, &campaign::Extras { matrix: matrix.cloned(), probes: None })
+}
+
+/// Like [`write_campaign`], with a section for each of the extras.
+pub fn write_campaign_with(
+    directory: &Path,
+    facts: &CampaignFacts,
+    extras: &campaign::Extras,
+) -> Result<PathBuf, ReportError> {
+    let page = campaign::page_with(facts, extras)?;
     create(directory)?;
-    write_file(directory, "campaign.md", &campaign::markdown_with_matrix(facts, matrix))?;
+    write_file(directory, "campaign.md", &campaign::markdown_with(facts, extras))?;
     for (name, svg) in [("coverage.svg", campaign::coverage_svg(facts)), ("speed.svg", campaign::speed_svg(facts))] {
         if let Some(svg) = svg {
             write_file(directory, name, &svg?)?;

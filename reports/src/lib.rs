@@ -19,6 +19,7 @@
 //!   amplification   write, space and read amplification of a compaction strategy
 //!   evidence        validation of the compaction simulator; the cost of filters, caches and other structures
 //!   coverage        code that no run reached, largest function first
+//!   explanation     why a run failed: the steps before the violation, and when it became inevitable
 //!   history         an HTML page for linearizability violations
 //!   files           writes reports to a directory; error has the error type
 //! ```
@@ -36,6 +37,7 @@ pub mod coverage;
 pub mod detail;
 mod error;
 pub mod evidence;
+pub mod explanation;
 pub mod facts;
 mod files;
 pub mod history;
@@ -53,8 +55,8 @@ pub use detail::RunDetail;
 pub use error::ReportError;
 pub use facts::RunFacts;
 pub use files::{
-    Written, write, write_amplification, write_campaign, write_campaign_with_matrix, write_cap, write_coverage,
-    write_evidence, write_page,
+    Written, write, write_amplification, write_campaign, write_campaign_with, write_campaign_with_matrix, write_cap,
+    write_coverage, write_evidence, write_page,
 };
 pub use markdown::{markdown, shell_word};
 pub use numbers::count;

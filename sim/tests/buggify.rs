@@ -1,6 +1,6 @@
 //! Every `engine::world::buggify` site fires in some run, and that run still passes.
 //!
-//! The sites are read from the sources, which detects unreachable sites and duplicate names.
+//! The sites and the probes are read from the sources, which detects unreachable sites, duplicate names and outdated lists.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -35,7 +35,8 @@ fn every_site_fires_in_some_run_and_every_run_holds() {
     let cells = SCENARIO.replace("clients: 8,", "clients: 8, target: cells,").replace("linearizable: true, ", "");
     let cells = cells.replace("faults: [", "faults: [{ at: 1s, wipe: { node: any, down: 100ms } }, ");
     let texts = [SCENARIO.to_string(), documents, cells];
-    let mut silent = sites();
+    // A limit does not fire, and this scenario does not reach them all.
+    let mut silent = &sites() - &names(limits_in);
     assert!(silent.len() >= 15, "only {silent:?} were found");
     for seed in 0..SEEDS_MAX {
         let mut text = texts[seed as usize % 3].clone();
@@ -64,33 +65,72 @@ fn scenarios_can_list_every_site_and_no_other() {
     assert_eq!(Vec::from_iter(in_sources), sim::world::BUGGIFY_SITES, "update sim/runner/src/world/sites.rs");
 }
 
-/// The names of all sites.
+#[test]
+fn every_probe_is_listed_and_no_other() {
+    let listed: BTreeSet<String> = sim::world::PROBES.keys().cloned().collect();
+    let mut in_sources = names(probes_in);
+    in_sources.extend(variants("api/mod.rs", "codec::table! {").iter().map(|name| format!("request: {name}")));
+    in_sources
+        .extend(variants("metadata/command.rs", "pub enum Command {").iter().map(|name| format!("command: {name}")));
+    assert_eq!(in_sources, listed, "update sim/runner/src/world/probes.yaml");
+}
+
+/// The names that begin the lines of a block in a file of the node.
+fn variants(file: &str, opening: &str) -> Vec<String> {
+    let text =
+        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../cluster/node/src").join(file)).unwrap();
+    let lines = text.lines().skip_while(|line| *line != opening).take_while(|line| *line != "}");
+    let entries =
+        lines.filter_map(|line| line.strip_prefix("    ")).filter(|line| line.starts_with(char::is_uppercase));
+    entries.map(|line| line.chars().take_while(char::is_ascii_alphanumeric).collect()).collect()
+}
+
+/// The names of all sites, limits included.
 fn sites() -> BTreeSet<String> {
+    names(sites_in)
+}
+
+/// The names that `find` finds in the engine and the node. Each must occur once.
+fn names(find: fn(&str) -> Vec<String>) -> BTreeSet<String> {
     let mut places: BTreeMap<String, usize> = BTreeMap::new();
     for name in ["engine", "cluster/node"] {
-        visit(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name).join("src"), &mut places);
+        visit(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name).join("src"), find, &mut places);
     }
-    let twice: Vec<&String> = places.iter().filter(|(_, places)| **places > 1).map(|(site, _)| site).collect();
-    assert!(twice.is_empty(), "duplicate site names: {twice:?}");
+    let twice: Vec<&String> = places.iter().filter(|(_, places)| **places > 1).map(|(name, _)| name).collect();
+    assert!(twice.is_empty(), "duplicate names: {twice:?}");
     places.into_keys().collect()
 }
 
-fn visit(folder: &Path, places: &mut BTreeMap<String, usize>) {
+fn visit(folder: &Path, find: fn(&str) -> Vec<String>, places: &mut BTreeMap<String, usize>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
-            visit(&path, places);
+            visit(&path, find, places);
         } else if !path.ends_with("world/buggify.rs") {
-            for site in sites_in(&fs::read_to_string(&path).unwrap()) {
-                *places.entry(site).or_default() += 1;
+            for name in find(&fs::read_to_string(&path).unwrap()) {
+                *places.entry(name).or_default() += 1;
             }
         }
     }
 }
 
-/// The first string in the arguments of each call that names a site.
+/// The name in each call of `probe`. Other functions of that name do not begin with a string.
+fn probes_in(text: &str) -> Vec<String> {
+    let literals = text.split("probe(").skip(1).filter_map(|arguments| arguments.trim_start().strip_prefix('"'));
+    literals.filter_map(|literal| Some(literal.split_once('"')?.0.to_string())).collect()
+}
+
 fn sites_in(text: &str) -> Vec<String> {
-    let calls = [".fires(", ".fires_one_in(", "linger("].into_iter().flat_map(|call| text.split(call).skip(1));
+    first_strings(text, &[".fires(", ".fires_one_in(", "linger(", "Limit::new("])
+}
+
+fn limits_in(text: &str) -> Vec<String> {
+    first_strings(text, &["Limit::new("])
+}
+
+/// The first string in the arguments of each of these calls.
+fn first_strings(text: &str, calls: &[&str]) -> Vec<String> {
+    let calls = calls.iter().flat_map(|call| text.split(*call).skip(1));
     let named = calls.filter_map(|arguments| {
         let (before, rest) = arguments.split_once('"')?;
         (!before.contains([')', ';'])).then(|| rest.split('"').next().unwrap_or_default().to_string())
@@ -102,4 +142,5 @@ fn sites_in(text: &str) -> Vec<String> {
 fn sites_are_found_however_the_call_is_broken() {
     let text = "if x.buggify().fires(\"a\") {}\nlinger(\n    &core.world,\n    \"b\",\n).await;\nb.fires_one_in(5, \"c\");\nfires(site); \"d\"";
     assert_eq!(sites_in(text), ["a", "c", "b"]);
+    assert_eq!(sites_in("const E: Limit<u8> =\n    Limit::new(\"e\", 9, 1);"), ["e"]);
 }

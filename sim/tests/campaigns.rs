@@ -279,3 +279,36 @@ fn consensus_and_transactions_shard_resume_and_write_junit() {
 fn a_shard_of_crash_states_has_only_its_seeds() {
     assert_eq!(totals(&["crashes", "--only", "faults", "--seeds", "4", "--shard", "1/4"])["seeds"], 1);
 }
+
+#[test]
+fn a_failure_is_explained_and_a_run_that_holds_is_not() {
+    let scratch = tempfile::tempdir().unwrap();
+    let file = scratch.path().join("lost.yaml");
+    let scenario = "name: lost\nabout: A power loss without syncs.\ncluster: { nodes: 1, replication: 1, durability: none }\n\
+        disk: { survival: nothing }\nworkload: { duration: 1s, rate: 100/s, clients: 2, keys: { count: 40 } }\n\
+        faults: [{ at: 600ms, crash: { node: n1, power: lost, down: 10ms } }]\nexpect: { lost_writes: 0 }\n";
+    std::fs::write(&file, scenario).unwrap();
+    let page = scratch.path().join("why.html");
+    let arguments = ["explain", file.to_str().unwrap(), "--replays", "8", "--json", "--out", page.to_str().unwrap()];
+    let explained = storm(&arguments);
+    assert!(explained.status.success(), "{}", text(&explained.stderr));
+    let explanation: Value = serde_json::from_slice(&explained.stdout).unwrap();
+    let moments = explanation["moments"].as_array().unwrap();
+    let (first, last) = (&moments[0], moments.last().unwrap());
+    assert!(first["failing"].as_u64() < Some(8) && last["failing"] == 8, "{explanation}");
+    assert!(std::fs::read_to_string(&page).unwrap().contains("<svg"));
+
+    std::fs::write(&file, scenario.replace("durability: none", "durability: always")).unwrap();
+    assert_eq!(storm(&arguments).status.code(), Some(2));
+}
+
+#[test]
+fn the_report_of_a_short_campaign_fails_on_the_probes_that_it_never_hit() {
+    let scratch = tempfile::tempdir().unwrap();
+    let out = scratch.path().to_str().unwrap();
+    assert!(storm(&["fuzz", "swarm", "--seeds", "1..4", "--out", out]).status.success());
+    let report = storm(&["report", "campaign", out, "--check-probes"]);
+    let printed = text(&report.stdout);
+    assert_eq!(report.status.code(), Some(1), "{printed}");
+    assert!(printed.contains("command: DiskRolledBack") && !printed.contains("command: Place\n"), "{printed}");
+}

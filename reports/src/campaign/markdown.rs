@@ -7,7 +7,7 @@
 
 use super::figures::{causes, growth, speed};
 use super::page::{SLOWEST, replay, scenario_rows, slowest_rows, summary};
-use super::{CampaignFacts, OverlapMatrix};
+use super::{CampaignFacts, Extras};
 use crate::numbers::count;
 use crate::tables::{Column, Rows, escape};
 
@@ -16,10 +16,10 @@ const CAUSES_MOST: usize = 50;
 
 /// The report of a campaign as Markdown.
 pub fn campaign_markdown(facts: &CampaignFacts) -> String {
-    markdown_with_matrix(facts, None)
+    markdown_with(facts, &Extras::default())
 }
 
-pub(crate) fn markdown_with_matrix(facts: &CampaignFacts, matrix: Option<&OverlapMatrix>) -> String {
+pub(crate) fn markdown_with(facts: &CampaignFacts, Extras { matrix, probes }: &Extras) -> String {
     let mut page = format!("# Campaign\n\n{}: {}\n", escape(&facts.source), summary(facts));
     let all = causes(facts);
     if !all.is_empty() {
@@ -37,6 +37,9 @@ pub(crate) fn markdown_with_matrix(facts: &CampaignFacts, matrix: Option<&Overla
     if let Some(matrix) = matrix {
         let notes = matrix.notes().join("\n\n");
         page.push_str(&format!("\n## Faults and features\n\n{notes}\n\n{}", matrix.rows().markdown()));
+    }
+    if let Some(probes) = probes {
+        page.push_str(&format!("\n## Probes\n\n{}\n\n{}", probes.note(), probes.rows().markdown()));
     }
     if !growth(facts).is_empty() {
         page.push_str("\n## Coverage\n\n![Abstract states reached, over runs](coverage.svg)\n");

@@ -13,6 +13,7 @@ mod figures;
 mod markdown;
 mod matrix;
 mod page;
+mod probes;
 
 use std::io::{self, BufRead, Read};
 
@@ -21,10 +22,11 @@ use serde_json::Value;
 
 pub use charts::{coverage_svg, speed_svg};
 pub use markdown::campaign_markdown;
-pub(crate) use markdown::markdown_with_matrix;
+pub(crate) use markdown::markdown_with;
 pub use matrix::OverlapMatrix;
 pub use page::campaign_page;
-pub(crate) use page::page_with_matrix;
+pub(crate) use page::page_with;
+pub use probes::ProbeTable;
 
 /// Maximum length of a result line.
 const LINE_BYTES_MOST: u64 = 1 << 20;
@@ -160,6 +162,16 @@ pub fn read_results(source: &str, mut reader: impl BufRead) -> Result<CampaignFa
             }
         }
     }
+}
+
+/// What only some campaigns record.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Extras {
+    /// Faults against features.
+    pub matrix: Option<OverlapMatrix>,
+    /// The probes that were hit.
+    pub probes: Option<ProbeTable>,
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@
 use maud::{Markup, PreEscaped, html};
 
 use super::figures::{causes, cost, scenarios, slowest};
-use super::{CampaignFacts, OverlapMatrix, ResultLine, coverage_svg, speed_svg};
+use super::{CampaignFacts, Extras, ResultLine, coverage_svg, speed_svg};
 use crate::error::ReportError;
 use crate::markdown::shell_word;
 use crate::numbers::{count, duration, seconds_short, share};
@@ -22,10 +22,10 @@ const CAUSES_MOST: usize = 200;
 
 /// Renders a campaign as an HTML page.
 pub fn campaign_page(facts: &CampaignFacts) -> Result<String, ReportError> {
-    page_with_matrix(facts, None)
+    page_with(facts, &Extras::default())
 }
 
-pub(crate) fn page_with_matrix(facts: &CampaignFacts, matrix: Option<&OverlapMatrix>) -> Result<String, ReportError> {
+pub(crate) fn page_with(facts: &CampaignFacts, Extras { matrix, probes }: &Extras) -> Result<String, ReportError> {
     let causes_shown = causes(facts);
     let (coverage, speed) = (coverage_svg(facts).transpose()?, speed_svg(facts).transpose()?);
     let body = html! {
@@ -54,6 +54,9 @@ pub(crate) fn page_with_matrix(facts: &CampaignFacts, matrix: Option<&OverlapMat
                 @for note in matrix.notes() { p.note { (note) } }
                 (table(&matrix.rows()))
             }))
+        }
+        @if let Some(probes) = probes {
+            (section("Probes", true, &html! { p.note { (probes.note()) } (table(&probes.rows())) }))
         }
         (section("Coverage", true, &picture(coverage.as_deref(), "This campaign has no coverage data.")))
         (section("Speed", true, &picture(speed.as_deref(), "This campaign has no timing data.")))

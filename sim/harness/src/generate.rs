@@ -8,7 +8,7 @@ use stormglass_runtime::FileOperation;
 use stormglass_world::Rng;
 
 use crate::fault::dice::{Dice, latency, one_of};
-use crate::fault::{self, Draw, Drawn, Fault, FaultEntry, Happening, Times, Trigger};
+use crate::fault::{self, Condition, Cue, Draw, Drawn, Fault, FaultEntry, Start};
 use crate::scenario::{Scenario, unavailable};
 
 const SECOND: u64 = 1_000_000;
@@ -72,13 +72,13 @@ fn draw_fault(kind: Drawn, dice: &mut Dice<'_>, duration_micros: u64, count: u64
     }
     let mut longest_micros = duration_micros / (count / 2).max(2);
     let times = match dice.rng.below(8) {
-        0..=3 => Times::At { micros: dice.rng.within(1..last_micros) },
+        0..=3 => Start::At { micros: dice.rng.within(1..last_micros) },
         4 => {
             let every = dice.range(duration_micros / 30, last_micros / 2);
             longest_micros = longest_micros.min(every.least_micros);
-            Times::Every { every, from_micros: 0, until_micros: last_micros }
+            Start::Every { every, from_micros: 0, until_micros: last_micros }
         }
-        _ => Times::When(draw_trigger(dice, last_micros)),
+        _ => Start::When(draw_trigger(dice, last_micros)),
     };
     FaultEntry {
         times,
@@ -88,15 +88,15 @@ fn draw_fault(kind: Drawn, dice: &mut Dice<'_>, duration_micros: u64, count: u64
 }
 
 /// A moment that a random time would rarely hit.
-fn draw_trigger(dice: &mut Dice<'_>, last_micros: u64) -> Trigger {
+fn draw_trigger(dice: &mut Dice<'_>, last_micros: u64) -> Condition {
     let operation = dice.one_of(&[FileOperation::Append, FileOperation::Sync]);
     let what = match dice.nodes.len() > 1 && dice.rng.chance(1, 3) {
-        true => Happening::Message { message: None, from: None, to: None },
-        false => Happening::Operation { node: None, operation, file: None },
+        true => Cue::Message { message: None, from: None, to: None },
+        false => Cue::Operation { node: None, operation, file: None },
     };
     let from_micros = if dice.rng.chance(1, 3) { 0 } else { dice.rng.below(last_micros) };
     let most = dice.one_of(&[3, 20, 100]);
-    Trigger { what, count: dice.rng.within(1..most), after: None, from_micros }
+    Condition { what, count: dice.rng.within(1..most), after: None, from_micros, delay_micros: 0 }
 }
 
 #[cfg(test)]

@@ -17,6 +17,8 @@
 //!
 //! The lower group is shared with the scenarios of the Stormglass database. What is hidden from this documentation is not a stable API.
 
+#[doc(hidden)]
+pub mod aim;
 pub mod campaign;
 mod compat;
 pub mod errors;
@@ -40,7 +42,7 @@ pub mod yaml;
 pub use bytes::Bytes;
 pub use reports::facts::{RunFacts, Verdict};
 pub use stormglass_runtime::{self as runtime, BlockingFile, Listener, Stream};
-pub use stormglass_world::{self as world, NodeId, Rng};
+pub use stormglass_world::{self as world, Limit, NodeId, Rng, invariant, probe};
 
 pub use self::compat::Campaign;
 pub use self::host::Host;

@@ -15,7 +15,7 @@ use serde::Deserialize;
 use stormglass_world::NodeId;
 
 use crate::errors::ScenarioError;
-use crate::fault::{Fault, FaultEntry, Happening, Injected, Times};
+use crate::fault::{Cue, Fault, FaultEntry, Injected, Start};
 use crate::file;
 use crate::yaml::{Checker, FieldPath, Flaw, Latency, LatencyText, Node, Note, Text, TextOrMap, positive_time, units};
 
@@ -194,12 +194,12 @@ impl Scenario {
 
 /// The part of a fault that needs to know the system's messages or files, or copies its disk.
 pub(crate) fn unavailable(fault: &FaultEntry) -> Option<&'static str> {
-    let waits_for = if let Times::When(trigger) = fault.times { Some(trigger.what) } else { None };
+    let waits_for = if let Start::When(trigger) = fault.times { Some(trigger.what) } else { None };
     match (&fault.action, waits_for) {
-        (Fault::Messages { message: Some(_), .. }, _) | (_, Some(Happening::Message { message: Some(_), .. })) => {
+        (Fault::Messages { message: Some(_), .. }, _) | (_, Some(Cue::Message { message: Some(_), .. })) => {
             Some("message")
         }
-        (Fault::Disk { file: Some(_), .. }, _) | (_, Some(Happening::Operation { file: Some(_), .. })) => Some("file"),
+        (Fault::Disk { file: Some(_), .. }, _) | (_, Some(Cue::Operation { file: Some(_), .. })) => Some("file"),
         (Fault::BitRot { .. } | Fault::RestoreBackup { .. } | Fault::Unmount { .. }, _) => {
             Some(fault.action.declaration().key)
         }

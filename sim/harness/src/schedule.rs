@@ -16,8 +16,9 @@ use std::collections::BTreeMap;
 use stormglass_world::NodeId;
 use stormglass_world::Rng;
 
+use crate::fault::Cue;
 use crate::fault::{
-    Again, Fault, FaultEntry, NodeChoice, Recrash, ResolvedFault, Times, Trigger, Turn, Victim, Victims,
+    Again, Condition, Fault, FaultEntry, NodeChoice, Recrash, ResolvedFault, Start, Turn, Victim, Victims,
 };
 use crate::yaml::TimeRange;
 
@@ -29,7 +30,7 @@ pub struct Occurrence {
     /// The start time, in microseconds of the workload. For a triggered fault, the earliest start.
     pub at_micros: u64,
     /// The trigger, if any.
-    pub when: Option<Trigger>,
+    pub when: Option<Condition>,
     /// The duration; `None` if it lasts until the workload ends or is permanent.
     pub lasts_micros: Option<u64>,
     /// When it is undone or the last crashed node restarts. `None` if it is healed at the end of the workload, is permanent (a clock
@@ -39,6 +40,16 @@ pub struct Occurrence {
     pub injection: ResolvedFault,
     /// The display name, such as `faults[0] partition n1 n2 | n3 n4 n5`.
     pub name: String,
+}
+
+impl Occurrence {
+    /// The probe that it waits for, and on which node.
+    pub fn probe(&self) -> Option<(&'static str, Option<NodeId>)> {
+        match self.when?.what {
+            Cue::Probe { probe, node } => Some((probe, node)),
+            _ => None,
+        }
+    }
 }
 
 /// All fault occurrences in time order. The same plan and seed give the same schedule; `rng` is not advanced.
@@ -59,7 +70,7 @@ pub fn schedule(faults: &[FaultEntry], nodes: &[NodeId], duration_micros: u64, r
         let lasts_micros = planned.lasts.map(|lasts| lasts.draw(rng));
         let slot = Slot { at_micros, lasts_micros, end_micros: duration_micros, nodes };
         let when = match planned.times {
-            Times::When(trigger) => Some(trigger),
+            Start::When(trigger) => Some(trigger),
             _ => None,
         };
         // Which nodes are down when a trigger fires is only known at run time.
@@ -77,7 +88,8 @@ pub fn schedule(faults: &[FaultEntry], nodes: &[NodeId], duration_micros: u64, r
             injection,
         });
     }
-    scheduled.sort_by_key(|scheduled| (scheduled.at_micros, scheduled.fault));
+    // Faults at probes come last, so that adding one changes no other fault's place and random stream.
+    scheduled.sort_by_key(|scheduled| (scheduled.probe().is_some(), scheduled.at_micros, scheduled.fault));
     scheduled
 }
 
@@ -94,19 +106,19 @@ fn claim_rank(fault: &FaultEntry) -> u8 {
         _ => return 0,
     };
     match (fault.times, choosy) {
-        (Times::When(_), _) => 0,
-        (Times::At { .. }, true) => 0,
-        (Times::At { .. }, false) => 1,
-        (Times::Every { .. }, true) => 2,
-        (Times::Every { .. }, false) => 3,
+        (Start::When(_), _) => 0,
+        (Start::At { .. }, true) => 0,
+        (Start::At { .. }, false) => 1,
+        (Start::Every { .. }, true) => 2,
+        (Start::Every { .. }, false) => 3,
     }
 }
 
-fn begin_times(times: Times, duration_micros: u64, rng: &mut Rng) -> Vec<u64> {
+fn begin_times(times: Start, duration_micros: u64, rng: &mut Rng) -> Vec<u64> {
     let (every, from_micros, until_micros) = match times {
-        Times::At { micros } => return vec![micros],
-        Times::When(trigger) => return vec![trigger.from_micros],
-        Times::Every { every, from_micros, until_micros } => (every, from_micros, until_micros),
+        Start::At { micros } => return vec![micros],
+        Start::When(trigger) => return vec![trigger.from_micros],
+        Start::Every { every, from_micros, until_micros } => (every, from_micros, until_micros),
     };
     assert!(every.least_micros > 0, "validation rejects a zero fault interval");
     let mut begins = Vec::new();

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_harness::{
-    BlockingFile, CampaignResults, Error, Host, Limits, Model, Operation, Reply, Request, Simulation, System, Verdict,
-    Workload,
+    BlockingFile, CampaignResults, Error, Host, Limit, Limits, Model, Operation, Reply, Request, Simulation, System,
+    Verdict, Workload, invariant, probe,
 };
 
 const CORRECT: u8 = 0;
@@ -20,6 +20,10 @@ const REFUSES_THE_THIRD_START: u8 = 6;
 const N2_NEVER_STARTS: u8 = 7;
 const IS_SLOW: u8 = 8;
 const READS_GARBAGE: u8 = 9;
+const CANNOT_RESUME_A_CLEANUP: u8 = 10;
+const OVERRUNS_ITS_LIMIT: u8 = 11;
+
+const KEYS_MAX: Limit<u64> = Limit::new("keys", 1_000, 1);
 
 /// One node that keeps a list for each key. It alternates between two files, so that one is always whole.
 #[derive(Default)]
@@ -61,9 +65,30 @@ impl<const BUG: u8> System for Lists<BUG> {
             return Err("once is enough".into());
         }
         let files = ["a", "b"].map(|name| Host::current().expect("it runs on a node").file(name));
+        if BUG == CANNOT_RESUME_A_CLEANUP {
+            clean_up_once(&host)?;
+        }
         files.iter().try_for_each(BlockingFile::sync)?;
         Ok(Node { files, is_restarted })
     }
+}
+
+/// Leaves a mark for 300 microseconds of the run, and cannot start if it finds it.
+fn clean_up_once(host: &Host) -> Result<(), Error> {
+    let mark = host.file("cleanup");
+    let length = mark.length()?;
+    invariant("no cleanup is half done", || if length == 1 { Err("it is".to_string()) } else { Ok(()) });
+    let own = host.clone();
+    host.spawn(async move {
+        own.sleep(Duration::from_millis(500)).await;
+        if length == 0 && mark.set_len(1).and_then(|()| mark.sync()).is_ok() {
+            own.unblocked().await;
+            probe("a cleanup has begun");
+            own.sleep(Duration::from_micros(300)).await;
+            _ = mark.set_len(2).and_then(|()| mark.sync());
+        }
+    });
+    Ok(())
 }
 
 #[derive(Default)]
@@ -81,6 +106,9 @@ impl<const BUG: u8, const MODEL: usize> Workload<Lists<BUG>> for As<MODEL> {
         }
         if BUG == HANGS_AFTER_A_RESTART && node.is_restarted {
             std::future::pending::<()>().await;
+        }
+        if BUG == OVERRUNS_ITS_LIMIT {
+            invariant("keys fit", || if key < KEYS_MAX.get() { Ok(()) } else { Err(format!("key {key}")) });
         }
         if BUG == IS_SLOW {
             Host::current().expect("it runs on a node").sleep(Duration::from_secs(3)).await;
@@ -174,6 +202,21 @@ fn neither_an_old_disk_error_nor_the_other_nodes_excuse_a_node_that_does_not_sta
         { at: 1s, crash: { node: n1, down: 1ms } }, { at: 3s, crash: { node: n1, down: 1ms } }]";
     assert_eq!(verdict_of::<REFUSES_THE_THIRD_START, 0>(faults).1, "start");
     assert_eq!(verdict_of::<N2_NEVER_STARTS, 0>("cluster: { nodes: 2 }\nworkload: { duration: 1s }").1, "start");
+}
+
+#[test]
+fn a_fault_is_aimed_at_a_probe_and_the_saved_scenario_has_it() {
+    type Fragile = Simulation<Lists<CANNOT_RESUME_A_CLEANUP>, As<0>>;
+    let campaign = Fragile::fuzz(&Limits::seeds(1..=60));
+    let cause = campaign.causes.first().expect("a crash is aimed at the cleanup");
+    assert!(cause.scenario.to_yaml().contains("a cleanup has begun"), "{}", cause.scenario.to_yaml());
+    assert!(Fragile::run(&cause.scenario).facts().anomalies[0].sentence.contains("no cleanup is half done"));
+}
+
+#[test]
+fn some_seeds_reduce_a_limit() {
+    let campaign = Simulation::<Lists<OVERRUNS_ITS_LIMIT>, As<0>>::fuzz(&Limits::seeds(1..=30));
+    assert_eq!(campaign.causes.len(), 1, "{campaign:?}");
 }
 
 #[test]

@@ -21,6 +21,8 @@ pub mod campaign;
 pub mod cap;
 pub mod consensus;
 pub mod crash;
+#[doc(hidden)]
+pub mod explain;
 pub mod quantity;
 pub mod real;
 pub mod replica_sets;

@@ -28,6 +28,8 @@ pub use outcome::{CaseResult, Judgement, Outcome, Record, unmet};
 pub use shrink::{Bounds, shrink};
 #[doc(hidden)]
 pub use shrink::{Search, Trials};
+#[doc(hidden)]
+pub use signature::INVARIANT;
 pub use signature::Signature;
 pub use summary::{Cause, NAMED_MAX, ScenarioSummary, Summary};
 pub use work::{InvalidShard, Item, Shard, Work};

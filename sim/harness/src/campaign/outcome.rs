@@ -117,7 +117,7 @@ impl CaseResult {
     #[must_use]
     pub fn with_details(self, details: &impl Serialize) -> Self {
         let Ok(Value::Object(details)) = serde_json::to_value(details) else { panic!("details must be a JSON object") };
-        Self { details, ..self }
+        Self { details: self.details.into_iter().chain(details).collect(), ..self }
     }
 
     /// Marks this run as nondeterministic if `other`, a run of the same case, differs from it.

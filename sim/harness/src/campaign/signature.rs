@@ -21,6 +21,10 @@ use stormglass_check::check::AnomalyKind;
 
 use super::compat::{is_lower_bound, panic_location};
 
+/// The name of a violated invariant follows this in its row of a verdict.
+#[doc(hidden)]
+pub const INVARIANT: &str = "invariant: ";
+
 /// Maximum number of reasons listed for a cluster that did not converge.
 const REASONS_MAX: usize = 3;
 /// A part is cut at this length.
@@ -44,6 +48,10 @@ impl Signature {
         };
         let mut parts = BTreeSet::new();
         let unmet = || facts.expectations.iter().filter(|expectation| expectation.held == held);
+        // An invariant is the cause of whatever else failed.
+        if let Some(invariant) = unmet().find(|expectation| expectation.name.starts_with(INVARIANT)) {
+            return Some(Self::single(invariant.name.clone()));
+        }
         // Divergence is implied if the cluster never quiesced.
         let is_restless = held == Held::No && unmet().any(|expectation| expectation.name == REST);
         for expectation in unmet().filter(|expectation| !(is_restless && expectation.name == CONVERGED)) {

@@ -10,7 +10,7 @@
 //! ```
 
 use super::action::Fault;
-use super::entry::{FaultEntry, Times};
+use super::entry::{FaultEntry, Start};
 use super::parts::{NodeChoice, Victims};
 use crate::yaml::{Checker, Contradiction, FieldPath, units};
 
@@ -56,11 +56,11 @@ impl Checker {
     fn span(&self, fault: &FaultEntry) -> (u64, u64) {
         let lasts_micros = fault.lasts.map(|lasts| lasts.most_micros);
         match fault.times {
-            Times::At { micros } => (micros, lasts_micros.map_or(self.duration_micros, |lasts| micros + lasts)),
-            Times::Every { from_micros, until_micros, .. } => {
+            Start::At { micros } => (micros, lasts_micros.map_or(self.duration_micros, |lasts| micros + lasts)),
+            Start::Every { from_micros, until_micros, .. } => {
                 (from_micros, lasts_micros.map_or(self.duration_micros, |lasts| until_micros + lasts))
             }
-            Times::When(trigger) => (trigger.from_micros, self.duration_micros),
+            Start::When(trigger) => (trigger.from_micros, self.duration_micros),
         }
     }
 }
@@ -77,7 +77,7 @@ fn owns(action: &Fault) -> Option<(&'static str, NodeChoice)> {
 /// The time, targets and minimum downtime of a crash with a fixed start time.
 fn crash(fault: &FaultEntry) -> Option<(u64, Victims, u64)> {
     match (fault.times, &fault.action) {
-        (Times::At { micros }, Fault::Crash { victims, down, .. }) => Some((micros, *victims, down.least_micros)),
+        (Start::At { micros }, Fault::Crash { victims, down, .. }) => Some((micros, *victims, down.least_micros)),
         _ => None,
     }
 }

@@ -11,7 +11,8 @@
 use super::action::Fault;
 use super::declaration::{Declaration, Lasts};
 use super::given::Given;
-use super::trigger::{Trigger, WhenText};
+use super::trigger::Cue;
+use super::trigger::{Condition, WhenText};
 use super::{all, trigger};
 use crate::yaml::{self, Checker, Contradiction, FieldPath, Node, Text, TimeRange, field, map, time_text, units};
 
@@ -26,7 +27,7 @@ const OWN_KEYS: [&str; 6] = ["at", "every", "from", "until", "when", "for"];
 #[doc(hidden)]
 pub struct FaultEntry {
     /// When it begins.
-    pub times: Times,
+    pub times: Start,
     /// Duration. With `None`, the fault lasts until the workload ends, unless the action sets its own duration.
     pub lasts: Option<TimeRange>,
     /// What it does.
@@ -35,7 +36,8 @@ pub struct FaultEntry {
 
 /// When a fault begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Times {
+#[doc(hidden)]
+pub enum Start {
     /// Once.
     At {
         /// Start time, before the workload ends.
@@ -51,10 +53,10 @@ pub enum Times {
         until_micros: u64,
     },
     /// Once, at the moment a trigger fires.
-    When(Trigger),
+    When(Condition),
 }
 
-impl Times {
+impl Start {
     /// A lower bound on the start time.
     pub fn from_micros(&self) -> u64 {
         match self {
@@ -104,14 +106,19 @@ impl Checker {
             self.refuse(text.path.clone(), Contradiction::ChangesNothing);
         }
         let (times, action) = (times?, action?);
+        if let (Start::When(Condition { what: Cue::Probe { .. }, .. }), Fault::RestoreBackup { .. }) = (times, &action)
+        {
+            let reason = "the copy would have to be taken before the probe is hit";
+            self.refuse(path.key("when"), Contradiction::MeansNothing { key: "probe", reason });
+        }
         match (&action.declaration().effects.lasts, times, lasts) {
             (Lasts::OfItself(reason) | Lasts::AtOnce(reason), _, Some(_)) => {
                 self.refuse(path.key("for"), Contradiction::ForMeansNothing { reason });
             }
-            (Lasts::AsSaid, Times::Every { .. }, None) if timing.lasts.is_none() => {
+            (Lasts::AsSaid, Start::Every { .. }, None) if timing.lasts.is_none() => {
                 self.refuse(path.clone(), Contradiction::EveryNeedsFor);
             }
-            (Lasts::AsSaid, Times::Every { every, .. }, Some(lasts)) if lasts.most_micros > every.least_micros => {
+            (Lasts::AsSaid, Start::Every { every, .. }, Some(lasts)) if lasts.most_micros > every.least_micros => {
                 let (longest, shortest) = (time_text(lasts.most_micros), time_text(every.least_micros));
                 self.refuse(path.key("for"), Contradiction::OverlapsItself { longest, shortest });
             }
@@ -141,7 +148,7 @@ impl Checker {
     }
 
     /// Parses the entry's single fault key.
-    fn action(&mut self, entries: &[&(String, Node)], times: Option<Times>, path: &FieldPath) -> Option<Fault> {
+    fn action(&mut self, entries: &[&(String, Node)], times: Option<Start>, path: &FieldPath) -> Option<Fault> {
         let found: Vec<(&'static Declaration, &Node)> = all()
             .filter_map(|declared| {
                 let (_, value) = entries.iter().find(|(key, _)| key == declared.key)?;
@@ -156,13 +163,13 @@ impl Checker {
             return None;
         };
         let first_micros = times.map(|times| match times {
-            Times::Every { every, from_micros, .. } => from_micros + every.least_micros,
+            Start::Every { every, from_micros, .. } => from_micros + every.least_micros,
             times => times.from_micros(),
         });
         (declared.read)(&mut Given::new(self, declared, value, path.key(declared.key), first_micros))
     }
 
-    fn times(&mut self, raw: &Timing, path: &FieldPath) -> Option<Times> {
+    fn times(&mut self, raw: &Timing, path: &FieldPath) -> Option<Start> {
         match (&raw.at, &raw.every, &raw.when) {
             (None, None, Some(when)) => {
                 if let Some(text) = &raw.until {
@@ -172,7 +179,7 @@ impl Checker {
                 if let Some(text) = &raw.from {
                     self.before_the_end(from_micros, text);
                 }
-                self.trigger(when, from_micros, &path.key("when")).map(Times::When)
+                self.trigger(when, from_micros, &path.key("when")).map(Start::When)
             }
             (Some(at), None, None) => {
                 for (field, key) in [(&raw.from, "from"), (&raw.until, "until")] {
@@ -182,7 +189,7 @@ impl Checker {
                 }
                 let micros = self.optional(&raw.at, units::time)?;
                 self.before_the_end(micros, at);
-                Some(Times::At { micros })
+                Some(Start::At { micros })
             }
             (None, Some(every), None) => self.times_every(raw, every),
             _ => {
@@ -192,7 +199,7 @@ impl Checker {
         }
     }
 
-    fn times_every(&mut self, raw: &Timing, every_text: &Text) -> Option<Times> {
+    fn times_every(&mut self, raw: &Timing, every_text: &Text) -> Option<Start> {
         let end_micros = self.duration_micros;
         let every = self.optional(&raw.every, |text| {
             let every = units::time_range(text)?;
@@ -214,7 +221,7 @@ impl Checker {
         if times > OCCURRENCES_MAX {
             self.refuse(every_text.path.clone(), Contradiction::TooOften { times, times_max: OCCURRENCES_MAX });
         }
-        Some(Times::Every { every, from_micros, until_micros })
+        Some(Start::Every { every, from_micros, until_micros })
     }
 
     #[doc(hidden)]
@@ -231,13 +238,13 @@ impl FaultEntry {
     pub fn to_yaml(&self) -> String {
         let Self { times, lasts, action } = self;
         let mut fields = match times {
-            Times::At { micros } => vec![field("at", time_text(*micros))],
-            Times::Every { every, from_micros, until_micros } => vec![
+            Start::At { micros } => vec![field("at", time_text(*micros))],
+            Start::Every { every, from_micros, until_micros } => vec![
                 field("every", every),
                 field("from", time_text(*from_micros)),
                 field("until", time_text(*until_micros)),
             ],
-            Times::When(waits) => {
+            Start::When(waits) => {
                 vec![field("when", trigger::write(waits)), field("from", time_text(waits.from_micros))]
             }
         };

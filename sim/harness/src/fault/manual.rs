@@ -24,7 +24,7 @@ faults:
 - `for` is a duration or a range; without it a fault lasts until the workload ends. Faults marked † are instantaneous or
   set their duration in their own fields, and do not accept `for`.
 - `when` waits for a disk operation (`node`, `operation`, `file`), for a message (`message`, `from`, `to`), or for an `event`
-  (`heal`, `restart` of a `node`). `count: 3` fires on the third match; `after: heal` or `after: restart` counts
+  (`heal`, `restart` of a `node`), or for a `probe` on a `node`; `delay` postpones the fault. `count: 3` fires on the third match; `after: heal` or `after: restart` counts
   matches from that event.
 - A field in brackets is optional; its default follows the `=`.
 

@@ -49,20 +49,21 @@ pub(crate) mod write;
 
 #[doc(hidden)]
 pub use action::{Fault, ResolvedFault};
-pub use compat::{Action, FaultPlan, Injection, fault_text};
+pub use compat::{Action, FaultPlan, Happening, Injection, Times, Trigger, fault_text};
 pub(crate) use declaration::Injected;
 #[doc(hidden)]
 pub use declaration::{Circumstances, Draw, Drawn, FIRST};
 pub use declaration::{Damage, Declaration, Field, Form, Missing};
 #[doc(hidden)]
-pub use entry::FaultEntry;
-pub use entry::Times;
+pub use entry::{FaultEntry, Start};
 pub use manual::manual;
 pub use parts::{
     Again, MessageVerdict, MetadataFault, NodeChoice, Power, Recrash, Turn, Victim, Victims, WayVerdict, after_crash,
 };
 pub(crate) use site::Site;
-pub use trigger::{Event, Happening, Trigger};
+pub use trigger::Event;
+#[doc(hidden)]
+pub use trigger::{Condition, Cue};
 
 /// All declarations, in the order used by error messages and random generation.
 const DECLARED: &[&[Declaration]] = &[network::DECLARED, disks::DECLARED, machines::DECLARED, metadata::DECLARED];

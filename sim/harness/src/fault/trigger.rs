@@ -4,19 +4,22 @@
 //!   when: { node: n2, operation: sync, file: wal, count: 3 }             n2's third sync of a log
 //!   when: { message: write_back, from: n1, to: any, after: heal }        the first write-back of n1 after a heal
 //!   when: { event: restart, node: n2 }                                   n2 is started again
+//!   when: { probe: a flush fails, node: n1, delay: 3ms }                 3 ms after n1 hits that probe
 //! ```
 //!
 //! A trigger fires when a disk operation takes effect, before its completion is reported, or when a message is handed to the
 //! network. It fires once. A trigger that never fires makes the run `vacuous`.
 
+use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::{Mutex, PoisonError};
 
 use serde::Deserialize;
 use stormglass_world::NodeId;
 
 use super::action::Fault;
 use super::declaration::Ends;
-use super::entry::{FaultEntry, Times};
+use super::entry::{FaultEntry, Start};
 use super::given::{file_kind, message_kind};
 use crate::yaml::{Checker, Contradiction, FieldPath, Member, Text, field, map, time_text, units, word};
 use stormglass_runtime::{FileKind, FileOperation, MessageKind};
@@ -30,20 +33,24 @@ const HEAL_OF_NOBODY: &str = "a heal is not specific to a node";
 
 /// A condition that starts a fault on the nth occurrence of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Trigger {
+#[doc(hidden)]
+pub struct Condition {
     /// What is counted.
-    pub what: Happening,
+    pub what: Cue,
     /// The occurrence that fires the trigger, from 1.
     pub count: u64,
     /// Counting starts after this event.
     pub after: Option<Event>,
     /// Nothing is counted before this time.
     pub from_micros: u64,
+    /// How long after the event the fault begins.
+    pub delay_micros: u64,
 }
 
 /// What a trigger counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Happening {
+#[doc(hidden)]
+pub enum Cue {
     /// A disk operation.
     Operation {
         /// The node; `None` matches any.
@@ -64,6 +71,13 @@ pub enum Happening {
     },
     /// An event caused by another fault.
     Event(Event),
+    /// A hit of a probe in the code under test.
+    Probe {
+        /// Its name.
+        probe: &'static str,
+        /// The node; `None` for any node.
+        node: Option<NodeId>,
+    },
 }
 
 /// An event caused by a fault.
@@ -78,7 +92,7 @@ pub enum Event {
     },
 }
 
-impl Trigger {
+impl Condition {
     /// Renames the members that the trigger refers to. Returns false if one of them was removed.
     pub fn rename(&mut self, renamed: &dyn Fn(Member) -> Option<Member>) -> bool {
         let node = |node: &mut Option<NodeId>| match *node {
@@ -93,19 +107,21 @@ impl Trigger {
             Some(known) => renamed(known).is_some_and(|new| member.replace(new).is_some()),
         };
         match &mut self.what {
-            Happening::Operation { node: whose, .. } | Happening::Event(Event::Restart { node: whose }) => node(whose),
-            Happening::Message { from, to, .. } => member(from) && member(to),
-            Happening::Event(Event::Heal) => true,
+            Cue::Operation { node: whose, .. }
+            | Cue::Probe { node: whose, .. }
+            | Cue::Event(Event::Restart { node: whose }) => node(whose),
+            Cue::Message { from, to, .. } => member(from) && member(to),
+            Cue::Event(Event::Heal) => true,
         }
     }
 }
 
-impl fmt::Display for Trigger {
+impl fmt::Display for Condition {
     /// Formats as `number 3 of sync of a wal on n2 after heal`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "number {} of ", self.count)?;
         match self.what {
-            Happening::Operation { node, operation, file } => {
+            Cue::Operation { node, operation, file } => {
                 write!(formatter, "{operation}")?;
                 if let Some(file) = file {
                     write!(formatter, " of a {file}")?;
@@ -114,7 +130,7 @@ impl fmt::Display for Trigger {
                     write!(formatter, " on {node}")?;
                 }
             }
-            Happening::Message { message, from, to } => {
+            Cue::Message { message, from, to } => {
                 formatter.write_str(message.map_or("message", MessageKind::name))?;
                 if let Some(from) = from {
                     write!(formatter, " from {from}")?;
@@ -123,13 +139,19 @@ impl fmt::Display for Trigger {
                     write!(formatter, " to {to}")?;
                 }
             }
-            Happening::Event(event) => write!(formatter, "{event}")?,
+            Cue::Event(event) => write!(formatter, "{event}")?,
+            Cue::Probe { probe, node } => {
+                write!(formatter, "probe `{probe}`{}", node.map(|node| format!(" on {node}")).unwrap_or_default())?;
+            }
         }
         if let Some(after) = self.after {
             write!(formatter, " after {after}")?;
         }
         if self.from_micros > 0 {
             write!(formatter, " from {} on", time_text(self.from_micros))?;
+        }
+        if self.delay_micros > 0 {
+            write!(formatter, ", {} later", time_text(self.delay_micros))?;
         }
         Ok(())
     }
@@ -157,14 +179,17 @@ pub(super) struct WhenText {
     event: Option<Text>,
     count: Option<Text>,
     after: Option<Text>,
+    probe: Option<Text>,
+    delay: Option<Text>,
 }
 
 impl Checker {
-    pub(super) fn trigger(&mut self, raw: &WhenText, from_micros: u64, path: &FieldPath) -> Option<Trigger> {
-        let what = match (&raw.operation, &raw.message, &raw.event) {
-            (Some(_), None, None) => self.operation_of(raw)?,
-            (None, Some(_), None) => self.message_of(raw),
-            (None, None, Some(_)) => Happening::Event(self.event_of(raw)?),
+    pub(super) fn trigger(&mut self, raw: &WhenText, from_micros: u64, path: &FieldPath) -> Option<Condition> {
+        let what = match (&raw.operation, &raw.message, &raw.event, &raw.probe) {
+            (Some(_), None, None, None) => self.operation_of(raw)?,
+            (None, Some(_), None, None) => self.message_of(raw),
+            (None, None, Some(_), None) => Cue::Event(self.event_of(raw)?),
+            (None, None, None, Some(probe)) => self.probe_of(raw, probe),
             _ => {
                 self.refuse(path.clone(), Contradiction::OneHappening);
                 return None;
@@ -173,24 +198,32 @@ impl Checker {
         let count = self.value(&raw.count, 1, |text| units::whole_number(text, 1, COUNT_MAX));
         let events = [("heal", Event::Heal), ("restart", Event::Restart { node: None })];
         let after = self.optional(&raw.after, |text| word(text, &events));
-        Some(Trigger { what, count, after, from_micros })
+        let delay_micros = self.value(&raw.delay, 0, units::time);
+        Some(Condition { what, count, after, from_micros, delay_micros })
     }
 
-    fn operation_of(&mut self, raw: &WhenText) -> Option<Happening> {
+    fn probe_of(&mut self, raw: &WhenText, probe: &Text) -> Cue {
+        let after = (&raw.after, "after", "a probe is counted from the start, or from the time in `from`");
+        self.not_here(&[
+            (&raw.from, "from", OF_MESSAGES),
+            (&raw.to, "to", OF_MESSAGES),
+            (&raw.file, "file", OF_OPERATIONS),
+            after,
+        ]);
+        Cue::Probe { probe: interned(&probe.text), node: self.node_or_any(&raw.node) }
+    }
+
+    fn operation_of(&mut self, raw: &WhenText) -> Option<Cue> {
         self.not_here(&[(&raw.from, "from", OF_MESSAGES), (&raw.to, "to", OF_MESSAGES)]);
         let operation = self.optional(&raw.operation, |text| {
             word(text, &FileOperation::ALL.map(|operation| (operation.name(), operation)))
         })?;
-        Some(Happening::Operation {
-            node: self.node_or_any(&raw.node),
-            operation,
-            file: self.optional(&raw.file, file_kind),
-        })
+        Some(Cue::Operation { node: self.node_or_any(&raw.node), operation, file: self.optional(&raw.file, file_kind) })
     }
 
-    fn message_of(&mut self, raw: &WhenText) -> Happening {
+    fn message_of(&mut self, raw: &WhenText) -> Cue {
         self.not_here(&[(&raw.node, "node", OF_NODES), (&raw.file, "file", OF_OPERATIONS)]);
-        Happening::Message {
+        Cue::Message {
             message: self.value(&raw.message, None, message_kind),
             from: self.member_or_any(&raw.from),
             to: self.member_or_any(&raw.to),
@@ -231,9 +264,9 @@ impl Checker {
             return;
         }
         for (position, fault) in read {
-            let Times::When(trigger) = fault.times else { continue };
+            let Start::When(trigger) = fault.times else { continue };
             let waited = match trigger.what {
-                Happening::Event(event) => Some(event),
+                Cue::Event(event) => Some(event),
                 _ => None,
             };
             for event in waited.into_iter().chain(trigger.after) {
@@ -257,30 +290,48 @@ fn causes(action: &Fault, event: Event) -> bool {
 }
 
 /// Serializes a trigger, except for `from_micros`.
-pub(super) fn write(trigger: &Trigger) -> String {
-    let Trigger { what, count, after, from_micros: _ } = trigger;
+pub(super) fn write(trigger: &Condition) -> String {
+    let Condition { what, count, after, from_micros: _, delay_micros } = trigger;
     let any = "any".to_string();
     let mut fields = match what {
-        Happening::Operation { node, operation, file } => {
+        Cue::Operation { node, operation, file } => {
             let node = node.map_or(any, |node| node.to_string());
             let mut fields = vec![field("node", node), field("operation", operation)];
             fields.extend(file.map(|file| field("file", file)));
             fields
         }
-        Happening::Message { message, from, to } => {
+        Cue::Message { message, from, to } => {
             let member = |member: &Option<Member>| member.map_or("any".to_string(), |member| member.to_string());
             let message = message.map_or(any, |message| message.to_string());
             vec![field("message", message), field("from", member(from)), field("to", member(to))]
         }
-        Happening::Event(Event::Heal) => vec![field("event", "heal")],
-        Happening::Event(Event::Restart { node }) => {
+        Cue::Probe { probe, node } => {
+            vec![
+                field("probe", serde_json::Value::from(*probe)),
+                field("node", node.map_or(any, |node| node.to_string())),
+            ]
+        }
+        Cue::Event(Event::Heal) => vec![field("event", "heal")],
+        Cue::Event(Event::Restart { node }) => {
             vec![field("event", "restart"), field("node", node.map_or(any, |node| node.to_string()))]
         }
     };
     fields.push(field("count", count));
+    fields.extend((*delay_micros > 0).then(|| field("delay", time_text(*delay_micros))));
     fields.extend(after.map(|after| match after {
         Event::Heal => field("after", "heal"),
         Event::Restart { .. } => field("after", "restart"),
     }));
     map(fields)
+}
+
+/// A probe's name, which lives as long as those in the code.
+fn interned(name: &str) -> &'static str {
+    static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
+    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+    names.get(name).copied().unwrap_or_else(|| {
+        let name: &'static str = String::leak(name.to_string());
+        names.insert(name);
+        name
+    })
 }

@@ -13,12 +13,14 @@ mod disks;
 mod links;
 mod machines;
 mod network;
+mod tasks;
 
 use stormglass_runtime::{DiskCopy, Latency, Mark, SimulatedNode, Simulator, Watch, Watched};
 use stormglass_world::{ClientId, NodeId, Peer, Rng};
 
 pub use self::links::LinkChanges;
-use crate::fault::{Event, Happening, Injected, Power, ResolvedFault, Site, Trigger};
+pub use self::tasks::FaultTasks;
+use crate::fault::{Condition, Cue, Event, Injected, Power, ResolvedFault, Site};
 use crate::schedule::Occurrence;
 use crate::yaml::{self, Member};
 
@@ -116,15 +118,29 @@ impl<M: Machines> Injector<M> {
             self.wait_until(fault.at_micros).await;
             return Some(fault.at_micros);
         };
+        let Some(watch) = watch(&trigger) else {
+            // The task of a fault at a probe starts when the probe is hit.
+            return self.after_delay(self.now(), trigger.delay_micros, duration).await;
+        };
         if fault.at_micros > self.now() {
             self.wait_until(fault.at_micros).await;
         }
-        let watch = self.simulator.watch(watch(&trigger));
-        tokio::select! {
-            biased;
-            micros = watch.fired() => Some(micros - self.zero),
-            () = self.wait_until(duration) => None,
+        let watch = self.simulator.watch(watch);
+        let fired = tokio::select! {
+                    biased;
+                    micros = watch.fired() => Some(micros - self.zero),
+                    () = self.wait_until(duration) => None,
+        };
+        drop(watch);
+        self.after_delay(fired?, trigger.delay_micros, duration).await
+    }
+
+    async fn after_delay(&self, fired_micros: u64, delay_micros: u64, duration: u64) -> Option<u64> {
+        let begins = fired_micros + delay_micros;
+        if delay_micros > 0 {
+            self.wait_until(begins.min(duration)).await;
         }
+        (begins < duration).then_some(begins)
     }
 
     /// Injects a fault, heals it at `end`, and returns its hit count; `None` for a fault that only the system itself can inject.
@@ -149,19 +165,20 @@ impl<M: Machines> Injector<M> {
 }
 
 /// Converts a scenario trigger to a simulator watch.
-fn watch(trigger: &Trigger) -> Watch {
+fn watch(trigger: &Condition) -> Option<Watch> {
     let mark = |event| match event {
         Event::Heal => Mark::Heal,
         Event::Restart { node } => Mark::Restart(node),
     };
     let what = match trigger.what {
-        Happening::Operation { node, operation, file } => Watched::Operation { node, operation, file },
-        Happening::Message { message, from, to } => {
+        Cue::Operation { node, operation, file } => Watched::Operation { node, operation, file },
+        Cue::Message { message, from, to } => {
             Watched::Message { message, from: from.as_ref().map(peer), to: to.as_ref().map(peer) }
         }
-        Happening::Event(event) => Watched::Mark(mark(event)),
+        Cue::Event(event) => Watched::Mark(mark(event)),
+        Cue::Probe { .. } => return None,
     };
-    Watch { what, count: trigger.count, after: trigger.after.map(mark) }
+    Some(Watch { what, count: trigger.count, after: trigger.after.map(mark) })
 }
 
 /// The network identity of a plan's node or client.

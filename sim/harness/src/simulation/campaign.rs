@@ -98,10 +98,14 @@ impl CampaignResults {
     }
 }
 
+type Runner = fn(&Scenario) -> Run;
+
 /// The campaign of one system. It is not generic, so a user's program compiles little of it.
 pub(super) struct SystemCampaign<'s> {
     generate: fn(u64) -> Scenario,
-    run: fn(&Scenario) -> Run,
+    run: Runner,
+    /// Runs a generated scenario and its replays.
+    search: Runner,
     /// The smallest cluster that the system supports.
     nodes_least: u16,
     /// The scenario of every seed, and its path. Without one, each seed generates its own.
@@ -120,8 +124,16 @@ struct Details {
 }
 
 impl SystemCampaign<'_> {
-    pub(super) fn new(generate: fn(u64) -> Scenario, run: fn(&Scenario) -> Run, nodes_least: u16) -> Self {
-        Self { generate, run, nodes_least, file: None, repeats_all: false, totals: Mutex::default() }
+    pub(super) fn new((generate, search): (fn(u64) -> Scenario, Runner), run: Runner, nodes_least: u16) -> Self {
+        Self { generate, run, search, nodes_least, file: None, repeats_all: false, totals: Mutex::default() }
+    }
+
+    pub(super) fn without_replays(self) -> Self {
+        Self { search: self.run, ..self }
+    }
+
+    fn try_out(&self, scenario: &Scenario) -> Run {
+        (if self.file.is_some() { self.run } else { self.search })(scenario)
     }
 
     /// Runs it, in `directory` if there is one.
@@ -152,7 +164,7 @@ impl SystemCampaign<'_> {
             results.causes.push(Cause {
                 signature: signature.to_string(),
                 runs: cause.count,
-                scenario: self.generate(cause.first[0]),
+                scenario: self.try_out(&self.generate(cause.first[0])).scenario,
                 sentence: sentence.to_string(),
                 is_nondeterminism,
             });
@@ -183,7 +195,7 @@ impl Campaign for SystemCampaign<'_> {
     }
 
     fn run(&self, scenario: &Scenario) -> CaseResult {
-        let run = (self.run)(scenario);
+        let run = self.try_out(scenario);
         let failure = run.failure();
         let mut result = match &failure {
             Some((signature, sentence)) => CaseResult::fails(signature, sentence),
@@ -202,7 +214,7 @@ impl Campaign for SystemCampaign<'_> {
         result.cpu_micros = run.executed.sealed.cpu_micros;
         let mut hits = BTreeMap::new();
         for (place, fault) in &run.executed.record.faults {
-            *hits.entry(scenario.faults[*place].action.declaration().key.to_string()).or_default() += fault.met;
+            *hits.entry(run.scenario.faults[*place].action.declaration().key.to_string()).or_default() += fault.met;
         }
         result.with_details(&Details {
             first_verdict: run.verdict(),

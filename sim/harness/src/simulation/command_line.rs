@@ -226,7 +226,8 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     fn scenario(One { file, seed }: &One) -> Result<Scenario, Failed> {
         Ok(match Self::load(file.as_deref())? {
             Some(scenario) => Scenario { seed: seed.unwrap_or(scenario.seed), ..scenario },
-            None => Self::generate(seed.unwrap_or(1)),
+            // The seed stands for its first replay that fails, if one does.
+            None => Self::search(&Self::generate(seed.unwrap_or(1))).scenario,
         })
     }
 

@@ -9,6 +9,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use reports::facts::FaultFact;
+use stormglass_runtime::Violated;
 use stormglass_runtime::{LinkSettings, Mark, MessageLog, Protocol, Recording, Sealed, Simulator, run_sealed_within};
 use stormglass_world::TaskHandle as _;
 
@@ -18,6 +19,7 @@ use super::nodes::Nodes;
 use super::record::Record;
 use crate::fault::{Power, ResolvedFault};
 use crate::host::{self, Setting, Violation, ViolationKind};
+use crate::inject::FaultTasks;
 use crate::inject::{Injector, LinkChanges, Machines as _, latency};
 use crate::panics::PanicSlot;
 use crate::scenario::Scenario;
@@ -43,6 +45,9 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
     let body = async move |simulator: Simulator| {
         let (scenario, record, violation, slot) = shared;
         slot.watch();
+        let violated = Arc::<OnceLock<Violated>>::default();
+        simulator.report_violation_to(violated.clone());
+        simulator.reduce_limits();
         simulator.keep_messages(if logs_messages { MESSAGES_MAX } else { 0 });
         set_up_network::<S>(&simulator, &scenario);
         let setting = Arc::new(Setting { simulator: simulator.clone(), nodes: scenario.node_ids(), violation });
@@ -50,7 +55,7 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
         let (nodes, workload) = (Nodes::<S>::new(setting.clone(), &scenario), Arc::new(W::default()));
         let clients = Arc::new(Clients { workload, nodes, setting, scenario, record, seen: Mutex::default() });
         let is_violated = async {
-            while clients.setting.violation.get().is_none() {
+            while clients.setting.violation.get().is_none() && violated.get().is_none() {
                 simulator.sleep_micros(POLL_MICROS).await;
             }
         };
@@ -59,6 +64,11 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
             () = is_violated => {}
             () = drive(&clients) => {}
         }
+        if let Some(violated) = violated.get() {
+            let (at_micros, sentence) = (violated.at_micros, violated.to_string());
+            clients.setting.violation.get_or_init(|| Violation { at_micros, kind: ViolationKind::Invariant, sentence });
+        }
+        locked(&clients.record).probes = simulator.probe_hits();
         // Tasks are dropped while `Host::current` still works.
         for node in clients.nodes.nodes() {
             clients.nodes.strike(Power::Kept, node);
@@ -96,19 +106,23 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     let simulator = &setting.simulator;
     let links = LinkChanges::new(simulator, BTreeMap::new());
     let scheduled = schedule(&scenario.faults, &setting.nodes, scenario.duration_micros, &simulator.rng("schedule"));
+    let faults = FaultTasks::default();
     let mut tasks = Vec::new();
     setting.nodes.iter().for_each(|node| nodes.start(*node));
     for (place, fault) in scheduled.into_iter().enumerate() {
         let injector = Injector::new(simulator, nodes.clone(), &links, place, 0);
-        tasks.push(simulator.spawn(inject(injector, fault, scenario.duration_micros, record.clone())));
+        faults.start(simulator, &fault, 0, inject(injector, fault.clone(), scenario.duration_micros, record.clone()));
     }
     for client in 0..scenario.clients {
         let clients = clients.clone();
         tasks.push(simulator.spawn(async move { clients.work(client).await }));
     }
+    faults.finish().await;
     for task in tasks {
         task.join().await.expect("the harness's tasks are not cancelled");
     }
+    // A probe may have started a fault meanwhile.
+    faults.finish().await;
     for node in setting.nodes.iter().filter(|node| nodes.disk_errors(**node) > 0) {
         nodes.strike(Power::Kept, *node);
         nodes.start(*node);

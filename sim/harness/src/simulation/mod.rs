@@ -4,6 +4,7 @@
 //!   Scenario ─▶ execute (nodes, clients, record) ─▶ judge ─▶ report ─▶ Run ─▶ campaign, shrink ─▶ command_line
 //! ```
 
+mod aimed;
 mod campaign;
 mod clients;
 mod command_line;
@@ -130,7 +131,12 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     }
 
     fn campaign<'s>() -> SystemCampaign<'s> {
-        SystemCampaign::new(Self::generate, Self::run_quickly, *S::NODES.start())
+        SystemCampaign::new((Self::generate, Self::search), Self::run_quickly, *S::NODES.start())
+    }
+
+    /// The run of a generated scenario, or the first that fails with more faults aimed at its probes.
+    fn search(scenario: &Scenario) -> Run {
+        aimed::search(scenario, Self::run_quickly, S::FAULTS)
     }
 
     /// Runs the scenario that each seed generates.
@@ -155,7 +161,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     fn shrink_with_jobs(scenario: &Scenario, time: Duration, jobs: Option<usize>) -> Run {
         let jobs = jobs.unwrap_or_else(Driver::default_jobs);
         let bounds = Bounds { runs: u64::MAX, deadline: Instant::now().checked_add(time), jobs };
-        Self::run(&crate::campaign::shrink(&Self::campaign(), scenario.clone(), &bounds))
+        Self::run(&crate::campaign::shrink(&Self::campaign().without_replays(), scenario.clone(), &bounds))
     }
 
     /// A test: runs the scenario that each seed generates.

@@ -22,6 +22,7 @@ pub(super) struct Call {
 
 #[derive(Debug, Default)]
 pub(super) struct Record {
+    pub(super) probes: stormglass_runtime::ProbeHits,
     pub(super) calls: Vec<Call>,
     /// The lines of the history: a call's index, and whether this is its completion.
     pub(super) lines: Vec<(usize, bool)>,

@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use super::Run;
-use crate::fault::{Fault, FaultEntry, Times};
+use crate::fault::{Fault, FaultEntry, Start};
 use crate::scenario::Scenario;
 
 /// What is added to the seed, in successive rounds over all edits. Cheap rounds come first, and make the later ones cheaper.
@@ -41,8 +41,8 @@ fn edits(run: &Run, nodes_least: u16) -> Vec<Scenario> {
     (0..count).for_each(|place| add(&|it| drop(it.faults.remove(place))));
     for (place, fault) in run.executed.record.faults.iter().rev().filter(|(_, fault)| fault.at_micros <= failed_micros)
     {
-        if matches!(scenario.faults[*place].times, Times::Every { .. }) {
-            add(&|it| it.faults[*place].times = Times::At { micros: fault.at_micros });
+        if matches!(scenario.faults[*place].times, Start::Every { .. }) {
+            add(&|it| it.faults[*place].times = Start::At { micros: fault.at_micros });
         }
     }
     (0..count).for_each(|place| add(&|it| crash_once(&mut it.faults[place].action)));
@@ -65,7 +65,7 @@ fn end_at(scenario: &mut Scenario, micros: u64) {
     scenario.duration_micros = end;
     scenario.faults.retain(|fault| fault.times.from_micros() < end);
     for FaultEntry { times, .. } in &mut scenario.faults {
-        if let Times::Every { until_micros, .. } = times {
+        if let Start::Every { until_micros, .. } = times {
             *until_micros = end.min(*until_micros);
         }
     }
@@ -77,11 +77,11 @@ fn skip(scenario: &mut Scenario, micros: u64) {
     scenario.duration_micros -= micros;
     for fault in &mut scenario.faults {
         match &mut fault.times {
-            Times::At { micros: at } => *at -= micros,
-            Times::Every { from_micros, until_micros, .. } => {
+            Start::At { micros: at } => *at -= micros,
+            Start::Every { from_micros, until_micros, .. } => {
                 (*from_micros, *until_micros) = (*from_micros - micros, *until_micros - micros);
             }
-            Times::When(trigger) => trigger.from_micros -= micros,
+            Start::When(trigger) => trigger.from_micros -= micros,
         }
     }
 }

@@ -170,7 +170,8 @@ impl Checker {
 
 /// Maps a keyword to its value.
 pub fn word<T: Copy>(text: &str, meanings: &[(&'static str, T)]) -> Result<T, Flaw> {
-    let same = |word: &str| word.replace('-', "_") == text.replace('-', "_").to_lowercase();
+    let plain = |byte: u8| if byte == b'-' { b'_' } else { byte.to_ascii_lowercase() };
+    let same = |word: &str| word.bytes().map(plain).eq(text.bytes().map(plain));
     if let Some((_, meaning)) = meanings.iter().find(|(word, _)| same(word)) {
         return Ok(*meaning);
     }

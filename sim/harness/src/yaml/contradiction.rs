@@ -53,7 +53,7 @@ pub enum Contradiction {
     NobodyToIsolateFrom,
     #[error("a fault needs exactly one of `at: 5s`, `every: 4s..8s` and `when: {{ operation: sync, node: n2 }}`")]
     OneOfAtAndEvery,
-    #[error("a trigger needs exactly one of operation, message and event")]
+    #[error("a trigger needs exactly one of operation, message, event and probe")]
     OneHappening,
     #[error("nothing in this scenario causes a {event}, so the trigger would never fire")]
     EventNeverHappens { event: String },

@@ -217,5 +217,10 @@ fn sample(cluster: &Cluster, at_micros: u64, skew_max: u64) -> Sample {
             running.insert(node, member.machine.starts());
         }
     }
+    // A removed node may run on until the operator learns of the removal.
+    let views = cluster.nodes().filter_map(|node| Some(cluster.member(node).serving()?.group()?.view()));
+    if let Some(newest) = views.max_by_key(|view| view.status.applied).filter(|view| view.status.applied > 0) {
+        running.retain(|node, _| newest.status.disks.contains_key(node));
+    }
     Sample { at_micros, running, placement: cluster.placement(), voters }
 }

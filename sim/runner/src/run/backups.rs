@@ -8,6 +8,7 @@
 //!
 //! Nothing is restored if a fault has damaged data, because the backup may be damaged too. After one wipe, later backups are restored.
 
+mod reload;
 mod restore;
 mod verdict;
 

@@ -8,30 +8,29 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use cluster::world::NodeId;
-use engine::world::TaskHandle as _;
+use stormglass_harness::inject::FaultTasks;
 use stormglass_harness::inject::{Injector, LinkChanges, Loss, Machines};
 
 use self::metadata::MetadataInjector;
 use super::activity::Disturbance;
 use super::nodes::Cluster;
 use super::setup::plan_links;
+use super::study::Branch;
 use super::{Injected, liveness};
 use crate::check::ledger::Cause;
 use crate::scenario::{Damage, Occurrence, Power, ResolvedFault, Scenario, damage, note};
-use crate::world::{DiskCopy, Mark, SimulatedNode, SimulatedTask, Simulator};
+use crate::world::{DiskCopy, Mark, SimulatedNode, Simulator};
 
 /// The running fault tasks of a run.
 pub(super) struct Injections {
-    tasks: Vec<SimulatedTask<()>>,
+    tasks: FaultTasks,
     done: Arc<Mutex<Vec<Injected>>>,
 }
 
 impl Injections {
     /// Waits until every fault has healed and returns their records.
     pub(super) async fn finish(self) -> Vec<Injected> {
-        for task in self.tasks {
-            task.join().await.expect("fault tasks are not cancelled");
-        }
+        self.tasks.finish().await;
         let mut done = std::mem::take(&mut *self.done.lock().unwrap_or_else(PoisonError::into_inner));
         done.sort_by_key(|injected| (injected.at_micros, injected.fault));
         done
@@ -44,15 +43,19 @@ pub(super) fn begin(
     cluster: &Cluster,
     plan: &Arc<Scenario>,
     scheduled: Vec<Occurrence>,
-    zero: u64,
+    (zero, branch): (u64, Option<Branch>),
 ) -> Injections {
     let done: Arc<Mutex<Vec<Injected>>> = Arc::default();
     let links = LinkChanges::new(simulator, plan_links(plan, simulator.network().default_link()));
-    let tasks = scheduled.into_iter().enumerate().map(|(place, fault)| {
+    let tasks = FaultTasks::default();
+    for (place, fault) in scheduled.into_iter().enumerate() {
         let mut injector = Injector::new(simulator, cluster.clone(), &links, place, zero);
         let (done, plan) = (done.clone(), plan.clone());
-        simulator.spawn(async move {
+        tasks.start(simulator, &fault.clone(), zero, async move {
             let Some((at_micros, end)) = injector.wait_for(&fault, plan.workload.duration_micros).await else { return };
+            if branch.is_some_and(|branch| branch.omits(place, at_micros)) {
+                return;
+            }
             let met = inject(&injector, &fault.injection, end).await;
             let (damaged, now) = (damaged(&plan, &fault), injector.simulator.now_micros());
             // A clock step counts its hits until the end.
@@ -77,9 +80,9 @@ pub(super) fn begin(
                 met,
                 damaged,
             });
-        })
-    });
-    Injections { tasks: tasks.collect(), done }
+        });
+    }
+    Injections { tasks, done }
 }
 
 /// The nodes whose data a fault damages, and how.

@@ -14,6 +14,7 @@ mod addresses;
 mod agreement;
 #[doc(hidden)]
 pub mod arrivals;
+mod audit;
 mod backups;
 mod budget;
 mod checks;
@@ -30,6 +31,7 @@ mod inject;
 mod ledger;
 mod liveness;
 mod machine;
+mod maintenance;
 mod members;
 mod memory;
 mod models;
@@ -44,6 +46,7 @@ mod replicas;
 pub mod sessions;
 mod settle;
 mod setup;
+mod study;
 pub mod system;
 mod transfers;
 mod upgrades;
@@ -53,8 +56,8 @@ pub mod workloads;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use cluster::world::NodeId;
@@ -76,6 +79,8 @@ pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
 use self::memory::Memory;
 use self::monitoring::Answers;
 use self::nodes::EngineWrites;
+#[doc(hidden)]
+pub use self::study::{Branch, Studied, Study};
 use crate::check::Phase;
 use crate::check::convergence::KeyAtRest;
 use crate::check::linearizable::{Swap, with_what_swaps_saw};
@@ -83,6 +88,7 @@ use crate::check::removals::Rewrites;
 use crate::check::soundness::NodeAtRest;
 use crate::history::History;
 use crate::scenario::{Damage, Occurrence, Recoveries, Scenario};
+use crate::world::{CauseLog, ProbeHits, Violated};
 use crate::world::{
     Counters, MessageLog, Recording, Sealed, Simulator, TraceHash, run_sealed_recording, simulator_rng,
     thread_cpu_micros,
@@ -91,6 +97,9 @@ use stormglass_harness::panics::PanicSlot;
 
 /// A run that outlasts its workload by this much never ends, and fails.
 const OVERTIME_MICROS: u64 = 24 * 3_600_000_000;
+
+/// No request takes this long once the faults have healed.
+const FRAME_MICROS_MAX: u64 = 3_000_000;
 
 /// A run's virtual time so far, for progress displays.
 pub type Progress = Arc<AtomicU64>;
@@ -191,6 +200,11 @@ struct Observed {
     messages: MessageLog,
     /// When the workload started, since the run began.
     zero_micros: u64,
+    probe_hits: ProbeHits,
+    /// The first invariant that a node violated.
+    violated: Option<Violated>,
+    /// Empty unless requested.
+    causes: CauseLog,
 }
 
 impl Scenario {
@@ -199,18 +213,10 @@ impl Scenario {
         self.run_recording(seed, &Progress::default(), Recording::last(0))
     }
 
-    /// Like [`Self::run`], and also returns the faults and features that were active at the same time.
-    pub fn run_with_overlaps(&self, seed: u64) -> (Run, Overlaps) {
-        let watch = StopWatch::start();
-        let sealed = sealed(self, seed, &Progress::default(), Recording::last(0), None);
-        let overlaps = sealed.value.timeline.overlaps();
-        (judged(self, seed, watch, sealed), overlaps)
-    }
-
     /// Like [`Self::run`], but updates `progress` (virtual microseconds of the workload) and records events.
     pub fn run_recording(&self, seed: u64, progress: &Progress, recording: Recording) -> Run {
         let watch = StopWatch::start();
-        judged(self, seed, watch, sealed(self, seed, progress, recording, None))
+        judged(self, seed, watch, sealed(self, seed, progress, recording, Default::default()))
     }
 
     /// Like [`Self::run_recording`], but also returns report details for every operation and for the messages that `choice` selects.
@@ -223,7 +229,7 @@ impl Scenario {
     ) -> (Run, RunDetail) {
         let watch = StopWatch::start();
         let reports = Reports::default();
-        let mut sealed = sealed(self, seed, progress, recording, Some(reports.clone()));
+        let mut sealed = sealed(self, seed, progress, recording, (Some(reports.clone()), Study::default()));
         let messages = std::mem::take(&mut sealed.value.messages);
         let zero = sealed.value.zero_micros;
         let run = judged(self, seed, watch, sealed);
@@ -233,7 +239,7 @@ impl Scenario {
 
     /// Runs it with `seed` in a new simulation, without checking the result.
     pub fn observe(&self, seed: u64) -> Observations {
-        let sealed = sealed(self, seed, &Progress::default(), Recording::last(0), None);
+        let sealed = sealed(self, seed, &Progress::default(), Recording::last(0), Default::default());
         let final_values = verdict::final_values(&sealed.value);
         let Observed { history, swaps, rewrites, settled_micros, mut unsettled, refusals, .. } = sealed.value;
         // A compare-and-set whose condition failed still observed a value.
@@ -255,25 +261,36 @@ fn sealed(
     seed: u64,
     progress: &Progress,
     recording: Recording,
-    reports: Option<Reports>,
+    (reports, study): (Option<Reports>, Study),
 ) -> Sealed<Observed> {
     let (inside, watched) = (plan.clone(), progress.clone());
     let panic_slot = PanicSlot::default();
     let slot = panic_slot.clone();
+    let violated = Arc::<OnceLock<Violated>>::default();
+    let violation_slot = violated.clone();
     let run = move || {
         run_sealed_recording(recording, seed, move |simulator| {
             slot.watch();
             simulator.limit_time(inside.workload.duration_micros + OVERTIME_MICROS);
-            observe(simulator, inside, watched, reports)
+            simulator.report_violation_to(violation_slot);
+            if study.keeps_causes {
+                simulator.keep_causes();
+            }
+            async move {
+                let observed = observe(simulator.clone(), inside, watched, (reports, study.branch)).await;
+                Observed { probe_hits: simulator.probe_hits(), causes: simulator.take_causes(), ..observed }
+            }
         })
     };
-    match catch_unwind(AssertUnwindSafe(run)) {
+    let mut sealed = match catch_unwind(AssertUnwindSafe(run)) {
         Ok(sealed) => sealed,
         // A panic in the code under test is a failure like any other, and must not end a campaign.
         Err(panic) => {
             Sealed::of(Observed { unsettled: vec![panic_slot.take(&*panic).to_string()], ..Observed::default() })
         }
-    }
+    };
+    sealed.value.violated = violated.get().cloned();
+    sealed
 }
 
 /// Wall-clock and CPU time at the start of a run.
@@ -302,7 +319,13 @@ fn judged(plan: &Scenario, seed: u64, watch: StopWatch, sealed: Sealed<Observed>
 #[doc(hidden)]
 pub const FAULTS: &str = "faults";
 
-async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, reports: Option<Reports>) -> Observed {
+async fn observe(
+    simulator: Simulator,
+    plan: Scenario,
+    progress: Progress,
+    (reports, branch): (Option<Reports>, Option<Branch>),
+) -> Observed {
+    audit::begin(&simulator);
     let plan = Arc::new(plan);
     if reports.is_some() {
         simulator.keep_messages(detail::MESSAGES_KEPT_MAX);
@@ -312,6 +335,8 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
     if !failures.is_empty() {
         return Observed { unsettled: failures, ..Observed::default() };
     }
+    simulator.time_probes();
+    branch.iter().for_each(|branch| simulator.branch_at(zero + branch.at_micros, &branch.label()));
     let watch = agreement::watch(&simulator, &cluster, &plan);
     let memory = memory::watch(&simulator, &cluster, &plan);
     let scheduled = plan.schedule(&simulator.rng(FAULTS));
@@ -321,6 +346,7 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
     let keeping = backups::begin(&simulator, &cluster, &plan, zero);
     let writers = cold::begin(&simulator, &cluster, &plan, zero);
     let drivers = models::begin(&simulator, &cluster, &plan, zero);
+    maintenance::begin(&simulator, &cluster, &plan);
     activity::begin(&simulator, &cluster, &plan, zero);
     let probes = liveness::begin(&simulator, &cluster, &plan, zero);
     let administration = access::begin(&simulator, &cluster, &plan, zero);
@@ -328,14 +354,13 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
     let mistakes = addresses::begin(&simulator, &cluster, &plan, zero);
     let mover = restarts_nodes.then(|| addresses::confirm_moves(&simulator, &cluster));
     let upgrades = upgrades::begin(&simulator, &cluster, &plan, zero);
-    let injections = inject::begin(&simulator, &cluster, &plan, scheduled, zero);
+    let injections = inject::begin(&simulator, &cluster, &plan, scheduled, (zero, branch));
     let sessions::ClientObservations { history, replica_states, refused_early, swaps, rewrites, wrong } =
         sessions::run_workload(&simulator, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
     for mistake in mistakes {
         mistake.join().await.expect("these tasks are not cancelled");
     }
-    restarter.into_iter().for_each(|task| task.cancel());
     // Operators need a metadata quorum to finish their work.
     cluster.reopen_what_stopped();
     let wrongly_moved = operators.finish().await;
@@ -345,7 +370,8 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
         None => None,
     };
     let mut rest = settle::settle(&simulator, &cluster, &plan, zero).await;
-    mover.into_iter().for_each(|task| task.cancel());
+    // A node may notice only now that its disk failed during the workload.
+    restarter.into_iter().chain(mover).for_each(|task| task.cancel());
     let is_undamaged = injected.iter().all(|fault| fault.damaged.is_empty());
     let (cold, unreadable) = writers.finish(&simulator, &cluster, !rest.keys.is_empty()).await;
     rest.failures.extend(wrong.into_iter().chain(wrongly_moved).chain(unreadable.filter(|_| is_undamaged)));
@@ -355,6 +381,9 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
     let models = drivers.finish(rests && !rest.keys.is_empty()).await;
     let answers = monitoring::finish(asking, is_whole).await;
     let access = access::finish(administration, is_whole).await;
+    if is_whole {
+        simulator.check_frames_released(simulator.now_micros().saturating_sub(FRAME_MICROS_MAX));
+    }
     let mut observed = Observed {
         access,
         history,
@@ -381,12 +410,12 @@ async fn observe(simulator: Simulator, plan: Scenario, progress: Progress, repor
         disks: cluster.disks(),
         answers,
         cluster_version,
-        restored: Restored::default(),
-        disasters: None,
+
         timeline: cluster.activity.take(),
         probes: probes.take(),
         messages: simulator.take_messages(),
         zero_micros: zero,
+        ..Observed::default()
     };
     // These must come last, because they stop all nodes. A scenario has only one of them.
     observed.disasters = disasters::run(&simulator, &cluster, &plan, is_whole).await;

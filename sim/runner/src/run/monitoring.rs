@@ -224,6 +224,7 @@ impl Questioner {
             return;
         }
         self.ask_health(node).await;
+        self.ask_vitals(node).await;
         if let Some(hot) = self.answered(node, "its hot keys", async |client| client.hot(TIMEOUT).await).await {
             self.judge_hot(node, &hot);
         }
@@ -302,6 +303,20 @@ impl Questioner {
             ));
         }
         Some(true)
+    }
+
+    /// As `/metrics` does.
+    async fn ask_vitals(&mut self, node: NodeId) {
+        let Some(serving) = self.cluster.member(node).serving() else { return };
+        let stopped = serving.poisoned();
+        let look = async {
+            serving.survey_backups().await;
+            serving.vitals(TIMEOUT).await
+        };
+        let Some(vitals) = self.cluster.unless_it_dies(look, TIMEOUT).await else { return };
+        if let Some(reason) = stopped.filter(|_| vitals.accepts_writes && serving.poisoned().is_some()) {
+            self.wrong(format!("{node} reports that it accepts writes, but its engine has stopped: {reason}"));
+        }
     }
 
     /// The nodes that are down, with their incarnation numbers.

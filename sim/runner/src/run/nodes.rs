@@ -305,7 +305,7 @@ impl Cluster {
         for node in self.nodes().filter(|node| !away.contains(node)) {
             let member = self.member(node);
             let (serving, failed) = (member.serving(), member.lock().failure.is_some());
-            if failed || member.lock().waits_for_restart() || serving.is_some_and(|node| node.poisoned().is_some()) {
+            if failed || member.lock().waits_for_restart() || serving.is_some_and(|node| node.needs_reopening()) {
                 self.kill(node);
                 member.start();
             }

@@ -59,7 +59,7 @@ fn has_operators(plan: &Scenario) -> bool {
 
 /// What the operators of a run do.
 fn chores(simulator: &Simulator, plan: &Scenario) -> Vec<Chore> {
-    if !has_operators(plan) {
+    if !has_operators(plan) || plan.operator.skips_chores {
         return Vec::new();
     }
     // The guarantees of `local_quorum` depend on the nodes' zones, and a restore needs the machines of its backup.

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   scenario expectations           passed │ failed │ vacuous: nothing examined │ undecided: search limit reached
+//!   invariants                      no node violated one of its own (`engine::world::invariant`); shown only if one did
 //!   no phantom values               no read returns a value that was never written
 //!   durability                      no acknowledged write is lost without a known cause (`ledger`)
 //!   files are sound                 `stormglass verify` passes on every node whose data no fault damaged
@@ -21,6 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use reports::facts::{AnomalyFact, ExpectationFact, Held, Verdict};
+use stormglass_harness::campaign::INVARIANT;
 
 use super::checks::{self, Context, anomaly_fact};
 use super::setup::DATA;
@@ -36,6 +38,7 @@ use crate::check::{
 };
 use crate::history::{History, Operation, OperationKind};
 use crate::scenario::{Check, Comparison, KeyspaceKind, ReadBy, Scenario, Selection, share_text, time_text};
+use crate::world::Violated;
 
 pub(super) const FILES_ARE_SOUND: &str = "files are sound";
 pub(super) const METADATA_AGREES: &str = "metadata agrees";
@@ -93,6 +96,7 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Judged {
     expectations.extend(observed.disasters.as_ref().map(super::disasters::judge));
     expectations.push(budget::keep(plan, observed, (&found.lost_writes, &found.stale, &found.replaced)));
     expectations.push(enough(plan, observed));
+    expectations.splice(0..0, observed.violated.iter().map(|violated| violation(violated, observed.zero_micros)));
     let verdict = verdict(expectations.iter().map(|expectation| expectation.held));
     let failure = (!observed.unsettled.is_empty()).then(|| observed.unsettled.join("; "));
     found.add_losses(balance.unwrap_or_default().lost);
@@ -437,4 +441,17 @@ fn enough(plan: &Scenario, observed: &Observed) -> ExpectationFact {
 fn acknowledged(observed: &Observed, kind: OperationKind) -> u64 {
     let of_kind = |operation: &&Operation| operation.kind == kind && operation.outcome.is_ok();
     observed.history.operations.iter().filter(of_kind).count() as u64
+}
+
+fn violation(violated: &Violated, zero_micros: u64) -> ExpectationFact {
+    let place = violated.node.map(|node| format!("on {node} ")).unwrap_or_default();
+    let time = violated.at_micros.checked_sub(zero_micros).map_or("startup".to_string(), time_text);
+    ExpectationFact {
+        name: format!("{INVARIANT}{}", violated.invariant),
+        demanded: "holds".to_string(),
+        observed: "violated".to_string(),
+        examined: 1,
+        held: Held::No,
+        note: format!("{place}at {time}: {}", violated.detail),
+    }
 }

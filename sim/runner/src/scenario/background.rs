@@ -89,6 +89,9 @@ pub struct OperatorPlan {
     /// Whether disasters follow the workload, each with mistakes and then the runbooks.
     #[serde(default)]
     pub disasters: bool,
+    /// Whether it leaves out the moves, replacements and restarts that come with buggify.
+    #[serde(default)]
+    pub skips_chores: bool,
 }
 
 impl OperatorPlan {

@@ -29,7 +29,7 @@ use cluster::world::NodeId;
 use super::MetadataFault;
 use super::background::KeyspaceKind;
 use super::plan::{Durability, Scenario};
-use crate::fault::{Circumstances, Damage, Fault, NodeChoice, Times, Victims};
+use crate::fault::{Circumstances, Damage, Fault, NodeChoice, Start, Victims};
 use crate::history::OperationKind;
 
 /// The worst-case damage, and the quorum sizes that decide which guarantees remain.
@@ -168,10 +168,10 @@ pub(crate) fn damage(plan: &Scenario, action: &Fault) -> Option<Damage> {
 }
 
 /// An upper bound on how often a fault occurs.
-fn times_at_most(times: Times) -> usize {
+fn times_at_most(times: Start) -> usize {
     match times {
-        Times::At { .. } | Times::When(_) => 1,
-        Times::Every { every, from_micros, until_micros } => {
+        Start::At { .. } | Start::When(_) => 1,
+        Start::Every { every, from_micros, until_micros } => {
             usize::try_from((until_micros - from_micros) / every.least_micros.max(1)).unwrap_or(usize::MAX)
         }
     }

@@ -66,6 +66,8 @@ pub use crate::fault::{
     Recrash, Times, Trigger, Turn, Victim, Victims, WayVerdict, after_crash, fault_text,
 };
 #[doc(hidden)]
+pub use crate::fault::{Condition, Cue, Start};
+#[doc(hidden)]
 pub use crate::fault::{Fault, FaultEntry, ResolvedFault};
 pub use crate::yaml::{
     Contradiction, FieldPath, Flaw, Latency, Member, TIME_MICROS_MAX, TimeRange, WHOLE_PPM, share_text,

@@ -119,6 +119,7 @@ pub(super) struct Operator {
     pub(super) swap_addresses: Option<Text>,
     pub(super) access: Option<Text>,
     pub(super) disasters: Option<Text>,
+    pub(super) chores: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

@@ -171,7 +171,17 @@ fn cold_keyspace(ColdKeyspace { kind, replication }: &ColdKeyspace) -> String {
 }
 
 fn operator(
-    OperatorPlan { backups, foreign_node, accepts_loss, reopens, clone, swaps_addresses, access, disasters }: OperatorPlan,
+    OperatorPlan {
+        backups,
+        foreign_node,
+        accepts_loss,
+        reopens,
+        clone,
+        swaps_addresses,
+        access,
+        disasters,
+        skips_chores,
+    }: OperatorPlan,
 ) -> String {
     let backups = backups.map(|backups| field("backups", backups));
     let rare = [
@@ -185,7 +195,8 @@ fn operator(
     map(backups
         .into_iter()
         .chain([field("foreign_node", foreign_node), field("accepts_loss", accepts_loss)])
-        .chain(rare))
+        .chain(rare)
+        .chain(skips_chores.then(|| field("chores", false))))
 }
 
 fn cluster(

@@ -16,7 +16,7 @@ use engine::world::Rng;
 use crate::fault::dice::one_of;
 use crate::scenario::{
     Durability, Fault, FaultEntry, KeyDistribution, MessageVerdict, NodeChoice, PerKind, Power, ReadBy, Scenario,
-    TimeRange, Times, Victims, WorkloadKind,
+    Start, TimeRange, Victims, WorkloadKind,
 };
 use crate::world::{Hit, MessageKind};
 
@@ -58,7 +58,7 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
         plan.faults.clear();
     }
     plan.faults.extend([
-        FaultEntry { times: Times::At { micros: begins }, lasts, action },
-        FaultEntry { times: Times::At { micros: 1 }, lasts: None, action: hints },
+        FaultEntry { times: Start::At { micros: begins }, lasts, action },
+        FaultEntry { times: Start::At { micros: 1 }, lasts: None, action: hints },
     ]);
 }

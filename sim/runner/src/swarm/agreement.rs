@@ -11,11 +11,12 @@ use cluster::coordinator::Level;
 use cluster::world::NodeId;
 use engine::world::Rng;
 
+use super::DURATION_MICROS;
 use super::faults::LAST_BEGIN_MICROS;
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    Durability, Fault, FaultEntry, Happening, MetadataFault, NodeChoice, PerKind, Power, ReadBy, Scenario, TimeRange,
-    Times, Trigger, Victims, WorkloadKind, damage,
+    Condition, Cue, Durability, Fault, FaultEntry, MetadataFault, NodeChoice, PerKind, Power, ReadBy, Scenario, Start,
+    TimeRange, Victims, WorkloadKind, damage,
 };
 use crate::world::{FileKind, FileOperation};
 
@@ -36,16 +37,12 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
         (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
     }
     if rng.fork("documents").chance(1, 12) {
-        draw_documents(plan);
+        set_target(plan, WorkloadKind::Documents);
         draw_metadata_faults(plan, &mut rng.fork("documents move"));
         return;
     }
     if rng.fork("cells").chance(1, 12) {
-        (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
-        plan.workload.target = WorkloadKind::Cells;
-        (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
-        plan.workload.operations_per_second = plan.workload.operations_per_second.min(60);
-        plan.workload.mix = PerKind { read: 40, write: 60, delete: 5 };
+        set_target(plan, WorkloadKind::Cells);
         draw_metadata_faults(plan, &mut rng.fork("cells move"));
         return;
     }
@@ -53,37 +50,24 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
         draw_for_rows(plan, &mut rng.fork("rows"));
         return;
     }
-    (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
     if rng.chance(1, 2) {
-        // Only Raft is under test: buggify makes log compaction, snapshot transfer and state comparison frequent.
-        (plan.workload.target, plan.cluster.buggify) = (WorkloadKind::Settings, true);
-        (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
-        plan.workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
+        set_target(plan, WorkloadKind::Settings);
         if rng.fork("late copies").chance(1, 3) {
             send_late_copies(plan);
         }
     } else if rng.chance(1, 2) {
-        plan.workload.target = WorkloadKind::Keyspace;
-        if rng.fork("registers").chance(1, 2) {
-            // Registers always use a majority, regardless of the level.
-            plan.workload.target = WorkloadKind::Registers;
-            (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
-            plan.workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
-            if plan.workload.key_count < 8 {
-                // Without deletes all values are unique, so the checker can handle any number of concurrent operations.
-                plan.workload.mix.delete = 0;
-            }
-        } else if rng.fork("defaults").chance(1, 2) {
-            plan.workload.target = WorkloadKind::Defaults;
-        }
+        let target = match () {
+            () if rng.fork("registers").chance(1, 2) => WorkloadKind::Registers,
+            () if rng.fork("defaults").chance(1, 2) => WorkloadKind::Defaults,
+            () => WorkloadKind::Keyspace,
+        };
+        set_target(plan, target);
     } else {
-        // Adding an item reads and rewrites the whole cart.
-        plan.workload.target = WorkloadKind::Carts;
-        (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
-        plan.workload.operations_per_second = plan.workload.operations_per_second.min(60);
-        // Some workloads also remove items.
-        let delete = if rng.fork("things taken out").chance(2, 3) { 20 } else { 0 };
-        plan.workload.mix = PerKind { read: 40, write: 60 - delete, delete };
+        set_target(plan, WorkloadKind::Carts);
+        // Some workloads only add items.
+        if !rng.fork("things taken out").chance(2, 3) {
+            plan.workload.mix = PerKind { read: 40, write: 60, delete: 0 };
+        }
     }
     draw_metadata_faults(plan, rng);
     let losses_of_power = if plan.workload.target == WorkloadKind::Settings { 8 } else { 4 };
@@ -119,21 +103,39 @@ fn draw_metadata_faults(plan: &mut Scenario, rng: &mut Rng) {
         let every = TimeRange { least_micros: rng.within(700_000..2_000_000), most_micros: 3_000_000 };
         let lasts = TimeRange { least_micros: 100_000, most_micros: every.least_micros - 100_000 };
         let until_micros = plan.workload.duration_micros;
-        let times = Times::Every { every, from_micros: 0, until_micros };
+        let times = Start::Every { every, from_micros: 0, until_micros };
         plan.faults.push(FaultEntry { times, lasts: Some(lasts), action: Fault::Metadata(fault) });
     }
 }
 
-/// Clients write, patch and query documents.
-fn draw_documents(plan: &mut Scenario) {
+/// Gives a plan a metadata group and this kind of workload, and adapts the settings that the kind does not support.
+pub(super) fn set_target(plan: &mut Scenario, target: WorkloadKind) {
+    use WorkloadKind::{Carts, Cells, Documents, Registers, Settings};
     (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
-    plan.workload.target = WorkloadKind::Documents;
-    plan.workload.value_bytes_most = plan.workload.value_bytes_most.min(DOCUMENT_BYTES_MOST);
-    (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
-    plan.workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
-    if plan.workload.key_count < 8 {
-        // As for registers.
-        plan.workload.mix.delete = 0;
+    // Only Raft is under test: buggify makes log compaction, snapshot transfer and state comparison frequent.
+    plan.cluster.buggify |= target == Settings;
+    let workload = &mut plan.workload;
+    workload.target = target;
+    if matches!(target, Carts | Cells | Documents | Registers | Settings) {
+        (workload.read_by, workload.read_all_one_in) = (ReadBy::Get, 0);
+    }
+    if matches!(target, Documents | Registers | Settings) {
+        // These always use a majority, regardless of the level.
+        workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
+    }
+    if matches!(target, Documents | Registers) && workload.key_count < 8 && workload.duration_micros >= DURATION_MICROS
+    {
+        // Without deletes all values are unique, so the checker can handle any number of concurrent operations.
+        workload.mix.delete = 0;
+    }
+    if matches!(target, Carts | Cells) {
+        // Adding an item reads and rewrites the whole cart.
+        workload.operations_per_second = workload.operations_per_second.min(60);
+        let (write, delete) = if target == Carts { (40, 20) } else { (60, 5) };
+        workload.mix = PerKind { read: 40, write, delete };
+    }
+    if target == Documents {
+        workload.value_bytes_most = workload.value_bytes_most.min(DOCUMENT_BYTES_MOST);
     }
 }
 
@@ -141,12 +143,18 @@ fn draw_documents(plan: &mut Scenario) {
 fn power_loss_at_a_sync(plan: &Scenario, rng: &mut Rng) -> FaultEntry {
     let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
     let node = one_of(rng, &nodes);
-    let what = Happening::Operation { node: Some(node), operation: FileOperation::Sync, file: Some(FileKind::Wal) };
-    let trigger = Trigger { what, count: rng.within(1..100), after: None, from_micros: rng.below(LAST_BEGIN_MICROS) };
+    let what = Cue::Operation { node: Some(node), operation: FileOperation::Sync, file: Some(FileKind::Wal) };
+    let trigger = Condition {
+        what,
+        count: rng.within(1..100),
+        after: None,
+        from_micros: rng.below(LAST_BEGIN_MICROS),
+        delay_micros: 0,
+    };
     let victims = Victims::One(NodeChoice::Named(node));
     let down = TimeRange { least_micros: 10_000, most_micros: 500_000 };
     let action = Fault::Crash { victims, power: Power::Lost, down, again: None };
-    FaultEntry { times: Times::When(trigger), lasts: None, action }
+    FaultEntry { times: Start::When(trigger), lasts: None, action }
 }
 
 /// Lets some clusters with a group acknowledge writes before they are synced.
@@ -168,7 +176,7 @@ pub(super) fn is_recognisably_old_copy(plan: &Scenario, fault: &FaultEntry) -> b
         return false;
     };
     let Some((first, others)) = plan.faults.split_first() else { return false };
-    let Times::At { micros } = first.times else { return false };
+    let Start::At { micros } = first.times else { return false };
     let recorded = match &first.action {
         Fault::Crash { victims, down, .. } if *victims == Victims::One(node) => {
             micros + down.most_micros + RECORDING_MICROS
@@ -178,7 +186,7 @@ pub(super) fn is_recognisably_old_copy(plan: &Scenario, fault: &FaultEntry) -> b
         }
         _ => return false,
     };
-    let is_later = |other: &FaultEntry| matches!(other.times, Times::At { micros } if micros > recorded);
+    let is_later = |other: &FaultEntry| matches!(other.times, Start::At { micros } if micros > recorded);
     plan.cluster.metadata && micros > taken_micros && others.iter().all(is_later)
 }
 
@@ -192,7 +200,7 @@ pub(super) fn keep_to_what_a_group_bears(plan: &mut Scenario) {
     // The metadata log is always synced, whatever the durability of rows.
     drawn.cluster.durability = Durability::Always;
     let are_apart = plan.faults.is_sorted_by(|one, next| match (one.times, next.times) {
-        (Times::At { micros: one }, Times::At { micros: next }) => one + REBUILD_MICROS <= next,
+        (Start::At { micros: one }, Start::At { micros: next }) => one + REBUILD_MICROS <= next,
         _ => false,
     });
     // A voter that was rolled back is harmless while the others are a majority by themselves and none of them lags.
@@ -200,7 +208,7 @@ pub(super) fn keep_to_what_a_group_bears(plan: &mut Scenario) {
     let mut damaged = None;
     plan.faults.retain(|fault| {
         let rots = matches!(fault.action, Fault::BitRot { file: Some(FileKind::Table), .. });
-        let is_one_disk = (fault.action.loses_a_disk() || rots) && !matches!(fault.times, Times::Every { .. });
+        let is_one_disk = (fault.action.loses_a_disk() || rots) && !matches!(fault.times, Start::Every { .. });
         let is_lone_rollback = is_undisturbed && matches!(fault.action, Fault::RestoreBackup { .. });
         let is_repairable = is_one_disk || is_lone_rollback || is_recognisably_old_copy(&drawn, fault);
         if damage(&drawn, &fault.action).is_none() {

@@ -57,12 +57,15 @@ fn cold_keyspaces(plan: &Scenario, rng: &mut Rng) -> Vec<ColdKeyspace> {
         return Vec::new();
     }
     // The only replica of a corrupt block waits for `scrub --accept-loss`, which the simulated operator runs only to unblock a rebuild.
-    let rots = plan.faults.iter().any(|fault| matches!(fault.action, Fault::BitRot { .. }));
-    let factors: &[u16] = if rots { &[2, 3, 3, 5] } else { &[1, 1, 2, 3, 3, 5] };
+    let factors: &[u16] = if has_bit_rot(plan) { &[2, 3, 3, 5] } else { &[1, 1, 2, 3, 3, 5] };
     let count = one_of(rng, &[0, 0, 1, 1, 2, 3]);
     let keyspace = |_| ColdKeyspace {
         kind: one_of(rng, &KeyspaceKind::ALL).1,
         replication: one_of(rng, factors).min(plan.cluster.node_count),
     };
     (0..count).map(keyspace).collect()
+}
+
+pub(super) fn has_bit_rot(plan: &Scenario) -> bool {
+    plan.faults.iter().any(|fault| matches!(fault.action, Fault::BitRot { .. }))
 }

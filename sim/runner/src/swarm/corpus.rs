@@ -14,9 +14,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use engine::world::Rng;
 
-use super::{background, complete, faults, generate, setting};
+use super::{background, complete, faults, large, setting};
 use crate::fault::dice::one_of;
-use crate::scenario::{FaultEntry, Scenario, Times};
+use crate::scenario::{FaultEntry, Scenario, Start};
 
 /// The name of mutated scenarios in results.
 pub const GROWN: &str = "grown";
@@ -86,7 +86,7 @@ impl State {
     fn plan(&self, seed: u64) -> Scenario {
         let mut rng = Rng::from_seed(seed).fork("corpus");
         if self.kept.is_empty() || rng.chance(1, 4) {
-            return generate(seed);
+            return large(seed);
         }
         let mut any = || &self.kept[rng.below(self.kept.len() as u64) as usize];
         let (one, other, third) = (any(), any(), any());
@@ -140,7 +140,7 @@ fn change(plan: &mut Scenario, other: &Scenario, seed: u64, rng: &mut Rng) {
 
 /// Moves a fault earlier or later, favouring small shifts.
 fn move_in_time(fault: &mut FaultEntry, rng: &mut Rng) {
-    if let Times::At { micros } = &mut fault.times {
+    if let Start::At { micros } = &mut fault.times {
         let by = one_of(rng, &[1_000, 20_000, 300_000, 3_000_000]);
         *micros = rng.within(micros.saturating_sub(by).max(1)..*micros + by).min(faults::LAST_BEGIN_MICROS);
     }
@@ -166,7 +166,7 @@ mod tests {
             assert!(plan.is_valid(), "{}", plan.to_yaml(&[]));
         }
         assert_eq!(plans, grow());
-        let drawn = plans.iter().filter(|plan| **plan == generate(plan.seed)).count() as u64;
+        let drawn = plans.iter().filter(|plan| **plan == large(plan.seed)).count() as u64;
         assert!((GENERATION..2 * GENERATION).contains(&drawn), "{drawn} of {} are newly generated", 3 * GENERATION);
     }
 

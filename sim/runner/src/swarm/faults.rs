@@ -13,7 +13,7 @@ use engine::world::Rng;
 use super::DURATION_MICROS;
 use crate::fault::dice::{Dice, one_of};
 use crate::fault::{self, Draw, Drawn, FIRST};
-use crate::scenario::{Event, FaultEntry, Happening, Member, Scenario, Times, Trigger};
+use crate::scenario::{Condition, Cue, Event, FaultEntry, Member, Scenario, Start};
 use crate::world::{FileKind, FileOperation};
 
 /// Fault counts to choose from: usually a few, so that each has time to play out; occasionally a storm of short, overlapping ones.
@@ -45,14 +45,23 @@ pub(super) fn draw(plan: &Scenario, rng: &mut Rng) -> Vec<FaultEntry> {
     for _ in 0..count {
         let kind = one_of(rng, &kinds);
         let fault = fault(kind, plan, DURATION_MICROS / (count / 2).max(2), rng);
-        let goes_too_far = |plan: &Scenario| !plan.budget().keeps() || !plan.budget().serves();
-        let went_too_far = goes_too_far(&drawn);
-        drawn.faults.push(fault);
-        if !went_too_far && goes_too_far(&drawn) && !rng.chance(1, 10) {
-            drawn.faults.pop();
-        }
+        add_within_budget(&mut drawn, fault, rng);
     }
     drawn.faults
+}
+
+/// Adds a fault, but nine times in ten not the one that exceeds the fault budget.
+pub(super) fn add_within_budget(plan: &mut Scenario, fault: FaultEntry, rng: &mut Rng) {
+    let goes_too_far = |plan: &Scenario| !plan.budget().keeps() || !plan.budget().serves();
+    let went_too_far = goes_too_far(plan);
+    plan.faults.push(fault);
+    if !went_too_far && goes_too_far(plan) && !rng.chance(1, 10) {
+        plan.faults.pop();
+    }
+}
+
+pub(super) fn any_kind(rng: &mut Rng) -> Drawn {
+    one_of(rng, &kinds(|_| true))
 }
 
 /// The fault kinds that replace a node's disk.
@@ -80,8 +89,7 @@ fn kinds(mut is_chosen: impl FnMut(&str) -> bool) -> Vec<Drawn> {
 
 /// One more fault, of any kind.
 pub(super) fn any(plan: &Scenario, rng: &mut Rng) -> FaultEntry {
-    let kind = one_of(rng, &kinds(|_| true));
-    fault(kind, plan, DURATION_MICROS / (plan.faults.len() as u64 / 2).max(2), rng)
+    fault(any_kind(rng), plan, DURATION_MICROS / (plan.faults.len() as u64 / 2).max(2), rng)
 }
 
 fn fault(kind: Drawn, plan: &Scenario, longest_micros: u64, rng: &mut Rng) -> FaultEntry {
@@ -90,25 +98,25 @@ fn fault(kind: Drawn, plan: &Scenario, longest_micros: u64, rng: &mut Rng) -> Fa
     let action = kind(&mut dice);
     let times = times(&mut dice);
     let longest = match times {
-        Times::Every { every, .. } => every.least_micros.min(longest_micros),
-        Times::At { .. } | Times::When(_) => longest_micros,
+        Start::Every { every, .. } => every.least_micros.min(longest_micros),
+        Start::At { .. } | Start::When(_) => longest_micros,
     };
     let lasts = action.declaration().lasts_as_said().then(|| dice.range(10_000, longest));
     FaultEntry { times, lasts, action }
 }
 
-fn times(dice: &mut Dice<'_>) -> Times {
+fn times(dice: &mut Dice<'_>) -> Start {
     match dice.rng.below(8) {
-        0..=4 => Times::At { micros: dice.rng.within(1..LAST_BEGIN_MICROS) },
+        0..=4 => Start::At { micros: dice.rng.within(1..LAST_BEGIN_MICROS) },
         5 => {
             let every = dice.range(300_000, LAST_BEGIN_MICROS / 2);
-            Times::Every { every, from_micros: 0, until_micros: LAST_BEGIN_MICROS }
+            Start::Every { every, from_micros: 0, until_micros: LAST_BEGIN_MICROS }
         }
-        _ => Times::When(trigger(dice)),
+        _ => Start::When(trigger(dice)),
     }
 }
 
-fn trigger(dice: &mut Dice<'_>) -> Trigger {
+fn trigger(dice: &mut Dice<'_>) -> Condition {
     let what = if dice.rng.chance(1, 2) {
         let node = dice.rng.chance(1, 2).then(|| dice.named_node());
         let (append, sync) = (FileOperation::Append, FileOperation::Sync);
@@ -118,14 +126,14 @@ fn trigger(dice: &mut Dice<'_>) -> Trigger {
         } else {
             one_of(dice.rng, &[None, Some(FileKind::Wal)])
         };
-        Happening::Operation { node, operation, file }
+        Cue::Operation { node, operation, file }
     } else {
         let message = Some(dice.message());
         let from = dice.rng.chance(1, 4).then(|| Member::Node(dice.named_node()));
-        Happening::Message { message, from, to: None }
+        Cue::Message { message, from, to: None }
     };
     let restart = Some(Event::Restart { node: None });
     let after = one_of(dice.rng, &[None, None, None, None, Some(Event::Heal), restart]);
     let from_micros = if dice.rng.chance(1, 2) { 0 } else { dice.rng.within(1..LAST_BEGIN_MICROS) };
-    Trigger { what, count: one_of(dice.rng, &[1, 1, 2, 5, 20]), after, from_micros }
+    Condition { what, count: one_of(dice.rng, &[1, 1, 2, 5, 20]), after, from_micros, delay_micros: 0 }
 }

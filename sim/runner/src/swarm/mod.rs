@@ -1,6 +1,7 @@
 //! Generates a complete scenario from a seed: cluster, settings, workload, faults and expectations.
 //!
 //! ```text
+//!   most seeds: a small, dense world (`small`). The others, which take as much time in all:
 //!   seed ─▶ setting   nodes, consistency levels, durability, network, disks, clocks, keys, operation mix
 //!        ─▶ faults    a random subset of fault kinds, then some faults of those kinds
 //!        ─▶ agreement the metadata Raft group, keyspace kind and metadata faults
@@ -27,6 +28,7 @@ mod corpus;
 mod expectations;
 mod faults;
 mod setting;
+mod small;
 mod themes;
 mod versions;
 
@@ -35,10 +37,13 @@ pub use corpus::{Corpus, GROWN};
 use engine::world::Rng;
 
 use crate::run::Feature;
-use crate::scenario::{PerKind, Recoveries, Scenario};
+use crate::scenario::{FaultEntry, PerKind, Recoveries, Scenario};
 
 /// The name of generated scenarios in results and, together with a seed, on the command line.
 pub const NAME: &str = "swarm";
+
+/// One seed in this many generates a large world. It is prime, so that every shard of a campaign gets its share.
+const LARGE_ONE_IN: u64 = 13;
 
 /// How long nodes may need after a fault: two elections, or the detection of a dead node.
 const RECOVERY_MICROS: u64 = 4_000_000;
@@ -49,11 +54,26 @@ const DURATION_MICROS: u64 = 10_000_000;
 impl Scenario {
     /// Generates the scenario for a seed. It can be written as a scenario file.
     pub fn generate(seed: u64) -> Self {
-        generate(seed)
+        match Self::is_large(seed) {
+            true => large(seed),
+            false => complete(small::draw(seed, &Rng::from_seed(seed).fork("small"))),
+        }
+    }
+
+    /// Whether a seed generates a large world, which costs as much as many small ones.
+    pub fn is_large(seed: u64) -> bool {
+        seed.is_multiple_of(LARGE_ONE_IN)
+    }
+
+    /// A generated scenario with one more fault, and the expectations that then hold; `None` if it cannot have that fault.
+    pub fn with_fault(&self, fault: FaultEntry) -> Option<Self> {
+        let mut plan = self.clone();
+        plan.faults.push(fault);
+        Some(complete(plan)).filter(|plan| plan.faults.len() > self.faults.len())
     }
 }
 
-fn generate(seed: u64) -> Scenario {
+fn large(seed: u64) -> Scenario {
     let rng = Rng::from_seed(seed).fork(NAME);
     let mut plan = setting::draw(seed, &mut rng.fork("setting"));
     setting::enlarge(&mut plan.workload, &mut rng.fork("sizes"));
@@ -122,15 +142,15 @@ mod tests {
     #[test]
     fn every_seed_draws_a_scenario_that_a_file_could_have() {
         for seed in 0..400 {
-            let plan = generate(seed);
+            let plan = Scenario::generate(seed);
             assert!(plan.is_valid(), "seed {seed}:\n{}", plan.to_yaml(&[]));
-            assert_eq!(plan, generate(seed), "the same seed generates the same plan");
+            assert_eq!(plan, Scenario::generate(seed), "the same seed generates the same plan");
         }
     }
 
     #[test]
     fn every_kind_of_fault_is_drawn_sooner_or_later() {
-        let of = |seed| generate(seed).faults;
+        let of = |seed| Scenario::generate(seed * LARGE_ONE_IN).faults;
         let drawn: BTreeSet<String> =
             (0..3_000).flat_map(of).map(|fault| fault.action.declaration().key.to_string()).collect();
         let declared: BTreeSet<String> = fault::all().map(|declared| declared.key.to_string()).collect();
@@ -143,7 +163,8 @@ mod tests {
     /// Asserts that at least `least` of 2,000 plans have a property.
     #[track_caller]
     fn assert_drawn(least: usize, has: impl Fn(&Scenario) -> bool) {
-        static PLANS: LazyLock<Vec<Scenario>> = LazyLock::new(|| (1..=2_000).map(generate).collect());
+        static PLANS: LazyLock<Vec<Scenario>> =
+            LazyLock::new(|| (1..=2_000).map(|turn| large(turn * LARGE_ONE_IN)).collect());
         let count = PLANS.iter().filter(|plan| has(plan)).count();
         assert!(count >= least, "{count} plans, expected at least {least}");
     }

@@ -174,7 +174,7 @@ pub(super) fn spread(plan: &mut Scenario, rng: &mut Rng) {
 }
 
 /// Quorums mostly, then the other corners of R + W > N, then anything.
-fn consistency(replication: usize, rng: &mut Rng) -> PerKind<Level> {
+pub(super) fn consistency(replication: usize, rng: &mut Rng) -> PerKind<Level> {
     let any = |rng: &mut Rng| Level::Number(rng.within(1..replication as u64 + 1) as u8);
     let (read, write) = match rng.below(10) {
         0..=5 => (Level::Quorum, Level::Quorum),

@@ -2,6 +2,7 @@
 //!
 //! Its tests are here too, because they compare it with the production I/O layer.
 
+mod probes;
 pub(crate) mod protocol;
 mod sites;
 
@@ -10,6 +11,8 @@ mod tests;
 
 pub use stormglass_runtime::*;
 
+#[doc(hidden)]
+pub use self::probes::{PROBES, Reach, probes_text};
 pub use self::sites::BUGGIFY_SITES;
 
 /// Runs `body` in a new simulation seeded by `seed`, on its own thread. A panic propagates to the caller.

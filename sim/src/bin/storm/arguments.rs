@@ -35,6 +35,8 @@ pub(crate) enum Command {
     Fuzz(crate::fuzz::Fuzz),
     /// Minimize a failing scenario while preserving its failure.
     Shrink(crate::shrink::Shrink),
+    /// Show what led to a failure, and when it became inevitable.
+    Explain(crate::explain::Explain),
     /// Check that rerunning the same seeds, in this process and in another, gives identical traces.
     Determinism(crate::determinism::Determinism),
     /// Show where two runs diverge.

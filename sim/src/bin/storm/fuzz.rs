@@ -19,7 +19,7 @@ use sim::swarm::{self, Corpus};
 
 use crate::arguments::parse_seeds;
 use crate::campaign::{self, Storage, failed};
-use crate::{Failed, named, print, shrink};
+use crate::{Failed, explain, named, print, shrink};
 
 /// The default seeds of a campaign without a time limit.
 const SEEDS_DEFAULT: (u64, u64) = (1, 20);
@@ -94,7 +94,7 @@ pub(crate) fn source<'s>(scenarios: &[PathBuf]) -> Result<Scenarios<'s>, Failed>
         if scenarios.len() > 1 {
             return Err(Failed::usage("swarm generates its own scenarios and cannot be combined with scenario files"));
         }
-        return Ok(Scenarios::Generated { name: swarm::NAME.to_string(), generate: Box::new(Scenario::generate) });
+        return Ok(Scenarios::Swarm);
     }
     let files = if scenarios.is_empty() { library()? } else { scenarios.to_vec() };
     let loaded: Result<Vec<Scenario>, _> = files.iter().map(|file| Scenario::find(file)).collect();
@@ -104,10 +104,10 @@ pub(crate) fn source<'s>(scenarios: &[PathBuf]) -> Result<Scenarios<'s>, Failed>
 /// Turns the swarm generator into a coverage-guided one.
 fn growing<'s>(source: &Scenarios<'_>, arguments: &Fuzz, corpus: &'s Corpus) -> Result<Scenarios<'s>, Failed> {
     match source {
-        Scenarios::Generated { .. } if arguments.storage.out.is_some() => {
+        Scenarios::Swarm if arguments.storage.out.is_some() => {
             Ok(Scenarios::Grown { name: swarm::GROWN.to_string(), corpus })
         }
-        Scenarios::Generated { .. } => {
+        Scenarios::Swarm => {
             let why =
                 "--grow requires --out to save failures: a mutated scenario cannot be reproduced from a seed alone";
             Err(Failed::usage(why))
@@ -150,6 +150,7 @@ fn write_causes(
                 message: format!("{file}: the failure does not reproduce in another process; this is a bug in storm"),
             });
         }
+        explain::write_beside(&file, &shrunk.scenario, jobs, show)?;
     }
     Ok(found)
 }

@@ -14,6 +14,7 @@ mod coverage;
 mod crashes;
 mod determinism;
 mod diff;
+mod explain;
 mod fuzz;
 mod generate;
 mod list;
@@ -49,6 +50,7 @@ fn main() -> ExitCode {
         Command::Run(run) => run::run(run, json),
         Command::Fuzz(fuzz) => fuzz::fuzz(fuzz, json),
         Command::Shrink(shrink) => shrink::shrink(shrink, json),
+        Command::Explain(explain) => explain::explain(explain, json),
         Command::Determinism(determinism) => determinism::determinism(determinism, json),
         Command::Diff(diff) => diff::diff(diff, json),
         Command::Crashes(crashes) => crashes::crashes(crashes, json),

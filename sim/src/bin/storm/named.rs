@@ -18,7 +18,8 @@ pub(crate) fn plan(scenario: &Path, seed: Option<u64>) -> Result<(Scenario, u64)
     if is_swarm(scenario) {
         let seed =
             seed.ok_or_else(|| Failed::usage("swarm needs a seed to generate a scenario: pass one, as in --seed 17"))?;
-        return Ok((Scenario::generate(seed), seed));
+        // The seed stands for its first replay that fails, if one does.
+        return Ok((sim::campaign::search_from(&Scenario::generate(seed)).scenario, seed));
     }
     let plan = Scenario::find(scenario).map_err(Failed::usage)?;
     let seed = seed.unwrap_or(plan.seed);

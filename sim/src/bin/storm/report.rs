@@ -10,8 +10,10 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use reports::campaign::{Extras, ProbeTable};
 use reports::campaign::{OverlapMatrix, ResultsError, read_results};
 use serde_json::json;
+use sim::campaign::ProbeCounts;
 use sim::run::Choice;
 use sim::scenario::Window;
 
@@ -70,6 +72,12 @@ struct CampaignReport {
     /// Where to write campaign.html, campaign.md and the charts [default: next to the results].
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// Exit with 1 if a probe was never hit and has no stated reason.
+    #[arg(long)]
+    check_probes: bool,
+    /// Write the table of probes, with the shares that this campaign measured.
+    #[arg(long, value_name = "FILE")]
+    update_probes: Option<PathBuf>,
 }
 
 pub(crate) fn report(report: &Report, json: bool) -> Result<ExitCode, Failed> {
@@ -112,16 +120,41 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
     let matrix = File::open(&results).and_then(|file| sim::campaign::read_matrix(BufReader::new(file)));
     let matrix = matrix.map_err(|error| Failed::environment(format!("{name}: {error}")))?;
     let gaps = matrix.as_ref().map(OverlapMatrix::gaps);
-    let page = reports::write_campaign_with_matrix(&out, &facts, matrix.as_ref()).map_err(Failed::environment)?;
+    let counts = File::open(&results).and_then(|file| ProbeCounts::read(BufReader::new(file)));
+    let counts = counts.map_err(|error| Failed::environment(format!("{name}: {error}")))?;
+    if counts.is_none() && (arguments.check_probes || arguments.update_probes.is_some()) {
+        return Err(Failed::usage(format!("{name} counts no probes: only `storm fuzz swarm` does")));
+    }
+    let mut extras = Extras::default();
+    extras.matrix = matrix;
+    extras.probes = counts.as_ref().map(probe_table);
+    let page = reports::write_campaign_with(&out, &facts, &extras).map_err(Failed::environment)?;
+    if let Some((file, counts)) = arguments.update_probes.as_ref().zip(counts.as_ref()) {
+        let written = std::fs::write(file, sim::world::probes_text(&counts.shares()));
+        written.map_err(|error| Failed::environment(format!("{}: {error}", file.display())))?;
+    }
+    let unhit: Vec<_> = counts.iter().flat_map(ProbeCounts::never_hit).collect();
     let failed = facts.runs.iter().filter(|run| !run.holds()).count();
     if json {
-        print(&json!({ "page": page, "runs": facts.runs.len(), "not_held": failed, "gaps": gaps }).to_string());
+        print(&json!({ "page": page, "runs": facts.runs.len(), "not_held": failed, "gaps": gaps, "probes_never_hit": unhit }).to_string());
     } else {
         print(&format!("{} runs, {failed} did not pass", facts.runs.len()));
+        if let Some(ProbeCounts { runs, disturbed, hits, .. }) = &counts {
+            print(&format!("{runs} runs with replays; in {disturbed} a fault hit an operation"));
+            print(&format!("{} of {} probes were never hit", unhit.len(), hits.len()));
+            unhit.iter().filter(|(_, reason)| reason.is_none()).for_each(|(name, _)| print(&format!("    {name}")));
+        }
         gaps.iter().for_each(|gaps| print(&format!("{} pairs of a fault and a feature never overlapped", gaps.len())));
         print(&page.display().to_string());
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(ExitCode::from(u8::from(arguments.check_probes && unhit.iter().any(|(_, reason)| reason.is_none()))))
+}
+
+fn probe_table(counts: &ProbeCounts) -> ProbeTable {
+    let mut table = ProbeTable::default();
+    counts.never_hit().for_each(|(name, reason)| table.push(name, 0, reason));
+    counts.hits.iter().filter(|(_, seeds)| **seeds > 0).for_each(|(name, seeds)| table.push(name, *seeds, None));
+    table
 }
 
 /// `5s..5200ms`, or `none`.

@@ -14,6 +14,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use reports::facts::Verdict;
 use reports::{RunDetail, Style};
 use serde_json::json;
+use sim::campaign::INVARIANT;
 use sim::history::write_json_lines;
 use sim::real::{self, RealScenario};
 use sim::run::{Choice, Progress, Run};
@@ -50,6 +51,9 @@ pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Fa
         }
         let style = Style { colours: std::io::stdout().is_terminal() };
         print(reports::text(&run.facts, style).trim_end());
+        if run.facts.expectations.iter().any(|expectation| expectation.name.starts_with(INVARIANT)) {
+            crate::explain::causes(&plan, seed).iter().for_each(|causes| print(&format!("\n{causes}")));
+        }
     }
     Ok(exit_code_of(&plan, run.facts.verdict))
 }

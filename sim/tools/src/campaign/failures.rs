@@ -10,11 +10,8 @@
 
 use std::time::{Duration, Instant};
 
-use stormglass_harness::campaign::Campaign as _;
-
 use super::shrink::{Bounds, Minimized, Standing, TrialRunner, minimize};
 use super::{Folder, FolderError, Judgement, ScenarioCampaign, Signature, Summary};
-use crate::scenario::Scenario;
 
 /// Only this many of the most frequent causes get files.
 const CAUSES_MAX: usize = 50;
@@ -58,8 +55,8 @@ pub fn write_reproducers(
             reproducers.push(Reproducer { signature: signature.clone(), file, shrunk: None });
             continue;
         }
-        let (scenario, seed) = campaign.generate(first);
-        let scenario = Scenario { seed, ..scenario };
+        let scenario = campaign.failing(first);
+        let seed = first.seed;
         let name = campaign.scenarios.name(first.place);
         let comments = vec![
             format!("Found by `storm fuzz` in {name}, seed {seed}; {} runs failed this way.", cause.count),

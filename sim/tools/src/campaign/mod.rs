@@ -11,6 +11,7 @@
 //! The caller supplies the function that runs a scenario, so this module can be tested without running the database. One run in twenty
 //! is executed twice and must produce the same trace, because a nondeterministic failure cannot be reproduced.
 
+mod aimed;
 mod compat;
 mod coverage;
 pub mod diff;
@@ -23,6 +24,8 @@ pub mod shrink;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use aimed::{ProbeCounts, Searched, search_from};
 pub use compat::{Campaign, Found, Ran, Runner, Shrinking, Source, write_failures};
 #[doc(hidden)]
 pub use failures::{Reproducer, ShrinkSettings, write_reproducers};
@@ -30,6 +33,8 @@ pub use matrix::read_matrix;
 use scenarios::harness_panic;
 #[doc(hidden)]
 pub use scenarios::{ScenarioCampaign, Scenarios, run_scenario};
+#[doc(hidden)]
+pub use stormglass_harness::campaign::INVARIANT;
 pub use stormglass_harness::campaign::{
     Cause, Folder, FolderError, Identity, InvalidShard, Item, Judgement, NAMED_MAX, Outcome, ScenarioSummary, Shard,
     Signature, Summary, Work, unmet,

@@ -8,10 +8,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use stormglass_harness::campaign::{Campaign, CaseResult, Record};
 
+use super::aimed::search_from;
 use super::{Item, Judgement, Signature, coverage, matrix, unmet};
-use crate::run::Run;
+use crate::run::{Run, Studied, Study};
 use crate::scenario::Scenario;
-use crate::swarm::Corpus;
+use crate::swarm::{self, Corpus};
 
 /// Where the scenarios of a campaign come from.
 #[doc(hidden)]
@@ -20,6 +21,8 @@ pub enum Scenarios<'s> {
     Files(Vec<Scenario>),
     /// Each seed generates its cluster, workload and faults. `name` stands for them in results.
     Generated { name: String, generate: Box<dyn Fn(u64) -> Scenario + Sync + 's> },
+    /// The generator's scenarios, each followed by replays that aim more faults at its rare probes.
+    Swarm,
     /// Coverage-guided scenarios, derived from those that reached new states.
     Grown { name: String, corpus: &'s Corpus },
 }
@@ -30,6 +33,7 @@ impl Scenarios<'_> {
         match self {
             Self::Files(scenarios) => &scenarios[place].file,
             Self::Generated { name, .. } | Self::Grown { name, .. } => name,
+            Self::Swarm => swarm::NAME,
         }
     }
 }
@@ -39,6 +43,16 @@ impl Scenarios<'_> {
 pub struct ScenarioCampaign<'c> {
     pub scenarios: Scenarios<'c>,
     pub runner: &'c (dyn Fn(&Scenario, u64) -> CaseResult + Sync),
+}
+
+impl ScenarioCampaign<'_> {
+    /// The scenario that makes an item fail: its own, or one of its replays.
+    pub(super) fn failing(&self, item: Item) -> Scenario {
+        let (scenario, seed) = self.generate(item);
+        let scenario = Scenario { seed, ..scenario };
+        let replay = || catch_unwind(AssertUnwindSafe(|| search_from(&scenario).scenario)).ok();
+        matches!(self.scenarios, Scenarios::Swarm).then(replay).flatten().unwrap_or(scenario)
+    }
 }
 
 impl Campaign for ScenarioCampaign<'_> {
@@ -51,7 +65,7 @@ impl Campaign for ScenarioCampaign<'_> {
     fn scenarios(&self) -> Vec<String> {
         match &self.scenarios {
             Scenarios::Files(scenarios) => scenarios.iter().map(|scenario| scenario.file.clone()).collect(),
-            Scenarios::Generated { name, .. } | Scenarios::Grown { name, .. } => vec![name.clone()],
+            generated => vec![generated.name(0).to_string()],
         }
     }
 
@@ -60,6 +74,7 @@ impl Campaign for ScenarioCampaign<'_> {
         match &self.scenarios {
             Scenarios::Files(scenarios) => scenarios.iter().map(|scenario| scenario.to_yaml(&[])).collect(),
             Scenarios::Generated { name, .. } => name.clone(),
+            Scenarios::Swarm => swarm::NAME.to_string(),
             Scenarios::Grown { name, .. } => format!("{name}, grown"),
         }
     }
@@ -68,6 +83,7 @@ impl Campaign for ScenarioCampaign<'_> {
         let scenario = match &self.scenarios {
             Scenarios::Files(scenarios) => scenarios[place].clone(),
             Scenarios::Generated { generate, .. } => generate(seed),
+            Scenarios::Swarm => Scenario::generate(seed),
             Scenarios::Grown { corpus, .. } => corpus.scenario(seed),
         };
         (scenario, seed)
@@ -75,7 +91,11 @@ impl Campaign for ScenarioCampaign<'_> {
 
     /// A panic in the checkers is a failure too. The simulator itself catches those in the code under test.
     fn run(&self, (scenario, seed): &Self::Case) -> CaseResult {
-        let mut result = catch_unwind(AssertUnwindSafe(|| (self.runner)(scenario, *seed))).unwrap_or_else(|panic| {
+        let run = || match self.scenarios {
+            Scenarios::Swarm => search_from(scenario).result,
+            _ => (self.runner)(scenario, *seed),
+        };
+        let mut result = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
             harness_panic(text.unwrap_or("no panic message"))
         });
@@ -104,7 +124,7 @@ impl Campaign for ScenarioCampaign<'_> {
 
     fn lookahead(&self) -> u64 {
         match &self.scenarios {
-            Scenarios::Files(_) | Scenarios::Generated { .. } => u64::MAX,
+            Scenarios::Files(_) | Scenarios::Generated { .. } | Scenarios::Swarm => u64::MAX,
             Scenarios::Grown { corpus, .. } => corpus.left_of_generation(),
         }
     }
@@ -113,10 +133,13 @@ impl Campaign for ScenarioCampaign<'_> {
 /// Runs a scenario, and records which faults overlapped which features.
 #[doc(hidden)]
 pub fn run_scenario(scenario: &Scenario, seed: u64) -> CaseResult {
-    let (run, overlaps) = scenario.run_with_overlaps(seed);
-    let mut result = result_of(&run);
-    result.states.extend(matrix::states(&overlaps));
-    result.with_details(&matrix::Details::of(&overlaps))
+    result_of_study(&scenario.study(seed, Study::default()))
+}
+
+pub(super) fn result_of_study(Studied { run, overlaps, .. }: &Studied) -> CaseResult {
+    let mut result = result_of(run);
+    result.states.extend(matrix::states(overlaps));
+    result.with_details(&matrix::Details::of(overlaps))
 }
 
 pub(super) fn result_of(run: &Run) -> CaseResult {

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 
 use crate::scenario::{
-    Check, Fault, Occurrence, OperatorPlan, Power, Recoveries, ResolvedFault, Scenario, Times, WayVerdict,
+    Check, Fault, Occurrence, OperatorPlan, Power, Recoveries, ResolvedFault, Scenario, Start, WayVerdict,
 };
 use crate::world::simulator_rng;
 
@@ -39,7 +39,7 @@ fn split(whole: &Scenario) -> Result<RealScenario, String> {
     for (place, fault) in whole.faults.iter().enumerate() {
         let mut fault = fault.clone();
         let obstacle = match fault.times {
-            Times::When(_) => Some("only the simulator can observe its trigger"),
+            Start::When(_) => Some("only the simulator can observe its trigger"),
             _ => obstacle(&fault.action),
         };
         if let Some(obstacle) = obstacle {

@@ -25,7 +25,7 @@ use crate::scenario::Fault;
 use crate::world::{NodeWorld, SimulatedTask, Survival};
 
 /// The backup directory, with one subdirectory per node.
-const BACKUPS: &str = "/backups";
+pub(super) const BACKUPS: &str = "/backups";
 
 /// Within this much virtual time a restored cluster must serve every key, and be backed up again.
 const REST_MICROS: u64 = 60_000_000;
@@ -139,11 +139,25 @@ impl Keeper {
         if restored.made.excluded.len() + restored.made.replicas_lost > 1 {
             self.accept_losses(&machines).await;
         }
+        let mut keyspace = workloads::of(&self.plan).keyspace();
+        let numbers: BTreeSet<u32> = chosen.values().copied().collect();
+        // A node with a permanently wrong clock rejects writes.
+        let may_reload =
+            self.plan.cluster.metadata && self.plan.workload.target.kind().is_some() && self.plan.clocks_in_step();
+        if may_reload
+            && damaged.is_empty()
+            && restored.made.ended_micros.is_some()
+            && let [number] = Vec::from_iter(numbers)[..]
+            && self.simulator.rng("reload").chance(1, 2)
+        {
+            Box::pin(self.reload(&Vec::from_iter(chosen.keys().copied()), number)).await?;
+            keyspace = super::reload::KEYSPACE;
+        }
         let deadline = self.simulator.now_micros() + REST_MICROS;
         let keys = self.plan.workload.key_count;
         let first = self.rng.below(u64::from(keys)) as u32;
         for key in (0..keys.min(KEYS_MOST)).map(|key| (first + key) % keys) {
-            let value = self.read(key, deadline).await.map_err(|failure| {
+            let value = self.read((keyspace, key), deadline).await.map_err(|failure| {
                 let troubles: Vec<String> = machines.iter().map(|(node, machine)| machine.describe(*node)).collect();
                 format!("{} cannot be read: {failure} ({})", key_name(key), troubles.join("; "))
             })?;
@@ -288,14 +302,14 @@ impl Keeper {
     }
 
     /// Reads a key through random nodes, retrying until the deadline.
-    async fn read(&mut self, key: u32, deadline: u64) -> Result<Option<String>, String> {
+    async fn read(&mut self, (keyspace, key): (&str, u32), deadline: u64) -> Result<Option<String>, String> {
         let workload = workloads::operations(&self.plan);
         let (simulator, count) = (self.simulator.clone(), self.clients.len());
         loop {
             let place = self.rng.below(count as u64) as usize;
             let near = *self.clients.keys().nth(place).expect("there is a client for each node");
             let client = self.clients.remove(&near).expect("it was just found");
-            let mut client = client.in_keyspace(workload.keyspace());
+            let mut client = client.in_keyspace(keyspace);
             let now_micros = &|| simulator.now_micros();
             let read =
                 workloads::Read { key: &key_name(key), way: key, level: Level::All, timeout: TIMEOUT, now_micros };

@@ -122,6 +122,8 @@ impl Drill<'_> {
     async fn delete_metadata(&mut self, node: NodeId) {
         self.note(format!("{node} loses its metadata folder"));
         let machine = &self.cluster.member(node).machine;
+        // The invariants must not expect the deleted files.
+        machine.disk().forget_ghost(&Path::new(DATA).join("metadata"));
         let deleting = machine.start(|world| async move {
             let disk = world.disk();
             let folder = Path::new(DATA).join("metadata");

@@ -16,10 +16,10 @@ use engine::world::Rng;
 use serde_json::{Value, json};
 
 use super::migrations::Versions;
-use super::queries;
 use super::records::{Content, Entry, Key, ReadResult, State};
 use super::session::{Interval, LEVEL, Session, TIMEOUT};
 use super::structure::{COUNTER, Record, Structure};
+use super::{lifecycle, queries};
 use crate::fault::dice::one_of;
 
 /// The keys that are being written.
@@ -115,6 +115,8 @@ impl Documents {
             6..22 if self.has_indexes => {
                 queries::query(session, self.versions.served(), &self.keys, &mut self.rng).await
             }
+            22 if self.rng.chance(1, 2) => self.empty(session).await,
+            23 if self.has_indexes => describe(session).await,
             0..30 => self.get(session).await,
             30..40 => _ = self.scan(session).await,
             40..50 => self.put_batch(session).await,
@@ -137,6 +139,21 @@ impl Documents {
             }
         }
         session.insist(async |session| self.scan(session).await).await;
+    }
+
+    /// Truncates the keyspace or, if it has no definition to lose, drops it and creates another of its name.
+    async fn empty(&mut self, session: &mut Session) {
+        let is_emptied = match self.has_indexes || self.rng.chance(1, 2) {
+            true => lifecycle::truncate(session).await,
+            false => lifecycle::recreate(session).await,
+        };
+        if is_emptied {
+            // A write with an unknown outcome may still arrive, and then finds the new keyspace.
+            self.keys
+                .values_mut()
+                .for_each(|key| *key = key.take().filter(|key| !key.is_frozen).map(|_| Key::default()));
+            self.newest.clear();
+        }
     }
 
     /// Distinct keys that may be written.
@@ -334,6 +351,19 @@ impl Documents {
             self.compare(session, ("scan", &name), &found.remove(&name), from);
         }
         Ok(())
+    }
+}
+
+/// Asks for the state of indexes and migrations, which a node must answer at any stage of them.
+async fn describe(session: &mut Session) {
+    let keyspace = session.keyspace.clone();
+    let indexes = session.client().indexes(&keyspace, TIMEOUT).await;
+    let report = session.client().migration_report(&keyspace, TIMEOUT).await;
+    for failure in indexes.as_ref().err().into_iter().chain(report.as_ref().err()) {
+        session.failed("a request for the keyspace's state", failure);
+    }
+    if let Some(index) = indexes.iter().flatten().find(|index| index.partitions_built > index.partitions_to_build) {
+        session.wrong(format_args!("an index reports more partitions built than it has: {index:?}"));
     }
 }
 

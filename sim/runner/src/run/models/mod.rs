@@ -2,7 +2,7 @@
 //!
 //! | `models` | driver | reference |
 //! |---|---|---|
-//! | `keys`, `documents` | `documents.rs`, `migrations.rs`, `queries.rs` | `records.rs` (states and TTLs), `structure.rs` (JSON) |
+//! | `keys`, `documents` | `documents.rs`, `lifecycle.rs`, `migrations.rs`, `queries.rs` | `records.rs` (states and TTLs), `structure.rs` (JSON) |
 //! | `cells` | `cells.rs` | `columns.rs` (versions, deletes and retention) |
 //!
 //! One client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
@@ -11,6 +11,7 @@
 mod cells;
 mod columns;
 mod documents;
+mod lifecycle;
 mod migrations;
 mod queries;
 mod records;

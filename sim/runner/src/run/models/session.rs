@@ -4,12 +4,14 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::Feature;
 use cluster::client::Client;
 use cluster::coordinator::{Failure, Level};
-use cluster::metadata::{Command, Keyspaces, Request};
+use cluster::metadata::Keyspaces;
+use cluster::metadata::command::{Command, Request};
 use cluster::outcome::ErrorCode;
 use cluster::world::{ClientId, NodeId};
 use engine::world::Rng;
@@ -117,6 +119,21 @@ impl Session {
         self.cluster.member(node).serving().is_some_and(|serving| is_current(&serving.keyspaces()))
     }
 
+    /// The catalog of the current request's node.
+    pub(super) fn catalog(&self) -> Option<Arc<Keyspaces>> {
+        Some(self.cluster.member(self.node).serving()?.keyspaces())
+    }
+
+    /// Sends further requests only to nodes with such a catalog.
+    pub(super) fn expect(&mut self, is_current: IsCurrent) {
+        self.is_current = is_current;
+    }
+
+    /// Ends the comparisons, because the definition is not the one that the model expects.
+    pub(super) fn give_up(&mut self) {
+        self.is_uncertain = true;
+    }
+
     pub(super) fn may_descend(&self) -> bool {
         self.cluster.placement().supports(Feature::DescendingScans)
     }
@@ -134,13 +151,13 @@ impl Session {
     }
 
     /// Submits a change that does not affect the model, whatever its outcome.
-    pub(super) async fn submit(&mut self, command: Command) {
-        _ = self.client().metadata(&Request::Change(command), TIMEOUT).await;
+    pub(super) async fn submit(&mut self, command: impl Into<Command>) {
+        _ = self.client().administer(Request::Change(command.into()), TIMEOUT).await;
     }
 
     /// Changes the definition, and returns whether that was applied. It is never retried, because a second undo would redo.
-    pub(super) async fn change(&mut self, command: Command, is_applied: IsCurrent) -> bool {
-        match self.client().metadata(&Request::Change(command), TIMEOUT).await {
+    pub(super) async fn change(&mut self, command: impl Into<Command>, is_applied: IsCurrent) -> bool {
+        match self.client().administer(Request::Change(command.into()), TIMEOUT).await {
             Ok(_) => {}
             Err(failure) if !failure.unknown => return false,
             Err(_) => {

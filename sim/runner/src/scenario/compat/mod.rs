@@ -45,6 +45,8 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
 pub fn schedule(plan: &Plan, rng: &Rng) -> Vec<ScheduledFault> {
     let scenario = Scenario::from(plan);
     let released = |Occurrence { fault, at_micros, when, lasts_micros, until_micros, injection, name }| {
+        scenario.faults[fault].released()?;
+        let when = when.and_then(super::Condition::released);
         let injection = injection.released()?;
         let fault = scenario.faults[..fault].iter().filter_map(FaultEntry::released).count();
         Some(ScheduledFault { fault, at_micros, when, lasts_micros, until_micros, injection, name })

@@ -136,10 +136,10 @@ fn faults_that_make_no_sense_are_refused() {
         ("{ at: 1s, for: 1s, wipe: { node: n1 } }", "the duration is set by `down`"),
         ("{ at: 1s, for: 1s, bit_rot: { node: n1 } }", "bit rot is permanent"),
         ("{ at: 1s, clock_drift: { node: n1, by: 0ppm } }", "this has no effect"),
-        ("{ when: { node: n1 }, pause: { node: n1 } }", "exactly one of operation, message and event"),
+        ("{ when: { node: n1 }, pause: { node: n1 } }", "exactly one of operation, message, event and probe"),
         (
             "{ when: { operation: sync, message: any }, pause: { node: n1 } }",
-            "exactly one of operation, message and event",
+            "exactly one of operation, message, event and probe",
         ),
         ("{ when: { operation: sync, from: n1 }, pause: { node: n1 } }", "`from` is not allowed here"),
         ("{ at: 1s, when: { operation: sync }, pause: { node: n1 } }", "exactly one of `at: 5s`,"),

@@ -9,13 +9,26 @@ use super::super::plan::ClusterPlan;
 use super::super::raw;
 use super::Validator;
 use super::truth;
+use crate::scenario::{Condition, Cue, FaultEntry, Start};
 use crate::world::BUGGIFY_SITES;
+use crate::world::PROBES;
 use crate::yaml::{Contradiction, FieldPath, Flaw, Text, units, word};
 
 /// Each keyspace adds a client, and rows to every disk image of the ledger.
 const KEYSPACES_MAX: usize = 16;
 
 impl Validator {
+    /// A fault at a probe that the code does not have would never begin.
+    pub(super) fn known_probes(&mut self, faults: &[FaultEntry]) {
+        let known: Vec<_> = PROBES.keys().map(|name| (name.as_str(), ())).collect();
+        for (position, fault) in faults.iter().enumerate() {
+            if let Start::When(Condition { what: Cue::Probe { probe, .. }, .. }) = fault.times
+                && let Err(flaw) = word(probe, &known)
+            {
+                self.refuse(FieldPath::root().key("faults").index(position).key("when").key("probe"), flaw);
+            }
+        }
+    }
     pub(super) fn models(&mut self, names: &[Text], cluster: &ClusterPlan) -> BTreeSet<DataModel> {
         if !names.is_empty() && !cluster.metadata {
             self.refuse(FieldPath::root().key("models"), Contradiction::NoMetadataGroup);
@@ -79,6 +92,7 @@ impl Validator {
             swaps_addresses: self.value(&raw.swap_addresses, false, truth),
             access: self.value(&raw.access, false, truth),
             disasters: self.value(&raw.disasters, false, truth),
+            skips_chores: !self.value(&raw.chores, true, truth),
         };
         let path = FieldPath::root().key("operator");
         if operator.uses_addresses() && cluster.node_count < 3 {
@@ -93,6 +107,10 @@ impl Validator {
         if operator.disasters && !operator.allows_disasters(cluster) {
             let reason = "it needs a metadata group, three nodes, `durability: always` and `backups: false`, and rules out `access`";
             self.refuse(path.key("disasters"), Contradiction::MeansNothing { key: "disasters", reason });
+        }
+        if raw.chores.is_some() && !(cluster.metadata && cluster.buggify) {
+            let reason = "only a cluster with `metadata` and `buggify` has chores";
+            self.refuse(path.key("chores"), Contradiction::MeansNothing { key: "chores", reason });
         }
         if operator.foreign_node && operator.backups != Some(true) {
             let (key, reason) = ("foreign_node", "it affects only backups; set `backups: true`");

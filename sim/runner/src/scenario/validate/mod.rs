@@ -57,6 +57,7 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     let disk = checker.disk(&raw.disk.clone().unwrap_or_default());
     let clocks = checker.clocks(raw.clocks.as_deref().unwrap_or_default());
     let faults = checker.faults(raw.faults.as_deref().unwrap_or_default());
+    checker.known_probes(&faults);
     let says_it = raw.cluster.as_ref().is_some_and(|cluster| cluster.metadata.is_some());
     if !says_it && cluster.node_count >= GROUP_OUTLIVES_A_DISK {
         // With static membership, a wiped disk is indistinguishable from a new cluster.

@@ -7,7 +7,7 @@ use engine::world::Rng;
 use super::parts::{SECOND, at, crash, drop_hints, during, replicas_first, reset, shuffled, split};
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    Fault, FaultEntry, Latency, MetadataFault, NodeChoice, Scenario, TimeRange, Times, WorkloadKind,
+    Fault, FaultEntry, Latency, MetadataFault, NodeChoice, Scenario, Start, TimeRange, WorkloadKind,
 };
 
 pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
@@ -19,7 +19,7 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     plan.disk.nodes.push((nodes[0], Latency { median_micros: 10_000, p99_micros: 40_000 }));
     let every = TimeRange { least_micros: rng.within(SECOND..2 * SECOND), most_micros: 2 * SECOND };
     plan.faults.push(FaultEntry {
-        times: Times::Every { every, from_micros: 0, until_micros: plan.workload.duration_micros },
+        times: Start::Every { every, from_micros: 0, until_micros: plan.workload.duration_micros },
         lasts: Some(TimeRange::fixed(every.least_micros - SECOND / 10)),
         action: Fault::Metadata(MetadataFault::Rebalance),
     });

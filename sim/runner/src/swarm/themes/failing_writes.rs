@@ -10,7 +10,7 @@ use engine::world::Rng;
 use super::parts::{SECOND, during, reset, shuffled};
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    Durability, Fault, FaultEntry, NodeChoice, Power, Scenario, Survival, TimeRange, Times, Victims, WorkloadKind,
+    Durability, Fault, FaultEntry, NodeChoice, Power, Scenario, Start, Survival, TimeRange, Victims, WorkloadKind,
 };
 use crate::world::{DiskFault, FileKind, Hit};
 
@@ -30,7 +30,7 @@ pub(super) fn lose_power(plan: &mut Scenario, rng: &mut Rng) {
         least_micros: if victims == Victims::All { 3 * SECOND } else { SECOND / 2 },
         most_micros: 3 * SECOND,
     };
-    let times = Times::Every { every, from_micros: 0, until_micros: plan.workload.duration_micros };
+    let times = Start::Every { every, from_micros: 0, until_micros: plan.workload.duration_micros };
     let action = Fault::Crash { victims, power: Power::Lost, down: TimeRange::fixed(SECOND / 100), again: None };
     plan.faults.push(FaultEntry { times, lasts: None, action });
 }

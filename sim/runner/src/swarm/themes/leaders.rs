@@ -9,7 +9,7 @@ use engine::world::Rng;
 
 use super::parts::{SECOND, reset};
 use crate::fault::dice::one_of;
-use crate::scenario::{Fault, FaultEntry, MetadataFault, PerKind, Scenario, TimeRange, Times, WorkloadKind};
+use crate::scenario::{Fault, FaultEntry, MetadataFault, PerKind, Scenario, Start, TimeRange, WorkloadKind};
 
 pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     reset(plan, (3, 3), WorkloadKind::Settings);
@@ -20,7 +20,7 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     plan.workload.client_count = one_of(rng, &[1, 2, 3]);
     let every = TimeRange { least_micros: 2 * SECOND, most_micros: 5 * SECOND / 2 };
     plan.faults.push(FaultEntry {
-        times: Times::Every { every, from_micros: 0, until_micros: plan.workload.duration_micros },
+        times: Start::Every { every, from_micros: 0, until_micros: plan.workload.duration_micros },
         lasts: Some(TimeRange { least_micros: SECOND, most_micros: 19 * SECOND / 10 }),
         action: Fault::Metadata(MetadataFault::IsolateLeader),
     });

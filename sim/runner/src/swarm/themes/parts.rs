@@ -10,7 +10,7 @@ use engine::world::Rng;
 use crate::fault::dice::one_of;
 use crate::scenario::{
     Coordinators, Durability, Fault, FaultEntry, KeyDistribution, Member, MessageVerdict, NodeChoice, PerKind, Power,
-    ReadBy, SHORT_GC_GRACE_MICROS, Scenario, TimeRange, Times, Victims, WorkloadKind,
+    ReadBy, SHORT_GC_GRACE_MICROS, Scenario, Start, TimeRange, Victims, WorkloadKind,
 };
 use crate::world::{Hit, MessageKind};
 
@@ -71,7 +71,7 @@ pub(super) fn replicas_first(plan: &Scenario, rng: &mut Rng) -> Vec<NodeId> {
 }
 
 pub(super) fn at(micros: u64, action: Fault) -> FaultEntry {
-    FaultEntry { times: Times::At { micros }, lasts: None, action }
+    FaultEntry { times: Start::At { micros }, lasts: None, action }
 }
 
 pub(super) fn during(micros: u64, lasts_micros: u64, action: Fault) -> FaultEntry {

@@ -34,7 +34,7 @@ use super::switch::VARIABLE;
 use crate::{Failed, named};
 
 /// Seeds per slice of generated scenarios.
-const SCENARIOS_A_SLICE: u64 = 4;
+const SCENARIOS_A_SLICE: u64 = 26;
 
 /// Seeds per slice of transactions. Each takes a few milliseconds.
 const HISTORIES_A_SLICE: u64 = 40;

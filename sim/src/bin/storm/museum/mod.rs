@@ -6,6 +6,7 @@
 //!   switch     the mutated sources, behind a run-time switch
 //!   programs   one build for most mutants, made in `scratch`
 //!   score      searches with every `finder`, and keeps a `record`
+//!   generated  scores the generated campaign alone, by `trial`s: reached, behaved differently, detected
 //!   replay     runs only the recorded failing cases
 //!   readme     the table of results
 //! ```
@@ -15,6 +16,7 @@ mod child;
 mod compat;
 mod directed;
 mod finder;
+mod generated;
 mod items;
 mod mutant;
 mod programs;
@@ -26,6 +28,7 @@ mod scratch;
 mod shrink;
 mod switch;
 mod tokens;
+mod trial;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -34,6 +37,7 @@ use std::time::Duration;
 use clap::Args;
 use indicatif::ProgressBar;
 use serde_json::json;
+use xxhash_rust::xxh3::xxh3_64;
 
 use self::mutant::Mutant;
 pub(crate) use self::mutant::matches;
@@ -53,7 +57,7 @@ const RESULTS: &str = "results.jsonl";
 #[command(
     after_help = "Examples:\n  storm museum --check             does every mutant still apply?\n  storm museum --only 'canary*'    one \
     that must be found\n  storm museum --runs 1 --time 1m  a short search for each\n  storm museum                     the full \
-    score; resumes if interrupted\n  storm museum --replay            only the recorded failing cases\n  storm museum --readme            \
+    score; resumes if interrupted\n  storm museum --generated --time 30s --sample 40\n  storm museum --replay            only the recorded failing cases\n  storm museum --readme            \
     writes sim/museum/README.md\n\nA mutant counts as found when most searches find it. Exit code 1: fewer were found than --at-least \
     demands, a canary was missed, the control failed, or a recorded case no longer fails; 2: a mutant no longer applies or compiles."
 )]
@@ -91,6 +95,15 @@ pub(crate) struct Museum {
     /// Run each mutant's recorded failing case instead of searching.
     #[arg(long, conflicts_with_all = ["check", "readme", "time", "runs", "jobs", "at_least", "no_shrink"])]
     replay: bool,
+    /// Search with `storm fuzz swarm` alone, once, and show whether each mutant was reached, behaved differently and was detected.
+    #[arg(long, conflicts_with_all = ["check", "readme", "replay", "runs", "no_shrink"])]
+    generated: bool,
+    /// Only this many of the mutants: always the same, chosen by a hash of their numbers.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    sample: Option<u16>,
+    /// For the museum's own use in a mutated program.
+    #[arg(long, hide = true, exclusive = true)]
+    try_seeds: Option<String>,
 }
 
 impl Museum {
@@ -107,6 +120,9 @@ fn parse_shard(text: &str) -> Result<(usize, usize), String> {
 }
 
 pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Failed> {
+    if let Some(seeds) = &arguments.try_seeds {
+        return trial::try_seeds(seeds);
+    }
     let root = scratch::root()?;
     let folder = root.join(MUSEUM);
     let mut mutants = vec![Mutant::control()];
@@ -116,7 +132,9 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
     });
     let results = Results::read(&folder.join(RESULTS), &out.join(RESULTS))?;
     if arguments.readme {
-        write(&folder.join("README.md"), &readme::page(&mutants, &results))?;
+        let scores = generated::read(&[&folder.join(generated::FILE), &out.join(generated::FILE)])?;
+        write(&folder.join("README.md"), &readme::page(&mutants, &results, &scores))?;
+        write(&folder.join(generated::FILE), &generated::lines(scores.values()))?;
         write(&folder.join(RESULTS), &results.to_lines())?;
         return Ok(ExitCode::SUCCESS);
     }
@@ -133,6 +151,11 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
         print(&if is_json { json!({ "apply": count }).to_string() } else { text });
         return Ok(ExitCode::SUCCESS);
     }
+    if let Some(count) = arguments.sample {
+        mutants.sort_by_key(|mutant| (mutant.is_control(), xxh3_64(&mutant.number.to_le_bytes())));
+        mutants.truncate(count.into());
+        mutants.sort_by_key(|mutant| mutant.number);
+    }
     let (part, parts) = arguments.shard;
     let mut mutants: Vec<Mutant> = mutants.into_iter().skip(part - 1).step_by(parts).collect();
     // An interrupted run should have covered the mutants without a record.
@@ -140,6 +163,7 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
     let programs = Programs::new(Scratch::open(root, &out)?, mutations)?;
     match arguments.replay {
         true => replay::run(&mutants, programs, &results, is_json),
+        false if arguments.generated => generated::run(arguments, &mutants, programs, is_json),
         false => Scoring { arguments, is_json, programs, results }.run(&mutants),
     }
 }

@@ -77,6 +77,11 @@ impl Programs {
         self.scratch.out()
     }
 
+    /// Whether a mutant is behind the switch of the shared program.
+    pub(super) fn is_switched(&self, mutant: &Mutant) -> bool {
+        !self.mutations.needs_own_build(mutant)
+    }
+
     /// The campaigns of a program with this mutant active, and the seconds that its build took. The inner error is the compiler's output
     /// for a mutant with its own build.
     pub(super) fn finders(
@@ -113,7 +118,7 @@ impl Programs {
         }
         let built = self.build(&self.mutations.all_switched(), 0)?.map_err(|why| {
             Failed::usage(format!(
-                "the mutants do not compile; `active_mutant() == N` above an error names its mutant:\n{why}"
+                "the mutants do not compile; `active_mutant(..) == N` above an error names its mutant:\n{why}"
             ))
         })?;
         Ok(self.shared.insert(built).clone())

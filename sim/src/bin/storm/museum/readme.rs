@@ -2,8 +2,10 @@
 //!
 //! The score counts every mutant, also those without a record.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+use super::generated::{Score, Totals};
 use super::mutant::{CONTROL, Definition, Mutant};
 use super::record::{Record, Results};
 
@@ -35,6 +37,14 @@ its [time limits](../docs/benchmarks.md#mutation-score), and the results for [he
 
 ";
 
+const GENERATED: &str = "\
+## Score of the generated campaign alone
+
+`storm museum --generated` gives each mutant the seeds of `storm fuzz swarm` from 1 on. A mutant is *reached* in a seed that executes the
+block around its edits, *behaves differently* if that seed's traces change, and is *detected* if the seed fails.
+
+";
+
 const TAIL: &str = "
 ## Adding a mutant
 
@@ -51,14 +61,15 @@ Renaming an item or changing the replaced code makes a mutant stale. `storm muse
 ";
 
 /// The page.
-pub(super) fn page(mutants: &[Mutant], results: &Results) -> String {
+pub(super) fn page(mutants: &[Mutant], results: &Results, scores: &BTreeMap<String, Score>) -> String {
     let mut page = HEAD.to_string();
     let bugs: Vec<(&Mutant, Option<&Record>)> =
         mutants.iter().filter(|exhibit| exhibit.name != CONTROL).map(|bug| (bug, results.of(&bug.name))).collect();
     let is_blind = |(bug, _): &&(&Mutant, Option<&Record>)| bug.definition.blind;
     let all: Vec<_> = bugs.iter().collect();
     let blind: Vec<_> = bugs.iter().filter(is_blind).collect();
-    page.push_str("## Score\n\n");
+    page.push_str(&generated_alone(mutants, scores));
+    page.push_str("## Score of all campaigns together\n\n");
     put(&mut page, &format!("- {}", score("all mutants", &all)));
     let records = || all.iter().filter_map(|(_, record)| *record);
     let directed = records().filter(|record| record.directed.is_some()).count();
@@ -152,6 +163,26 @@ fn put(page: &mut String, line: &str) {
     writeln!(page, "{line}").expect("writing to a string cannot fail");
 }
 
+/// The totals for each time limit, and the mutants that were missed.
+fn generated_alone(mutants: &[Mutant], scores: &BTreeMap<String, Score>) -> String {
+    let scored: Vec<(&Mutant, &Score)> = mutants.iter().filter_map(|it| Some((it, scores.get(&it.name)?))).collect();
+    if scored.is_empty() {
+        return String::new();
+    }
+    let mut page = GENERATED.to_string();
+    for limit in scored.iter().map(|(_, score)| score.limit as u64).collect::<BTreeSet<_>>() {
+        let totals = Totals::of(scored.iter().map(|(_, score)| *score).filter(|score| score.limit as u64 == limit));
+        put(&mut page, &format!("- in {limit} CPU s each, {}", totals.text()));
+    }
+    put(&mut page, "\n| missed | seeds | reached in | behaved differently in |\n|---|--:|--:|--:|");
+    for (mutant, Score { seeds, reached, differed, .. }) in scored.iter().filter(|(_, score)| score.detected.is_none())
+    {
+        let title = mutant.definition.title.replace('|', "\\|");
+        put(&mut page, &format!("| [{title}]({}.yaml) | {seeds} | {reached} | {differed} |", mutant.name));
+    }
+    page + "\n"
+}
+
 #[cfg(test)]
 mod tests {
     use super::super::finder::{Finder, Finding, Search};
@@ -193,7 +224,7 @@ mod tests {
             };
             results.add(record).expect("written");
         }
-        let page = page(&mutants, &results);
+        let page = page(&mutants, &results, &BTreeMap::new());
         assert!(page.contains("all mutants: found 1 of 3 (33%); half of them within 17 seeds and 3.2 CPU s"), "{page}");
         assert!(page.contains("| [a \\| b](001-a.yaml) | none | library | lost_writes | 17 | 3.2 |  |"), "{page}");
         assert!(page.contains("| **missed** | | | > 3 | |") && page.contains("- **late**"), "{page}");

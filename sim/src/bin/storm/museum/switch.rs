@@ -1,7 +1,7 @@
 //! Writes mutants into the text of source files: one directly, or many behind a run-time switch.
 //!
 //! ```text
-//!   { a(); b(); }   ─▶   { if engine::active_mutant() == 17 { a(); } else { a(); b(); } }
+//!   { a(); b(); }   ─▶   { if engine::active_mutant("mutant 17") == 17 { a(); } else { a(); b(); } }
 //! ```
 //!
 //! The switch encloses the smallest block that has all of a mutant's edits in an item, so bindings keep their scope. It exists only in the
@@ -15,6 +15,10 @@ use super::anchor::{Files, Site};
 
 /// The environment variable with the number of the active mutant.
 pub(super) const VARIABLE: &str = "STORM_MUTANT";
+
+/// If this variable is set, passing the switch of mutant N hits the probe `mutant N`.
+pub(super) const COUNTING: &str = "STORM_COUNT_MUTANTS";
+pub(super) const PROBE_PREFIX: &str = "mutant ";
 
 /// Gets the function that reads the variable. Both `engine` and `cluster` can call it there.
 const ROOT: &str = "engine/src/lib.rs";
@@ -37,7 +41,7 @@ pub(super) fn switched<'a>(files: &Files, sites: impl IntoIterator<Item = (u32, 
         let block = site.block.clone().expect("a site without a block gets its own build");
         let owner = if site.file.starts_with("engine/") { "crate" } else { "engine" };
         let body = spliced(&files[&site.file], block.clone(), &site.edits);
-        let code = format!(" if {owner}::active_mutant() == {number} {{{body}}} else");
+        let code = format!(" if {owner}::active_mutant(\"{PROBE_PREFIX}{number}\") == {number} {{{body}}} else");
         by_file.entry(&site.file).or_default().push(Branch { block, code });
     }
     let mut mutated = files.clone();
@@ -46,9 +50,18 @@ pub(super) fn switched<'a>(files: &Files, sites: impl IntoIterator<Item = (u32, 
         mutated.insert(file.to_string(), with_branches(&files[file], 0..files[file].len(), &branches));
     }
     mutated.entry(ROOT.to_string()).or_default().push_str(&format!(
-        "\n#[doc(hidden)]\npub fn active_mutant() -> u32 {{\n    \
-         static ACTIVE: std::sync::OnceLock<u32> = std::sync::OnceLock::new();\n    \
-         *ACTIVE.get_or_init(|| std::env::var(\"{VARIABLE}\").map_or(0, |number| number.parse().expect(\"a mutant's number\")))\n}}\n"
+        r#"
+#[doc(hidden)]
+pub fn active_mutant(probe: &'static str) -> u32 {{
+    static ACTIVE: std::sync::OnceLock<(u32, bool)> = std::sync::OnceLock::new();
+    let number = || std::env::var("{VARIABLE}").map_or(0, |number| number.parse().expect("a mutant's number"));
+    let (active, counts) = *ACTIVE.get_or_init(|| (number(), std::env::var_os("{COUNTING}").is_some()));
+    if counts {{
+        crate::world::probe(probe);
+    }}
+    active
+}}
+"#
     ));
     mutated
 }
@@ -94,7 +107,8 @@ mod tests {
 
     const PROGRAM: &str = "const BASE: u32 = 1;\n\
         fn total() -> u32 { let mut sum = BASE; for step in 0..3 { sum += step; } sum }\n\
-        fn main() { print!(\"{}\", total()); }\n";
+        fn main() { print!(\"{}\", total()); }\n\
+        mod world { pub fn probe(_: &str) {} }\n";
 
     fn sites(files: &Files, edits: &[(&str, &str, &str)]) -> Vec<Site> {
         let mut mutant = Mutant::control();

@@ -10,7 +10,7 @@
 //! becomes one crash per node, and each repeated crash becomes a separate fault.
 
 use crate::scenario::{
-    Fault, FaultEntry, NodeChoice, Occurrence, Power, ResolvedFault, Scenario, TimeRange, Times, Victim, Victims,
+    Fault, FaultEntry, NodeChoice, Occurrence, Power, ResolvedFault, Scenario, Start, TimeRange, Victim, Victims,
 };
 
 /// Returns `plan` with its faults replaced by the occurrences that its seed schedules.
@@ -53,13 +53,13 @@ fn occurrence(plan: &Scenario, scheduled: &Occurrence) -> Vec<FaultEntry> {
     }
     let lasts = scheduled.until_micros.map(|until| TimeRange::fixed(until - scheduled.at_micros));
     let lasts = if action.down_mut().is_some() { None } else { lasts };
-    vec![FaultEntry { times: Times::At { micros: scheduled.at_micros }, lasts, action }]
+    vec![FaultEntry { times: Start::At { micros: scheduled.at_micros }, lasts, action }]
 }
 
 /// The first crash of a node, and those after its restarts.
 fn crashes(at_micros: u64, power: Power, victim: &Victim) -> Vec<FaultEntry> {
     let crash = |micros, down_micros| FaultEntry {
-        times: Times::At { micros },
+        times: Start::At { micros },
         lasts: None,
         action: Fault::Crash {
             victims: Victims::One(NodeChoice::Named(victim.node)),
@@ -137,7 +137,7 @@ mod tests {
         let made = concrete(&plan);
         assert!(!is_concrete(&plan) && is_concrete(&made));
         assert!(made.is_valid(), "{}", made.to_yaml(&[]));
-        let waiting: Vec<_> = made.faults.iter().filter(|fault| matches!(fault.times, Times::When(_))).collect();
+        let waiting: Vec<_> = made.faults.iter().filter(|fault| matches!(fault.times, Start::When(_))).collect();
         let [FaultEntry { times, action: Fault::Crash { victims, .. }, .. }] = waiting[..] else {
             panic!("{waiting:?}")
         };

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::scenario::{Check, Fault, FaultEntry, ListedOperation, Member, Scenario, TimeRange, Times, VersionPlan};
+use crate::scenario::{Check, Fault, FaultEntry, ListedOperation, Member, Scenario, Start, TimeRange, VersionPlan};
 use cluster::world::NodeId;
 
 /// Truncates operations, faults and windows at `duration_micros`. Returns `None` if no listed operation would remain.
@@ -17,12 +17,12 @@ pub(super) fn with_duration(plan: &Scenario, duration_micros: u64) -> Option<Sce
     let mut plan = plan.clone();
     plan.workload.duration_micros = duration_micros;
     plan.faults.retain_mut(|fault| match &mut fault.times {
-        Times::At { micros } => *micros < duration_micros,
-        Times::Every { every, from_micros, until_micros } => {
+        Start::At { micros } => *micros < duration_micros,
+        Start::Every { every, from_micros, until_micros } => {
             *until_micros = (*until_micros).min(duration_micros);
             *from_micros + every.most_micros < duration_micros && *from_micros + every.most_micros <= *until_micros
         }
-        Times::When(trigger) => trigger.from_micros < duration_micros,
+        Start::When(trigger) => trigger.from_micros < duration_micros,
     });
     if let Some(version) = &mut plan.version {
         version.upgrades.retain(|upgrade| upgrade.at_micros < duration_micros);
@@ -40,12 +40,12 @@ pub(super) fn sooner(plan: &Scenario, micros: u64) -> Scenario {
     plan.workload.duration_micros = plan.workload.duration_micros.saturating_sub(micros);
     for fault in &mut plan.faults {
         match &mut fault.times {
-            Times::At { micros: at } => *at = at.saturating_sub(micros),
-            Times::Every { from_micros, until_micros, .. } => {
+            Start::At { micros: at } => *at = at.saturating_sub(micros),
+            Start::Every { from_micros, until_micros, .. } => {
                 *from_micros = from_micros.saturating_sub(micros);
                 *until_micros = until_micros.saturating_sub(micros);
             }
-            Times::When(trigger) => trigger.from_micros = trigger.from_micros.saturating_sub(micros),
+            Start::When(trigger) => trigger.from_micros = trigger.from_micros.saturating_sub(micros),
         }
         if let Fault::RestoreBackup { taken_micros, .. } = &mut fault.action {
             *taken_micros = taken_micros.saturating_sub(micros);
@@ -101,7 +101,7 @@ pub(super) fn rounded(plan: &Scenario, unit_micros: u64) -> Scenario {
         }
     };
     for fault in &mut plan.faults {
-        if let Times::At { micros } = &mut fault.times {
+        if let Start::At { micros } = &mut fault.times {
             down(micros);
         }
         fault.lasts.iter_mut().for_each(range);
@@ -175,8 +175,8 @@ pub(super) fn with_members(plan: &mut Scenario, renamed: &dyn Fn(Member) -> Opti
     });
     plan.faults.retain_mut(|fault: &mut FaultEntry| {
         let is_triggered = match &mut fault.times {
-            Times::When(trigger) => trigger.rename(renamed),
-            Times::At { .. } | Times::Every { .. } => true,
+            Start::When(trigger) => trigger.rename(renamed),
+            Start::At { .. } | Start::Every { .. } => true,
         };
         is_triggered && fault.action.rename(renamed)
     });

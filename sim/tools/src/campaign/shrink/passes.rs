@@ -17,7 +17,7 @@ use super::listed::{with_dense_keys, with_fewer_clients};
 use super::search::Search;
 use super::triggers::triggers;
 use crate::scenario::{
-    ClusterPlan, GC_GRACE_MICROS, KeyDistribution, Latency, PerKind, Scenario, Survival, TimeRange, Times,
+    ClusterPlan, GC_GRACE_MICROS, KeyDistribution, Latency, PerKind, Scenario, Start, Survival, TimeRange,
 };
 use cluster::world::NodeId;
 
@@ -102,7 +102,7 @@ fn faults(search: &mut Search<'_>) {
     // A trigger that waits for another fault to end prevents the removal of that fault.
     search.change(SEEDS_FEW, &|plan| {
         for fault in &mut plan.faults {
-            if let Times::When(trigger) = &mut fault.times {
+            if let Start::When(trigger) = &mut fault.times {
                 trigger.after = None;
             }
         }
@@ -221,6 +221,7 @@ fn background(search: &mut Search<'_>) {
     search.change(SEEDS_FEW, &|plan| plan.operator.swaps_addresses = false);
     search.change(SEEDS_FEW, &|plan| plan.operator.access = false);
     search.change(SEEDS_FEW, &|plan| plan.operator.disasters = false);
+    search.change(SEEDS_FEW, &|plan| plan.operator.skips_chores = plan.cluster.metadata && plan.cluster.buggify);
     search.change(SEEDS_FEW, &|plan| plan.operator.backups = plan.operator.backups.map(|_| false));
     search.change(SEEDS_FEW, &|plan| plan.gc_grace_micros = plan.gc_grace_micros.map(|_| GC_GRACE_MICROS));
     search.change(SEEDS_FEW, &|plan| plan.buggify_sites.iter_mut().for_each(|sites| sites.clear()));
@@ -243,6 +244,7 @@ fn knobs(search: &mut Search<'_>) {
     let (cluster, workload) = (&defaults.cluster, &defaults.workload);
     search.change(SEEDS_MANY, &|plan| {
         plan.cluster.buggify = cluster.buggify;
+        plan.operator.skips_chores = false;
         plan.buggify_sites = None;
     });
     search.change(SEEDS_FEW, &|plan| plan.cluster.durability = cluster.durability);

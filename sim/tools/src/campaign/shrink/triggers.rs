@@ -12,7 +12,7 @@
 use cluster::world::NodeId;
 
 use super::search::Search;
-use crate::scenario::{Happening, Member, NodeChoice, Scenario, Times, Trigger};
+use crate::scenario::{Condition, Cue, Member, NodeChoice, Scenario, Start};
 use crate::world::{FileKind, FileOperation, MessageKind};
 
 /// The pass is skipped for runs with more operations, where event counts are hard to follow.
@@ -31,9 +31,9 @@ pub(super) fn triggers(search: &mut Search<'_>) {
     }
     for place in 0..search.plan().faults.len() {
         let plan = search.plan().clone();
-        let Times::At { micros } = plan.faults[place].times else { continue };
+        let Start::At { micros } = plan.faults[place].times else { continue };
         let moved = [micros.saturating_sub(MOVED_MICROS), micros + MOVED_MICROS];
-        let moved = moved.map(|micros| with_times(&plan, place, Times::At { micros }));
+        let moved = moved.map(|micros| with_times(&plan, place, Start::At { micros }));
         if search.is_spent() || search.failing(&moved).len() == moved.len() {
             continue;
         }
@@ -43,7 +43,7 @@ pub(super) fn triggers(search: &mut Search<'_>) {
             _ => None,
         };
         let waiting: Vec<Scenario> =
-            events(node).into_iter().map(|event| with_times(&plan, place, Times::When(event))).collect();
+            events(node).into_iter().map(|event| with_times(&plan, place, Start::When(event))).collect();
         let striking = search.failing(&waiting);
         let mut best: Option<(usize, Scenario)> = None;
         for candidate in striking.into_iter().map(|place| &waiting[place]).chain([&plan]) {
@@ -58,27 +58,34 @@ pub(super) fn triggers(search: &mut Search<'_>) {
     }
 }
 
-fn with_times(plan: &Scenario, place: usize, times: Times) -> Scenario {
+fn with_times(plan: &Scenario, place: usize, times: Start) -> Scenario {
     let mut plan = plan.clone();
     plan.faults[place].times = times;
     plan
 }
 
 /// Candidate triggers for a fault on `node`, or on no particular node, lowest counts first.
-fn events(node: Option<NodeId>) -> Vec<Trigger> {
+fn events(node: Option<NodeId>) -> Vec<Condition> {
     let operations = [
         (FileOperation::Append, Some(FileKind::Wal)),
         (FileOperation::Sync, Some(FileKind::Wal)),
         (FileOperation::Sync, Some(FileKind::Table)),
         (FileOperation::Rename, None),
     ];
-    let operations = operations.map(|(operation, file)| Happening::Operation { node, operation, file });
+    let operations = operations.map(|(operation, file)| Cue::Operation { node, operation, file });
     use MessageKind::{ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack};
     let messages = [ClientPut, ReplicaPut, ReplicaReply, ClientReply, ClientGet, ReplicaGet, WriteBack];
     let to = node.map(Member::Node);
-    let messages = messages.map(|message| Happening::Message { message: Some(message), from: None, to });
-    let happenings: Vec<Happening> = operations.into_iter().chain(messages).collect();
-    let counted =
-        |count| happenings.iter().map(move |what| Trigger { what: *what, count, after: None, from_micros: 0 });
+    let messages = messages.map(|message| Cue::Message { message: Some(message), from: None, to });
+    let happenings: Vec<Cue> = operations.into_iter().chain(messages).collect();
+    let counted = |count| {
+        happenings.iter().map(move |what| Condition {
+            what: *what,
+            count,
+            after: None,
+            from_micros: 0,
+            delay_micros: 0,
+        })
+    };
     (1..=COUNT_MOST).flat_map(counted).collect()
 }

@@ -6,11 +6,14 @@
 //!
 //! A fault that was added after the release has no counterpart here, so `released` returns `None` for it.
 
+mod times;
+
 use stormglass_runtime::{DiskFault, FileKind, Hit, MessageKind};
 use stormglass_world::NodeId;
 
+pub use self::times::{Happening, Times, Trigger};
 use super::action::{Fault, ResolvedFault};
-use super::entry::{FaultEntry, Times};
+use super::entry::FaultEntry;
 use super::parts::{Again, MessageVerdict, MetadataFault, NodeChoice, Power, Turn, Victim, Victims, WayVerdict};
 use crate::yaml::{Latency, Member, TimeRange};
 
@@ -376,14 +379,14 @@ pub struct FaultPlan {
 
 impl From<&FaultPlan> for FaultEntry {
     fn from(FaultPlan { times, lasts, action }: &FaultPlan) -> Self {
-        Self { times: *times, lasts: *lasts, action: action.working() }
+        Self { times: times.working(), lasts: *lasts, action: action.working() }
     }
 }
 
 impl FaultEntry {
     /// The released form, if there is one.
     pub fn released(&self) -> Option<FaultPlan> {
-        Some(FaultPlan { times: self.times, lasts: self.lasts, action: self.action.released()? })
+        Some(FaultPlan { times: self.times.released()?, lasts: self.lasts, action: self.action.released()? })
     }
 }
 

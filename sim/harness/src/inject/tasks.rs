@@ -1,0 +1,42 @@
+//! The tasks of a run's faults.
+//!
+//! A fault that waits for a probe has no task until the probe is hit. Adding one therefore leaves the run unchanged up to that instant.
+
+use std::collections::VecDeque;
+use std::future::Future;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use stormglass_runtime::{ProbeTrigger, SimulatedTask, Simulator};
+use stormglass_world::TaskHandle as _;
+
+use crate::schedule::Occurrence;
+
+/// The tasks that have been started, oldest first.
+#[derive(Clone, Default)]
+pub struct FaultTasks(Arc<Mutex<VecDeque<SimulatedTask<()>>>>);
+
+impl FaultTasks {
+    /// Runs `work`, which waits for `fault` and injects it. The workload began at `zero_micros`.
+    pub fn start(
+        &self,
+        simulator: &Simulator,
+        fault: &Occurrence,
+        zero_micros: u64,
+        work: impl Future<Output = ()> + Send + 'static,
+    ) {
+        let (tasks, own) = (self.clone(), simulator.clone());
+        let start = move || tasks.0.lock().unwrap_or_else(PoisonError::into_inner).push_back(own.spawn(work));
+        let Some(((probe, node), when)) = fault.probe().zip(fault.when) else { return start() };
+        let from_micros = zero_micros + when.from_micros;
+        simulator.on_probe(ProbeTrigger { probe, node, count: when.count, from_micros, fire: Box::new(start) });
+    }
+
+    /// Waits until every fault that has begun is healed.
+    pub async fn finish(&self) {
+        loop {
+            let oldest = self.0.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
+            let Some(task) = oldest else { return };
+            task.join().await.expect("fault tasks are not cancelled");
+        }
+    }
+}

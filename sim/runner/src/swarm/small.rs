@@ -1,0 +1,145 @@
+//! Small, dense worlds: a few nodes, keys and virtual milliseconds, and many overlapping faults.
+//!
+//! ```text
+//!   1 to 3 nodes, often one replica     a quorum would hide a wrong replica
+//!   2 to 8 keys, the smallest memtable  every operation meets others, and flushes and compactions never stop
+//!   3 to 8 brief faults in one second   message kind x link x verdict; file kind x call x error; crashes; any other kind
+//! ```
+//!
+//! Such a run costs a small part of a large one, and its faults are drawn independently of each other and of any known bug.
+
+use cluster::world::NodeId;
+use engine::world::Rng;
+use stormglass_harness::aim::log_uniform;
+
+use super::{agreement, background, faults, setting, versions};
+use crate::fault::dice::{Dice, latency, one_of};
+use crate::scenario::{
+    ColdKeyspace, Condition, Coordinators, Cue, DataModel, Durability, Fault, FaultEntry, KeyDistribution,
+    KeyspaceKind, Member, MessageVerdict, MetadataFault, PerKind, Scenario, Start, TimeRange, WorkloadKind,
+};
+use crate::world::{DiskFault, FileKind, FileOperation, MessageKind};
+
+const SECOND: u64 = 1_000_000;
+
+/// A plan without expectations.
+pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
+    let mut plan = setting::draw(seed, &mut rng.fork("setting"));
+    shrink_cluster(&mut plan, &mut rng.fork("cluster"));
+    shrink_workload(&mut plan, &mut rng.fork("workload"));
+    draw_faults(&mut plan, &mut rng.fork("faults"));
+    agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
+    draw_background(&mut plan, &mut rng.fork("background"));
+    versions::draw(&mut plan, &mut rng.fork("versions"));
+    plan
+}
+
+fn shrink_cluster(plan: &mut Scenario, rng: &mut Rng) {
+    let cluster = &mut plan.cluster;
+    cluster.node_count = one_of(rng, &[1, 1, 2, 3, 3, 3, 3]);
+    cluster.replication = one_of(rng, &[1, 2, 3, 3, 3]).min(cluster.node_count);
+    cluster.partition_count = u32::from(cluster.node_count).next_power_of_two();
+    cluster.coordinator_timeout_micros = one_of(rng, &[100_000, 200_000]);
+    cluster.durability = Durability::Always;
+    cluster.memtable_bytes = 4 << 10;
+    cluster.memory_bytes = one_of(rng, &[16 << 10, 256 << 10]);
+    cluster.wal_segment_bytes = one_of(rng, &[1 << 10, 64 << 10]);
+    cluster.metadata = true;
+    cluster.buggify = rng.chance(3, 4);
+    plan.network.latency = latency(rng, &[100, 500, 1_000]);
+    plan.disk.nodes.clear();
+    plan.clocks.retain(|clock| clock.node.0 <= cluster.node_count);
+}
+
+fn shrink_workload(plan: &mut Scenario, rng: &mut Rng) {
+    let workload = &mut plan.workload;
+    workload.duration_micros = one_of(rng, &[SECOND, SECOND, SECOND, SECOND, 3 * SECOND]);
+    workload.client_count = rng.within(1..5) as u32;
+    workload.operations_per_second = one_of(rng, &[60, 120, 200]) * SECOND / workload.duration_micros;
+    workload.client_timeout_micros = plan.cluster.coordinator_timeout_micros + 100_000;
+    workload.key_count = rng.within(2..9) as u32;
+    workload.distribution = KeyDistribution::Uniform;
+    workload.mix = PerKind { read: one_of(rng, &[20, 50]), write: 50, delete: one_of(rng, &[0, 10, 30]) };
+    workload.consistency = setting::consistency(usize::from(plan.cluster.replication), rng);
+    (workload.value_bytes_least, workload.value_bytes_most) = one_of(rng, &[(16, 100), (100, 600), (16, 1_500)]);
+    workload.coordinators = Coordinators::Any;
+    if rng.chance(2, 3) {
+        let (_, target) = one_of(rng, WorkloadKind::ALL);
+        agreement::set_target(plan, target);
+    }
+}
+
+fn draw_faults(plan: &mut Scenario, rng: &mut Rng) {
+    let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
+    for _ in 0..rng.within(3..9) {
+        let mut dice = Dice { nodes: &nodes, client_count: plan.workload.client_count, rng };
+        let mut action = action(&mut dice);
+        let length = TimeRange::fixed(1_000 * log_uniform(9, dice.rng));
+        action.down_mut().into_iter().for_each(|down| *down = length);
+        let times = start(&mut dice, plan.workload.duration_micros);
+        let lasts = action.declaration().lasts_as_said().then(|| TimeRange::fixed(dice.rng.within(20_000..600_000)));
+        faults::add_within_budget(plan, FaultEntry { times, lasts, action }, rng);
+    }
+}
+
+fn action(dice: &mut Dice<'_>) -> Fault {
+    match dice.rng.below(14) {
+        0..=3 if dice.nodes.len() > 1 => messages(dice),
+        0..=5 => {
+            let errors = [DiskFault::ReadError, DiskFault::ShortRead, DiskFault::AppendError, DiskFault::SyncError];
+            let (fault, file) = (dice.one_of(&errors), file(dice));
+            Fault::Disk { node: dice.node(), fault, file, hit: dice.hit() }
+        }
+        6..=8 => dice.crash(),
+        9 if dice.nodes.len() > 1 => Fault::Metadata(dice.one_of(&MetadataFault::ALL).1),
+        10 => Fault::FullDisk { node: dice.node(), room_bytes: dice.one_of(&[0, 1 << 10, 8 << 10]) },
+        _ => faults::any_kind(dice.rng)(dice),
+    }
+}
+
+fn file(dice: &mut Dice<'_>) -> Option<FileKind> {
+    dice.rng.chance(3, 4).then(|| dice.one_of(&FileKind::ALL))
+}
+
+/// Half of the time a kind of message that the workload sends; otherwise any.
+fn message_kind(dice: &mut Dice<'_>) -> MessageKind {
+    if dice.rng.chance(1, 2) { dice.message() } else { dice.one_of(&MessageKind::ALL) }
+}
+
+fn messages(dice: &mut Dice<'_>) -> Fault {
+    let verdict = match dice.rng.below(5) {
+        0 | 1 => MessageVerdict::Delay(latency(dice.rng, &[5_000, 50_000, 100_000])),
+        2 => MessageVerdict::Duplicate,
+        _ => MessageVerdict::Drop,
+    };
+    let mut end = || Vec::from_iter(dice.rng.chance(1, 2).then(|| Member::Node(dice.named_node())));
+    let (from, to) = (end(), end());
+    let to = if to == from { Vec::new() } else { to };
+    Fault::Messages { verdict, message: Some(message_kind(dice)), from, to, hit: dice.hit() }
+}
+
+/// A time, or the first disk call or message of some kind after it.
+fn start(dice: &mut Dice<'_>, duration_micros: u64) -> Start {
+    let from_micros = dice.rng.within(1..duration_micros * 9 / 10);
+    let what = match dice.rng.below(6) {
+        0 => Cue::Operation { node: None, operation: dice.one_of(&FileOperation::ALL), file: None },
+        1 => Cue::Message { message: Some(dice.message()), from: None, to: None },
+        _ => return Start::At { micros: from_micros },
+    };
+    Start::When(Condition { what, count: 1, after: None, from_micros, delay_micros: 0 })
+}
+
+/// Each activity costs more than the workload, so a run has few.
+fn draw_background(plan: &mut Scenario, rng: &mut Rng) {
+    plan.gc_grace_micros = Some(4 * plan.cluster.coordinator_timeout_micros * one_of(rng, &[1, 2, 1_000]));
+    background::draw_sites(plan, &rng.fork("sites"));
+    plan.operator.reopens = true;
+    plan.operator.accepts_loss = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
+    plan.operator.backups = Some(rng.chance(1, 16));
+    plan.operator.skips_chores = plan.cluster.buggify && !rng.chance(1, 8);
+    plan.models.extend(rng.chance(1, 4).then(|| one_of(rng, &DataModel::ALL).1));
+    if rng.chance(1, 8) && !background::has_bit_rot(plan) {
+        let replication = rng.within(1..u64::from(plan.cluster.node_count) + 1) as u16;
+        plan.keyspaces.push(ColdKeyspace { kind: one_of(rng, &KeyspaceKind::ALL).1, replication });
+    }
+}
