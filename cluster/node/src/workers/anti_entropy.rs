@@ -179,7 +179,9 @@ impl<W: ClusterWorld> AntiEntropy<W> {
     ) -> Option<Pass> {
         let clock = self.context.world.clock();
         let node = self.context.config.node;
-        let before = coordinator.replica().guarded_time().micros.saturating_sub(IN_FLIGHT.as_micros() as u64);
+        // The comparison must reach the GC watermark that it closes, however short the grace period is.
+        let in_flight = IN_FLIGHT.min(coordinator.replica().watermarks().kept() / 2);
+        let before = coordinator.replica().guarded_time().micros.saturating_sub(in_flight.as_micros() as u64);
         let others = coordinator.placement().replicas(partition).iter().copied().filter(|other| *other != node);
         let (silent, others): (Vec<NodeId>, Vec<NodeId>) = others.partition(|other| heard.away.contains(other));
         let mut pass = Pass { equal_micros: self.repairs.equal_micros(coordinator, partition), ..Pass::default() };
@@ -188,7 +190,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         }
         let before_time = Stamp::time_of_wall(before);
         let mut comparison = Comparison { partition, before: before_time, others, silent, pass };
-        let floor = if leads { self.next_watermark(coordinator, partition) } else { 0 };
+        let floor = if leads { self.next_watermark(coordinator, partition).min(before_time) } else { 0 };
         // With a fast clock this node would promise a watermark from the future, and then reject every write below it.
         let is_promised =
             floor > 0 && coordinator.knows_time().await && coordinator.settle(&mut comparison, floor, 0).await;
@@ -201,7 +203,8 @@ impl<W: ClusterWorld> AntiEntropy<W> {
             }
             let healed = comparison.pass.healed_rows;
             match coordinator.repair_page(&mut comparison, &next).await {
-                Ok(next) => from = next,
+                // A slice would hold a replica's whole reply, and its part of the receive budget, during the rest.
+                Ok(next) => from = next.as_deref().map(Bytes::copy_from_slice),
                 Err(Stopped::Epoch) => {
                     self.rest(PAUSE, begun).await;
                     return None;
