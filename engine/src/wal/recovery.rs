@@ -4,7 +4,7 @@
 //!   read     all segments in order, modifying nothing; corruption aborts recovery here
 //!   repair   1 copy the torn tail to `wal-N.log.tail-X.tmp`, sync, rename to `wal-N.log.tail-X`, sync the directory
 //!            2 truncate the segment at X, sync: everything recovered is durable before anything new is written
-//!            3 copy the last segment to `wal-N.log.copy`
+//!            3 copy the last segment to `wal-N.log.copy`, verifying the copy before it gets that name
 //!   then     start a new segment, which records this one's length
 //!   replace  rename the copy over the segment
 //! ```
@@ -30,7 +30,7 @@ use super::names::{
     copied_number, copy_name, is_temporary, next_number, segment_name, segment_number, tail_name, temporary_path,
 };
 use super::reader::{Reader, Record};
-use super::source::Source;
+use super::source::{Source, is_whole};
 use super::walk::{Chain, walk};
 use crate::error::Error;
 use crate::format::operation::OperationRef;
@@ -254,7 +254,7 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
     let has_copy = |number| log.copies.iter().any(|copy| copy.number == number && copy.is_intact);
     if let Some(number) = log.last_begun.filter(|number| !has_copy(*number)) {
         match copy_segment(disk, directory, number).await {
-            Err(error) if is_full && error.kind == DiskErrorKind::NoSpace => {
+            Err(Error::Disk(error)) if is_full && error.kind == DiskErrorKind::NoSpace => {
                 probe("wal: no space is left to copy the last segment");
                 disk.remove(&temporary_path(&directory.join(copy_name(number)))).await?;
                 copied = None;
@@ -268,25 +268,25 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
 }
 
 /// Completes the replacement that a leftover copy was made for, if it is due. Otherwise, keeps the copy only if it is intact.
-async fn settle<D: Disk>(disk: &D, directory: &Path, leftover: &Leftover) -> Result<(), DiskError> {
+async fn settle<D: Disk>(disk: &D, directory: &Path, leftover: &Leftover) -> Result<(), Error> {
     let Leftover { number, is_intact, is_due } = *leftover;
     let path = directory.join(copy_name(number));
     match (is_intact, is_due) {
         (true, false) => Ok(()),
         (true, true) => {
             probe("wal: a leftover copy replaces its segment");
-            replace(disk, directory, number).await
+            Ok(replace(disk, directory, number).await?)
         }
         (false, false) => {
             probe("wal: a damaged copy is removed");
-            disk.remove(&path).await
+            Ok(disk.remove(&path).await?)
         }
         (false, true) => {
             probe("wal: a damaged copy is written again");
             // The damaged copy gives up its space and keeps its name, which is the only record that the replacement is due.
             disk.open(&path, Access::Append).await?.truncate(0).await?;
             copy_segment(disk, directory, number).await?;
-            replace(disk, directory, number).await
+            Ok(replace(disk, directory, number).await?)
         }
     }
 }
@@ -303,10 +303,18 @@ pub(crate) async fn replace_last<D: Disk>(disk: &D, directory: &Path, repaired: 
 }
 
 /// Copies a segment, for [`replace`].
-async fn copy_segment<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
+async fn copy_segment<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), Error> {
     let segment = directory.join(segment_name(number));
     let end = disk.open(&segment, Access::Read).await?.len().await?;
-    copy(disk, &segment, 0..end, &directory.join(copy_name(number))).await
+    let to = directory.join(copy_name(number));
+    let temporary = copy_to_temporary(disk, &segment, 0..end, &to).await?;
+    // The segment was valid when it was replayed. A read that has returned other bytes since must not replace it.
+    if !is_whole(disk, temporary.clone(), number).await? {
+        let mut error = DiskError::new(DiskErrorKind::InputOutput, "read", &segment);
+        error.detail = "the disk returned different data for two reads".to_string();
+        return Err(error.into());
+    }
+    Ok(disk.rename(&temporary, &to).await?)
 }
 
 async fn replace<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
@@ -348,7 +356,7 @@ async fn set_aside_tail<D: Disk>(
         && !exists(disk, tail).await?
     {
         let end = segment.len().await?;
-        copy(disk, file, offset..end, tail).await?;
+        disk.rename(&copy_to_temporary(disk, file, offset..end, tail).await?, tail).await?;
     }
     // The copy's name must be durable before the original is truncated.
     disk.sync_dir(directory).await?;
@@ -356,8 +364,8 @@ async fn set_aside_tail<D: Disk>(
     segment.sync().await
 }
 
-/// Copies a range of a file to a temporary file, syncs it and renames it to `to`.
-async fn copy<D: Disk>(disk: &D, file: &Path, range: Range<u64>, to: &Path) -> Result<(), DiskError> {
+/// Copies a range of a file to the temporary file of `to`, syncs it and returns its path.
+async fn copy_to_temporary<D: Disk>(disk: &D, file: &Path, range: Range<u64>, to: &Path) -> Result<PathBuf, DiskError> {
     let original = disk.open(file, Access::Read).await?;
     let temporary = temporary_path(to);
     let copy = disk.create(&temporary).await?;
@@ -372,7 +380,7 @@ async fn copy<D: Disk>(disk: &D, file: &Path, range: Range<u64>, to: &Path) -> R
         copy.append(vec![chunk]).await?;
     }
     copy.sync().await?;
-    disk.rename(&temporary, to).await
+    Ok(temporary)
 }
 
 async fn exists<D: Disk>(disk: &D, path: &Path) -> Result<bool, DiskError> {

@@ -3,7 +3,7 @@
 //! Recovery copies a segment because its bytes may exist only in the page cache (see `recovery`). The copy is synced before it gets
 //! its name, so after a power loss it may be the only complete version. It is read in place of the segment unless it is damaged.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::classify::Ending;
 use super::names::{copy_name, segment_name};
@@ -34,10 +34,8 @@ impl Source {
         if length(copy_name(number)) < length(segment_name(number)).max(Some(1)) {
             return Ok(Self::Segment);
         }
-        let mut reader = Reader::open_file(disk, directory.join(copy_name(number)), number).await?;
-        let mut chain = Chain::UNKNOWN;
-        let ending = walk(&mut reader, true, &mut chain, &mut drop).await?;
-        Ok(if matches!(ending, Ending::Whole { .. }) { Self::Copy } else { Self::Segment })
+        let is_whole = is_whole(disk, directory.join(copy_name(number)), number).await?;
+        Ok(if is_whole { Self::Copy } else { Self::Segment })
     }
 
     /// The name of the file.
@@ -47,4 +45,11 @@ impl Source {
             Self::Copy => copy_name(number),
         }
     }
+}
+
+/// Whether `file`, a copy of segment `number`, consists of valid records.
+pub(super) async fn is_whole<D: Disk>(disk: &D, file: PathBuf, number: u32) -> Result<bool, Error> {
+    let mut reader = Reader::open_file(disk, file, number).await?;
+    let mut chain = Chain::UNKNOWN;
+    Ok(matches!(walk(&mut reader, true, &mut chain, &mut drop).await?, Ending::Whole { .. }))
 }
