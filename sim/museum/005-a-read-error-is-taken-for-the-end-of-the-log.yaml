@@ -9,9 +9,9 @@ campaign: storm crashes
 edits:
   - item: walk
     replace: |-
-      match reader.step().await?
+      match reader.verified_step().await?
     with: |-
-      let step = match reader.step().await {
+      let step = match reader.verified_step().await {
           // There is no more to be had of this file.
           Err(Error::Disk(_)) => Step::End,
           step => step?,

@@ -19,7 +19,7 @@ use crate::error::Error;
 use crate::format::Fault;
 use crate::format::record::{Body, HEADER_BYTES, Header, Place};
 use crate::format::segment::{self, BEGINNING_BYTES, FORMAT_VERSION, PREAMBLE_BYTES, WAL_MAGIC};
-use crate::world::{Access, Disk, DiskError, DiskErrorKind, File, Limit};
+use crate::world::{Access, Disk, DiskError, DiskErrorKind, File, Limit, probe};
 
 const WINDOW_BYTES: Limit<usize> = Limit::new("bytes in a read of the WAL", 256 * 1024, 256);
 
@@ -130,6 +130,24 @@ impl<F: File> Reader<F> {
                 self.position += header.record_bytes();
                 Ok(Step::Record(Record { offset, header, body }))
             }
+        }
+    }
+
+    /// Like [`Self::step`], but reads unreadable bytes a second time. A read that went wrong must not pass for a torn tail.
+    pub(crate) async fn verified_step(&mut self) -> Result<Step, Error> {
+        let first = match self.step().await? {
+            Step::Unreadable(fault) => fault,
+            readable => return Ok(readable),
+        };
+        self.window = Bytes::new();
+        match self.step().await? {
+            Step::Unreadable(second) if second != first => {
+                probe("wal: two reads of a segment differ");
+                let mut error = DiskError::new(DiskErrorKind::InputOutput, "read", &self.path);
+                error.detail = format!("two reads at offset {} returned different bytes", self.position);
+                Err(error.into())
+            }
+            step => Ok(step),
         }
     }
 

@@ -99,7 +99,7 @@ pub(crate) async fn walk<F: File>(
 ) -> Result<Ending, Error> {
     let (mut is_first, mut sealed) = (reader.is_at_the_beginning(), false);
     loop {
-        match reader.step().await? {
+        match reader.verified_step().await? {
             Step::Record(record) => {
                 if sealed {
                     let fault = Fault::ImpossibleHeader { what: "record after the seal" };

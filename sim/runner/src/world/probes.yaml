@@ -298,4 +298,5 @@
 "wal: no space is left to copy the last segment": 64
 "wal: recovery finds a corrupt segment": 0
 "wal: the last segment is replaced by its copy": 9001
+"wal: two reads of a segment differ": 5
 "witness: peers vouch for a restarted disk": 6913
