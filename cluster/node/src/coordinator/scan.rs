@@ -30,7 +30,7 @@ use crate::outcome::{Error, ErrorCode, Reported};
 use crate::register::{Ended, Wanted};
 use crate::replica::PAGE_BYTES;
 use crate::rpc::together;
-use crate::versioning::{ReadRow, Stamp, Tagged};
+use crate::versioning::{self, ReadRow, Siblings, Stamp, Tagged};
 use crate::world::{ClusterWorld, NodeId};
 
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
@@ -398,12 +398,13 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
         let held: Vec<Option<&ReadRow>> =
             replicas.iter().filter_map(|node| pages.get(node)).map(|page| page.rows.get(key)).collect();
         let newest = held.iter().copied().flatten().max_by_key(|row| row.row.stamp);
-        let holders = held.iter().filter(|row| row.map(|row| row.row.stamp) == newest.map(|row| row.row.stamp)).count();
+        let holders = held.iter().filter(|row| row.map(version) == newest.map(version)).count();
         let is_undecided = pages.values().any(|page| page.undecided.contains(key));
         merged.push(match newest {
             Some(row)
                 if !is_moving
                     && !is_undecided
+                    && has_all_siblings(row, &held)
                     && holders >= ReadOperation::holders_required(replicas.len(), required) =>
             {
                 Merged::Agreed(key.clone(), versioned(row))
@@ -412,6 +413,17 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
         });
     }
     (merged, end)
+}
+
+/// What tells two rows of a key apart. Replicas with the same newest write may differ in its siblings.
+fn version(row: &ReadRow) -> (Stamp, Option<&Siblings>) {
+    (row.row.stamp, row.siblings.as_deref())
+}
+
+/// Whether no replica has a write that is concurrent with those of `newest`.
+fn has_all_siblings(newest: &ReadRow, held: &[Option<&ReadRow>]) -> bool {
+    let is_included = |row: &&ReadRow| versioning::merge(Some(newest), row, 0) == versioning::Merged::Held;
+    newest.siblings.is_none() || held.iter().flatten().all(is_included)
 }
 
 #[cfg(test)]
@@ -461,6 +473,24 @@ mod tests {
             ]
         );
         assert_eq!(next, Some(Bytes::from("g")));
+    }
+
+    #[test]
+    fn a_delete_does_not_hide_a_sibling_that_another_replica_holds() {
+        let page = |writes: &[(u16, Option<&'static str>)]| {
+            let mut siblings = Siblings::default();
+            for (node, value) in writes {
+                let actor = versioning::Actor { node: NodeId(*node), disk: 1, life: 0 };
+                siblings.update(&Default::default(), value.map(Bytes::from), (actor, u64::from(*node))).unwrap();
+            }
+            NodePage { rows: BTreeMap::from([(Bytes::from("a"), ReadRow::of_siblings(siblings))]), ..page(&[], None) }
+        };
+        let put = (1, Some("milk"));
+        let later_delete = (2, None);
+        for third in [vec![put], vec![put, later_delete]] {
+            let pages = (1..).map(NodeId).zip([page(&[later_delete]), page(&[later_delete]), page(&third)]).collect();
+            assert_eq!(merge(through(&placement(), 3), &pages, &up_to(10)).0, [Merged::Differs(Bytes::from("a"))]);
+        }
     }
 
     #[test]
