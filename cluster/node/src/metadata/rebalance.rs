@@ -23,6 +23,7 @@ use super::records::{Balance, Member, Plan};
 use super::state::Metadata;
 use super::table::{Table, Unreadable};
 use super::zones::{ZONES, zones};
+use crate::Feature;
 use crate::ring::{Arrangement, PartitionId, moves, preference_lists};
 use crate::world::NodeId;
 
@@ -225,10 +226,9 @@ impl Metadata {
             return None;
         }
         let to: BTreeMap<PartitionId, NodeId> = self.next_moves(balance, false).into_iter().collect();
-        if self
-            .arrivals(&to)
-            .is_ok_and(|awaited| self.is_any_filling(&awaited) || !awaited.is_disjoint(&self.lost_for_good()))
-        {
+        // A step that would be refused is not proposed.
+        let awaited = self.arrivals(&to).ok()?;
+        if self.is_any_filling(&awaited) || !awaited.is_disjoint(&self.lost_for_good()) {
             return None;
         }
         match (to.is_empty(), balance.evenly) {
@@ -283,6 +283,9 @@ impl Metadata {
         let owners = self.placement().ok_or(Refused::NoCluster)?.owners().to_vec();
         let arranged = Arrangement { owners, moving: to.clone(), ..arrangement(&self.table) };
         let placement = super::state::placement(&plan, arranged)?;
+        if !self.supports(Feature::LastPartitionMoves) {
+            placement.check_enough_partitions()?;
+        }
         let mut awaited = BTreeSet::new();
         for (keyspace, replication) in self.distinct_factors(&placement) {
             awaited.extend(placement.of_keyspace(keyspace, replication)?.arriving());
@@ -388,13 +391,17 @@ mod tests {
 
     impl Tried {
         fn new(nodes: u16, replication: usize) -> Self {
+            Self::of_version(1, nodes, replication, 32)
+        }
+
+        fn of_version(speaks: u32, nodes: u16, replication: usize, partitions: u32) -> Self {
             let member = |node: u16| {
                 let member =
-                    Member { address: format!("h:{node}"), disk: u64::from(node), speaks: 1, ..Member::default() };
+                    Member { address: format!("h:{node}"), disk: u64::from(node), speaks, ..Member::default() };
                 (NodeId(node), member)
             };
             let members = (1..=nodes).map(member).collect();
-            Self(Metadata::found(&Founding { cluster: 7, members, replication, partitions: 32 }).unwrap(), 1)
+            Self(Metadata::found(&Founding { cluster: 7, members, replication, partitions }).unwrap(), 1)
         }
 
         fn apply(&mut self, command: Command) -> Result<u64, Rejection> {
@@ -405,7 +412,8 @@ mod tests {
         fn add(&mut self, node: u16) {
             let (node, address, disk) = (NodeId(node), format!("h:{node}"), u64::from(node));
             self.apply(Command::AddNode { node, address }).unwrap();
-            self.apply(Command::KnowDisk { node, disk, instead_of: 0, speaks: 1 }).unwrap();
+            let speaks = self.0.member(NodeId(1)).unwrap().speaks;
+            self.apply(Command::KnowDisk { node, disk, instead_of: 0, speaks }).unwrap();
         }
 
         fn held(&self, node: u16) -> usize {
@@ -446,6 +454,18 @@ mod tests {
         tried.apply(Command::RemoveNode { node: NodeId(2) }).unwrap();
         let again = Metadata::decode(&tried.0.encode()).unwrap();
         assert_eq!(again.placement(), tried.0.placement());
+    }
+
+    #[test]
+    fn a_node_is_replaced_in_a_cluster_with_as_many_nodes_as_partitions() {
+        for (version, held) in [(3, [4, 0]), (4, [0, 4])] {
+            let mut tried = Tried::of_version(version, 4, 4, 4);
+            tried.add(5);
+            tried.apply(Command::DrainNode { node: NodeId(2) }).unwrap();
+            tried.settle();
+            assert_eq!([2, 5].map(|node| tried.held(node)), held, "cluster version {version}");
+            assert_eq!(Metadata::decode(&tried.0.encode()).unwrap().placement(), tried.0.placement());
+        }
     }
 
     #[test]

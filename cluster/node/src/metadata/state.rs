@@ -559,7 +559,8 @@ fn adds_data(command: &Command) -> bool {
 
 /// Computes the placement from a plan and the changes since its initial assignment.
 pub(crate) fn placement(plan: &Plan, arrangement: Arrangement) -> Result<Placement, PlacementError> {
-    Placement::new(plan.epoch, &plan.nodes, plan.replication, plan.partitions)?.arranged(arrangement)
+    let initial = if arrangement.moving.is_empty() { Placement::new } else { Placement::dealt };
+    initial(plan.epoch, &plan.nodes, plan.replication, plan.partitions)?.arranged(arrangement)
 }
 
 pub(super) fn check_name(name: &str) -> Result<(), Refused> {

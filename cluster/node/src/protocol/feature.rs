@@ -78,6 +78,8 @@ features! {
     Witnesses = 4, "detecting a snapshot by its rows";
     /// Dead nodes leave without spare machines: an accepted loss lasts, and a drain can lower the replication factor with it.
     RemovingDeadNodes = 4, "removing dead nodes without a replacement";
+    /// A cluster with as many nodes as partitions can move one to a new node.
+    LastPartitionMoves = 4, "replacing a node in a cluster with as many nodes as partitions";
     /// A new member can have the address of the member that it replaces.
     ReplacementInPlace = 4, "replacing a node at the same address";
     /// A restored keyspace continues at the schema version of its backup.

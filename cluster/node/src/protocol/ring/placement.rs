@@ -117,6 +117,27 @@ pub struct KeyPlacement {
 impl Placement {
     /// Computes the placement of `partitions` over `members` (duplicates count once).
     pub fn new(epoch: u64, members: &[NodeId], replication: usize, partitions: u32) -> Result<Self, PlacementError> {
+        let placement = Self::dealt(epoch, members, replication, partitions)?;
+        placement.check_enough_partitions()?;
+        Ok(placement)
+    }
+
+    /// Fails unless every member can own a partition. Only while partitions move may there be more members: their old and new owners.
+    pub(crate) fn check_enough_partitions(&self) -> Result<(), PlacementError> {
+        let members = self.members.len();
+        match self.owners.len() < members {
+            true => Err(PlacementError::FewerPartitionsThanNodes { partitions: self.owners.len() as u32, members }),
+            false => Ok(()),
+        }
+    }
+
+    /// The initial assignment, in which some members may own nothing.
+    pub(crate) fn dealt(
+        epoch: u64,
+        members: &[NodeId],
+        replication: usize,
+        partitions: u32,
+    ) -> Result<Self, PlacementError> {
         let mut members = members.to_vec();
         members.sort_unstable();
         members.dedup();
@@ -128,9 +149,6 @@ impl Placement {
         }
         if replication > members.len() {
             return Err(PlacementError::MoreReplicasThanNodes { replication, members: members.len() });
-        }
-        if (partitions as usize) < members.len() {
-            return Err(PlacementError::FewerPartitionsThanNodes { partitions, members: members.len() });
         }
         let owners = deal(&members, partitions as usize);
         Self { epoch, members, ..Self::nowhere() }.owned(owners, Vec::new(), replication)
