@@ -33,13 +33,13 @@ use crate::merge::{Fragments, Stripes};
 use crate::shape::{Added, Edit, HasFacts, Place, Shape, TableFacts};
 use crate::table::{CursorSettings, table_name};
 use crate::version::OpenTable;
-use crate::world::{Clock, DiskError, TaskHandle, Tasks, World, probe};
+use crate::world::{Clock, DiskError, Limit, TaskHandle, Tasks, World, probe};
 
 /// At most this many bytes are rewritten for each byte freed.
 const AMPLIFICATION_MAX: u64 = 16;
 
 /// Less than this is not worth a flush or a rewrite.
-const FREED_BYTES_MIN: u64 = 64 << 10;
+const FREED_BYTES_MIN: Limit<u64> = Limit::new("bytes worth reclaiming", 64 << 10, 1);
 
 /// The pause between tables, so that waiting compactions can start.
 const PAUSE: Duration = Duration::from_millis(1);
@@ -177,10 +177,10 @@ async fn frees_enough(
     tombstones: &[&RangeTombstone],
     total_bytes: u64,
 ) -> Result<bool, Error> {
-    if total_bytes < FREED_BYTES_MIN {
+    if total_bytes < FREED_BYTES_MIN.get() {
         return Ok(false);
     }
-    let (wanted, mut freed) = (FREED_BYTES_MIN.max(total_bytes / AMPLIFICATION_MAX), 0);
+    let (wanted, mut freed) = (FREED_BYTES_MIN.get().max(total_bytes / AMPLIFICATION_MAX), 0);
     for tombstone in tombstones {
         cursor.seek(Seek::AtOrBehind(&tombstone.start));
         while freed < wanted {

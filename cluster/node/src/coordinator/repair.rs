@@ -9,7 +9,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::probe;
+use engine::world::{Limit, probe};
 
 use super::Coordinator;
 use crate::message::{ReplicaReply, ReplicaRequest};
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const TRIES: u32 = 3;
 
 /// A page that still has differences after this many rounds is left to the next pass.
-const ROUNDS_MAX: u32 = 8;
+const ROUNDS_MAX: Limit<u32> = Limit::new("rounds of repair for a page", 8, 2);
 
 /// The state of a partition's repair in progress.
 pub(crate) struct Comparison {
@@ -91,7 +91,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             }
             comparison.pass.healed_rows += stored;
             Metrics::add(&self.metrics.repair_rows_healed, stored);
-            if stored == 0 || round == ROUNDS_MAX {
+            if stored == 0 || round == ROUNDS_MAX.get() {
                 if stored > 0 {
                     probe("repair: replicas differ after the last round");
                     comparison.pass.obstacle = "replicas still differed after the last repair round".to_string();

@@ -12,7 +12,7 @@ use engine::world::{Limit, World};
 use engine::{Batch, Db};
 
 /// Size limits of a batch and of a snapshot piece, well below the engine's limits.
-const BATCH_BYTES: usize = 4 << 20;
+const BATCH_BYTES: Limit<usize> = Limit::new("bytes in a batch of the metadata store", 4 << 20, 64);
 pub(super) const PIECE_BYTES: Limit<usize> = Limit::new("bytes in a stored piece of a metadata snapshot", 1 << 20, 64);
 
 /// An ordered sequence of batches.
@@ -25,7 +25,7 @@ pub(super) struct Steps {
 impl Steps {
     /// Whether `bytes` more fit in the current batch.
     pub(super) fn has_room(&self, bytes: usize) -> bool {
-        self.last.is_empty() || self.last.encoded_bytes() + bytes <= BATCH_BYTES
+        self.last.is_empty() || self.last.encoded_bytes() + bytes <= BATCH_BYTES.get()
     }
 
     /// Starts a new batch, which is written after all earlier ones.
@@ -35,22 +35,24 @@ impl Steps {
         }
     }
 
-    /// Adds a put, starting a new batch if the current one is full.
+    /// Adds a put to the current batch.
     pub(super) fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) {
-        let (key, value) = (key.as_ref(), value.as_ref());
-        self.make_room(key.len() + value.len());
-        self.last.add_put(key, value, 0);
+        self.last.add_put(key.as_ref(), value.as_ref(), 0);
     }
 
-    /// Adds a delete, starting a new batch if the current one is full.
+    /// Adds a delete to the current batch.
     pub(super) fn delete(&mut self, key: impl AsRef<[u8]>) {
-        self.make_room(key.as_ref().len());
         self.last.add_delete(key.as_ref());
     }
 
-    fn make_room(&mut self, bytes: usize) {
-        if !self.has_room(bytes) {
+    /// Adds a put, or a delete for `None`, that may start a new batch: the store must be recoverable without it and all that follows.
+    pub(super) fn set_separably(&mut self, key: impl AsRef<[u8]>, value: Option<&[u8]>) {
+        if !self.has_room(key.as_ref().len() + value.map_or(0, <[u8]>::len)) {
             self.next();
+        }
+        match value {
+            Some(value) => self.put(key, value),
+            None => self.delete(key),
         }
     }
 
@@ -87,7 +89,7 @@ mod tests {
     fn what_does_not_fit_one_batch_goes_into_several_in_order() {
         let mut steps = Steps::default();
         for key in [b"a", b"b", b"c"] {
-            steps.put(&key[..], vec![0; BATCH_BYTES / 2 + 1]);
+            steps.set_separably(key, Some(&vec![0; BATCH_BYTES.usual() / 2 + 1]));
         }
         steps.put(&b"d"[..], &b"small"[..]);
         steps.next();

@@ -200,7 +200,7 @@ impl<W: World> Store<W> {
                 // Delete first, so that a partial write cannot leave old entries after new ones.
                 (after + 1..next).for_each(|index| steps.delete(log_key(index)));
                 for entry in entries {
-                    steps.put(log_key(entry.index), Entry::from(entry).encode_to_vec());
+                    steps.set_separably(log_key(entry.index), Some(&Entry::from(entry).encode_to_vec()));
                 }
                 self.entries = (first, after + 1 + entries.len() as u64);
             }
@@ -282,7 +282,7 @@ fn pieces_of(snapshot: &Snapshot) -> impl Iterator<Item = &[u8]> {
 fn put_pieces(steps: &mut Steps, snapshot: &Snapshot) {
     for (piece, data) in (0..).zip(pieces_of(snapshot)) {
         probe("metadata: a snapshot is stored in pieces");
-        steps.put(piece_key(snapshot.index, piece), data);
+        steps.set_separably(piece_key(snapshot.index, piece), Some(data));
     }
     steps.next();
 }
@@ -300,11 +300,7 @@ fn put_documents(steps: &mut Steps, (documents, applied): (Changed, u64)) {
         steps.put("applied", 0_u64.to_be_bytes());
     }
     for (name, document) in documents {
-        let key = format!("state/{name}");
-        match document {
-            Some(document) => steps.put(key, document),
-            None => steps.delete(key),
-        }
+        steps.set_separably(format!("state/{name}"), document.as_deref());
     }
     steps.put("applied", applied.to_be_bytes());
 }

@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::QuarantinedBlock;
-use engine::world::{Clock, Rng, Tasks};
+use engine::world::{Clock, Limit, Rng, Tasks};
 
 use super::healing::Healer;
 use super::{Next, Status, Worker, spawn, unless_zero};
@@ -24,7 +24,7 @@ use crate::replica::Refusal;
 use crate::ring::has_partitioner;
 use crate::world::ClusterWorld;
 
-const RECLAIM_INTERVAL: Duration = Duration::from_secs(5);
+const RECLAIM_INTERVAL_MILLIS: Limit<u64> = Limit::new("milliseconds between reclaims of space", 5_000, 100);
 const GC_CLOCK_INTERVAL: Duration = Duration::from_secs(60);
 const HEAL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -197,13 +197,13 @@ impl<W: ClusterWorld> Worker for SpaceReclaimer<W> {
     const NAME: &str = "reclaiming space";
 
     async fn start(&mut self) -> Next {
-        Next::Sleep(RECLAIM_INTERVAL)
+        Next::Sleep(Duration::from_millis(RECLAIM_INTERVAL_MILLIS.get()))
     }
 
     async fn step(&mut self) -> Next {
         // Retried next time. A full, failed or corrupt disk is reported elsewhere.
         let _ = self.0.run().await;
-        Next::Sleep(RECLAIM_INTERVAL)
+        Next::Sleep(Duration::from_millis(RECLAIM_INTERVAL_MILLIS.get()))
     }
 }
 
