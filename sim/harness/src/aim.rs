@@ -30,6 +30,9 @@ const WEIGHT_MAX: u64 = 3 * REPLAY;
 const CHAINS_MAX: u64 = 6;
 const DEPTH_MAX: usize = 3;
 
+/// A run with more events than this gets fewer replays, in proportion.
+const CHEAP_EVENTS: u64 = 8_000;
+
 /// The longest delay between a probe and its fault is 2 to this power, in microseconds.
 const DELAY_BITS: u64 = 17;
 
@@ -39,6 +42,8 @@ pub struct Tried {
     pub hits: ProbeHits,
     /// When its workload ran, in the time of `hits`.
     pub workload: Range<u64>,
+    /// The number of events in its trace, which stands for its cost.
+    pub events: u64,
 }
 
 /// The scenarios of a system, for [`search`].
@@ -54,15 +59,15 @@ pub trait Target {
     fn share(&self, probe: &str) -> u64;
 }
 
-/// Runs `scenario` and then its replays, until one fails. Returns that one, if it is not `scenario` itself. A `cost` above 1 divides the
-/// number of replays.
-pub fn search<T: Target>(target: &mut T, scenario: &T::Scenario, cost: u64, rng: &mut Rng) -> Option<T::Scenario> {
+/// Runs `scenario` and then its replays, until one fails. Returns that one, if it is not `scenario` itself.
+pub fn search<T: Target>(target: &mut T, scenario: &T::Scenario, rng: &mut Rng) -> Option<T::Scenario> {
     let first = target.run(scenario);
     if first.has_failed {
         return None;
     }
     let weight: u64 = aims(target, &first, 0).iter().map(|(weight, _)| weight).sum();
-    let chains = (weight.min(CHAINS_MAX * REPLAY) / cost + rng.below(REPLAY)) / REPLAY;
+    let affordable = weight.min(CHAINS_MAX * REPLAY) * CHEAP_EVENTS / first.events.max(CHEAP_EVENTS);
+    let chains = (affordable + rng.below(REPLAY)) / REPLAY;
     (0..chains).find_map(|_| deepen(target, (scenario, &first), (0, 1), rng))
 }
 
@@ -132,7 +137,7 @@ fn brief_fault(node: NodeId, times: Start, rng: &mut Rng) -> FaultEntry {
     let drop = |from, to| Fault::Messages { verdict: MessageVerdict::Drop, message: None, from, to, hit };
     let crash = |power| Fault::Crash { victims: Victims::One(node), power, down: length, again: None };
     let disk = |fault| Fault::Disk { node, fault, file: None, hit };
-    let action = match rng.below(14) {
+    let action = match rng.below(15) {
         0..=3 => crash(Power::Lost),
         4 => crash(Power::Kept),
         5 => Fault::Pause { node },
@@ -143,6 +148,7 @@ fn brief_fault(node: NodeId, times: Start, rng: &mut Rng) -> FaultEntry {
         10 => disk(DiskFault::AppendError),
         11 => disk(DiskFault::ReadError),
         12 => Fault::FullDisk { node, room_bytes: 0 },
+        13 => Fault::DirectoryError { node, operation: None, hit },
         _ => Fault::StalledDisk { node },
     };
     FaultEntry { times, lasts: action.declaration().lasts_as_said().then_some(length), action }
@@ -167,7 +173,7 @@ mod tests {
             self.runs += 1;
             let probes = ["first", "second", "third"].into_iter().zip(1..).take(faults.len() + 1);
             let hits = probes.map(|(probe, second)| (probe, BTreeMap::from([(NodeId(2), vec![second * 1_000_000])])));
-            Tried { has_failed: faults.len() == 3, hits: hits.collect(), workload: 0..u64::MAX }
+            Tried { has_failed: faults.len() == 3, hits: hits.collect(), workload: 0..u64::MAX, events: 1 }
         }
 
         fn with_fault(&self, faults: &Vec<FaultEntry>, fault: FaultEntry) -> Option<Vec<FaultEntry>> {
@@ -182,7 +188,7 @@ mod tests {
     #[test]
     fn rare_probes_are_followed_three_faults_deep() {
         let mut ladder = Ladder { share: 1, runs: 0 };
-        let found = (0..20).find_map(|seed| search(&mut ladder, &Vec::new(), 1, &mut Rng::from_seed(seed))).unwrap();
+        let found = (0..20).find_map(|seed| search(&mut ladder, &Vec::new(), &mut Rng::from_seed(seed))).unwrap();
         assert!(found.iter().all(|fault| fault.to_yaml().contains("probe: ") && fault.to_yaml().contains("node: n2")));
         assert_eq!(
             found.iter().map(|fault| FaultEntry::from_yaml(&fault.to_yaml()).unwrap()).collect::<Vec<_>>(),
@@ -193,7 +199,7 @@ mod tests {
     #[test]
     fn a_probe_that_every_run_hits_is_seldom_aimed_at() {
         let mut ladder = Ladder { share: ALL_RUNS, runs: 0 };
-        (0..1_000).for_each(|seed| _ = search(&mut ladder, &Vec::new(), 1, &mut Rng::from_seed(seed)));
+        (0..1_000).for_each(|seed| _ = search(&mut ladder, &Vec::new(), &mut Rng::from_seed(seed)));
         assert!((1_001..1_050).contains(&ladder.runs), "{} runs for 1,000 seeds", ladder.runs);
     }
 }

@@ -70,7 +70,8 @@ impl SimulatedDisk {
         let second = other.map_or(0, path_hash);
         let call = Call { identity: &self.identity, operation, path, other };
         call.perform(|call, state| {
-            let result = act(call.files(state));
+            let files = call.files(state);
+            let result = files.admit(operation).and_then(|()| act(files));
             call.begun(state, Class::Metadata, None, result, [second, 0])
         })
         .await
@@ -115,7 +116,8 @@ impl Disk for SimulatedDisk {
 
     async fn sync_dir(&self, path: &Path) -> Result<(), DiskError> {
         let call = Call { identity: &self.identity, operation: "sync_dir", path, other: None };
-        call.perform(|call, state| call.begin_sync(state, None, |files| files.begin_sync_dir(call.path))).await
+        let begin = |files: &mut FileSystem| files.admit("sync_dir").and_then(|()| files.begin_sync_dir(path));
+        call.perform(|call, state| call.begin_sync(state, None, begin)).await
     }
 
     fn space(&self, path: &Path) -> impl Future<Output = Result<Space, DiskError>> + Send {

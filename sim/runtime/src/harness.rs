@@ -214,8 +214,15 @@ impl Simulator {
         self.shared.lock().observations.reduces_limits = true;
     }
 
-    /// Reports a violation if a running node still holds a slice of a frame that it received before `micros`. Where memory for
-    /// received frames is bounded, such a slice keeps its whole frame in that budget.
+    /// Whether a running node holds a slice of a frame that it received before `micros`.
+    pub fn holds_frames(&self, micros: u64) -> bool {
+        let state = self.shared.lock();
+        let mut nodes = state.processes.iter().filter(|process| matches!(state.seat(process.seat).peer, Peer::Node(_)));
+        nodes.any(|process| process.alive && process.frames.held_since(micros).is_some())
+    }
+
+    /// Reports a violation if [`Self::holds_frames`]. Where memory for received frames is bounded, such a slice keeps its whole frame
+    /// in that budget.
     pub fn check_frames_released(&self, micros: u64) {
         let mut state = self.shared.lock();
         let held = state.processes.iter().filter(|process| process.alive).find_map(|process| {

@@ -208,6 +208,13 @@ faults! {
         StalledDisk of node {} = "stalled_disk"
         /// Makes a node's disk read-only.
         ReadOnlyDisk of node {} = "read_only_disk"
+        /// Fails a node's calls on directories and their entries.
+        DirectoryError of node {
+            /// The name of the call; `None` matches all of them.
+            operation: Option<&'static str>,
+            /// Which of the matching calls fail.
+            hit: Hit,
+        } = "directory_error"
         /// Permanently flips bits in a node's files on the storage medium.
         BitRot of node {
             /// The file type; `None` for any engine file.

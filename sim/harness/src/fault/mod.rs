@@ -4,6 +4,7 @@
 //! ```text
 //!   network  disks  machines  metadata      one table of declarations each
 //!   stalled_disk  read_only_disk            one fault each, which injects itself at a `site`
+//!   directory_error
 //!     declaration                           the `Declaration` type
 //!     given, write, dice                    parsing, serialization and random generation helpers
 //!   action      a fault as planned and as injected                  parts   their shared field types
@@ -33,6 +34,7 @@ mod conflicts;
 mod declaration;
 #[doc(hidden)]
 pub mod dice;
+mod directory_error;
 mod disks;
 mod entry;
 mod given;
@@ -66,7 +68,8 @@ pub use trigger::Event;
 pub use trigger::{Condition, Cue};
 
 /// All declarations, in the order used by error messages and random generation.
-const DECLARED: &[&[Declaration]] = &[network::DECLARED, disks::DECLARED, machines::DECLARED, metadata::DECLARED];
+const DECLARED: &[&[Declaration]] =
+    &[network::DECLARED, disks::DECLARED, machines::DECLARED, metadata::DECLARED, &[directory_error::DECLARATION]];
 
 /// All fault types.
 pub fn all() -> impl Iterator<Item = &'static Declaration> {

@@ -21,7 +21,7 @@ struct System {
 /// Runs a generated scenario and its replays. Returns the first run that fails, or else the scenario's own.
 pub(super) fn search(scenario: &Scenario, run: fn(&Scenario) -> Run, faults: &'static [&'static str]) -> Run {
     let mut system = System { run, faults, reported: None };
-    aim::search(&mut system, scenario, 1, &mut Rng::from_seed(scenario.seed).fork("aim"));
+    aim::search(&mut system, scenario, &mut Rng::from_seed(scenario.seed).fork("aim"));
     system.reported.expect("the scenario itself was run")
 }
 
@@ -32,10 +32,11 @@ impl Target for System {
         let run = (self.run)(scenario);
         let has_failed = run.verdict() == Verdict::Fails;
         let hits = run.executed.record.probes.clone();
+        let events = run.executed.sealed.events;
         if has_failed || self.reported.is_none() {
             self.reported = Some(run);
         }
-        Tried { has_failed, hits, workload: 0..scenario.duration_micros }
+        Tried { has_failed, hits, workload: 0..scenario.duration_micros, events }
     }
 
     fn with_fault(&self, scenario: &Scenario, fault: FaultEntry) -> Option<Scenario> {

@@ -39,6 +39,8 @@ pub(super) struct Slot {
     pub(super) failure: Option<String>,
     /// Whether `failure` is a corrupt file.
     pub(super) is_corrupt: bool,
+    /// How many disk faults had struck when the last process began.
+    faults_before: u64,
     /// Counters of processes that have ended.
     pub(super) counters: BTreeMap<&'static str, u64>,
     /// Recovery counts over all its processes.
@@ -110,6 +112,7 @@ impl Machine {
         let (mut config, membership, slot) = (self.config.clone(), self.membership.clone(), self.slot.clone());
         let mut own = self.lock();
         (own.failure, own.is_corrupt, own.is_released) = (None, false, false);
+        own.faults_before = self.machine.counters().disk.faults_injected;
         let is_secured = own.is_secured;
         own.address.iter().for_each(|address| self.machine.listen_at(address.clone()));
         if own.lists_only_itself {
@@ -179,6 +182,12 @@ impl Machine {
     /// Why a member is still starting; `None` if it serves or its start failed.
     pub(super) fn starting(&self, node: NodeId) -> Option<String> {
         self.trouble(node).filter(|_| self.lock().failure.is_none())
+    }
+
+    /// Whether its last start failed, and met an injected disk fault.
+    pub(super) fn has_start_met_a_fault(&self) -> bool {
+        let slot = self.lock();
+        slot.failure.is_some() && self.machine.counters().disk.faults_injected > slot.faults_before
     }
 
     /// Why a member does not serve.

@@ -98,8 +98,9 @@ use stormglass_harness::panics::PanicSlot;
 /// A run that outlasts its workload by this much never ends, and fails.
 const OVERTIME_MICROS: u64 = 24 * 3_600_000_000;
 
-/// No request takes this long once the faults have healed.
-const FRAME_MICROS_MAX: u64 = 3_000_000;
+/// A received frame that is held for this long is suspect. It is watched for the longest timeout of a node's own requests.
+const FRAME_MICROS: u64 = 3_000_000;
+const OWN_REQUEST_MICROS: u64 = 5_000_000;
 
 /// A run's virtual time so far, for progress displays.
 pub type Progress = Arc<AtomicU64>;
@@ -381,8 +382,10 @@ async fn observe(
     let models = drivers.finish(rests && !rest.keys.is_empty()).await;
     let answers = monitoring::finish(asking, is_whole).await;
     let access = access::finish(administration, is_whole).await;
-    if is_whole {
-        simulator.check_frames_released(simulator.now_micros().saturating_sub(FRAME_MICROS_MAX));
+    let long_ago = simulator.now_micros().saturating_sub(FRAME_MICROS);
+    if is_whole && simulator.holds_frames(long_ago) {
+        simulator.sleep_micros(OWN_REQUEST_MICROS).await;
+        simulator.check_frames_released(long_ago);
     }
     let mut observed = Observed {
         access,

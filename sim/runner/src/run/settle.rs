@@ -70,7 +70,12 @@ pub(super) struct Rest {
 pub(super) async fn settle(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Rest {
     // Operators may have worked long past the end of the workload.
     let deadline = (zero + plan.workload.duration_micros + REST_MICROS).max(simulator.now_micros() + REST_MICROS / 2);
-    let (failures, refused) = cluster.wait_until_started(simulator, deadline).await;
+    let (mut failures, mut refused) = cluster.wait_until_started(simulator, deadline).await;
+    // A call that failed before the faults ended may be reported only now.
+    if refused.keys().any(|node| cluster.member(*node).has_start_met_a_fault()) {
+        cluster.reopen_what_stopped();
+        (failures, refused) = cluster.wait_until_started(simulator, deadline).await;
+    }
     let does_not_start = |(node, reason)| Refusal { node, reason: format!("does not start: {reason}") };
     let mut refusals: Vec<Refusal> = refused.into_iter().map(does_not_start).collect();
     if !failures.is_empty() || refusals.len() == cluster.nodes().count() {

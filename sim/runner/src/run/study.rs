@@ -47,6 +47,8 @@ pub struct Studied {
     pub overlaps: Overlaps,
     /// When the workload began, in the time of the fields below.
     pub zero_micros: u64,
+    /// The length of its trace.
+    pub events: u64,
     pub probes: ProbeHits,
     pub violated: Option<Violated>,
     pub causes: CauseLog,
@@ -61,6 +63,7 @@ impl Scenario {
         Studied {
             overlaps: observed.timeline.overlaps(),
             zero_micros: observed.zero_micros,
+            events: sealed.events,
             probes: std::mem::take(&mut observed.probe_hits),
             violated: observed.violated.clone(),
             causes: std::mem::take(&mut observed.causes),

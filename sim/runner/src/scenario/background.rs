@@ -89,7 +89,7 @@ pub struct OperatorPlan {
     /// Whether disasters follow the workload, each with mistakes and then the runbooks.
     #[serde(default)]
     pub disasters: bool,
-    /// Whether it leaves out the moves, replacements and restarts that come with buggify.
+    /// Whether it leaves out the moves, replacements and restarts that come with buggify, and the wait for a migration to finish.
     #[serde(default)]
     pub skips_chores: bool,
 }

@@ -38,7 +38,7 @@ pub(super) fn draw(plan: &Scenario, rng: &mut Rng) -> Vec<FaultEntry> {
     let mut own = rng.fork("lost disks");
     if own.chance(1, LOST_DISKS_ONE_IN) {
         // Most of these exceed the budget and are dropped below; the rest exercise the replica set rules.
-        kinds.push(one_of(&mut own, &lost_disks()));
+        kinds.push(one_of(&mut own, &["wipe", "unmount", "restore_backup"].map(kind)));
     }
     let mut drawn = plan.clone();
     let count = one_of(rng, &COUNTS);
@@ -64,14 +64,12 @@ pub(super) fn any_kind(rng: &mut Rng) -> Drawn {
     one_of(rng, &kinds(|_| true))
 }
 
-/// The fault kinds that replace a node's disk.
-fn lost_disks() -> Vec<Drawn> {
-    let lost = fault::all().filter(|declared| ["wipe", "unmount", "restore_backup"].contains(&declared.key));
-    let drawn = lost.filter_map(|declared| match declared.draw {
-        Draw::By { kind, .. } => Some(kind),
-        _ => None,
-    });
-    drawn.collect()
+/// The generator of the fault with this key.
+pub(super) fn kind(key: &str) -> Drawn {
+    match fault::all().find(|declared| declared.key == key).map(|declared| &declared.draw) {
+        Some(Draw::By { kind, .. }) => *kind,
+        _ => unreachable!("`{key}` has a generator"),
+    }
 }
 
 /// The generators of the kinds that `is_chosen` selects: first those that share the `FIRST` stream, then those with their own.

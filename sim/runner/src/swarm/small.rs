@@ -45,7 +45,7 @@ fn shrink_cluster(plan: &mut Scenario, rng: &mut Rng) {
     cluster.memory_bytes = one_of(rng, &[16 << 10, 256 << 10]);
     cluster.wal_segment_bytes = one_of(rng, &[1 << 10, 64 << 10]);
     cluster.metadata = true;
-    cluster.buggify = rng.chance(3, 4);
+    cluster.buggify = rng.chance(7, 8);
     plan.network.latency = latency(rng, &[100, 500, 1_000]);
     plan.disk.nodes.clear();
     plan.clocks.retain(|clock| clock.node.0 <= cluster.node_count);
@@ -83,7 +83,7 @@ fn draw_faults(plan: &mut Scenario, rng: &mut Rng) {
 }
 
 fn action(dice: &mut Dice<'_>) -> Fault {
-    match dice.rng.below(14) {
+    match dice.rng.below(15) {
         0..=3 if dice.nodes.len() > 1 => messages(dice),
         0..=5 => {
             let errors = [DiskFault::ReadError, DiskFault::ShortRead, DiskFault::AppendError, DiskFault::SyncError];
@@ -93,6 +93,7 @@ fn action(dice: &mut Dice<'_>) -> Fault {
         6..=8 => dice.crash(),
         9 if dice.nodes.len() > 1 => Fault::Metadata(dice.one_of(&MetadataFault::ALL).1),
         10 => Fault::FullDisk { node: dice.node(), room_bytes: dice.one_of(&[0, 1 << 10, 8 << 10]) },
+        11 => faults::kind("directory_error")(dice),
         _ => faults::any_kind(dice.rng)(dice),
     }
 }

@@ -14,7 +14,7 @@ use super::backup::DiskCopy;
 use super::image::{Boundary, DiskImage};
 use super::rules::{DiskRule, DiskRuleId};
 use super::settings::DiskSettings;
-use crate::predicate::FileKind;
+use crate::predicate::{FileKind, Hit};
 use crate::state::{SeatIndex, Shared};
 
 /// Test control over one machine's disk.
@@ -72,6 +72,11 @@ impl DiskControl {
     /// Installs a rule for subsequent calls, with `rng` as its random stream.
     pub fn put_up(&self, rule: DiskRule, rng: Rng) -> DiskRuleId {
         self.shared.lock().seat_mut(self.seat).files.put_up(rule, rng)
+    }
+
+    /// Installs a rule that fails the calls of `Disk` with these names, such as `rename`, before they have an effect.
+    pub fn fail_calls(&self, names: Vec<&'static str>, hit: Hit, rng: Rng) -> DiskRuleId {
+        self.shared.lock().seat_mut(self.seat).files.fail_calls(names, hit, rng)
     }
 
     /// Removes a rule and returns its hit count.

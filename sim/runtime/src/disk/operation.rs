@@ -121,7 +121,10 @@ impl Call<'_> {
         state.counters.disk.faults_injected += injected;
         let outcome = result.as_ref().err().map_or(0, |kind| 1 + *kind as u64);
         state.record(self.operation, self.identity.peer, &[path_hash(self.path), outcome, words[0], words[1]]);
-        causes::disk(now, self.identity.peer, (self.operation, self.path), result.is_err());
+        // Sound reads would crowd out the calls that change something.
+        if !matches!(class, Class::Read { .. }) || injected > 0 {
+            causes::disk(now, self.identity.peer, (self.operation, self.path), result.is_err());
+        }
         state.watch_operation(self.identity.peer, self.operation, (self.path, self.other), now);
         Begun { result, due_micros }
     }

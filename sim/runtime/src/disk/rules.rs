@@ -6,13 +6,14 @@
 //!   sync     error: the page is marked clean and never written │ lies: Ok, but nothing is durable
 //!            │ stale block: Ok, but one block reverts to its older version at a power loss
 //!   sync_dir lies
+//!   any call that takes a path    error, and no effect
 //! ```
 //!
 //! A lost append models a disk that acknowledges a write and drops it. Later reads return stale data, which in an append-only
 //! file is zeros. Each rule has its own random stream, so it does not perturb other random choices. If several rules match a
 //! call, the first that fires applies.
 
-use stormglass_world::Rng;
+use stormglass_world::{DiskErrorKind, Rng};
 
 use super::file_system::{FileSystem, Inode};
 use crate::predicate::{Aim, FileKind, FileOperation, Hit};
@@ -85,7 +86,22 @@ impl DiskFault {
 #[derive(Debug, Default)]
 pub(super) struct Rules {
     in_force: Vec<(DiskRuleId, DiskRule, Aim)>,
+    /// The names of calls that fail.
+    failing_calls: Vec<(DiskRuleId, Vec<&'static str>, Aim)>,
     next: u64,
+}
+
+impl Rules {
+    fn next_id(&mut self) -> DiskRuleId {
+        self.next += 1;
+        DiskRuleId(self.next - 1)
+    }
+}
+
+/// Removes a rule, and returns its hit count.
+fn take<T>(rules: &mut Vec<(DiskRuleId, T, Aim)>, id: DiskRuleId) -> Option<u64> {
+    let place = rules.iter().position(|(other, ..)| *other == id)?;
+    Some(rules.remove(place).2.struck)
 }
 
 /// A fault that fired, with a random number for its details, such as offset or length.
@@ -126,17 +142,31 @@ impl FileSystem {
     /// Installs a rule for subsequent calls.
     pub(crate) fn put_up(&mut self, rule: DiskRule, rng: Rng) -> DiskRuleId {
         let rules = &mut self.faults.rules;
-        let id = DiskRuleId(rules.next);
-        rules.next += 1;
+        let id = rules.next_id();
         rules.in_force.push((id, rule, Aim::new(rule.hit, rng)));
+        id
+    }
+
+    /// See `DiskControl`.
+    pub(crate) fn fail_calls(&mut self, names: Vec<&'static str>, hit: Hit, rng: Rng) -> DiskRuleId {
+        let rules = &mut self.faults.rules;
+        let id = rules.next_id();
+        rules.failing_calls.push((id, names, Aim::new(hit, rng)));
         id
     }
 
     /// Removes a rule and returns its hit count.
     pub(crate) fn take_down(&mut self, id: DiskRuleId) -> u64 {
-        let rules = &mut self.faults.rules.in_force;
-        let place = rules.iter().position(|(other, ..)| *other == id);
-        place.map_or(0, |place| rules.remove(place).2.struck)
+        let Rules { in_force, failing_calls, .. } = &mut self.faults.rules;
+        take(in_force, id).or_else(|| take(failing_calls, id)).unwrap_or(0)
+    }
+
+    /// Fails if a rule strikes this call.
+    pub(super) fn admit(&mut self, call: &str) -> Result<(), DiskErrorKind> {
+        let mut rules = self.faults.rules.failing_calls.iter_mut();
+        let fails = rules.any(|(_, names, aim)| names.contains(&call) && aim.strikes());
+        self.faults.injected += u64::from(fails);
+        if fails { Err(DiskErrorKind::InputOutput) } else { Ok(()) }
     }
 
     /// The fault, if any, that the rules inject into this call.

@@ -21,9 +21,6 @@ use crate::run::{Run, Study};
 use crate::scenario::{FaultEntry, Scenario};
 use crate::world::{PROBES, Reach};
 
-/// How many small worlds a large one costs, roughly.
-const LARGE_COST: u64 = 16;
-
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct Details {
@@ -52,7 +49,7 @@ impl Target for Family {
         self.disturbed += u64::from(is_disturbed(&studied.run));
         self.probes.extend(studied.probes.keys());
         let workload = studied.zero_micros..studied.zero_micros + scenario.workload.duration_micros;
-        Tried { has_failed, hits: studied.probes, workload }
+        Tried { has_failed, hits: studied.probes, workload, events: studied.events }
     }
 
     fn with_fault(&self, scenario: &Scenario, fault: FaultEntry) -> Option<Scenario> {
@@ -93,8 +90,7 @@ pub struct Searched {
 #[doc(hidden)]
 pub fn search_from(scenario: &Scenario) -> Searched {
     let mut family = Family::default();
-    let cost = if Scenario::is_large(scenario.seed) { LARGE_COST } else { 1 };
-    let failing = aim::search(&mut family, scenario, cost, &mut Rng::from_seed(scenario.seed).fork("aim"));
+    let failing = aim::search(&mut family, scenario, &mut Rng::from_seed(scenario.seed).fork("aim"));
     let Family { results, disturbed, probes } = family;
     let mut result = results[if failing.is_some() { results.len() - 1 } else { 0 }].clone();
     result.cpu_micros = results.iter().map(|result| result.cpu_micros).sum();

@@ -143,6 +143,7 @@ fn obstacle(action: &Fault) -> Option<&'static str> {
         | Fault::SlowDisk { .. }
         | Fault::StalledDisk { .. }
         | Fault::ReadOnlyDisk { .. }
+        | Fault::DirectoryError { .. }
         | Fault::BitRot { .. } => Some("no real disk can be made to fail or to fake a sync"),
         Fault::SlowNode { .. } => Some("no real node can be slowed by a factor"),
         Fault::ClockStep { .. }

@@ -46,6 +46,8 @@ pub(super) struct Session {
     pub(super) findings: Findings,
     /// Whether the nodes keep the true time.
     pub(super) has_true_clocks: bool,
+    /// Whether the run may take the minute that a migration needs to finish.
+    pub(super) awaits_backfills: bool,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     /// The node of the current request.
     node: NodeId,
@@ -71,6 +73,7 @@ impl Session {
             cluster: cluster.clone(),
             findings: Findings::default(),
             has_true_clocks: plan.keeps_true_time(),
+            awaits_backfills: !plan.operator.skips_chores,
             clients: cluster.machines().keys().copied().map(client).collect(),
             node: NodeId(1),
             is_current: Box::new(move |catalog| catalog.get(&name).is_some()),

@@ -40,7 +40,7 @@ const TRIES: u32 = 3;
 pub(super) async fn check(AtRest { simulator, cluster, plan, is_readable, .. }: AtRest<'_>) -> Vec<String> {
     let mut wrong = indexes_and_schema(simulator, cluster).await;
     // The error of the replica that breaks a quorum is a failure itself, unless its disk was damaged.
-    if is_readable {
+    if is_readable && !plan.operator.skips_chores {
         let found = misshaped(simulator, cluster, plan.workload.key_count).await;
         wrong.extend(found.into_iter().map(|(node, fault)| format!("after a migration, {node}: {fault}")));
     }
