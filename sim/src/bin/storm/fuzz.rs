@@ -57,7 +57,7 @@ pub(crate) struct Fuzz {
     #[arg(long)]
     no_shrink: bool,
     /// Time limit for shrinking each cause.
-    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", default_value = "40s", value_parser = humantime::parse_duration)]
     shrink_time: Duration,
 }
 
