@@ -140,6 +140,15 @@ impl Cluster {
         (cluster, failures)
     }
 
+    /// This cluster with one more machine, which waits to be added.
+    pub(super) fn with_spare(&self, plan: &Scenario, node: NodeId) -> Self {
+        let config = NodeConfig { nodes: BTreeMap::from([(node, address(node, 0))]), ..config(plan, node) };
+        let machine = self.simulator.node(node, settings(plan, node));
+        let mut members = BTreeMap::clone(&self.members);
+        members.insert(node, Machine::new(machine, config, Membership::Join, self.gc_grace));
+        Self { members: Arc::new(members), ..self.clone() }
+    }
+
     pub(super) fn member(&self, node: NodeId) -> &Machine {
         &self.members[&node]
     }

@@ -1,20 +1,26 @@
-//! Restores the workload's keyspace into the running cluster under another name, as `stormglass cluster restore --keyspace` does.
+//! Restores keyspaces into the running cluster, as `stormglass cluster restore --keyspace` does.
 //!
 //! ```text
-//!   every node's backups ─▶ copied to a workstation ─▶ restore, perhaps interrupted and repeated ─▶ keyspace `reloaded`
+//!   every node's backups ─▶ copied to a workstation ─▶ restore, perhaps interrupted and repeated ─▶ a copy under another name
+//!                                                                                                ─▶ the keyspace itself, which has changed
 //! ```
 
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use cluster::client::Client;
-use cluster::restore::{Options, RestoreError, Source, restore};
+use cluster::coordinator::Level;
+use cluster::restore::{Existing, Options, RestoreError, Source, restore};
 use cluster::world::{ClientId, NodeId};
 use engine::world::{Disk, DiskError, File, World};
 
 use super::restore::BACKUPS;
 use super::{Keeper, TIMEOUT};
-use crate::run::workloads;
+use crate::run::nodes::LOOK_MICROS;
+use crate::run::workloads::values::key_name;
+use crate::run::{models, workloads};
+use crate::scenario::{DataModel, KeyspaceKind};
 use crate::world::{ClientWorld, DiskSettings, SoloMachine};
 
 pub(super) const KEYSPACE: &str = "reloaded";
@@ -23,61 +29,123 @@ const FIRST_CLIENT: u64 = 9 << 44;
 /// A restore that fails is repeated, as its error message asks, for this long.
 const PATIENCE_MICROS: u64 = 60_000_000;
 
+/// A machine that has the parts of one backup.
+pub(super) struct Workstation {
+    world: ClientWorld,
+    nodes: Vec<NodeId>,
+    number: u32,
+    attempts: u64,
+}
+
+fn options(keyspace: &str) -> Options {
+    let mut options = Options::default();
+    options.keyspaces = vec![keyspace.to_string()];
+    options.timeout = TIMEOUT;
+    options
+}
+
 impl Keeper {
-    /// Restores backup `number`, of which each of `nodes` has a part.
-    pub(super) async fn reload(&mut self, nodes: &[NodeId], number: u32) -> Result<(), String> {
-        let workstation = self.simulator.client(ClientId(FIRST_CLIENT), None);
+    /// Copies backup `number`, of which each of `nodes` has a part.
+    pub(super) async fn fetch(&self, nodes: Vec<NodeId>, number: u32) -> Result<Workstation, String> {
+        let world = self.simulator.client(ClientId(FIRST_CLIENT), None);
         let copied = async {
-            workstation.disk().create_dir(Path::new(BACKUPS)).await?;
-            for node in nodes {
-                self.copy_backups(*node, workstation.disk()).await?;
+            world.disk().create_dir(Path::new(BACKUPS)).await?;
+            for node in &nodes {
+                self.copy_backups(*node, world.disk()).await?;
             }
             Ok(())
         };
         copied.await.map_err(|error: DiskError| error.to_string())?;
-        let deadline = self.simulator.now_micros() + PATIENCE_MICROS;
-        for attempt in 1.. {
-            let interruption =
-                if attempt == 1 && self.rng.chance(1, 2) { self.rng.below(100_000) } else { PATIENCE_MICROS };
-            let failure = tokio::select! {
-                biased;
-                done = Box::pin(self.attempt(&workstation, nodes, (number, attempt))) => match done {
-                    Ok(0) => break,
-                    Ok(rejected) => format!("{rejected} rows were rejected"),
-                    Err(error) => error.to_string(),
-                },
-                () = self.simulator.sleep_micros(interruption) => "it does not end".to_string(),
-            };
-            if self.simulator.now_micros() >= deadline {
-                return Err(format!("backup {number} cannot be restored into the running cluster: {failure}"));
-            }
-            self.simulator.sleep_micros(self.rng.below(2_000_000)).await;
+        Ok(Workstation { world, nodes, number, attempts: 0 })
+    }
+
+    /// Restores the workload's keyspace as [`KEYSPACE`], and the model's documents with their indexes and schema versions.
+    pub(super) async fn restore_copies(&mut self, workstation: &mut Workstation) -> Result<(), String> {
+        let mut copies = vec![(workloads::of(&self.plan).keyspace().to_string(), KEYSPACE)];
+        if self.plan.models.contains(&DataModel::Documents) {
+            copies.push((models::keyspace_name(DataModel::Documents), "reloaded-model"));
+        }
+        for (keyspace, copy) in copies {
+            let mut options = options(&keyspace);
+            options.rename = Some(copy.to_string());
+            self.reload(workstation, &options).await?;
         }
         Ok(())
     }
 
+    /// Changes a key of the workload, and restores its keyspace in place. The change must stay.
+    pub(super) async fn restore_in_place(
+        &mut self,
+        workstation: &mut Workstation,
+        deadline: u64,
+    ) -> Result<(), String> {
+        if matches!(self.plan.workload.target.kind(), Some(KeyspaceKind::Document | KeyspaceKind::Wide)) {
+            return Ok(());
+        }
+        let keyspace = workloads::of(&self.plan).keyspace();
+        let node = workstation.nodes[0];
+        let client = Client::new(self.simulator.client(ClientId(FIRST_CLIENT + 1), Some(node)), node);
+        let mut client = client.in_keyspace(keyspace);
+        let key = Bytes::from(key_name(0));
+        let newer = Bytes::from_static(b"newer than the backup");
+        while let Err(failure) = client.put(key.clone(), newer.clone(), Level::All, TIMEOUT).await.result {
+            self.pause_before_retry(deadline, &failure).await?;
+        }
+        let mut options = options(keyspace);
+        options.existing = Some(Existing::Keep);
+        self.reload(workstation, &options).await?;
+        let deadline = self.simulator.now_micros() + PATIENCE_MICROS;
+        loop {
+            match client.read(key.clone(), Level::All, TIMEOUT).await.result {
+                Ok(read) if read.values.contains(&newer) => return Ok(()),
+                Ok(_) => return Err(format!("a restore that keeps existing rows has replaced {}", key_name(0))),
+                Err(failure) => self.pause_before_retry(deadline, &failure).await?,
+            }
+        }
+    }
+
+    async fn pause_before_retry(&self, deadline: u64, failure: &(dyn Display + Sync)) -> Result<(), String> {
+        if self.simulator.now_micros() >= deadline {
+            return Err(format!("the restored cluster does not serve: {failure}"));
+        }
+        self.simulator.sleep_micros(10 * LOOK_MICROS).await;
+        Ok(())
+    }
+
+    async fn reload(&mut self, workstation: &mut Workstation, options: &Options) -> Result<(), String> {
+        let deadline = self.simulator.now_micros() + PATIENCE_MICROS;
+        let mut interruption = self.rng.chance(1, 2).then(|| self.rng.below(100_000));
+        loop {
+            workstation.attempts += 1;
+            let failure = tokio::select! {
+                biased;
+                done = Box::pin(self.attempt(workstation, options)) => match done {
+                    Ok(0) => return Ok(()),
+                    Ok(rejected) => format!("{rejected} rows were rejected"),
+                    Err(error) => error.to_string(),
+                },
+                () = self.simulator.sleep_micros(interruption.take().unwrap_or(PATIENCE_MICROS)) => "it does not end".to_string(),
+            };
+            if self.simulator.now_micros() >= deadline {
+                let number = workstation.number;
+                return Err(format!("backup {number} cannot be restored into the running cluster: {failure}"));
+            }
+            self.simulator.sleep_micros(self.rng.below(2_000_000)).await;
+        }
+    }
+
     /// Returns the number of rejected rows.
-    async fn attempt(
-        &self,
-        workstation: &ClientWorld,
-        nodes: &[NodeId],
-        (number, attempt): (u32, u64),
-    ) -> Result<u64, RestoreError> {
-        let scratch = PathBuf::from(format!("/scratch-{attempt}"));
-        workstation.disk().create_dir(&scratch).await.map_err(engine::Error::from)?;
-        let source = Source::find(workstation.disk(), Path::new(BACKUPS), Some(number), false).await?;
+    async fn attempt(&self, workstation: &Workstation, options: &Options) -> Result<u64, RestoreError> {
+        let Workstation { world, nodes, number, attempts } = workstation;
+        let scratch = PathBuf::from(format!("/scratch-{attempts}"));
+        world.disk().create_dir(&scratch).await.map_err(engine::Error::from)?;
+        let source = Source::find(world.disk(), Path::new(BACKUPS), Some(*number), false).await?;
         let client = |node: &NodeId| {
-            Client::new(
-                self.simulator.client(ClientId(FIRST_CLIENT + (attempt << 16) + u64::from(node.0)), Some(*node)),
-                *node,
-            )
+            let id = ClientId(FIRST_CLIENT + (attempts << 16) + u64::from(node.0));
+            Client::new(self.simulator.client(id, Some(*node)), *node)
         };
-        let mut options = Options::default();
-        options.keyspaces = vec![workloads::of(&self.plan).keyspace().to_string()];
-        options.rename = Some(KEYSPACE.to_string());
-        options.timeout = TIMEOUT;
         let clients = nodes.iter().map(client).collect();
-        let finished = restore(workstation, &source, &scratch, clients, &options, async |_| Ok(()), |_| ()).await?;
+        let finished = restore(world, &source, &scratch, clients, options, async |_| Ok(()), |_| ()).await?;
         Ok(finished.iter().map(|keyspace| keyspace.rejected).sum())
     }
 

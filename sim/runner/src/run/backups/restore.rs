@@ -55,6 +55,10 @@ pub(in crate::run) async fn restore(
     let mut restored = Restored::default();
     let Some(keeping) = keeping else { return restored };
     let mut keeper = keeping.join().await.expect("the task is not cancelled");
+    if rests && keeper.simulator.rng("backup at rest").chance(1, 3) {
+        // It has what only the end of a run does, such as a closed migration.
+        drop(keeper.back_up().await);
+    }
     if rests
         && keeper.keep_undamaged(&observed.injected)
         && let Err(failure) = keeper.restore(&mut restored, &observed.cold).await
@@ -144,13 +148,15 @@ impl Keeper {
         // A node with a permanently wrong clock rejects writes.
         let may_reload =
             self.plan.cluster.metadata && self.plan.workload.target.kind().is_some() && self.plan.clocks_in_step();
+        let mut workstation = None;
         if may_reload
             && damaged.is_empty()
             && restored.made.ended_micros.is_some()
             && let [number] = Vec::from_iter(numbers)[..]
             && self.simulator.rng("reload").chance(1, 2)
         {
-            Box::pin(self.reload(&Vec::from_iter(chosen.keys().copied()), number)).await?;
+            let fetched = self.fetch(chosen.keys().copied().collect(), number).await?;
+            Box::pin(self.restore_copies(workstation.insert(fetched))).await?;
             keyspace = super::reload::KEYSPACE;
         }
         let deadline = self.simulator.now_micros() + REST_MICROS;
@@ -177,6 +183,10 @@ impl Keeper {
         if self.plan.clocks_in_step() {
             self.write_through_each(deadline).await?;
         }
+        if let Some(workstation) = &mut workstation {
+            Box::pin(self.restore_in_place(workstation, deadline)).await?;
+        }
+        let deadline = self.simulator.now_micros() + REST_MICROS;
         while let Err(failure) = self.back_up().await {
             if self.simulator.now_micros() >= deadline {
                 return Err(format!("the restored cluster cannot be backed up: {failure}"));

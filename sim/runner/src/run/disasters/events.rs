@@ -24,14 +24,22 @@ pub(super) enum Disaster {
     Rollback,
     /// A snapshot runs at another address while the original is paused, or restarts slowly.
     Copy,
-    /// Some nodes never return, and there are no spares.
+    /// Some nodes never return. At most one has a spare, which takes its address.
     DeadNodes,
+    /// The operator accepts the loss of a node that then returns.
+    FalseAlarm,
+    /// Every disk is full, and the operator truncates a keyspace.
+    FullDisks,
 }
 
 impl Disaster {
     pub(super) fn draw(rng: &mut Rng) -> Self {
-        use Disaster::{Copy, DeadNodes, LostDisks, LostMetadata, Rollback};
-        one_of(rng, &[LostDisks, LostDisks, LostDisks, LostMetadata, Rollback, Rollback, Copy, DeadNodes])
+        use Disaster::{Copy, DeadNodes, FalseAlarm, FullDisks, LostDisks, LostMetadata, Rollback};
+        match rng.below(10) {
+            0..3 => LostDisks,
+            3..5 => Rollback,
+            _ => one_of(rng, &[LostMetadata, Copy, DeadNodes, FalseAlarm, FullDisks]),
+        }
     }
 
     pub(super) fn name(self) -> &'static str {
@@ -41,6 +49,8 @@ impl Disaster {
             Self::Rollback => "rollback",
             Self::Copy => "copy",
             Self::DeadNodes => "dead nodes",
+            Self::FalseAlarm => "false alarm",
+            Self::FullDisks => "full disks",
         }
     }
 }
@@ -55,6 +65,8 @@ impl Drill<'_> {
             Disaster::LostMetadata => self.lose_all_metadata().await,
             Disaster::Rollback => self.roll_back(nodes).await,
             Disaster::Copy => self.run_copy(nodes[0]).await,
+            Disaster::FalseAlarm => self.give_up_too_early(nodes[0]).await,
+            Disaster::FullDisks => self.fill_disks().await,
         }
     }
 
@@ -111,6 +123,28 @@ impl Drill<'_> {
             self.start(node);
         }
         self.wait(2 * SECOND).await?;
+        self.make_mistakes().await?;
+        if is_for_good && !self.round.is_quorum_lost && self.rng.chance(1, 2) {
+            self.start_spare(victims[0]);
+        }
+        Ok(())
+    }
+
+    /// Starts the spare machine at the address of a dead node, unless it is in use.
+    fn start_spare(&mut self, dead: NodeId) {
+        let Some(spare) = self.spare.take() else { return };
+        self.cluster.member(spare).lock().address = Some(self.cluster.member(dead).address());
+        self.nodes.push(spare);
+        self.round.replacement = Some((spare, dead));
+        self.start(spare);
+    }
+
+    async fn give_up_too_early(&mut self, node: NodeId) -> Step {
+        self.go_on_without(node).await?;
+        self.stop(node).await;
+        self.wait(WITNESS_MICROS).await?;
+        self.accept_loss(node).await;
+        self.write(8).await;
         self.make_mistakes().await
     }
 

@@ -9,6 +9,7 @@
 //! own. It stays within what the database promises: some witness of a rollback is reachable, and some member calls an empty founder.
 
 mod events;
+mod full_disks;
 mod mistakes;
 mod oracles;
 mod runbooks;
@@ -55,6 +56,8 @@ struct Drill<'r> {
     rng: Rng,
     /// The members that are not dead for good.
     nodes: Vec<NodeId>,
+    /// A machine that has never run.
+    spare: Option<NodeId>,
     obligations: Obligations,
     /// The first cluster, and those that an operator has recovered from it, in order.
     lineage: Vec<u64>,
@@ -69,6 +72,8 @@ struct Round {
     dead: BTreeSet<NodeId>,
     /// The dead nodes whose loss has been accepted.
     given_up: BTreeSet<NodeId>,
+    /// The spare that has yet to join, and the dead node that it replaces.
+    replacement: Option<(NodeId, NodeId)>,
     /// When nodes were last started.
     started: BTreeMap<NodeId, u64>,
     /// Whether half of the voters or more have lost their metadata.
@@ -94,12 +99,15 @@ pub(super) async fn run(
     }
     let mut outcome = Outcome::default();
     if is_whole {
+        // The two ids before it belong to the newcomer and the foreign node of a workload.
+        let spare = NodeId(scenario.cluster.node_count + 3);
         let mut drill = Drill {
             simulator,
-            cluster,
+            cluster: &cluster.with_spare(scenario, spare),
             scenario,
             rng: simulator.rng("disasters"),
             nodes: cluster.nodes().collect(),
+            spare: Some(spare),
             obligations: Obligations::default(),
             lineage: Vec::new(),
             round: Round::default(),

@@ -137,7 +137,11 @@ impl Drill<'_> {
     }
 
     /// Retries, because frames are lost in a healthy cluster too.
-    async fn read<T>(&mut self, keyspace: &str, read: impl AsyncFn(&mut Client<NodeWorld>) -> Reported<T>) -> Step<T> {
+    pub(super) async fn read<T>(
+        &mut self,
+        keyspace: &str,
+        read: impl AsyncFn(&mut Client<NodeWorld>) -> Reported<T>,
+    ) -> Step<T> {
         let mut reason = String::new();
         for _ in 0..60 {
             let node = self.any_node();

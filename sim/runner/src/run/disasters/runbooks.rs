@@ -91,9 +91,20 @@ impl Drill<'_> {
         matches!(answer, Some(Ok(_)))
     }
 
-    /// Removes the dead nodes, and cancels other drains.
+    /// Replaces or removes the dead nodes, and cancels other drains.
     async fn change_members(&mut self, metadata: &Metadata) {
         let members = metadata.members();
+        if let Some((node, of)) = self.round.replacement {
+            // As `cluster replace` does: the dead node is drained once the new one has joined.
+            match members.get(&node) {
+                None => {
+                    self.command(Command::AddReplacement { node, of }).await;
+                    return;
+                }
+                Some(member) if member.disk == 0 => return,
+                Some(_) => self.round.replacement = None,
+            }
+        }
         if metadata.balance().is_paused {
             self.command(Command::Balance(Balance::default())).await;
         }
