@@ -135,10 +135,12 @@ impl<F: File> Reader<F> {
 
     /// Like [`Self::step`], but reads unreadable bytes a second time. A read that went wrong must not pass for a torn tail.
     pub(crate) async fn verified_step(&mut self) -> Result<Step, Error> {
+        let position = self.position;
         let first = match self.step().await? {
             Step::Unreadable(fault) => fault,
             readable => return Ok(readable),
         };
+        self.position = position;
         self.window = Bytes::new();
         match self.step().await? {
             Step::Unreadable(second) if second != first => {
