@@ -9,7 +9,7 @@ mechanism: >-
 check: a node restarts with its previous state
 campaign: storm fuzz scenarios/metadata-log-compaction-crash.yaml
 edits:
-  - item: Store::open
+  - item: Found::from_records
     replace: |-
       if found.applied < found.stored.snapshot.index
     with: |-

@@ -68,6 +68,7 @@ pub struct View {
 struct Shared<W: ClusterWorld> {
     world: W,
     db: Db<W>,
+    between_batches: Arc<tokio::sync::Mutex<()>>,
     node: NodeId,
     inbox: mpsc::Sender<Event>,
     view: ArcSwap<View>,
@@ -132,6 +133,7 @@ impl<W: ClusterWorld> Group<W> {
     pub async fn start(world: W, node: NodeId, data: &Path, founding: Option<&Founding>) -> Result<Self, OpenError> {
         let (store, mut found) = Store::open(world.clone(), data).await?;
         let db = store.db().clone();
+        let between_batches = store.between_batches.clone();
         let starts = found.starts;
         let is_restored = found.restored.is_some();
         if is_restored {
@@ -163,6 +165,7 @@ impl<W: ClusterWorld> Group<W> {
         let shared = Arc::new(Shared {
             world: world.clone(),
             db,
+            between_batches,
             node,
             inbox,
             view,
@@ -207,6 +210,11 @@ impl<W: ClusterWorld> Group<W> {
     /// The former voters during a membership change, otherwise none. Until the change ends, a majority of them is needed too.
     pub fn outgoing_voters(&self) -> Vec<NodeId> {
         self.shared.outgoing_voters.load().to_vec()
+    }
+
+    /// While the result lives, the storage engine holds no part of a write.
+    pub(crate) async fn hold_split_writes(&self) -> tokio::sync::MutexGuard<'_, ()> {
+        self.shared.between_batches.lock().await
     }
 
     /// The storage engine that holds the metadata.

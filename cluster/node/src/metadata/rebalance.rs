@@ -391,10 +391,10 @@ mod tests {
 
     impl Tried {
         fn new(nodes: u16, replication: usize) -> Self {
-            Self::of_version(1, nodes, replication, 32)
+            Self::speaking(1, nodes, replication, 32)
         }
 
-        fn of_version(speaks: u32, nodes: u16, replication: usize, partitions: u32) -> Self {
+        fn speaking(speaks: u32, nodes: u16, replication: usize, partitions: u32) -> Self {
             let member = |node: u16| {
                 let member =
                     Member { address: format!("h:{node}"), disk: u64::from(node), speaks, ..Member::default() };
@@ -458,12 +458,13 @@ mod tests {
 
     #[test]
     fn a_node_is_replaced_in_a_cluster_with_as_many_nodes_as_partitions() {
-        for (version, held) in [(3, [4, 0]), (4, [0, 4])] {
-            let mut tried = Tried::of_version(version, 4, 4, 4);
+        // These protocol versions found clusters of version 3 and 4.
+        for (speaks, held) in [(5, [4, 0]), (6, [0, 4])] {
+            let mut tried = Tried::speaking(speaks, 4, 4, 4);
             tried.add(5);
             tried.apply(Command::DrainNode { node: NodeId(2) }).unwrap();
             tried.settle();
-            assert_eq!([2, 5].map(|node| tried.held(node)), held, "cluster version {version}");
+            assert_eq!([2, 5].map(|node| tried.held(node)), held, "protocol version {speaks}");
             assert_eq!(Metadata::decode(&tried.0.encode()).unwrap().placement(), tried.0.placement());
         }
     }

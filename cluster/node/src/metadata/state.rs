@@ -212,6 +212,14 @@ impl Metadata {
         Ok(())
     }
 
+    /// The metadata of a snapshot, whose changes replace these stored documents.
+    pub(super) fn replacing(documents: Vec<(String, Bytes)>, snapshot: &Bytes) -> Result<Self, Unreadable> {
+        let mut metadata = Self::default();
+        documents.into_iter().for_each(|(name, document)| metadata.table.put_bytes(name, document));
+        metadata.replace(snapshot)?;
+        Ok(metadata)
+    }
+
     pub(super) fn from_documents(documents: Vec<(String, Bytes)>) -> Result<Self, Unreadable> {
         let mut table = Table::default();
         documents.into_iter().for_each(|(name, document)| table.put_bytes(name, document));

@@ -8,8 +8,11 @@
 //! Nothing is acknowledged until the last batch is durable. A power failure in between can leave orphaned pieces, which the next
 //! start deletes; a shorter log; or partly written documents, which are rebuilt from the snapshot because `applied` is 0.
 
+use std::sync::Arc;
+
 use engine::world::{Limit, World};
 use engine::{Batch, Db};
+use tokio::sync::Mutex;
 
 /// Size limits of a batch and of a snapshot piece, well below the engine's limits.
 const BATCH_BYTES: Limit<usize> = Limit::new("bytes in a batch of the metadata store", 4 << 20, 64);
@@ -25,7 +28,7 @@ pub(super) struct Steps {
 impl Steps {
     /// Whether `bytes` more fit in the current batch.
     pub(super) fn has_room(&self, bytes: usize) -> bool {
-        self.last.is_empty() || self.last.encoded_bytes() + bytes <= BATCH_BYTES.get()
+        self.last.encoded_bytes() + bytes <= BATCH_BYTES.get()
     }
 
     /// Starts a new batch, which is written after all earlier ones.
@@ -56,13 +59,16 @@ impl Steps {
         }
     }
 
-    /// Writes the batches in order, syncing each. They may use the disk's reserve, because freeing space takes a metadata change.
+    /// Writes the batches in order, syncing each, and holds `between_batches` if there are several. They may use the disk's reserve,
+    /// because freeing space takes a metadata change.
     pub(super) fn write<W: World>(
         mut self,
         db: Db<W>,
+        between_batches: Arc<Mutex<()>>,
     ) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
         self.next();
         async move {
+            let _held = if self.before.len() > 1 { Some(between_batches.lock().await) } else { None };
             for batch in self.before {
                 db.write_using_reserve(batch).await?;
             }

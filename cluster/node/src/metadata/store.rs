@@ -18,11 +18,13 @@
 mod invariants;
 
 use std::path::Path;
+use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
 use engine::world::{Limit, World, probe};
 use engine::{Batch, Db, Options, ScanLimits};
 use prost::Message as _;
+use tokio::sync::Mutex;
 
 use super::listened::Listened;
 use super::state::Metadata;
@@ -133,6 +135,8 @@ async fn mark<W: World>(db: &Db<W>, disk: u64) -> Result<(), engine::Error> {
 /// The member's durable storage.
 pub(super) struct Store<W: World> {
     db: Db<W>,
+    /// Held during a write of several batches, so that no checkpoint has only some of them.
+    pub(super) between_batches: Arc<Mutex<()>>,
     /// The half-open range of stored log indexes.
     entries: (u64, u64),
     /// The snapshot index and its number of pieces.
@@ -151,18 +155,11 @@ impl<W: World> Store<W> {
         let (db, _) = Db::open(world, &data.join(FOLDER), options()).await?;
         let all = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
         let records = db.scan(engine::db::all_keys(), all, &db.snapshot()).await?.entries;
-        let mut found = Found::from_records(records.into_iter().map(|(key, entry)| (key, entry.value)))?;
+        let (mut found, orphans) = Found::from_records(records.into_iter().map(|(key, entry)| (key, entry.value)))?;
         let is_restored = found.restored.is_some();
         found.starts += 1;
-        let orphans = found.take_pieces()?;
         let batch = Batch::new().put("starts", found.starts.to_be_bytes());
         db.write_using_reserve(orphans.into_iter().fold(batch, Batch::delete)).await?;
-        if found.applied < found.stored.snapshot.index {
-            probe("metadata: a restart loads the state from the snapshot");
-            // Only some of the documents were written.
-            found.metadata.replace(&found.stored.snapshot.data)?;
-            found.applied = found.stored.snapshot.index;
-        }
         if found.metadata.cluster() == 0 {
             // The backup predates any metadata from the cluster, so treat the store as empty.
             found.forget_restored();
@@ -173,12 +170,15 @@ impl<W: World> Store<W> {
         if !is_whole || found.applied >= next {
             return Err(unreadable("log", "entries are missing").into());
         }
-        Ok((Self { db, entries: (first, next), pieces: found.pieces, is_restored }, found))
+        Ok((
+            Self { db, between_batches: Arc::default(), entries: (first, next), pieces: found.pieces, is_restored },
+            found,
+        ))
     }
 
     /// Persists `write`, with one sync unless it is large. Do not call again until the future completes.
     pub(super) fn write(&mut self, write: Write) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
-        self.steps(write).write(self.db.clone())
+        self.steps(write).write(self.db.clone(), self.between_batches.clone())
     }
 
     fn steps(&mut self, write: Write) -> Steps {
@@ -226,7 +226,7 @@ impl<W: World> Store<W> {
         put_history(&mut steps, history);
         self.put_head(&mut steps, snapshot, snapshot.index);
         put_documents(&mut steps, documents);
-        steps.write(self.db.clone())
+        steps.write(self.db.clone(), self.between_batches.clone())
     }
 
     /// Makes the snapshot current and deletes the entries up to `last`.
@@ -306,7 +306,8 @@ fn put_documents(steps: &mut Steps, (documents, applied): (Changed, u64)) {
 }
 
 impl Found {
-    fn from_records(records: impl IntoIterator<Item = (Bytes, Bytes)>) -> Result<Self, Unreadable> {
+    /// Also returns the keys of orphaned snapshot pieces.
+    fn from_records(records: impl IntoIterator<Item = (Bytes, Bytes)>) -> Result<(Self, Vec<Vec<u8>>), Unreadable> {
         let mut found = Self::default();
         let mut documents = Vec::new();
         for (key, value) in records {
@@ -315,8 +316,16 @@ impl Found {
                 None => found.take(&key, value)?,
             }
         }
-        found.metadata = Metadata::from_documents(documents)?;
-        Ok(found)
+        let orphans = found.take_pieces()?;
+        found.metadata = if found.applied < found.stored.snapshot.index {
+            probe("metadata: a restart loads the state from the snapshot");
+            found.applied = found.stored.snapshot.index;
+            // Only some of the documents were written, so they need not fit together.
+            Metadata::replacing(documents, &found.stored.snapshot.data)?
+        } else {
+            Metadata::from_documents(documents)?
+        };
+        Ok((found, orphans))
     }
 
     fn forget_restored(&mut self) {

@@ -302,10 +302,10 @@ impl<W: ClusterWorld> Backups<W> {
 
     async fn checkpoint(&self) -> Result<NodeCheckpoint<W>, engine::Error> {
         let rows = Checkpoint::of(self.context.coordinator().replica().db()).await?;
-        if let Some(group) = &self.context.group {
-            group.persist_committed(AGREED).await;
-        }
-        NodeCheckpoint::of(rows, self.context.group.as_ref().map(|group| group.db())).await
+        let Some(group) = &self.context.group else { return NodeCheckpoint::of(rows, None).await };
+        group.persist_committed(AGREED).await;
+        let _whole = group.hold_split_writes().await;
+        NodeCheckpoint::of(rows, Some(group.db())).await
     }
 
     async fn copy(

@@ -42,8 +42,7 @@ impl<W: World> Store<W> {
 }
 
 fn compare(records: Vec<(Bytes, Bytes)>, machine: &Machine, metadata: &Metadata) -> Result<(), String> {
-    let mut found = Found::from_records(records).map_err(|error| error.to_string())?;
-    found.take_pieces().map_err(|error| error.to_string())?;
+    let (found, _) = Found::from_records(records).map_err(|error| error.to_string())?;
     let (hard_state, snapshot) = machine.stored();
     let log = machine.log();
     let differences = [
