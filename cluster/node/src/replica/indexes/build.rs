@@ -41,7 +41,10 @@ impl<W: World> Replica<W> {
     /// Performs one step of reconciling the local indexes with `wanted`.
     pub(crate) async fn keep_indexes(&self, wanted: &[(u64, IndexDefinition)]) -> Result<Work, Refusal> {
         let catalogue = self.catalogue().await?;
-        let is_wanted = |index: &KeptIndex| wanted.iter().any(|(id, on)| *id == index.id && *on == index.on);
+        // After a restart the metadata may be older for a moment. A drop that began then is finished, and the index is built again.
+        let is_wanted = |index: &KeptIndex| {
+            index.stage != Stage::Dropped && wanted.iter().any(|(id, on)| *id == index.id && *on == index.on)
+        };
         // Drop first, one at a time, so that an index number never appears twice.
         if let Some(old) = catalogue.indexes.iter().find(|index| !is_wanted(index)).cloned() {
             return self.drop_index(catalogue, &old).await.map(|()| Work::More);
