@@ -11,9 +11,17 @@ use stormglass_world::TaskHandle as _;
 
 use crate::schedule::Occurrence;
 
-/// The tasks that have been started, oldest first.
+/// See the module.
 #[derive(Clone, Default)]
-pub struct FaultTasks(Arc<Mutex<VecDeque<SimulatedTask<()>>>>);
+pub struct FaultTasks(Arc<Mutex<Started>>);
+
+#[derive(Default)]
+struct Started {
+    /// Oldest first.
+    tasks: VecDeque<SimulatedTask<()>>,
+    /// Whether the faults have been reported. A later one would strike unrecorded.
+    is_closed: bool,
+}
 
 impl FaultTasks {
     /// Runs `work`, which waits for `fault` and injects it. The workload began at `zero_micros`.
@@ -25,16 +33,25 @@ impl FaultTasks {
         work: impl Future<Output = ()> + Send + 'static,
     ) {
         let (tasks, own) = (self.clone(), simulator.clone());
-        let start = move || tasks.0.lock().unwrap_or_else(PoisonError::into_inner).push_back(own.spawn(work));
+        let start = move || {
+            let mut started = tasks.0.lock().unwrap_or_else(PoisonError::into_inner);
+            if !started.is_closed {
+                started.tasks.push_back(own.spawn(work));
+            }
+        };
         let Some(((probe, node), when)) = fault.probe().zip(fault.when) else { return start() };
         let from_micros = zero_micros + when.from_micros;
         simulator.on_probe(ProbeTrigger { probe, node, count: when.count, from_micros, fire: Box::new(start) });
     }
 
-    /// Waits until every fault that has begun is healed.
+    /// Waits until every fault that has begun is healed. No other begins afterwards.
     pub async fn finish(&self) {
         loop {
-            let oldest = self.0.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
+            let oldest = {
+                let mut started = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+                started.is_closed = started.tasks.is_empty();
+                started.tasks.pop_front()
+            };
             let Some(task) = oldest else { return };
             task.join().await.expect("fault tasks are not cancelled");
         }
