@@ -22,7 +22,7 @@ use super::activity::{Reach, Sample, Timeline};
 use super::nodes::Cluster;
 use super::{Observed, workloads};
 use crate::history::{Operation, OperationKind, Outcome};
-use crate::scenario::{Member, MetadataFault, ReadBy, ResolvedFault, Scenario, time_text};
+use crate::scenario::{Member, MetadataFault, ReadBy, ResolvedFault, Scenario, WorkloadKind, time_text};
 use crate::world::Simulator;
 
 /// A violation takes this many failures in a row, over at least this time.
@@ -37,6 +37,9 @@ const SLACK: u64 = 8;
 /// With smaller WAL segments, most commits also seal one segment and begin the next, which takes this many syncs in a row.
 const SEGMENT_BYTES_SMALL: u64 = 4 << 10;
 const SYNCS_OF_A_NEW_SEGMENT: u64 = 4;
+
+/// The faults under which a node still responds, so that a metadata leader keeps its role.
+const SLOWDOWNS: [&str; 5] = ["slow_node", "slow_link", "delay", "slow_disk", "throttled_disk"];
 
 /// One readiness check. Times count from the start of the run.
 #[derive(Debug, Clone)]
@@ -150,6 +153,16 @@ impl Judge<'_> {
         working
     }
 
+    /// Whether a fault slowed the metadata leader. Every operation on settings passes through it.
+    fn has_slow_leader(&self, samples: &[Sample]) -> bool {
+        let mut slowdowns = self.timeline.disturbances.iter().filter(|fault| SLOWDOWNS.contains(&fault.key));
+        slowdowns.any(|fault| {
+            let mut leaders =
+                samples.iter().filter(|it| fault.during.contains(&it.at_micros)).filter_map(|it| it.leader);
+            leaders.any(|leader| matches!(&fault.reach, Reach::Nodes(nodes) if nodes.contains(&leader)))
+        })
+    }
+
     /// Whether a request had to succeed. `partition` is `None` if it needs them all, and `level` if it needs every replica.
     fn is_due(&self, node: NodeId, during: &Range<u64>, partition: Option<PartitionId>, level: Option<Level>) -> bool {
         let samples = self.samples(during);
@@ -175,6 +188,7 @@ impl Judge<'_> {
         };
         let mut epochs = samples.chunk_by(|one, next| one.placement.epoch() == next.placement.epoch());
         working.contains(&node)
+            && !(self.plan.workload.target == WorkloadKind::Settings && self.has_slow_leader(samples))
             && samples.iter().flat_map(|it| &it.voters).all(|voters| has_majority(voters))
             && epochs.all(|epoch| is_served(&epoch[0].placement))
     }
@@ -287,7 +301,13 @@ mod tests {
         let mut observed = Observed::default();
         for (id, at_micros) in (0..).zip((0..10 * SECOND).step_by(100_000)) {
             let (running, placement) = (nodes.map(|node| (node, 1)).into(), placement.clone());
-            observed.timeline.samples.push(Sample { at_micros, running, placement, voters: [nodes.to_vec()].into() });
+            observed.timeline.samples.push(Sample {
+                at_micros,
+                running,
+                placement,
+                voters: [nodes.to_vec()].into(),
+                leader: None,
+            });
             observed.swaps.extend(swap.clone().map(|swap| (id, swap)));
             let failed = Outcome::Fail { reason: reason.to_string() };
             observed.history.operations.push(Operation {

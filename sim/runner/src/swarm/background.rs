@@ -7,7 +7,8 @@ use engine::world::Rng;
 
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    ColdKeyspace, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario, damage,
+    ColdKeyspace, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario, WorkloadKind,
+    damage,
 };
 use crate::world::BUGGIFY_SITES;
 
@@ -47,7 +48,11 @@ pub(super) fn bears_disasters(plan: &Scenario) -> bool {
 
 /// Activates one site in four, so that sites do not mask each other.
 pub(super) fn draw_sites(plan: &mut Scenario, rng: &Rng) {
-    let sites = BUGGIFY_SITES.iter().filter(|site| rng.fork(site).chance(1, 4)).map(ToString::to_string);
+    // With one append in flight, the group may commit only one entry in a round trip. A greater load tests nothing but its queue.
+    let outruns_one_append = plan.workload.target == WorkloadKind::Settings
+        && plan.workload.operations_per_second * 2 * plan.network.latency.p99_micros > 1_000_000;
+    let sites = BUGGIFY_SITES.iter().filter(|site| !(outruns_one_append && **site == "Raft appends in flight"));
+    let sites = sites.filter(|site| rng.fork(site).chance(1, 4)).map(ToString::to_string);
     let sites = plan.cluster.buggify.then(|| sites.collect());
     plan.buggify_sites = sites;
 }
