@@ -117,41 +117,26 @@ pub struct KeyPlacement {
 impl Placement {
     /// Computes the placement of `partitions` over `members` (duplicates count once).
     pub fn new(epoch: u64, members: &[NodeId], replication: usize, partitions: u32) -> Result<Self, PlacementError> {
-        let placement = Self::dealt(epoch, members, replication, partitions)?;
-        placement.check_enough_partitions()?;
-        Ok(placement)
+        let members = checked_members(members, replication, partitions)?;
+        check_enough_partitions(partitions, members.len())?;
+        Self::dealt(epoch, &members, replication, partitions)
     }
 
-    /// Fails unless every member can own a partition. Only while partitions move may there be more members: their old and new owners.
-    pub(crate) fn check_enough_partitions(&self) -> Result<(), PlacementError> {
-        let members = self.members.len();
-        match self.owners.len() < members {
-            true => Err(PlacementError::FewerPartitionsThanNodes { partitions: self.owners.len() as u32, members }),
-            false => Ok(()),
-        }
-    }
-
-    /// The initial assignment, in which some members may own nothing.
+    /// Like [`Self::new`], but some members may own nothing. While partitions move, the members are their old and new owners.
     pub(crate) fn dealt(
         epoch: u64,
         members: &[NodeId],
         replication: usize,
         partitions: u32,
     ) -> Result<Self, PlacementError> {
-        let mut members = members.to_vec();
-        members.sort_unstable();
-        members.dedup();
-        if !partitions.is_power_of_two() || partitions > MAX_PARTITIONS {
-            return Err(PlacementError::PartitionsNotPowerOfTwo(partitions));
-        }
-        if replication == 0 {
-            return Err(PlacementError::NoReplicas);
-        }
-        if replication > members.len() {
-            return Err(PlacementError::MoreReplicasThanNodes { replication, members: members.len() });
-        }
+        let members = checked_members(members, replication, partitions)?;
         let owners = deal(&members, partitions as usize);
         Self { epoch, members, ..Self::nowhere() }.owned(owners, Vec::new(), replication)
+    }
+
+    /// Fails unless every member can own a partition.
+    pub(crate) fn check_enough_partitions(&self) -> Result<(), PlacementError> {
+        check_enough_partitions(self.owners.len() as u32, self.members.len())
     }
 
     /// Sets the current and next owners, and computes their preference lists.
@@ -415,6 +400,30 @@ impl Placement {
         }
         shares
     }
+}
+
+/// The distinct members in order, if the other two numbers suit them.
+fn checked_members(members: &[NodeId], replication: usize, partitions: u32) -> Result<Vec<NodeId>, PlacementError> {
+    let mut members = members.to_vec();
+    members.sort_unstable();
+    members.dedup();
+    if !partitions.is_power_of_two() || partitions > MAX_PARTITIONS {
+        return Err(PlacementError::PartitionsNotPowerOfTwo(partitions));
+    }
+    if replication == 0 {
+        return Err(PlacementError::NoReplicas);
+    }
+    if replication > members.len() {
+        return Err(PlacementError::MoreReplicasThanNodes { replication, members: members.len() });
+    }
+    Ok(members)
+}
+
+fn check_enough_partitions(partitions: u32, members: usize) -> Result<(), PlacementError> {
+    if (partitions as usize) < members {
+        return Err(PlacementError::FewerPartitionsThanNodes { partitions, members });
+    }
+    Ok(())
 }
 
 /// Assigns partitions to members in shuffled rounds.
