@@ -286,7 +286,8 @@ fn a_failure_is_explained_and_a_run_that_holds_is_not() {
     let file = scratch.path().join("lost.yaml");
     let scenario = "name: lost\nabout: A power loss without syncs.\ncluster: { nodes: 1, replication: 1, durability: none }\n\
         disk: { survival: nothing }\nworkload: { duration: 1s, rate: 100/s, clients: 2, keys: { count: 40 } }\n\
-        faults: [{ at: 600ms, crash: { node: n1, power: lost, down: 10ms } }]\nexpect: { lost_writes: 0 }\n";
+        faults: [{ at: 600ms, crash: { node: n1, power: lost, down: 10ms } }]\nexpect: { lost_writes: 0 }\n\
+        at_least: { read: 0, write: 0 }\n";
     std::fs::write(&file, scenario).unwrap();
     let page = scratch.path().join("why.html");
     let arguments = ["explain", file.to_str().unwrap(), "--replays", "8", "--json", "--out", page.to_str().unwrap()];
@@ -310,5 +311,5 @@ fn the_report_of_a_short_campaign_fails_on_the_probes_that_it_never_hit() {
     let report = storm(&["report", "campaign", out, "--check-probes"]);
     let printed = text(&report.stdout);
     assert_eq!(report.status.code(), Some(1), "{printed}");
-    assert!(printed.contains("command: DiskRolledBack") && !printed.contains("command: Place\n"), "{printed}");
+    assert!(printed.contains("command: AddReplacement") && !printed.contains("request: Put\n"), "{printed}");
 }

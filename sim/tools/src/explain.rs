@@ -69,9 +69,8 @@ fn describe(Studied { run, zero_micros, violated, causes, .. }: &Studied) -> (Ex
         (Some(violated), _) => {
             (causes.before_violation(STEPS_SHOWN), Some(violated.at_micros.saturating_sub(*zero_micros)))
         }
-        (None, Some(anomaly)) => {
-            (causes.before_reply(zero_micros + anomaly.at_micros, STEPS_SHOWN), Some(anomaly.at_micros))
-        }
+        // A write may be lost long after the time of its anomaly, which is that of its acknowledgement.
+        (None, Some(anomaly)) => (causes.before_reply(zero_micros + anomaly.at_micros, STEPS_SHOWN), None),
         (None, None) => (Vec::new(), None),
     };
     let mut explanation = Explanation::new(&run.facts, name, note);
