@@ -11,8 +11,7 @@ fn json(printed: &Printed) -> Value {
 #[test]
 fn quorums_survive_one_down_node_and_read_repair_updates_it() {
     let folder = tempfile::tempdir().unwrap();
-    // A hint could reach n3 before the first read does.
-    let cluster = ClusterFiles::new(folder.path(), 3, "durability: always\nhints: 0\n");
+    let cluster = ClusterFiles::new(folder.path(), 3, "durability: always\n");
     let (first, second, third) = (cluster.serve(1), cluster.serve(2), cluster.serve(3));
     let (n1, n2) = (cluster.address(1), cluster.address(2));
 
@@ -20,24 +19,20 @@ fn quorums_survive_one_down_node_and_read_repair_updates_it() {
     assert_eq!(written.code, 0, "{written:?}");
 
     third.kill();
-    // Wait until n1 knows that n3 is down; otherwise it might resend the write after n3 restarts.
-    assert_eq!(stormglass(&["get", "key", "--node", &n1, "--consistency", "all"]).code, 4, "level all is unavailable");
-    let written = stormglass(&["put", "key", "new", "--node", &n1, "--consistency", "quorum"]);
+    let written = stormglass(&["put", "key", "new", "--node", &n2, "--consistency", "quorum"]);
     assert_eq!(written.code, 0, "a quorum of two is there: {written:?}");
     let read = stormglass(&["get", "key", "--node", &n2, "--consistency", "quorum"]);
     assert_eq!((read.code, read.out.trim()), (0, "new"), "{read:?}");
 
-    // Two seconds, in which n2 gives up waiting for n3 to repair it.
-    let refused = stormglass(&["get", "key", "--node", &n1, "--consistency", "all", "--report"]);
+    let refused = stormglass(&["get", "key", "--node", &n2, "--consistency", "all", "--report"]);
     assert_eq!(refused.code, 4, "level all is unavailable: {refused:?}");
     assert!(refused.err.contains("n3  did not answer"), "{refused:?}");
-    let refused = stormglass(&["put", "other", "x", "--node", &n1, "--consistency", "all", "--json", "--report"]);
+    let refused = stormglass(&["put", "other", "x", "--node", &n2, "--consistency", "all", "--json", "--report"]);
     assert_eq!(refused.code, 4, "level all is unavailable: {refused:?}");
 
+    // Only n2 knows what n3 has missed. Without n2, nothing but a read can repair n3, and every quorum includes n3.
+    second.kill();
     let third = cluster.serve(3);
-    // Until n1 reconnects to n3, n3 does not receive the read; then it answers with the old value, and the read
-    // brings it up to date: before the reply when it was one of the two waited for, right after it otherwise. Only quorum
-    // reads are made here, so nothing else can have repaired it.
     let repairs = || -> u64 {
         let facts = json(&stormglass(&["status", "--node", &n1, "--json"]));
         let count = |name: &str| facts[name].as_str().unwrap().parse::<u64>().unwrap();
@@ -46,8 +41,9 @@ fn quorums_survive_one_down_node_and_read_repair_updates_it() {
     assert_eq!(repairs(), 0, "nothing was repaired while n3 was away");
     wait_until("a quorum read has repaired n3", || {
         let read = stormglass(&["get", "key", "--node", &n1, "--consistency", "quorum"]);
-        assert_eq!((read.code, read.out.trim()), (0, "new"), "{read:?}");
-        repairs() > 0
+        // Until n1 has reconnected to n3, there is no quorum.
+        assert!(matches!((read.code, read.out.trim()), (0, "new") | (4, _)), "{read:?}");
+        read.code == 0 && repairs() > 0
     });
     wait_until("the repair has arrived at n3", || {
         let own = stormglass(&["inspect", "wal", cluster.data(3).to_str().unwrap()]);
@@ -56,7 +52,6 @@ fn quorums_survive_one_down_node_and_read_repair_updates_it() {
 
     // n3 alone now holds the new value: with both others gone, its own copy answers.
     first.kill();
-    second.kill();
     let alone = stormglass(&["get", "key", "--node", &cluster.address(3), "--consistency", "one"]);
     assert_eq!((alone.code, alone.out.trim()), (0, "new"), "{alone:?}");
     assert!(third.stop().success(), "a stopped node closes its data and ends with 0");
