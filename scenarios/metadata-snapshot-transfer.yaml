@@ -8,6 +8,7 @@ seed: 3
 cluster: { nodes: 5, replication: 3, metadata: true, buggify: true }
 network: { latency: { median: 2ms, p99: 20ms }, loss: 2%, duplicate: 2% }
 disk: { latency: { median: 20ms, p99: 60ms }, survival: random }
+buggify_sites: ["the metadata's log is cut early, and its states often compared", "bytes in a stored piece of a metadata snapshot"]
 workload:
   target: settings
   clients: 6
