@@ -4,7 +4,16 @@
 
 mod rows;
 
-use rows::{number, rows_of};
+use std::sync::{Mutex, PoisonError};
+
+use rows::number;
+
+/// Runs one experiment at a time, because the load of one would distort the times of another.
+fn rows_of(arguments: &str) -> Vec<serde_json::Value> {
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    rows::rows_of(arguments)
+}
 
 #[test]
 fn a_snapshot_is_stable_and_releasing_it_frees_old_versions() {
