@@ -37,7 +37,7 @@ pub trait Observer {
     fn violated(&self, invariant: &'static str, detail: String);
     /// The run's value of this name, created at first use.
     fn of_run(&self, name: &'static str, create: fn() -> Ghost) -> Ghost;
-    /// The value that belongs to a directory. It is created anew once the disk has been replaced or damaged.
+    /// The value that belongs to a directory. It is created again once the disk has been replaced or damaged.
     fn of_directory(&self, directory: &Path, create: fn() -> Ghost) -> Ghost;
     fn is_disk_sound(&self) -> bool;
     fn is_durable(&self, file: &Path) -> bool;
@@ -118,7 +118,7 @@ pub fn of_directory<T: Default + Send + Sync + 'static>(directory: &Path) -> Opt
     observer()?.of_directory(directory, || Arc::new(T::default())).downcast().ok()
 }
 
-/// Whether the simulated disk has so far kept everything that it reported as synced. False in production, where nobody knows.
+/// Whether the simulated disk has so far kept everything that it reported as synced. False in production, where that is unknown.
 pub fn is_disk_sound() -> bool {
     observer().is_some_and(|observer| observer.is_disk_sound())
 }

@@ -66,7 +66,7 @@ impl FileSystem {
     }
 
     /// Whether no power loss can change the file, its name or the name of its directory. The names further up are not the concern of
-    /// whoever writes the file: a restore syncs them only when it is complete.
+    /// the code that writes the file: a restore syncs them only when it is complete.
     pub(crate) fn is_durable(&self, path: &Path) -> bool {
         let Some((inode, are_durable)) = self.names_of(path) else { return false };
         are_durable.iter().rev().take(2).all(|is_durable| *is_durable)

@@ -21,7 +21,7 @@ const BRANCHES: u64 = 16;
 #[command(after_help = "Examples:\n  \
     storm explain out/failures/lost-writes-1f.yaml\n  \
     storm explain swarm --seed 17 --out out/why.html\n\n\
-    The run is replayed up to successive moments. From there on, latencies, losses and the order of tasks are drawn anew, and \
+    The run is replayed up to successive moments. From there on, latencies, losses and the order of tasks are drawn again, and \
     each later fault is left out half of the time. Where the share that still fails jumps, the failure became inevitable. \
     Shrink a failure first: it is then quicker to explain, and clearer. Exit code 0: explained; 2: the run does not fail.")]
 pub(crate) struct Explain {
