@@ -79,6 +79,16 @@ fn message(payload: &(dyn Any + Send)) -> &str {
     text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("without a message")
 }
 
+/// Returns the result of `run`, or its panic message.
+#[doc(hidden)]
+pub fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+    panic::catch_unwind(panic::AssertUnwindSafe(run)).map_err(|panic| {
+        let words = panic.downcast_ref::<String>().cloned();
+        let words = words.or_else(|| panic.downcast_ref::<&str>().map(|words| (*words).to_string()));
+        format!("it panicked: {}", words.unwrap_or_else(|| "no panic message".to_string()))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

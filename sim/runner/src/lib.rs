@@ -9,6 +9,7 @@
 //!   workload       chooses the keys that clients access
 //!   run            runs nodes, clients and faults, waits for convergence, and produces the verdict
 //!   check          history checkers, one invariant per file
+//!   consensus      bare Raft state machines, without the simulator
 //! ```
 //!
 //! The path of one write: `run::sessions` records the invocation in the `history` at true time and passes the write to the real
@@ -19,6 +20,7 @@
 //! No checker reads the database's own timestamps. What is hidden from this documentation is for `sim`, and is not a stable API.
 
 pub mod check;
+pub mod consensus;
 pub mod run;
 pub mod scenario;
 pub mod swarm;

@@ -19,7 +19,6 @@
 pub mod amplify;
 pub mod campaign;
 pub mod cap;
-pub mod consensus;
 pub mod crash;
 #[doc(hidden)]
 pub mod explain;
@@ -29,6 +28,8 @@ pub mod replica_sets;
 pub mod syscalls;
 pub mod threads;
 pub mod transactions;
+
+pub use stormglass_runner::consensus;
 
 use stormglass_check::history;
 use stormglass_harness::fault;

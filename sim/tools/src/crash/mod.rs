@@ -32,7 +32,8 @@ mod streams;
 mod trial;
 
 use std::fmt;
-use std::panic::{AssertUnwindSafe, catch_unwind};
+
+pub(crate) use stormglass_harness::panics::caught;
 
 use crate::world::DiskSettings;
 
@@ -220,13 +221,4 @@ impl Violation {
     fn of_trial(seed: u64, trial: u64, message: String) -> Self {
         Self { trial: Some(trial), ..Self::of_workload(seed, message) }
     }
-}
-
-/// Returns the result of `run`, or its panic message.
-pub(crate) fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
-    catch_unwind(AssertUnwindSafe(run)).map_err(|panic| {
-        let words = panic.downcast_ref::<String>().cloned();
-        let words = words.or_else(|| panic.downcast_ref::<&str>().map(|words| (*words).to_string()));
-        format!("it panicked: {}", words.unwrap_or_else(|| "no panic message".to_string()))
-    })
 }

@@ -12,10 +12,10 @@ use bytes::Bytes;
 use cluster::raft::{Machine, Membership, Message, Outputs, Refusal, Settings, Stored};
 use cluster::world::NodeId;
 use engine::world::Rng;
+use stormglass_harness::panics::caught;
 
 use super::group::{Effects, Node};
 use super::invariants::History;
-use crate::crash::caught;
 
 const NODES: u16 = 5;
 
