@@ -94,7 +94,7 @@ pub use relink::relink;
 pub use scrub::{LiveTable, QuarantinedBlock};
 pub use set_aside::TableSetAside;
 #[doc(hidden)]
-pub use shadow::{Shadow, WriteWatcher, check_recovery};
+pub use shadow::{Delayer, Races, Shadow, WriteWatcher, check_recovery};
 pub use snapshot::Snapshot;
 pub use statistics::{LevelStatistics, MergeStatistics, Statistics};
 pub use transaction::{Isolation, Transaction};
@@ -269,6 +269,9 @@ impl<W: World> Db<W> {
     /// `ReadOnly`, `Closed`.
     pub async fn write(&self, mut batch: Batch) -> Result<Sequence, Error> {
         let encoded_bytes = batch.check()?;
+        if let Some(delay) = shadow::delay_of(&batch) {
+            Box::pin(self.core.world.clock().sleep_until(self.now() + delay)).await;
+        }
         self.check_writer()?;
         let began = self.core.write_latency.is_next_sampled().then(|| self.now());
         self.wait_for_pressure(encoded_bytes).await;

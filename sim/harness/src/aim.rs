@@ -20,14 +20,15 @@ use crate::yaml::{Member, TimeRange};
 pub const ALL_RUNS: u64 = 10_000;
 
 /// A probe that this share of the runs hits gets one replay each time; a rarer one more, up to [`WEIGHT_MAX`].
-pub const RARE: u64 = 100;
+/// A replay costs as much as a new scenario, and varies far less.
+pub const RARE: u64 = 25;
 
 /// Weights are thousandths of a replay.
 const REPLAY: u64 = 1_000;
-const WEIGHT_MAX: u64 = 3 * REPLAY;
+const WEIGHT_MAX: u64 = 2 * REPLAY;
 
 /// The most chains of replays that one run starts, and the most faults that a chain adds.
-const CHAINS_MAX: u64 = 6;
+const CHAINS_MAX: u64 = 3;
 const DEPTH_MAX: usize = 3;
 
 /// A run with more events than this gets fewer replays, in proportion.

@@ -3,5 +3,6 @@
 
 pub mod contract;
 pub mod real;
+pub(crate) mod sampling;
 
 pub use stormglass_world::{ClientId, ClusterWorld, MAX_FRAME_BYTES, Network, NodeId, Peer, network};

@@ -8,6 +8,7 @@
 //! An engine that opens data which it has not seen written, such as a copy, knows only the keys that it writes from then on.
 
 mod checks;
+mod races;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,6 +20,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 pub use self::checks::check_recovery;
 pub(super) use self::checks::{ScanCheck, Shadowed};
+pub(super) use self::races::delay_of;
+pub use self::races::{Delayer, Races};
 use super::Db;
 use super::keyspace::{Keyspace, internal_key};
 use crate::Sequence;
@@ -188,6 +191,14 @@ impl Shadow {
         let oldest = content.known_among(versions, first).bytes().map(|value| (value, is_durable));
         let later = later.iter().map(|version| Some((Known::of(version).bytes()?, version.sequence <= durable)));
         std::iter::once(oldest).chain(later).collect()
+    }
+
+    /// The sequence of the first write that gave a key a value which is `wanted`, if it came after `after`.
+    pub fn first_write(&self, key: &[u8], after: Sequence, wanted: impl Fn(&Bytes) -> bool) -> Option<Sequence> {
+        let content = self.lock();
+        let versions = &content.keys.get(&internal_key(Keyspace::DEFAULT, key))?.oldest_first;
+        let is_wanted = |version: &&Version| Known::of(version).bytes().flatten().is_some_and(|value| wanted(&value));
+        versions.iter().find(is_wanted).map(|version| version.sequence).filter(|sequence| *sequence > after)
     }
 
     /// The keys and values at a sequence, from `start` up to `end`, or to the last key if that is empty.

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use cluster::world::NodeId;
 use engine::world::Rng;
+use stormglass_harness::aim::log_uniform;
 
 use super::workloads;
 use super::workloads::values::{key_name, value_name};
@@ -18,6 +19,9 @@ use crate::workload::keys::KeyChooser;
 
 /// The label of the arrivals' random stream.
 pub const ARRIVALS: &str = "arrivals";
+
+/// Operations of a burst are less than 2 to this power microseconds apart.
+const BURST_GAP_BITS: u64 = 12;
 
 /// An operation for a session to perform.
 pub struct Order {
@@ -67,21 +71,32 @@ pub struct Arrivals {
     chooser: KeyChooser,
     at_micros: u64,
     values: u64,
+    /// How many more operations the current burst has, and the key of its first.
+    burst_left: u64,
+    burst_key: Option<u32>,
 }
 
 impl Arrivals {
     /// `rng` should be the run's [`ARRIVALS`] stream.
     pub fn new(rng: Rng, plan: &Arc<Scenario>) -> Self {
         let chooser = KeyChooser::new(plan.workload.key_count, plan.workload.distribution);
-        Self { plan: plan.clone(), rng, chooser, at_micros: 0, values: 0 }
+        Self { plan: plan.clone(), rng, chooser, at_micros: 0, values: 0, burst_left: 0, burst_key: None }
     }
 
     /// The next arrival time, in microseconds of the workload; `None` once the workload is over.
     ///
-    /// Gaps are uniform between zero and twice the mean, which produces bursts without needing a logarithm.
+    /// Gaps are uniform between zero and twice the mean, which needs no logarithm. A burst has up to `burst` operations.
     pub fn next_micros(&mut self) -> Option<u64> {
         let mean = 1_000_000 / self.plan.workload.operations_per_second.clamp(1, 1_000_000);
-        self.at_micros += self.rng.below(2 * mean + 1);
+        let burst = u64::from(self.plan.workload.burst);
+        if self.burst_left > 0 {
+            self.burst_left -= 1;
+            self.at_micros += log_uniform(BURST_GAP_BITS, &mut self.rng) - 1;
+        } else {
+            self.at_micros += self.rng.below((burst + 1) * mean + 1);
+            self.burst_left = if burst > 1 { self.rng.below(burst) } else { 0 };
+            self.burst_key = None;
+        }
         (self.at_micros < self.plan.workload.duration_micros).then_some(self.at_micros)
     }
 
@@ -108,7 +123,22 @@ impl Arrivals {
             }
             drawn -= weight;
         }
-        let key = self.chooser.choose(&mut self.rng);
+        let of_burst = self.burst_key.filter(|_| self.rng.chance(3, 4));
+        let key = of_burst.unwrap_or_else(|| self.chooser.choose(&mut self.rng));
+        if self.burst_left > 0 {
+            self.burst_key.get_or_insert(key);
+        }
+        self.order_of(kind, key, owners, session)
+    }
+
+    /// A write of `key`, or a delete or a read if the workload has no writes.
+    pub(super) fn change(&mut self, key: u32, owners: impl Fn(&str) -> Vec<NodeId>, session: u32) -> Order {
+        let is_in_mix = |kind: &OperationKind| self.plan.workload.mix.of(*kind) > 0;
+        let kind = [OperationKind::Write, OperationKind::Delete].into_iter().find(is_in_mix);
+        self.order_of(kind.unwrap_or(OperationKind::Read), key, owners, session)
+    }
+
+    fn order_of(&mut self, kind: OperationKind, key: u32, owners: impl Fn(&str) -> Vec<NodeId>, session: u32) -> Order {
         let value = (kind == OperationKind::Write).then(|| {
             self.values += 1;
             let workload = &self.plan.workload;
@@ -129,5 +159,23 @@ impl Arrivals {
             }
         };
         if wanted.contains(&near) { near } else { self.rng.pick(&wanted).copied().unwrap_or(near) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bursts_keep_the_rate_and_mostly_share_a_key() {
+        let text = "name: a\nabout: b\nworkload: { duration: 100s, rate: 50/s, burst: 8, keys: { count: 1000 } }\n\
+            expect: { lost_writes: 0 }\n";
+        let mut arrivals = Arrivals::new(Rng::from_seed(1), &Arc::new(Scenario::parse("x.yaml", text).unwrap()));
+        let mut keys = Vec::new();
+        while arrivals.next_micros().is_some() {
+            keys.push(arrivals.order(|_| Vec::new(), 0).key);
+        }
+        assert!((4_500..5_500).contains(&keys.len()), "{} operations", keys.len());
+        assert!(keys.windows(2).filter(|pair| pair[0] == pair[1]).count() > keys.len() / 3);
     }
 }

@@ -13,6 +13,7 @@ use engine::db::{Shadow, check_recovery};
 use engine::world::Rng;
 use engine::world::observer::Ghost;
 
+use crate::scenario::{Component, Scenario};
 use crate::world::{DiskImage, DiskSettings, Fate, FileOperation, Simulator, SoloMachine, Survivor};
 
 const INVARIANT: &str = "a power loss at any instant leaves what the engine reported as durable";
@@ -24,7 +25,8 @@ const WRITES_MAX: u64 = 3_000;
 type Seen = [u64; FileOperation::ALL.len()];
 
 /// Has the run's disks audited.
-pub(super) fn begin(simulator: &Simulator) {
+pub(super) fn begin(simulator: &Simulator, plan: &Scenario) {
+    let density = if plan.components.contains(&Component::Engine) { 6 } else { 1 };
     let state = Mutex::new((simulator.rng("audits"), Seen::default()));
     let audit = move |operation, directory: &Path, ghost: Ghost, image: &dyn Fn() -> DiskImage| {
         let Some(shadow) =
@@ -35,7 +37,7 @@ pub(super) fn begin(simulator: &Simulator) {
         let (rng, seen) = &mut *state.lock().unwrap_or_else(PoisonError::into_inner);
         seen[operation as usize] += 1;
         // Each kind of call gets its share, however rare it is, and the number of audits grows only with the logarithm of the run's length.
-        if !rng.chance(1, 2 + seen[operation as usize]) {
+        if !rng.chance(density, 2 * density + seen[operation as usize]) {
             return Ok(());
         }
         let image = image();

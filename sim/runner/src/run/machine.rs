@@ -31,6 +31,9 @@ fn is_corruption(error: &StartError) -> bool {
     matches!(error, StartError::Engine(error) | StartError::Metadata(OpenError::Engine(error)) if error.is_corruption())
 }
 
+/// Spawns tasks in a node's process.
+pub(super) type Companion = Arc<dyn Fn(&NodeWorld) + Send + Sync>;
+
 /// The test harness's view of a node's current process.
 #[derive(Default)]
 pub(super) struct Slot {
@@ -61,6 +64,9 @@ pub(super) struct Slot {
     pub(super) is_secured: bool,
     /// Whether it has released its data for that.
     is_released: bool,
+    /// The current process, and what each process runs beside the node.
+    world: Option<NodeWorld>,
+    companion: Option<Companion>,
 }
 
 impl Slot {
@@ -124,6 +130,12 @@ impl Machine {
         let gc_grace = self.gc_grace;
         drop(self.machine.start(move |world| async move {
             let own = world.clone();
+            let companion = {
+                let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
+                slot.world = Some(world.clone());
+                slot.companion.clone()
+            };
+            companion.iter().for_each(|companion| companion(&world));
             match membership.start(world, config).await {
                 Ok(node) => {
                     node.keep_deletions_for(gc_grace);
@@ -153,6 +165,13 @@ impl Machine {
         }));
     }
 
+    /// Runs `companion` in the current process, and in every later one.
+    pub(super) fn accompany(&self, companion: Companion) {
+        let world = self.lock().world.clone();
+        world.iter().for_each(|world| companion(world));
+        self.lock().companion = Some(companion);
+    }
+
     /// The node that serves here, if one does.
     pub(super) fn serving(&self) -> Option<Arc<Node<NodeWorld>>> {
         self.lock().serving.clone()
@@ -169,6 +188,7 @@ impl Machine {
     /// Releases the node handle and accumulates its counters.
     pub(super) fn forget(&self) {
         let mut slot = self.lock();
+        slot.world = None;
         if let Some(node) = slot.serving.take() {
             for (name, count) in node.metrics().all() {
                 *slot.counters.entry(name).or_default() += count;

@@ -20,6 +20,7 @@ mod budget;
 mod checks;
 mod cold;
 mod compat;
+mod components;
 mod credentials;
 mod detail;
 mod disasters;
@@ -39,6 +40,7 @@ mod monitoring;
 mod nodes;
 mod operators;
 mod phases;
+mod races;
 mod reopening;
 mod repair;
 mod replicas;
@@ -181,6 +183,8 @@ struct Observed {
     cold: Vec<cold::Written>,
     /// What the comparisons with reference models found.
     models: models::Findings,
+    /// What the tests of single components found.
+    components: components::Outcome,
     /// Disk snapshots and clock errors, for the durability ledger.
     evidence: ledger::Evidence,
     /// Results of the monitoring queries, if any were made.
@@ -326,7 +330,7 @@ async fn observe(
     progress: Progress,
     (reports, branch): (Option<Reports>, Option<Branch>),
 ) -> Observed {
-    audit::begin(&simulator);
+    audit::begin(&simulator, &plan);
     let plan = Arc::new(plan);
     if reports.is_some() {
         simulator.keep_messages(detail::MESSAGES_KEPT_MAX);
@@ -348,6 +352,7 @@ async fn observe(
     let writers = cold::begin(&simulator, &cluster, &plan, zero);
     let drivers = models::begin(&simulator, &cluster, &plan, zero);
     maintenance::begin(&simulator, &cluster, &plan);
+    let components = components::begin(&simulator, &cluster, &plan, zero);
     activity::begin(&simulator, &cluster, &plan, zero);
     let probes = liveness::begin(&simulator, &cluster, &plan, zero);
     let administration = access::begin(&simulator, &cluster, &plan, zero);
@@ -380,6 +385,7 @@ async fn observe(
     let rests = rest.failures.is_empty() && rest.refusals.is_empty();
     let is_whole = rests && is_undamaged;
     let models = drivers.finish(rests && !rest.keys.is_empty()).await;
+    let components = components.finish(&simulator, is_whole).await;
     let answers = monitoring::finish(asking, is_whole).await;
     let access = access::finish(administration, is_whole).await;
     let long_ago = simulator.now_micros().saturating_sub(FRAME_MICROS);
@@ -402,6 +408,7 @@ async fn observe(
         refusals: rest.refusals,
         cold,
         models,
+        components,
         evidence: cluster.ledger.finish(&cluster, zero),
         counters: simulator.counters(),
         node_counters: cluster.take_counters(),
@@ -413,7 +420,6 @@ async fn observe(
         disks: cluster.disks(),
         answers,
         cluster_version,
-
         timeline: cluster.activity.take(),
         probes: probes.take(),
         messages: simulator.take_messages(),

@@ -10,6 +10,7 @@
 //! down. Explicitly listed operations go to the sessions that they name.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -23,6 +24,7 @@ use tokio::sync::mpsc;
 use super::arrivals::{ARRIVALS, Arrivals, Order};
 use super::detail::Reports;
 use super::nodes::Cluster;
+use super::races::Racer;
 use super::workloads::{self, Asked, Context};
 use super::{Progress, replicas};
 use crate::check::linearizable::Swap;
@@ -99,10 +101,11 @@ pub(super) async fn run_workload(
         shared.rest(session);
     }
     let changes = workloads::of(plan).begin_changes(simulator, cluster, plan, zero);
+    let racer = Racer::begin(simulator, plan);
     if plan.workload.operations.is_empty() {
-        send_drawn(&shared, cluster, &mut sessions, progress).await;
+        send_drawn(&shared, cluster, &mut sessions, racer, progress).await;
     } else {
-        send_listed(&shared, cluster, &sessions, progress).await;
+        send_listed(&shared, cluster, &sessions, racer, progress).await;
     }
     drain(&shared).await;
     let wrong = match changes {
@@ -121,31 +124,66 @@ pub(super) async fn run_workload(
 }
 
 /// Sends randomly generated operations, each to an idle session or a new one.
-async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sessions, progress: &Progress) {
-    let (simulator, plan) = (&shared.simulator, &shared.plan);
-    let mut arrivals = Arrivals::new(simulator.rng(ARRIVALS), plan);
+async fn send_drawn(
+    shared: &Arc<Shared>,
+    cluster: &Cluster,
+    sessions: &mut Sessions,
+    mut racer: Racer,
+    progress: &Progress,
+) {
+    let simulator = &shared.simulator;
+    let mut arrivals = Arrivals::new(simulator.rng(ARRIVALS), &shared.plan);
     while let Some(at_micros) = arrivals.next_micros() {
-        simulator.sleep_until_micros(shared.zero + at_micros).await;
-        progress.store(at_micros, Ordering::Relaxed);
-        cluster.ledger.poll(cluster);
-        let place = arrivals.place(sessions.next.len());
-        let idle = arrivals.take_idle(&mut lock(&shared.idle)[place]);
-        let session = idle.unwrap_or_else(|| sessions.open(shared, sessions.next[place]));
-        let order = arrivals.order(|key| cluster.explain(workloads::of(plan).keyspace(), key).replicas, session);
-        // A session that was closed is never idle again, so its queue is never used again.
-        let sent = sessions.orders[&session].send(order);
-        assert!(sent.is_ok(), "session {session} is idle, so it is waiting for an operation");
+        let mut due = pin!(simulator.sleep_until_micros(shared.zero + at_micros));
+        loop {
+            let raced = tokio::select! {
+                biased;
+                () = &mut due => None,
+                Some(key) = racer.next_key() => Some(key),
+            };
+            progress.store(at_micros, Ordering::Relaxed);
+            cluster.ledger.poll(cluster);
+            let key = send_one(shared, cluster, sessions, &mut arrivals, raced);
+            racer.note_request(key, simulator.now_micros());
+            if raced.is_none() {
+                break;
+            }
+        }
     }
 }
 
-/// Sends the explicitly listed operations.
-async fn send_listed(shared: &Arc<Shared>, cluster: &Cluster, sessions: &Sessions, progress: &Progress) {
+/// Sends the next operation, or a change of the key that is `raced`. Returns its key.
+fn send_one(
+    shared: &Arc<Shared>,
+    cluster: &Cluster,
+    sessions: &mut Sessions,
+    arrivals: &mut Arrivals,
+    raced: Option<u32>,
+) -> u32 {
+    let place = arrivals.place(sessions.next.len());
+    let idle = arrivals.take_idle(&mut lock(&shared.idle)[place]);
+    let session = idle.unwrap_or_else(|| sessions.open(shared, sessions.next[place]));
+    let owners = |key: &str| cluster.explain(workloads::of(&shared.plan).keyspace(), key).replicas;
+    let order = match raced {
+        Some(key) => arrivals.change(key, owners, session),
+        None => arrivals.order(owners, session),
+    };
+    let key = order.key;
+    // A session that was closed is never idle again, so its queue is never used again.
+    let sent = sessions.orders[&session].send(order);
+    assert!(sent.is_ok(), "session {session} is idle, so it is waiting for an operation");
+    key
+}
+
+/// Sends the explicitly listed operations. Races hold back writes, but add no operation.
+async fn send_listed(shared: &Arc<Shared>, cluster: &Cluster, sessions: &Sessions, racer: Racer, progress: &Progress) {
     let (simulator, workload) = (&shared.simulator, &shared.plan.workload);
     for (operation, number) in workload.operations.iter().zip(1..) {
         simulator.sleep_until_micros(shared.zero + operation.at_micros).await;
         progress.store(operation.at_micros, Ordering::Relaxed);
         cluster.ledger.poll(cluster);
         let order = Order::listed(&shared.plan, operation, number);
+        racer.note_request(order.key, simulator.now_micros());
         // A closed client drops the operation; a busy one queues it.
         let _ = sessions.orders[&operation.client].send(order);
     }

@@ -90,6 +90,7 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Judged {
     expectations.extend(plan.version.iter().map(|plan| upgrades::judge(plan, observed.cluster_version, is_damaged)));
     expectations.push(rest(observed));
     expectations.extend(super::models::judge(plan, &observed.models));
+    expectations.extend(super::components::judge(plan, &observed.components));
     expectations.extend(monitoring::judge(&observed.answers));
     expectations.extend(observed.access.as_ref().map(super::access::judge));
     expectations.extend(backups::judge(plan, observed));

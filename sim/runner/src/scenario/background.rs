@@ -1,4 +1,4 @@
-//! What happens beside the workload: tombstone GC, cold keyspaces, data models and the operator.
+//! What happens beside the workload: tombstone GC, cold keyspaces, data models, components and the operator.
 //!
 //! The types are serializable because `compat` carries them in a released plan.
 
@@ -25,6 +25,23 @@ impl DataModel {
     /// With their names in scenario files.
     pub const ALL: [(&'static str, Self); 3] =
         [("keys", Self::Keys), ("documents", Self::Documents), ("cells", Self::Cells)];
+
+    pub fn name(self) -> &'static str {
+        Self::ALL[self as usize].0
+    }
+}
+
+/// A part of the node that is also tested alone, beside the cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[doc(hidden)]
+pub enum Component {
+    Engine,
+    Raft,
+}
+
+impl Component {
+    /// With their names in scenario files.
+    pub const ALL: [(&'static str, Self); 2] = [("engine", Self::Engine), ("raft", Self::Raft)];
 
     pub fn name(self) -> &'static str {
         Self::ALL[self as usize].0
@@ -122,11 +139,12 @@ mod tests {
         let scenario = parse(
             "cluster: { metadata: true, buggify: true, gc_grace: 5s }\nbuggify_sites: [a replica answers late]\n\
              keyspaces: [{ kind: wide }, { kind: lww, replication: 1 }]\noperator: { backups: true, accepts_loss: true }\n\
-             models: [cells, keys]",
+             models: [cells, keys]\ncomponents: [raft, engine]",
         )
         .unwrap();
         assert!(scenario.is_valid());
         assert_eq!(scenario.models, [DataModel::Keys, DataModel::Cells].into());
+        assert_eq!(scenario.components, [Component::Engine, Component::Raft].into());
         assert_eq!((scenario.gc_grace_micros, scenario.buggify_sites.unwrap().len()), (Some(5_000_000), 1));
         assert_eq!(scenario.keyspaces.iter().map(|keyspace| keyspace.replication).collect::<Vec<_>>(), [3, 1]);
         assert_eq!(
@@ -146,6 +164,7 @@ mod tests {
             ("cluster: { metadata: true }\nkeyspaces: [{ replication: 1 }]", "kind"),
             ("cluster: { metadata: true }\noperator: { foreign_node: true }", "backups: true"),
             ("models: [keys]", "metadata group"),
+            ("components: [paxos]", "engine"),
             ("operator: { clone: true }", "metadata group"),
             (
                 "cluster: { metadata: true, nodes: 2, replication: 1 }\noperator: { swap_addresses: true }",

@@ -35,7 +35,7 @@ use std::path::Path;
 use engine::world::Rng;
 use stormglass_harness::file;
 
-pub(crate) use background::{ColdKeyspace, DataModel, KeyspaceKind, SHORT_GC_GRACE_MICROS};
+pub(crate) use background::{ColdKeyspace, Component, DataModel, KeyspaceKind, SHORT_GC_GRACE_MICROS};
 #[doc(hidden)]
 pub use background::{GC_GRACE_MICROS, OperatorPlan};
 pub use budget::Budget;

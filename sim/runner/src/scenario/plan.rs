@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
 
-use super::background::{ColdKeyspace, DataModel, OperatorPlan};
+use super::background::{ColdKeyspace, Component, DataModel, OperatorPlan};
 use super::checks::{Check, Metric};
 use super::version::VersionPlan;
 use super::workload::{PerKind, WorkloadSettings};
@@ -45,6 +45,8 @@ pub struct Scenario {
     pub keyspaces: Vec<ColdKeyspace>,
     /// The data models that are compared with their reference models.
     pub models: BTreeSet<DataModel>,
+    /// The parts of the node that are also tested alone.
+    pub components: BTreeSet<Component>,
     /// What an operator does while the workload runs.
     pub operator: OperatorPlan,
     /// Network behaviour in the absence of faults.
@@ -235,6 +237,8 @@ impl Scenario {
         self.buggify_sites = None;
         self.keyspaces.clear();
         self.models.clear();
+        self.components.clear();
+        self.workload.races = false;
         self.operator = OperatorPlan::default();
     }
 }

@@ -19,6 +19,7 @@
 //! buggify_sites: [a replica answers late]                                  # by default the seed picks one site in four
 //! keyspaces:   [{ kind: lww | siblings | linearizable | document | wide, replication: 3 }]     # additional cold keyspaces
 //! models:      [keys, documents, cells]                                                        # compared with reference models
+//! components:  [engine, raft]                                                                  # also tested alone
 //! operator:    { backups: true, foreign_node: false, accepts_loss: false }                     # backups: by default one seed in four
 //! network:     { latency: 1ms | { median: 1ms, p99: 5ms }, loss: 0.1%, duplicate: 0.1%,
 //!                between_data_centres: 40ms | { median: 40ms, p99: 90ms },            # latency of links across data centres
@@ -26,7 +27,7 @@
 //! disk:        { latency, nodes: [{ node: n3, latency }], survival: random | nothing | everything }
 //! clocks:      [{ node: n1, skew: -200ms, drift: 100ppm }]
 //! workload:    { clients: 4, duration: 10s, rate: 100/s, timeout: 2s, coordinators: any | owners | outsiders,
-//!                read_by: get | scan, read_all_one_in: 4,
+//!                read_by: get | scan, read_all_one_in: 4, burst: 1, races: false,
 //!                remembers: false,                         # true: session tokens; a client never reads older than it has seen
 //!                target: rows | keyspace | defaults | carts | cells | registers | documents | settings,
 //!                                              # all but `rows` require `metadata`. keyspace: rows of a new keyspace; defaults: the same,
@@ -67,6 +68,7 @@ pub(super) struct Scenario {
     pub(super) buggify_sites: Option<Vec<Text>>,
     pub(super) keyspaces: Option<Vec<Keyspace>>,
     pub(super) models: Option<Vec<Text>>,
+    pub(super) components: Option<Vec<Text>>,
     pub(super) operator: Option<Operator>,
     pub(super) network: Option<Network>,
     pub(super) disk: Option<Disk>,
@@ -176,6 +178,8 @@ pub(super) struct Workload {
     pub(super) read_by: Option<Text>,
     pub(super) read_all_one_in: Option<Text>,
     pub(super) remembers: Option<Text>,
+    pub(super) burst: Option<Text>,
+    pub(super) races: Option<Text>,
     pub(super) operations: Option<Vec<Operation>>,
 }
 

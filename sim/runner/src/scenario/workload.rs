@@ -50,6 +50,10 @@ pub struct WorkloadSettings {
     pub read_all_one_in: u32,
     /// Whether clients use session tokens, so that they never read a version older than one they have seen.
     pub remembers: bool,
+    /// The most operations that arrive together, mostly for one key; at least 1.
+    pub burst: u32,
+    /// Whether a node's writes of a key may be held back while a client writes that key.
+    pub races: bool,
     /// The explicit operations in time order; empty for a random workload. If non-empty, the mix holds the count of each kind.
     pub operations: Vec<ListedOperation>,
 }

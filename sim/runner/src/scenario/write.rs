@@ -60,6 +60,7 @@ fn file_text(plan: &Scenario, comments: &[String]) -> String {
         buggify_sites,
         keyspaces,
         models,
+        components,
         operator,
         network,
         disk,
@@ -91,6 +92,9 @@ fn file_text(plan: &Scenario, comments: &[String]) -> String {
     }
     if !models.is_empty() {
         let _ = writeln!(text, "models: {}", list(models.iter().map(|model| model.name().to_string())));
+    }
+    if !components.is_empty() {
+        let _ = writeln!(text, "components: {}", list(components.iter().map(|part| part.name().to_string())));
     }
     if *operator != OperatorPlan::default() {
         let _ = writeln!(text, "operator: {}", self::operator(*operator));
@@ -341,6 +345,8 @@ fn workload(workload: &WorkloadSettings) -> String {
         read_by,
         read_all_one_in,
         remembers,
+        burst,
+        races,
         operations,
     } = workload;
     let levels = ["read", "write", "delete"].into_iter().zip([consistency.read, consistency.write, consistency.delete]);
@@ -358,6 +364,12 @@ fn workload(workload: &WorkloadSettings) -> String {
     }
     if *remembers {
         fields.push(field("remembers", true));
+    }
+    if *burst > 1 {
+        fields.push(field("burst", burst));
+    }
+    if *races {
+        fields.push(field("races", true));
     }
     if *read_all_one_in > 0 {
         fields.push(field("read_all_one_in", read_all_one_in));

@@ -7,10 +7,23 @@ use engine::world::Rng;
 
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    ColdKeyspace, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario, WorkloadKind,
-    damage,
+    ColdKeyspace, Component, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario,
+    WorkloadKind, damage,
 };
 use crate::world::BUGGIFY_SITES;
+
+/// Sites that multiply the disk calls of a run, and are therefore active less often.
+const COSTLY: [&str; 9] = [
+    "a flush makes several small tables",
+    "a memtable is switched before it is full",
+    "a merge makes many small tables",
+    "bytes in a metadata WAL segment",
+    "bytes in a metadata memtable",
+    "bytes in a read of the WAL",
+    "bytes in a step of a WAL segment copy",
+    "everything is merged though nobody asked",
+    "the log goes on in a new segment early",
+];
 
 pub(super) fn draw(plan: &mut Scenario, rng: &Rng) {
     let purges = plan.cluster.coordinator_timeout_micros * 4 <= SHORT_GC_GRACE_MICROS && rng.fork("gc").chance(3, 4);
@@ -46,13 +59,16 @@ pub(super) fn bears_disasters(plan: &Scenario) -> bool {
     plan.operator.allows_disasters(&plan.cluster) && is_undamaged && is_quick && is_upgraded && plan.clocks_in_step()
 }
 
-/// Activates one site in four, so that sites do not mask each other.
+/// Activates a quarter or half of the sites, so that sites do not mask each other.
 pub(super) fn draw_sites(plan: &mut Scenario, rng: &Rng) {
     // With one append in flight, the group may commit only one entry in a round trip. A greater load tests nothing but its queue.
     let outruns_one_append = plan.workload.target == WorkloadKind::Settings
         && plan.workload.operations_per_second * 2 * plan.network.latency.p99_micros > 1_000_000;
     let sites = BUGGIFY_SITES.iter().filter(|site| !(outruns_one_append && **site == "Raft appends in flight"));
-    let sites = sites.filter(|site| rng.fork(site).chance(1, 4)).map(ToString::to_string);
+    let tests_engine = plan.components.contains(&Component::Engine);
+    let one_in = if tests_engine { 2 } else { one_of(&mut rng.fork("share"), &[2, 4, 4, 4, 4]) };
+    let is_active = |site: &&&str| rng.fork(site).chance(1, if COSTLY.contains(site) { 4 * one_in } else { one_in });
+    let sites = sites.filter(is_active).map(ToString::to_string);
     let sites = plan.cluster.buggify.then(|| sites.collect());
     plan.buggify_sites = sites;
 }

@@ -1,7 +1,7 @@
 //! Generates a complete scenario from a seed: cluster, settings, workload, faults and expectations.
 //!
 //! ```text
-//!   most seeds: a small, dense world (`small`). The others, which take as much time in all:
+//!   most seeds (`size`): one part alone (`components`), or a dense world that is `small` or `medium`. A large world:
 //!   seed ─▶ setting   nodes, consistency levels, durability, network, disks, clocks, keys, operation mix
 //!        ─▶ faults    a random subset of fault kinds, then some faults of those kinds
 //!        ─▶ agreement the metadata Raft group, keyspace kind and metadata faults
@@ -24,10 +24,13 @@ mod absence;
 mod agreement;
 mod background;
 mod compat;
+mod components;
 mod corpus;
 mod expectations;
 mod faults;
+mod medium;
 mod setting;
+mod size;
 mod small;
 mod themes;
 mod versions;
@@ -36,14 +39,13 @@ pub use compat::{draw, is_generated};
 pub use corpus::{Corpus, GROWN};
 use engine::world::Rng;
 
+use self::size::Size;
+use crate::fault::dice::one_of;
 use crate::run::Feature;
 use crate::scenario::{FaultEntry, PerKind, Recoveries, Scenario};
 
 /// The name of generated scenarios in results and, together with a seed, on the command line.
 pub const NAME: &str = "swarm";
-
-/// One seed in this many generates a large world. It is prime, so that every shard of a campaign gets its share.
-const LARGE_ONE_IN: u64 = 13;
 
 /// How long nodes may need after a fault: two elections, or the detection of a dead node.
 const RECOVERY_MICROS: u64 = 4_000_000;
@@ -54,15 +56,13 @@ const DURATION_MICROS: u64 = 10_000_000;
 impl Scenario {
     /// Generates the scenario for a seed. It can be written as a scenario file.
     pub fn generate(seed: u64) -> Self {
-        match Self::is_large(seed) {
-            true => large(seed),
-            false => complete(small::draw(seed, &Rng::from_seed(seed).fork("small"))),
+        let rng = Rng::from_seed(seed).fork("small");
+        match Size::of(seed) {
+            Size::Component(component) => complete(components::draw(seed, component, &rng)),
+            Size::Small => complete(small::draw(seed, &rng)),
+            Size::Medium => complete(medium::draw(seed, &rng)),
+            Size::Large => large(seed),
         }
-    }
-
-    /// Whether a seed generates a large world, which costs as much as many small ones.
-    pub fn is_large(seed: u64) -> bool {
-        seed.is_multiple_of(LARGE_ONE_IN)
     }
 
     /// A generated scenario with one more fault, and the expectations that then hold; `None` if it cannot have that fault.
@@ -88,6 +88,8 @@ fn large(seed: u64) -> Scenario {
         plan.workload.duration_micros += 2 * RECOVERY_MICROS;
     }
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
+    plan.workload.burst = one_of(&mut rng.fork("bursts"), &[1, 1, 4]);
+    plan.workload.races = rng.fork("races").chance(1, 3);
     background::draw(&mut plan, &rng.fork("extras"));
     versions::draw(&mut plan, &mut rng.fork("versions"));
     plan.operator.disasters = rng.fork("disasters").chance(1, 2);
@@ -150,7 +152,7 @@ mod tests {
 
     #[test]
     fn every_kind_of_fault_is_drawn_sooner_or_later() {
-        let of = |seed| Scenario::generate(seed * LARGE_ONE_IN).faults;
+        let of = |seed| large(seed).faults;
         let drawn: BTreeSet<String> =
             (0..3_000).flat_map(of).map(|fault| fault.action.declaration().key.to_string()).collect();
         let declared: BTreeSet<String> = fault::all().map(|declared| declared.key.to_string()).collect();
@@ -164,7 +166,7 @@ mod tests {
     #[track_caller]
     fn assert_drawn(least: usize, has: impl Fn(&Scenario) -> bool) {
         static PLANS: LazyLock<Vec<Scenario>> =
-            LazyLock::new(|| (1..=2_000).map(|turn| large(turn * LARGE_ONE_IN)).collect());
+            LazyLock::new(|| (1..=2_000).map(|turn| large(turn * size::CYCLE)).collect());
         let count = PLANS.iter().filter(|plan| has(plan)).count();
         assert!(count >= least, "{count} plans, expected at least {least}");
     }

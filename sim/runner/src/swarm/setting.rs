@@ -34,6 +34,7 @@ pub(super) fn draw(seed: u64, rng: &mut Rng) -> Scenario {
         buggify_sites: None,
         keyspaces: Vec::new(),
         models: BTreeSet::new(),
+        components: BTreeSet::new(),
         operator: OperatorPlan::default(),
         network: network(rng),
         disk: disk(&cluster, rng),
@@ -135,6 +136,8 @@ fn workload(cluster: &ClusterPlan, rng: &mut Rng) -> WorkloadSettings {
         read_by: if scans { ReadBy::Scan } else { ReadBy::Get },
         read_all_one_in: one_of(rng, &[0, 0, 0, 2, 4]),
         remembers: rng.chance(1, 3),
+        burst: 1,
+        races: false,
         operations: Vec::new(),
     }
 }

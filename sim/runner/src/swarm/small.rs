@@ -1,9 +1,9 @@
 //! Small, dense worlds: a few nodes, keys and virtual milliseconds, and many overlapping faults.
 //!
 //! ```text
-//!   1 to 3 nodes, often one replica     a quorum would hide a wrong replica
-//!   2 to 8 keys, the smallest memtable  every operation meets others, and flushes and compactions never stop
-//!   3 to 8 brief faults in one second   message kind x link x verdict; file kind x call x error; crashes; any other kind
+//!   1 to 4 nodes, often one replica     a quorum would hide a wrong replica
+//!   2 to 8 keys, bursts and races       every operation meets others
+//!   2 to 8 brief faults in one second   message kind x link x verdict; file kind x call x error; crashes; any other kind
 //! ```
 //!
 //! Such a run costs a small part of a large one, and its faults are drawn independently of each other and of any known bug.
@@ -13,45 +13,56 @@ use engine::world::Rng;
 use stormglass_harness::aim::log_uniform;
 
 use super::{agreement, background, faults, setting, versions};
+use crate::fault::Drawn;
 use crate::fault::dice::{Dice, latency, one_of};
 use crate::scenario::{
     ColdKeyspace, Condition, Coordinators, Cue, DataModel, Durability, Fault, FaultEntry, KeyDistribution,
-    KeyspaceKind, Member, MessageVerdict, MetadataFault, PerKind, Scenario, Start, TimeRange, WorkloadKind,
+    KeyspaceKind, Member, MessageVerdict, MetadataFault, PerKind, ReadBy, Scenario, Start, TimeRange, WorkloadKind,
 };
-use crate::world::{DiskFault, FileKind, FileOperation, MessageKind};
+use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageKind};
 
 const SECOND: u64 = 1_000_000;
+
+/// Seeds take these in turn, so that a short campaign leaves none out. Their number is prime.
+const TARGETS: [WorkloadKind; 13] = {
+    use WorkloadKind::{Carts, Cells, Defaults, Documents, Keyspace, Registers, Rows, Settings};
+    [Rows, Carts, Registers, Cells, Documents, Keyspace, Settings, Rows, Registers, Carts, Cells, Documents, Defaults]
+};
 
 /// A plan without expectations.
 pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     let mut plan = setting::draw(seed, &mut rng.fork("setting"));
-    shrink_cluster(&mut plan, &mut rng.fork("cluster"));
+    let node_count = one_of(&mut rng.fork("nodes"), &[1, 2, 3, 3, 3, 3, 3, 4]);
+    shrink_cluster(&mut plan, node_count, &mut rng.fork("cluster"));
     shrink_workload(&mut plan, &mut rng.fork("workload"));
     draw_faults(&mut plan, &mut rng.fork("faults"));
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
-    draw_background(&mut plan, &mut rng.fork("background"));
+    draw_settings(&mut plan, &mut rng.fork("background"));
+    draw_activities(&mut plan, &mut rng.fork("activities"));
     versions::draw(&mut plan, &mut rng.fork("versions"));
     plan
 }
 
-fn shrink_cluster(plan: &mut Scenario, rng: &mut Rng) {
+pub(super) fn shrink_cluster(plan: &mut Scenario, node_count: u16, rng: &mut Rng) {
     let cluster = &mut plan.cluster;
-    cluster.node_count = one_of(rng, &[1, 1, 2, 3, 3, 3, 3]);
+    cluster.node_count = node_count;
     cluster.replication = one_of(rng, &[1, 2, 3, 3, 3]).min(cluster.node_count);
     cluster.partition_count = u32::from(cluster.node_count).next_power_of_two();
     cluster.coordinator_timeout_micros = one_of(rng, &[100_000, 200_000]);
     cluster.durability = Durability::Always;
-    cluster.memtable_bytes = 4 << 10;
+    cluster.memtable_bytes = one_of(rng, &[4 << 10, 64 << 10]);
     cluster.memory_bytes = one_of(rng, &[16 << 10, 256 << 10]);
-    cluster.wal_segment_bytes = one_of(rng, &[1 << 10, 64 << 10]);
+    cluster.wal_segment_bytes = one_of(rng, &[1 << 10, 64 << 10, 64 << 10, 64 << 10]);
     cluster.metadata = true;
     cluster.buggify = rng.chance(7, 8);
     plan.network.latency = latency(rng, &[100, 500, 1_000]);
+    // A slow sync widens the window between a read and the write that depends on it.
+    plan.disk.latency = latency(rng, &[20, 80, 500, 1_000]);
     plan.disk.nodes.clear();
     plan.clocks.retain(|clock| clock.node.0 <= cluster.node_count);
 }
 
-fn shrink_workload(plan: &mut Scenario, rng: &mut Rng) {
+pub(super) fn shrink_workload(plan: &mut Scenario, rng: &mut Rng) {
     let workload = &mut plan.workload;
     workload.duration_micros = one_of(rng, &[SECOND, SECOND, SECOND, SECOND, 3 * SECOND]);
     workload.client_count = rng.within(1..5) as u32;
@@ -59,31 +70,53 @@ fn shrink_workload(plan: &mut Scenario, rng: &mut Rng) {
     workload.client_timeout_micros = plan.cluster.coordinator_timeout_micros + 100_000;
     workload.key_count = rng.within(2..9) as u32;
     workload.distribution = KeyDistribution::Uniform;
-    workload.mix = PerKind { read: one_of(rng, &[20, 50]), write: 50, delete: one_of(rng, &[0, 10, 30]) };
+    workload.mix = PerKind { read: one_of(rng, &[20, 50]), write: 50, delete: one_of(rng, &[0, 15, 40]) };
     workload.consistency = setting::consistency(usize::from(plan.cluster.replication), rng);
     (workload.value_bytes_least, workload.value_bytes_most) = one_of(rng, &[(16, 100), (100, 600), (16, 1_500)]);
     workload.coordinators = Coordinators::Any;
-    if rng.chance(2, 3) {
-        let (_, target) = one_of(rng, WorkloadKind::ALL);
-        agreement::set_target(plan, target);
-    }
+    workload.read_by = one_of(rng, &[ReadBy::Get, ReadBy::Get, ReadBy::Scan]);
+    workload.burst = one_of(rng, &[1, 4, 8, 8]);
+    workload.races = rng.chance(1, 2);
+    agreement::set_target(plan, TARGETS[(plan.seed % TARGETS.len() as u64) as usize]);
 }
 
 fn draw_faults(plan: &mut Scenario, rng: &mut Rng) {
-    let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
-    for _ in 0..rng.within(3..9) {
-        let mut dice = Dice { nodes: &nodes, client_count: plan.workload.client_count, rng };
-        let mut action = action(&mut dice);
-        let length = TimeRange::fixed(1_000 * log_uniform(9, dice.rng));
-        action.down_mut().into_iter().for_each(|down| *down = length);
-        let times = start(&mut dice, plan.workload.duration_micros);
-        let lasts = action.declaration().lasts_as_said().then(|| TimeRange::fixed(dice.rng.within(20_000..600_000)));
-        faults::add_within_budget(plan, FaultEntry { times, lasts, action }, rng);
+    draw_steady_loss(plan, rng);
+    (0..rng.within(2..8)).for_each(|_| add_fault(plan, any_fault, 600_000, rng));
+}
+
+/// Most worlds lose or delay some messages throughout, which keeps the replicas different.
+pub(super) fn draw_steady_loss(plan: &mut Scenario, rng: &mut Rng) {
+    let late = MessageVerdict::Delay(latency(rng, &[5_000, 20_000]));
+    for (verdict, message, ppm, in_six) in [
+        (MessageVerdict::Drop, Some(MessageKind::ReplicaPut), 300_000, 4),
+        (MessageVerdict::Drop, Some(MessageKind::WriteBack), 300_000, 1),
+        (MessageVerdict::Drop, Some(MessageKind::ReplicaReply), 100_000, 1),
+        (MessageVerdict::Drop, Some(MessageKind::ReplicaHints), 900_000, 1),
+        (late, None, 200_000, 2),
+    ] {
+        if plan.cluster.node_count > 1 && rng.chance(in_six, 6) {
+            let action =
+                Fault::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit: Hit::Share { ppm } };
+            plan.faults.push(FaultEntry { times: Start::At { micros: 1 }, lasts: None, action });
+        }
     }
 }
 
-fn action(dice: &mut Dice<'_>) -> Fault {
-    match dice.rng.below(15) {
+/// Adds a fault that begins at any time, and lasts at most `longest_micros`.
+pub(super) fn add_fault(plan: &mut Scenario, kind: Drawn, longest_micros: u64, rng: &mut Rng) {
+    let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
+    let mut dice = Dice { nodes: &nodes, client_count: plan.workload.client_count, rng };
+    let mut action = kind(&mut dice);
+    let down = TimeRange::fixed((longest_micros * log_uniform(9, dice.rng)) >> 9);
+    action.down_mut().into_iter().for_each(|length| *length = down);
+    let times = start(&mut dice, plan.workload.duration_micros);
+    let lasts = action.declaration().lasts_as_said().then(|| TimeRange::fixed(dice.rng.within(20_000..longest_micros)));
+    faults::add_within_budget(plan, FaultEntry { times, lasts, action }, rng);
+}
+
+pub(super) fn any_fault(dice: &mut Dice<'_>) -> Fault {
+    match dice.rng.below(16) {
         0..=3 if dice.nodes.len() > 1 => messages(dice),
         0..=5 => {
             let errors = [DiskFault::ReadError, DiskFault::ShortRead, DiskFault::AppendError, DiskFault::SyncError];
@@ -93,12 +126,13 @@ fn action(dice: &mut Dice<'_>) -> Fault {
         6..=8 => dice.crash(),
         9 if dice.nodes.len() > 1 => Fault::Metadata(dice.one_of(&MetadataFault::ALL).1),
         10 => Fault::FullDisk { node: dice.node(), room_bytes: dice.one_of(&[0, 1 << 10, 8 << 10]) },
+        12 if dice.nodes.len() > 2 => Fault::BitRot { node: dice.node(), file: Some(FileKind::Table), bytes: 3 },
         11 => faults::kind("directory_error")(dice),
         _ => faults::any_kind(dice.rng)(dice),
     }
 }
 
-fn file(dice: &mut Dice<'_>) -> Option<FileKind> {
+pub(super) fn file(dice: &mut Dice<'_>) -> Option<FileKind> {
     dice.rng.chance(3, 4).then(|| dice.one_of(&FileKind::ALL))
 }
 
@@ -130,14 +164,24 @@ fn start(dice: &mut Dice<'_>, duration_micros: u64) -> Start {
     Start::When(Condition { what, count: 1, after: None, from_micros, delay_micros: 0 })
 }
 
-/// Each activity costs more than the workload, so a run has few.
-fn draw_background(plan: &mut Scenario, rng: &mut Rng) {
-    plan.gc_grace_micros = Some(4 * plan.cluster.coordinator_timeout_micros * one_of(rng, &[1, 2, 1_000]));
+/// The grace period, the buggify sites, and an operator who does only what is needed.
+pub(super) fn draw_settings(plan: &mut Scenario, rng: &mut Rng) {
+    plan.gc_grace_micros = Some(4 * plan.cluster.coordinator_timeout_micros * one_of(rng, &[1, 1, 2, 1_000]));
     background::draw_sites(plan, &rng.fork("sites"));
+    if background::has_bit_rot(plan) {
+        // Only a table can rot.
+        plan.cluster.memtable_bytes = 4 << 10;
+    }
     plan.operator.reopens = true;
     plan.operator.accepts_loss = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
+    plan.operator.backups = Some(false);
+    plan.operator.skips_chores = plan.cluster.buggify;
+}
+
+/// Each activity costs more than the workload, so a run has few.
+fn draw_activities(plan: &mut Scenario, rng: &mut Rng) {
     plan.operator.backups = Some(rng.chance(1, 16));
-    plan.operator.skips_chores = plan.cluster.buggify && !rng.chance(1, 8);
+    plan.operator.skips_chores &= !rng.chance(1, 24);
     plan.models.extend(rng.chance(1, 4).then(|| one_of(rng, &DataModel::ALL).1));
     if rng.chance(1, 8) && !background::has_bit_rot(plan) {
         let replication = rng.within(1..u64::from(plan.cluster.node_count) + 1) as u16;

@@ -32,9 +32,9 @@ impl<W: World> Store<W> {
     /// Everything that `machine` has asked to persist is written. So is `metadata`, unless it has changed since.
     pub(in crate::metadata) fn check_reload(&self, machine: &Machine, metadata: &Metadata) {
         let Some((shadow, at)) = self.db.shadow() else { return };
-        // The cost of a check grows with the log.
-        let every = 1 + (self.entries.1 - self.entries.0) / 8;
-        let Some(records) = at.0.is_multiple_of(every).then(|| shadow.entries(&[], &[], at)).flatten() else { return };
+        let Some(records) = crate::world::sampling::is_due(at).then(|| shadow.entries(&[], &[], at)).flatten() else {
+            return;
+        };
         invariant("a metadata member reloaded from its disk equals the one in memory", || {
             compare(records, machine, metadata)
         });

@@ -29,13 +29,14 @@ impl<W: World> Replica<W> {
         else {
             return;
         };
+        if !crate::world::sampling::is_due(at) {
+            return;
+        }
         let keyspace = self.placement.keyspace();
         let stored = |keyspace| self.shadowed_entries(keyspace, partition, (&[], &[]), at);
-        let rows = stored(keyspace).filter(|rows| rows.len() <= ROWS_MAX);
-        let catalogue = shadow.value(&catalogue_key(keyspace), at).flatten();
-        let (Some(rows), Some(catalogue), Some(entries)) = (rows, catalogue, stored(keyspace | ENTRIES)) else {
-            return;
-        };
+        let Some(rows) = stored(keyspace).filter(|rows| rows.len() <= ROWS_MAX) else { return };
+        let Some(catalogue) = shadow.value(&catalogue_key(keyspace), at).flatten() else { return };
+        let Some(entries) = stored(keyspace | ENTRIES) else { return };
         invariant("index entries equal those recomputed from the rows", || {
             let indexes: Vec<KeptIndex> = serde_json::from_slice(&catalogue).map_err(|error| error.to_string())?;
             let (mut expected, mut found) = (BTreeSet::new(), BTreeSet::new());

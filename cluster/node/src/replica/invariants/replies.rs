@@ -69,7 +69,8 @@ impl<W: World> Check<'_, W> {
             }
             ReplicaRequest::Vote(ReplicaVote { key, ballot, .. }) => {
                 self.held(key, reply.row.as_ref(), Promise::Durable)?;
-                ballot.and_then(|ballot| Stamp::try_from(ballot).ok()).map_or(Ok(()), |stamp| self.promised(key, stamp))
+                let stamp = ballot.and_then(|ballot| Stamp::try_from(ballot).ok());
+                stamp.map_or(Ok(()), |stamp| self.promised(key, stamp, reply.row.as_ref()))
             }
             ReplicaRequest::Heal(ReplicaHeal { rows }) => {
                 rows.iter().try_for_each(|row| self.covered(&row.key, &row.row, Promise::Durable))
@@ -129,12 +130,14 @@ impl<W: World> Check<'_, W> {
         })
     }
 
-    fn promised(&self, key: &[u8], stamp: Stamp) -> Result<(), String> {
+    /// The promise is durable, and `row` was not replaced before it was made.
+    fn promised(&self, key: &[u8], stamp: Stamp, row: Option<&Bytes>) -> Result<(), String> {
         let placement = &self.replica.placement;
-        let key = promises::promise_key(placement.keyspace(), placement.partition_of(key), key);
-        self.had(&key, Promise::Durable, "the promise", |value| {
-            value.and_then(|value| promises::ballot_in(value)).is_some_and(|ballot| ballot.stamp == stamp)
-        })
+        let promise_key = promises::promise_key(placement.keyspace(), placement.partition_of(key), key);
+        let is_promise = |value: &Bytes| promises::ballot_in(value).is_some_and(|ballot| ballot.stamp == stamp);
+        self.had(&promise_key, Promise::Durable, "the promise", |value| value.is_some_and(is_promise))?;
+        let Some(began) = self.shadow.first_write(&promise_key, self.began, is_promise) else { return Ok(()) };
+        Check { began, ..*self }.held(key, row, Promise::Stored)
     }
 
     /// A streamed page has every row of its range, tombstones included.

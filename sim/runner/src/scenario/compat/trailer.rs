@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::super::validate::checks_of;
 use super::super::write::check_lines;
-use super::super::{ColdKeyspace, DataModel, FaultEntry, OperatorPlan, Scenario, VersionPlan, WorkloadKind};
+use super::super::{ColdKeyspace, Component, DataModel, FaultEntry, OperatorPlan, Scenario, VersionPlan, WorkloadKind};
 use super::types::{Expectation, Plan, Target, WorkloadPlan};
 
 /// Separates the description from the trailer.
@@ -37,6 +37,9 @@ struct Trailer {
     keyspaces: Vec<ColdKeyspace>,
     operator: OperatorPlan,
     models: BTreeSet<DataModel>,
+    components: BTreeSet<Component>,
+    burst: Option<u32>,
+    races: bool,
     /// Set only if the name says otherwise.
     is_generated: Option<bool>,
     /// The name of a newer workload.
@@ -62,6 +65,8 @@ impl From<&Plan> for Scenario {
     fn from(plan: &Plan) -> Self {
         let trailer = plan.trailer();
         let mut workload = plan.workload.working();
+        workload.burst = trailer.burst.filter(|_| workload.operations.is_empty()).unwrap_or(1);
+        workload.races = trailer.races;
         let named = WorkloadKind::ALL.iter().find(|(name, _)| trailer.workload.as_deref() == Some(name));
         if let Some((_, kind)) = named.filter(|_| plan.workload.target == PLACEHOLDER) {
             workload.target = *kind;
@@ -89,6 +94,7 @@ impl From<&Plan> for Scenario {
             buggify_sites: trailer.buggify_sites,
             keyspaces: trailer.keyspaces,
             models: trailer.models,
+            components: trailer.components,
             operator: trailer.operator,
             network: plan.network.clone(),
             disk: plan.disk.clone(),
@@ -116,6 +122,9 @@ impl Scenario {
             keyspaces: self.keyspaces.clone(),
             operator: self.operator,
             models: self.models.clone(),
+            components: self.components.clone(),
+            burst: Some(self.workload.burst).filter(|burst| *burst > 1),
+            races: self.workload.races,
             is_generated: Some(self.is_generated)
                 .filter(|is_generated| *is_generated != has_generated_name(&self.name)),
             workload: target.is_none().then(|| self.workload.target.name().to_string()),

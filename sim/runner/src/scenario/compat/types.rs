@@ -115,6 +115,8 @@ impl WorkloadPlan {
             read_by: self.read_by,
             read_all_one_in: self.read_all_one_in,
             remembers: self.remembers,
+            burst: 1,
+            races: false,
             target: self.target.working(),
             operations: self.operations.clone(),
         }

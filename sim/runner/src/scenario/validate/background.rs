@@ -1,10 +1,10 @@
-//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces`, `models` and `operator`.
+//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces`, `models`, `components` and `operator`.
 //!
 //! A key that could have no effect in its scenario is refused.
 
 use std::collections::BTreeSet;
 
-use super::super::background::{ColdKeyspace, DataModel, KeyspaceKind, OperatorPlan};
+use super::super::background::{ColdKeyspace, Component, DataModel, KeyspaceKind, OperatorPlan};
 use super::super::plan::ClusterPlan;
 use super::super::raw;
 use super::Validator;
@@ -29,11 +29,16 @@ impl Validator {
             }
         }
     }
+
     pub(super) fn models(&mut self, names: &[Text], cluster: &ClusterPlan) -> BTreeSet<DataModel> {
         if !names.is_empty() && !cluster.metadata {
             self.refuse(FieldPath::root().key("models"), Contradiction::NoMetadataGroup);
         }
         names.iter().filter_map(|name| self.optional(&Some(name.clone()), |text| word(text, &DataModel::ALL))).collect()
+    }
+
+    pub(super) fn components(&mut self, names: &[Text]) -> BTreeSet<Component> {
+        names.iter().filter_map(|name| self.optional(&Some(name.clone()), |text| word(text, &Component::ALL))).collect()
     }
 
     pub(super) fn gc_grace(&mut self, text: &Option<Text>, cluster: &ClusterPlan) -> Option<u64> {

@@ -68,6 +68,7 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     let keyspaces = checker.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), &cluster);
     let operator = checker.operator(&raw.operator.clone().unwrap_or_default(), &cluster);
     let models = checker.models(raw.models.as_deref().unwrap_or_default(), &cluster);
+    let components = checker.components(raw.components.as_deref().unwrap_or_default());
     let required = required_features(operator, !models.is_empty());
     let version = raw.cluster.as_ref().and_then(|raw| checker.version(raw, &cluster, &required));
     let at_least = raw.at_least.clone().unwrap_or_default();
@@ -97,6 +98,7 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
         buggify_sites,
         keyspaces,
         models,
+        components,
         operator,
         network,
         disk,

@@ -19,6 +19,7 @@ impl Scenario {
         let workload = WorkloadSettings {
             client_count: self.workload.client_count.max(clients),
             operations_per_second: defaults.operations_per_second,
+            burst: defaults.burst,
             distribution: defaults.distribution,
             mix: mix(&operations),
             value_bytes_least: defaults.value_bytes_least,
@@ -48,6 +49,7 @@ impl Validator {
         let keys = raw.keys.clone().unwrap_or_default();
         for (key, given) in [
             ("rate", raw.rate.is_some()),
+            ("burst", raw.burst.is_some()),
             ("mix", raw.mix.is_some()),
             ("keys.distribution", keys.distribution.is_some()),
             ("value_bytes", raw.value_bytes.is_some()),

@@ -20,6 +20,7 @@ const CLIENT_TIMEOUT_MICROS_DEFAULT: u64 = 2_000_000;
 const KEYS_DEFAULT: u64 = 16;
 const KEYS_MAX: u64 = 1_000_000;
 const ZIPF_THOUSANDTHS_MAX: u64 = 5_000;
+const BURST_MAX: u64 = 1_000;
 const WEIGHT_MAX: u64 = 1_000_000;
 /// A value must hold the number that makes it unique.
 pub(super) const VALUE_BYTES_LEAST: u64 = 16;
@@ -68,6 +69,8 @@ impl Validator {
             read_all_one_in: self.value(&raw.read_all_one_in, 0, |text| units::whole_number(text, 0, CLIENTS_MAX))
                 as u32,
             remembers: self.value(&raw.remembers, false, truth),
+            burst: self.value(&raw.burst, 1, |text| units::whole_number(text, 1, BURST_MAX)) as u32,
+            races: self.value(&raw.races, false, truth),
             operations: Vec::new(),
         }
     }

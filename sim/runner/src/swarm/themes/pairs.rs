@@ -15,7 +15,8 @@ use crate::fault::dice::{Dice, one_of};
 use crate::fault::{self, Draw, Drawn};
 use crate::run::{CLONE, Feature, SWAP};
 use crate::scenario::{DataModel, Fault, MetadataFault, NodeChoice, Power, Scenario, TimeRange, Victims, WorkloadKind};
-use crate::swarm::{LARGE_ONE_IN, why_never};
+use crate::swarm::size::CYCLE;
+use crate::swarm::why_never;
 use crate::world::FileKind;
 
 /// One seed in this many has a pair. It is prime, so that every shard of a campaign gets its share.
@@ -44,7 +45,7 @@ fn pair(seed: u64, rng: &mut Rng) -> (&'static str, Option<Drawn>, Feature) {
         _ => None,
     });
     let kinds: Vec<_> = drawn.chain([(CLONE, None), (SWAP, None)]).collect();
-    let (turn, count) = (seed / ONE_IN / LARGE_ONE_IN, kinds.len() as u64);
+    let (turn, count) = (seed / ONE_IN / CYCLE, kinds.len() as u64);
     let (key, kind) = kinds[(turn % count) as usize];
     (key, kind, one_of(rng, TURNS[(turn / count % TURNS.len() as u64) as usize]))
 }
@@ -129,7 +130,7 @@ mod tests {
             (key, feature)
         };
         let pairs: BTreeSet<_> =
-            (77_777..79_277).map(|turn| turn * LARGE_ONE_IN).filter(|seed| has_turn(*seed)).map(of).collect();
+            (77_777..79_277).map(|turn| turn * CYCLE).filter(|seed| has_turn(*seed)).map(of).collect();
         for key in fault::all().map(|declared| declared.key).filter(|key| *key != "metadata").chain([CLONE, SWAP]) {
             assert!(pairs.contains(&(key, Feature::Rebuild)) && pairs.contains(&(key, Feature::TombstoneGc)), "{key}");
         }

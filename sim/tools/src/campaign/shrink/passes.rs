@@ -214,6 +214,10 @@ fn background(search: &mut Search<'_>) {
     for model in search.plan().models.clone() {
         search.change(SEEDS_FEW, &|plan| _ = plan.models.remove(&model));
     }
+    for component in search.plan().components.clone() {
+        search.change(SEEDS_FEW, &|plan| _ = plan.components.remove(&component));
+    }
+    search.change(SEEDS_FEW, &|plan| plan.workload.races = false);
     search.change(SEEDS_FEW, &|plan| plan.operator.foreign_node = false);
     search.change(SEEDS_FEW, &|plan| plan.operator.accepts_loss = false);
     search.change(SEEDS_FEW, &|plan| plan.operator.reopens = false);
@@ -265,6 +269,7 @@ fn knobs(search: &mut Search<'_>) {
     search.change(SEEDS_FEW, &|plan| plan.workload.consistency.delete = plan.workload.consistency.write);
     if search.plan().workload.operations.is_empty() {
         search.change(SEEDS_FEW, &|plan| plan.workload.coordinators = workload.coordinators);
+        search.change(SEEDS_FEW, &|plan| plan.workload.burst = 1);
         search.change(SEEDS_FEW, &|plan| plan.workload.distribution = KeyDistribution::Uniform);
         search.change(SEEDS_FEW, &|plan| plan.workload.value_bytes_most = plan.workload.value_bytes_least);
         search.change(SEEDS_FEW, &|plan| plan.workload.mix = PerKind { delete: 0, ..plan.workload.mix });
