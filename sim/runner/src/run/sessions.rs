@@ -45,6 +45,8 @@ struct Shared {
     plan: Arc<Scenario>,
     zero: u64,
     recorder: Mutex<Recorder>,
+    /// The last two microseconds in which an operation began, the later one last.
+    invoked: Mutex<[u64; 2]>,
     /// Idle sessions, by near node.
     idle: Mutex<Vec<Vec<u32>>>,
     /// The encoded replica states, by operation.
@@ -89,6 +91,7 @@ pub(super) async fn run_workload(
         zero,
         recorder: Mutex::new(Recorder::with_room_for(plan.workload.arrivals_expected())),
         idle: Mutex::new(vec![Vec::new(); cluster.nodes().count()]),
+        invoked: Mutex::default(),
         replica_states: Mutex::default(),
         refused_early: Mutex::default(),
         swaps: Mutex::default(),
@@ -251,7 +254,8 @@ async fn serve_session(
         client.ask_node(order.node);
         let id = shared.invoke(session, &order);
         let now = || shared.simulator.now_micros();
-        let context = Context { plan: &shared.plan, session, timeout, now_micros: &now };
+        let follows_another = shared.note_invocation();
+        let context = Context { plan: &shared.plan, session, timeout, now_micros: &now, follows_another };
         let asked = operations.perform(&mut client, &order, context).await;
         let premature = refused_early(&shared.plan, &asked, timeout);
         let Asked { outcome, report, swap, rewrite, .. } = asked;
@@ -295,6 +299,16 @@ impl Shared {
         let mut idle = lock(&self.idle);
         let place = session as usize % idle.len();
         idle[place].push(session);
+    }
+
+    /// Returns whether another operation began a microsecond earlier.
+    fn note_invocation(&self) -> bool {
+        let now = self.simulator.now_micros();
+        let mut invoked = lock(&self.invoked);
+        if invoked[1] != now {
+            *invoked = [invoked[1], now];
+        }
+        invoked[0] + 1 == now
     }
 
     fn now(&self) -> u64 {

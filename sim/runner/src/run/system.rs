@@ -113,7 +113,7 @@ impl<const TARGET: usize> Workload<Stormglass> for Keys<TARGET> {
         let order = Order { kind, key: operation.key as u32, value, node: host.id(), target: plan.workload.target };
         let now_micros = &|| host.now().as_micros();
         // The session number only chooses among the ways to read.
-        let context = Context { plan, session: now_micros() as u32, timeout, now_micros };
+        let context = Context { plan, session: now_micros() as u32, timeout, now_micros, follows_another: false };
         let asked = workload.perform(&mut client, &order, context).await;
         match asked.outcome {
             Outcome::Ok { .. } if kind == OperationKind::Write => Ok(Reply::Done),

@@ -2,12 +2,13 @@
 //!
 //! The engine meets a dozen brief disk faults and crashes in a second. Bare Raft state machines bring their own faults.
 
+use cluster::world::NodeId;
 use engine::world::Rng;
 use stormglass_harness::aim::log_uniform;
 
 use super::{agreement, setting, small};
 use crate::fault::dice::{Dice, latency, one_of};
-use crate::scenario::{Component, Fault, FaultEntry, Scenario, Start, TimeRange, WorkloadKind};
+use crate::scenario::{Component, Fault, FaultEntry, NodeChoice, Scenario, Start, TimeRange, WorkloadKind};
 use crate::world::{DiskFault, Hit};
 
 const DURATION_MICROS: u64 = 1_000_000;
@@ -19,6 +20,7 @@ pub(super) fn draw(seed: u64, component: Component, rng: &Rng) -> Scenario {
     small::shrink_workload(&mut plan, &mut rng.fork("workload"));
     plan.workload.duration_micros = DURATION_MICROS;
     plan.workload.operations_per_second = 30;
+    plan.cluster.metadata = false;
     plan.cluster.memtable_bytes = 64 << 10;
     agreement::set_target(&mut plan, WorkloadKind::Rows);
     plan.clocks.clear();
@@ -32,6 +34,11 @@ pub(super) fn draw(seed: u64, component: Component, rng: &Rng) -> Scenario {
         }
         for fault in plan.faults.iter_mut().filter(|fault| fault.lasts.is_some()) {
             repeat(fault, rng);
+        }
+        if rng.chance(1, 8) {
+            let times = Start::At { micros: rng.within(DURATION_MICROS / 2..DURATION_MICROS) };
+            let action = Fault::BitRot { node: NodeChoice::Named(NodeId(1)), file: None, bytes: 10 };
+            plan.faults.push(FaultEntry { times, lasts: None, action });
         }
     }
     plan

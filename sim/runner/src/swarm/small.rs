@@ -175,7 +175,7 @@ pub(super) fn draw_settings(plan: &mut Scenario, rng: &mut Rng) {
     plan.operator.reopens = true;
     plan.operator.accepts_loss = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
     plan.operator.backups = Some(false);
-    plan.operator.skips_chores = plan.cluster.buggify;
+    plan.operator.skips_chores = plan.cluster.buggify && plan.cluster.metadata;
 }
 
 /// Each activity costs more than the workload, so a run has few.

@@ -152,7 +152,7 @@ async fn serve_session(shared: Arc<Shared>, session: u32, mut orders: mpsc::Unbo
         client.ask_node(order.node);
         let id = shared.invoke(session, &order);
         let now = || shared.clock.now_micros();
-        let context = Context { plan, session, timeout, now_micros: &now };
+        let context = Context { plan, session, timeout, now_micros: &now, follows_another: false };
         let asked = workloads::operations(plan).perform(&mut client, &order, context).await;
         let early = refused_early(plan, &asked, timeout);
         let Asked { outcome, report, swap, rewrite, .. } = asked;

@@ -40,9 +40,10 @@ pub(super) struct Components {
 
 pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Components {
     let storage = plan.components.contains(&Component::Engine).then(|| {
-        let storage = Storage::new(simulator, plan, zero);
+        let host = cluster.member(NodeId(1));
+        let storage = Storage::new(simulator, host.machine.clone(), plan, zero);
         let own = storage.clone();
-        cluster.member(NodeId(1)).accompany(Arc::new(move |world| own.start_in(world)));
+        host.accompany(Arc::new(move |world| own.start_in(world)));
         storage
     });
     let walks = if plan.components.contains(&Component::Raft) { WALKS } else { 0 };

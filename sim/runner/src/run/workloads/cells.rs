@@ -67,9 +67,7 @@ impl Workload for Cells {
 
 impl<W: ClusterWorld> Operations<W> for Cells {
     fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
-        let Context { session, timeout, now_micros, .. } = context;
-        let level = context.level(order.kind);
-        Box::pin(async move { perform(client, order, (session, level), timeout, &now_micros).await })
+        Box::pin(perform(client, order, context))
     }
 
     fn read<'a>(&'a self, client: &'a mut Client<W>, of: Read<'a>) -> Boxed<'a, Result<Option<String>, Failure>> {
@@ -195,24 +193,21 @@ fn refusal(failure: Failure) -> Asked {
 }
 
 /// Performs one operation.
-async fn perform<W: ClusterWorld>(
-    client: &mut Client<W>,
-    order: &Order,
-    (session, level): (u32, Level),
-    timeout: Duration,
-    now_micros: &impl Fn() -> u64,
-) -> Asked {
+async fn perform<W: ClusterWorld>(client: &mut Client<W>, order: &Order, context: Context<'_>) -> Asked {
+    let Context { session, timeout, now_micros, follows_another, .. } = context;
+    let level = context.level(order.kind);
     let key = key_name(order.key);
     let (row, qualifier) = (Bytes::from(key.clone()), Bytes::from_static(QUALIFIER));
     let written = match (order.kind, order.value) {
         (OperationKind::Read, _) => {
             let way = (now_micros() % 16) as u32;
-            let read = read(client, (&key, way), level, timeout, now_micros).await;
+            let read = read(client, (&key, way), level, timeout, &now_micros).await;
             return read.map_or_else(refusal, |value| Outcome::Ok { value }.into());
         }
         (_, Some((number, length))) => {
             let address = Address { row, family: family(&key), qualifier, timestamp: client.timestamp() };
-            if is_aged(&key) && number % 4 == 0 {
+            // It must not have the timestamp of another client's cell, which it would replace and then delete.
+            if is_aged(&key) && number % 4 == 0 && !follows_another {
                 let fleeting = Address { timestamp: address.timestamp - 1, ..address.clone() };
                 let put = client.put_cell(&fleeting, Bytes::from_static(FLEETING), level, timeout / 4).await;
                 let deleted = client.delete_cells(&Deleted::Cell(fleeting), level, timeout / 4).await;

@@ -220,6 +220,8 @@ pub struct Context<'a> {
     pub timeout: Duration,
     /// Reads any clock.
     pub now_micros: &'a (dyn Fn() -> u64 + Sync),
+    /// Whether another operation began a microsecond earlier.
+    pub follows_another: bool,
 }
 
 impl Context<'_> {

@@ -35,7 +35,7 @@ pub(super) async fn perform_at<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
     level: Option<Level>,
-    Context { plan, session, timeout, now_micros }: Context<'_>,
+    Context { plan, session, timeout, now_micros, .. }: Context<'_>,
 ) -> Asked {
     if plan.workload.read_by == ReadBy::Get || order.kind != OperationKind::Read {
         return perform(client, order, level, timeout, plan.workload.compressible).await.into();

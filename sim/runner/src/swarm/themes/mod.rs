@@ -7,9 +7,7 @@
 mod backups;
 mod bit_rot;
 mod data_centres;
-mod failing_writes;
 mod lagging_metadata;
-mod leaders;
 mod lost_disks;
 mod moves;
 mod old_copies;
@@ -44,12 +42,9 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
         16..18 => backups::draw(plan, rng),
         18 => single_replicas::draw(plan, rng),
         19..25 => outages::draw(plan, rng),
-        25..28 => leaders::draw(plan, rng),
-        28..31 => backups::rebuild(plan, rng),
-        31..34 => failing_writes::lose_power(plan, rng),
-        34..36 => failing_writes::fail_logs(plan, rng),
-        36..38 => moves::interrupt(plan, rng),
-        38..40 => lagging_metadata::draw(plan, rng),
+        25..28 => backups::rebuild(plan, rng),
+        28..30 => moves::interrupt(plan, rng),
+        30..32 => lagging_metadata::draw(plan, rng),
         _ => {}
     }
 }

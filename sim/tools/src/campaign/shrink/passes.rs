@@ -80,6 +80,8 @@ fn violation(search: &mut Search<'_>) {
         }
         // If operations are already listed, a slice is just another way to remove some.
         let seeds = match search.plan().workload.operations.is_empty() {
+            // Its many faults and settings must go first, and the later passes need the time.
+            true if search.plan().is_generated => SLICE_SEEDS_LEAST,
             true => (SLICE_SEEDS / slice.len() as u64).clamp(SLICE_SEEDS_LEAST, SLICE_SEEDS_MOST),
             false => SEEDS_FEW,
         };

@@ -36,11 +36,11 @@ fn require(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), String
     if holds { Ok(()) } else { Err(otherwise()) }
 }
 
-/// `call` has promised that the writes up to `sequence` are durable.
-pub(super) fn check_durable(db: &Db<NodeWorld>, sequence: Sequence, call: &str) {
+/// A write was acknowledged at `Durability::Always`.
+pub(super) fn check_durable(db: &Db<NodeWorld>, sequence: Sequence) {
     let Some((shadow, _)) = db.shadow() else { return };
-    invariant("what an engine's call promises is durable", || {
-        require(shadow.promised() >= sequence, || format!("`{call}` returned before write {} was synced", sequence.0))
+    invariant("an engine's acknowledged write is durable", || {
+        require(shadow.promised() >= sequence, || format!("write {} has not been synced", sequence.0))
     });
 }
 
@@ -96,21 +96,6 @@ pub(super) fn check_changes(db: &Db<NodeWorld>, position: Sequence, last: Sequen
 }
 
 impl Storage {
-    /// A flush or a close has succeeded after the write at `sequence`.
-    pub(super) fn expect_kept(&self, sequence: Sequence) {
-        let mut state = self.lock();
-        state.kept = state.kept.max(sequence);
-    }
-
-    pub(super) fn check_kept(&self, recovered: Sequence) {
-        let kept = std::mem::replace(&mut self.lock().kept, Sequence(0));
-        invariant("an engine recovers what was flushed or closed", || {
-            require(recovered >= kept || self.damages_disks, || {
-                format!("writes up to {} were kept, but only {} are recovered", kept.0, recovered.0)
-            })
-        });
-    }
-
     pub(super) fn check_not_rejected(&self, value: &[u8]) {
         let (number, _) = parts_of(value);
         invariant("a write that an engine has rejected is never read", || {

@@ -134,7 +134,7 @@ impl Client {
             Call::Sync => {
                 let written = answers::published(&self.db);
                 self.db.sync().await?;
-                answers::check_durable(&self.db, written, "sync");
+                self.storage.check_survives(written, "sync");
                 Ok(())
             }
             Call::Maintain => self.maintain().await,
@@ -186,7 +186,7 @@ impl Client {
             Ok(sequence) => {
                 answers::check_visible(&self.db, *sequence);
                 if self.durability == Durability::Always {
-                    answers::check_durable(&self.db, *sequence, "write");
+                    answers::check_durable(&self.db, *sequence);
                 }
             }
             Err(error) if error.outcome() == Outcome::NotApplied => self.storage.lock().rejected.extend(numbers),
@@ -314,7 +314,7 @@ impl Client {
             }
             _ => self.db.flush().await?,
         }
-        self.storage.expect_kept(written);
+        self.storage.check_survives(written, "flush");
         Ok(())
     }
 

@@ -5,11 +5,12 @@
 //!   once the cluster has settled: open ─▶ write ─▶ compact ─▶ read all ─▶ close ─▶ verify        each must succeed
 //! ```
 //!
-//! The engine's own invariants compare every read and recovery with its shadow. `answers` checks what they leave open.
+//! The engine's own invariants compare every read and recovery with its shadow. `answers` and `power_loss` check what they leave open.
 
 mod answers;
 mod calls;
 mod draw;
+mod power_loss;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -18,13 +19,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use engine::verify::verify;
-use engine::world::{Clock, Rng, TaskHandle as _, Tasks, World, invariant, observer};
-use engine::{Db, Direction, Error, Options, Sequence, all_keys};
+use engine::world::{Clock, DiskErrorKind, Rng, TaskHandle as _, Tasks, World, invariant, observer};
+use engine::{Db, Direction, Durability, Error, Options, all_keys};
 
 use self::calls::Client;
-use crate::fault::Circumstances;
 use crate::scenario::{Fault, Scenario};
-use crate::world::{DiskFault, NodeWorld, Simulator};
+use crate::world::{DiskFault, NodeWorld, SimulatedNode, Simulator};
 
 const DIRECTORY: &str = "/engine";
 
@@ -35,13 +35,12 @@ const IDLE: Duration = Duration::from_millis(200);
 /// What outlives the processes.
 pub(super) struct Storage {
     simulator: Simulator,
+    machine: SimulatedNode,
     /// When the workload ends.
     until_micros: u64,
     keys: Vec<Bytes>,
     /// Whether no fault makes a sound disk return wrong data.
     trusts_reads: bool,
-    /// Whether some fault loses or changes what was synced.
-    damages_disks: bool,
     /// Whether the wall clock never goes back.
     trusts_clock: bool,
     state: Mutex<State>,
@@ -54,32 +53,28 @@ struct State {
     numbers: u64,
     /// The values of writes that were reported as not applied.
     rejected: BTreeSet<u64>,
-    /// The last write that a flush or a close has promised to keep.
-    kept: Sequence,
     is_asked_to_finish: bool,
     is_finished: bool,
 }
 
 impl Storage {
-    pub(super) fn new(simulator: &Simulator, plan: &Scenario, zero: u64) -> Arc<Self> {
+    pub(super) fn new(simulator: &Simulator, machine: SimulatedNode, plan: &Scenario, zero: u64) -> Arc<Self> {
         let mut rng = simulator.rng("second engine");
         let misreads = |action: &Fault| {
             matches!(action, Fault::Disk { fault: DiskFault::MisdirectedRead | DiskFault::ShortRead, .. })
         };
-        let synced = Circumstances { is_volatile: false, loses_power: true, fills_disks: false };
         Arc::new(Self {
             simulator: simulator.clone(),
+            machine,
             until_micros: zero + plan.workload.duration_micros,
             keys: draw::keys(&mut rng),
             trusts_reads: !plan.faults.iter().any(|fault| misreads(&fault.action)),
-            damages_disks: plan.faults.iter().any(|fault| fault.action.damage(synced).is_some()),
             trusts_clock: plan.clocks_in_step(),
             state: Mutex::new(State {
                 rng,
                 calls: 0,
                 numbers: 0,
                 rejected: BTreeSet::new(),
-                kept: Sequence(0),
                 is_asked_to_finish: false,
                 is_finished: false,
             }),
@@ -154,22 +149,42 @@ impl Storage {
         for client in clients {
             _ = client.join().await;
         }
+        if matches!(durability, Durability::Interval(_)) {
+            self.wait_for_interval(world, &db).await;
+        }
         match db.check_writable() {
             Err(Error::Closed) => closed,
             _ => self.close(&db).await,
         }
     }
 
+    /// With no further call, the engine must sync what it has acknowledged.
+    async fn wait_for_interval(&self, world: &NodeWorld, db: &Db<NodeWorld>) {
+        let written = answers::published(db);
+        let mut pause = RETRY;
+        loop {
+            let is_late = self.lock().is_asked_to_finish;
+            sleep(world, pause).await;
+            if db.check_writable().is_err() || self.survives(written).is_ok() {
+                return;
+            }
+            if is_late {
+                return self.check_survives(written, "the sync interval");
+            }
+            pause = IDLE.min(2 * pause);
+        }
+    }
+
     async fn close(&self, db: &Db<NodeWorld>) -> Result<(), Error> {
         let written = answers::published(db);
         db.close().await?;
-        self.expect_kept(written);
+        self.check_survives(written, "close");
         Ok(())
     }
 
     async fn open(&self, world: &NodeWorld, options: Options) -> Result<Db<NodeWorld>, Error> {
         let (db, recovery) = Db::open(world.clone(), Path::new(DIRECTORY), options).await?;
-        self.check_kept(recovery.sequence);
+        self.check_survives(recovery.sequence, "open");
         Ok(db)
     }
 
@@ -191,9 +206,10 @@ impl Storage {
         report.problems.first().map_or(Ok(()), |problem| Err(format!("{}: {}", problem.file.display(), problem.what)))
     }
 
-    /// A failing disk may cause errors, but only a damaged one causes corruption.
+    /// A failing disk may cause errors, but only a damaged one causes corruption or loses a file.
     fn check_error(&self, error: &Error) {
-        let is_damage = error.is_corruption() || matches!(error, Error::NotConserved { .. });
+        let is_missing = matches!(error, Error::Disk(cause) if cause.kind == DiskErrorKind::NotFound);
+        let is_damage = is_missing || error.is_corruption() || matches!(error, Error::NotConserved { .. });
         invariant("an engine on a sound disk reports no corruption", || {
             match is_damage && self.trusts_reads && observer::is_disk_sound() {
                 true => Err(error.to_string()),
