@@ -114,7 +114,7 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
     core.set_full_disk(full_disk);
     if is_uncopied {
         probe("recovery: an uncopied segment forces a flush");
-        // The replayed segment may not be durable, so flush its contents to a table first.
+        // A table makes its contents durable also on a disk that cannot overwrite.
         commit::send(&core, commit::Request::Freeze(tokio::sync::oneshot::channel().0));
     }
     *core.manifest.lock().await = Some(manifest);

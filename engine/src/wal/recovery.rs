@@ -18,7 +18,7 @@
 //! Only the last segment can be affected, because no segment is created after a failed sync. The copy replaces the segment only once
 //! the next segment records its length. Damage to the copy is then detected as corruption; in a last segment it could pass for a torn
 //! tail and discard durable writes. A repeated recovery reads an intact copy in place of its segment (`source`), and never discards
-//! it. If a full disk leaves no space for the copy, the segment stays as it is and the caller must flush its contents to a table first.
+//! it. If a full disk leaves no space for the copy, the segment is written over itself instead.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -257,6 +257,9 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
             Err(Error::Disk(error)) if is_full && error.kind == DiskErrorKind::NoSpace => {
                 probe("wal: no space is left to copy the last segment");
                 disk.remove(&temporary_path(&directory.join(copy_name(number)))).await?;
+                let segment = directory.join(segment_name(number));
+                disk.overwrite(&segment).await?;
+                disk.open(&segment, Access::Append).await?.sync().await?;
                 copied = None;
             }
             written => written?,

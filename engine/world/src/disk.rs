@@ -170,6 +170,11 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn rename(&self, from: &Path, to: &Path) -> impl Future<Output = Result<(), DiskError>> + Send;
     /// Creates a hard link. Fails with `AlreadyExists` if `link` exists, and with `IsADirectory` if `existing` is a directory.
     fn link(&self, existing: &Path, link: &Path) -> impl Future<Output = Result<(), DiskError>> + Send;
+    /// Writes a file's bytes over themselves, so that its next sync writes all of them, also those that a failed sync has left only in
+    /// the page cache. It needs no free space unless the file system copies on write. The default suits a disk without such a cache.
+    fn overwrite(&self, _path: &Path) -> impl Future<Output = Result<(), DiskError>> + Send {
+        std::future::ready(Ok(()))
+    }
     /// Unlinks a file.
     fn remove(&self, path: &Path) -> impl Future<Output = Result<(), DiskError>> + Send;
     /// Creates a directory in an existing parent. Fails with `AlreadyExists` if the path exists.

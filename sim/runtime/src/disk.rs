@@ -102,6 +102,10 @@ impl Disk for SimulatedDisk {
         self.metadata("link", existing, Some(link), |files| files.link(existing, link))
     }
 
+    fn overwrite(&self, path: &Path) -> impl Future<Output = Result<(), DiskError>> + Send {
+        self.metadata("overwrite", path, None, |files| files.rewrite(path))
+    }
+
     fn remove(&self, path: &Path) -> impl Future<Output = Result<(), DiskError>> + Send {
         self.metadata("remove", path, None, |files| files.remove(path))
     }

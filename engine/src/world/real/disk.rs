@@ -8,6 +8,7 @@
 //!   open       open, then fstat                 remove    unlink
 //!   rename     lstat, then rename               list      readdir, stat each, ordered
 //!   sync_dir   open(O_DIRECTORY), fsync         lock      open(O_CREAT), flock(LOCK_EX | LOCK_NB)
+//!   overwrite  open, pread and pwrite, fdatasync
 //! ```
 //!
 //! A flock belongs to the open file, so it also excludes a second holder in the same process, and it is released however the process
@@ -18,6 +19,7 @@
 
 use std::fs;
 use std::io;
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use rustix::fs::{FlockOperation, OFlags};
@@ -27,6 +29,9 @@ use tokio::runtime::Handle;
 use super::blocking::may_block;
 use super::file::RealFile;
 use crate::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, Space};
+
+/// How much of a file is overwritten at a time.
+const OVERWRITE_BYTES: usize = 1 << 20;
 
 /// Cap on one engine's open files, regardless of the process limit.
 const OPEN_FILES_MOST: u64 = 65_536;
@@ -58,6 +63,19 @@ impl RealDisk {
         let result = on_io_thread(&self.threads, move || call(&owned)).await;
         result.map_err(|error| DiskError::from_io(&error, operation, path))
     }
+}
+
+fn overwrite(path: &Path) -> io::Result<()> {
+    let file = fs::OpenOptions::new().read(true).write(true).open(path)?;
+    let length = file.metadata()?.len();
+    let mut buffer = vec![0; OVERWRITE_BYTES];
+    for offset in (0..length).step_by(OVERWRITE_BYTES) {
+        let piece = &mut buffer[..(length - offset).min(OVERWRITE_BYTES as u64) as usize];
+        file.read_exact_at(piece, offset)?;
+        file.write_all_at(piece, offset)?;
+    }
+    // A file system that finds no space may report that only now.
+    file.sync_data()
 }
 
 /// Runs `call` on an I/O thread, to completion even if this future is dropped. Where blocking delays no other task, the call
@@ -121,6 +139,10 @@ impl Disk for RealDisk {
         };
         let linked = self.call("link", link, make_link).await;
         linked.map_err(|error| DiskError { detail: format!("to {}: {}", existing.display(), error.detail), ..error })
+    }
+
+    async fn overwrite(&self, path: &Path) -> Result<(), DiskError> {
+        self.call("overwrite", path, overwrite).await
     }
 
     async fn remove(&self, path: &Path) -> Result<(), DiskError> {

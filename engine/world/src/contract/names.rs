@@ -22,6 +22,7 @@ pub async fn conform<D: Disk>(disk: &D, root: &Path) {
     files_and_folders_are_not_confused(disk, root).await;
     rename_replaces_its_target(disk, root).await;
     a_link_is_a_second_name_of_one_file(disk, root).await;
+    overwriting_changes_no_byte(disk, root).await;
     a_removed_file_stays_readable_through_open_handles(disk, root).await;
     a_listing_is_ordered_and_complete(disk, root).await;
     a_lock_has_one_holder(disk, root).await;
@@ -124,6 +125,15 @@ pub async fn a_link_is_a_second_name_of_one_file<D: Disk>(disk: &D, root: &Path)
     must(disk.remove(&first).await, "one name of a file can be removed");
     let again = must(disk.open(&second, Access::Read).await, "removing one name leaves the other");
     assert_eq!(&content(&again).await[..], b"same bytes", "violated: removing one name leaves the file");
+}
+
+async fn overwriting_changes_no_byte<D: Disk>(disk: &D, root: &Path) {
+    let path = folder(disk, root, "overwrite").await.join("file");
+    let bytes: Vec<u8> = (0..1_100_000_u32).map(|place| (place % 251) as u8).collect();
+    let file = must(disk.create(&path).await, "a file can be created");
+    must(file.append(vec![Bytes::copy_from_slice(&bytes)]).await, "a file can be appended to");
+    must(disk.overwrite(&path).await, "a file can be overwritten");
+    assert!(content(&file).await == bytes, "violated: overwriting a file leaves its bytes as they are");
 }
 
 /// A removed name can be reused at once, while open handles keep the old file.

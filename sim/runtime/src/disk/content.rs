@@ -165,6 +165,15 @@ impl Content {
         }
     }
 
+    /// Makes the doomed ranges dirty again: they stay lost until the next sync, which writes them.
+    pub(super) fn rewrite(&mut self) {
+        let Some(first) = self.doomed.iter().map(|range| range.start).min() else { return };
+        let image = self.image();
+        let common = self.durable.common.min(first);
+        self.durable = View { common, tail: image.doom(image.old())[common..].to_vec() };
+        self.doomed.clear();
+    }
+
     /// Handles a process kill: any prefix of a pending append may remain.
     pub(super) fn process_died(&mut self, now_micros: u64, rng: &mut Rng) {
         let unreported = std::mem::take(&mut self.unreported);

@@ -227,6 +227,12 @@ impl FileSystem {
         Ok(())
     }
 
+    pub(crate) fn rewrite(&mut self, path: &Path) -> Result<(), DiskErrorKind> {
+        self.check_mounted_for_writing()?;
+        let inode = self.find(path)?;
+        self.content_mut(inode).map(Content::rewrite)
+    }
+
     pub(crate) fn remove(&mut self, path: &Path) -> Result<(), DiskErrorKind> {
         self.check_mounted_for_writing()?;
         let inode = self.find(path)?;

@@ -92,6 +92,10 @@ impl Disk for SoloDisk {
         call(&self.files, "link", existing, |files| files.link(existing, link)).await
     }
 
+    async fn overwrite(&self, path: &Path) -> Result<(), DiskError> {
+        call(&self.files, "overwrite", path, |files| files.rewrite(path)).await
+    }
+
     async fn remove(&self, path: &Path) -> Result<(), DiskError> {
         call(&self.files, "remove", path, |files| files.remove(path)).await
     }
