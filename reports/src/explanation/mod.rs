@@ -102,6 +102,10 @@ impl Explanation {
     /// What the moments show, as a sentence.
     fn conclusion(&self) -> String {
         use crate::numbers::share;
+        if self.moments.iter().all(|moment| moment.failing == moment.replays) {
+            return "Every replay fails, from the start on: the failure depends on no timing and on no fault."
+                .to_string();
+        }
         let Some((before, after)) = self.steepest_rise() else {
             return "No moment stands out: the share that fails never rises.".to_string();
         };

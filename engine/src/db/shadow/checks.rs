@@ -109,10 +109,17 @@ impl Content {
                 return Ok(());
             }
             (Known::Present(written, _), _) => format!("the value of write {}", written.0),
-            (Known::Absent, _) => "nothing".to_string(),
+            (Known::Absent, _) => match self.last_write(key, at) {
+                Some(deleted) => format!("nothing, since write {} deleted it", deleted.0),
+                None => "nothing".to_string(),
+            },
         };
         let read = found.map_or("nothing".to_string(), |(_, sequence)| format!("a value of write {}", sequence.0));
         Err(format!("key {} at sequence {} reads {read} instead of {expected}", key.escape_ascii(), at.0))
+    }
+
+    fn last_write(&self, key: &[u8], at: Sequence) -> Option<Sequence> {
+        self.keys.get(key)?.oldest_first.iter().map(|version| version.sequence).rfind(|sequence| *sequence <= at)
     }
 
     fn check_requirement(&self, requirement: &Requirement) -> Result<(), String> {

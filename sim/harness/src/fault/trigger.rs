@@ -26,8 +26,8 @@ use stormglass_runtime::{FileKind, FileOperation, MessageKind};
 
 const COUNT_MAX: u64 = 1_000_000_000;
 
-const OF_OPERATIONS: &str = "this trigger waits for an `operation`";
-const OF_MESSAGES: &str = "this trigger waits for a `message`";
+const OF_OPERATIONS: &str = "it is only for a trigger that waits for an `operation`";
+const OF_MESSAGES: &str = "it is only for a trigger that waits for a `message`";
 const OF_NODES: &str = "use `from` and `to` to select a message's sender and receiver";
 const HEAL_OF_NOBODY: &str = "a heal is not specific to a node";
 

@@ -82,7 +82,7 @@ pub enum Flaw {
         purpose: &'static str,
     },
     /// An unknown keyword.
-    #[error("'{word}' is not one of {};{} use one of these values", .valid.join(", "), did_you_mean(.nearest))]
+    #[error("'{word}' is not one of {};{} use one of these values", some_of(.valid), did_you_mean(.nearest))]
     UnknownWord {
         /// As written.
         word: String,
@@ -150,6 +150,15 @@ fn span(letter: &str, first: u64, count: u64) -> String {
         0 => "none".to_string(),
         1 => format!("only {letter}{first}"),
         _ => format!("{letter}{first} to {letter}{}", first + count - 1),
+    }
+}
+
+/// A long list, such as that of all probes, would hide the suggestion.
+fn some_of(values: &[impl AsRef<str>]) -> String {
+    let all: Vec<&str> = values.iter().map(AsRef::as_ref).collect();
+    match all.len() {
+        ..=40 => all.join(", "),
+        count => format!("{} and {} more", all[..3].join(", "), count - 3),
     }
 }
 

@@ -51,6 +51,9 @@ pub(crate) fn explain(arguments: &Explain, json: bool) -> Result<ExitCode, Faile
     let deadline = Instant::now().checked_add(arguments.time);
     let effort = Effort { branches: arguments.replays, jobs: jobs(arguments.jobs), deadline };
     let explanation = with_progress(&scenario, seed, &effort, !json)?;
+    if arguments.replays > 0 && deadline.is_some_and(|deadline| Instant::now() >= deadline) {
+        eprintln!("storm: stopped at the time limit; a longer --time narrows the moment");
+    }
     arguments.out.iter().try_for_each(|out| write_page(&explanation, out))?;
     print(&if json { serde_json::to_string(&explanation).map_err(Failed::environment)? } else { explanation.text() });
     Ok(ExitCode::SUCCESS)

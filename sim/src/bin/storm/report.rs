@@ -4,6 +4,7 @@
 mod amplification;
 mod cap;
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
@@ -139,6 +140,13 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
         print(&json!({ "page": page, "runs": facts.runs.len(), "not_held": failed, "gaps": gaps, "probes_never_hit": unhit }).to_string());
     } else {
         print(&format!("{} runs, {failed} did not pass", facts.runs.len()));
+        let mut causes = BTreeMap::<&str, Vec<_>>::new();
+        for run in facts.runs.iter().filter(|run| !run.holds()) {
+            causes.entry(&run.signature).or_default().push(run);
+        }
+        for (cause, runs) in causes {
+            print(&format!("    {} x {cause}; first: {} seed {}", runs.len(), runs[0].scenario, runs[0].seed));
+        }
         if let Some(ProbeCounts { runs, disturbed, hits, .. }) = &counts {
             print(&format!("{runs} runs with replays; in {disturbed} a fault hit an operation"));
             print(&format!("{} of {} probes were never hit", unhit.len(), hits.len()));
@@ -147,7 +155,13 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
         gaps.iter().for_each(|gaps| print(&format!("{} pairs of a fault and a feature never overlapped", gaps.len())));
         print(&page.display().to_string());
     }
-    Ok(ExitCode::from(u8::from(arguments.check_probes && unhit.iter().any(|(_, reason)| reason.is_none()))))
+    let unexplained = unhit.iter().filter(|(_, reason)| reason.is_none()).count();
+    if arguments.check_probes && unexplained > 0 {
+        let message =
+            format!("{unexplained} probes have neither a hit nor a stated reason; the rarest need about 10,000 seeds");
+        return Err(Failed { code: 1, message });
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
 fn probe_table(counts: &ProbeCounts) -> ProbeTable {

@@ -58,11 +58,18 @@ fn lost_cold_writes(observed: &Observed) -> Vec<String> {
     lost
 }
 
-/// The verdict row for the restore; `None` if nothing was restored.
+/// The verdict row for the restore; `None` if nothing was restored, unless the scenario asks for backups.
 pub(in crate::run) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationFact> {
     let Restored { numbers, made, values, cold, read_micros, failures } = &observed.restored;
     if numbers.is_empty() && failures.is_empty() {
-        return None;
+        return (plan.operator.backups == Some(true)).then(|| ExpectationFact {
+            name: "backup".to_string(),
+            demanded: "restored".to_string(),
+            observed: "none".to_string(),
+            examined: 0,
+            held: Held::Vacuous,
+            note: "no backup completed, or a fault damaged what it would restore".to_string(),
+        });
     }
     let numbers = numbers.iter().map(|(node, number)| format!("{node}: {number}")).collect::<Vec<_>>().join(", ");
     let history = as_backed_up(&observed.history, made);
