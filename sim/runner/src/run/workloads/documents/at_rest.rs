@@ -11,7 +11,7 @@ use cluster::coordinator::Level;
 use cluster::metadata::{Command, MigrationStep};
 use cluster::outcome::ErrorCode;
 use cluster::wire::MigrationState;
-use cluster::world::ClientId;
+use cluster::world::{ClientId, NodeId};
 use serde_json::{Value, json};
 
 use super::changes::{ask, compare, set_schema};
@@ -58,6 +58,7 @@ async fn indexes_and_schema(simulator: &Simulator, cluster: &Cluster) -> Vec<Str
                     break;
                 }
                 Some(Ok(None)) if simulator.now_micros() < deadline => simulator.sleep_micros(LOOK_MICROS).await,
+                Some(Ok(None)) if has_corrupt_only_copy(cluster, node).await => break,
                 Some(Ok(None)) => {
                     wrong.push(format!("the indexes of {node}: the build did not finish"));
                     break;
@@ -87,6 +88,14 @@ async fn indexes_and_schema(simulator: &Simulator, cluster: &Cluster) -> Vec<Str
         }
     }
     wrong
+}
+
+/// Such a block waits for `scrub --accept-loss`, and an index that left out its rows would give wrong results.
+async fn has_corrupt_only_copy(cluster: &Cluster, node: NodeId) -> bool {
+    let is_only_copy = cluster.may_lose_disks && cluster.placement().replication() == 1;
+    let Some(serving) = cluster.member(node).serving().filter(|_| is_only_copy) else { return false };
+    let timeout = Duration::from_secs(1);
+    cluster.unless_it_dies(serving.vitals(timeout), timeout).await.is_some_and(|vitals| vitals.blocks_corrupt > 0)
 }
 
 /// Checks that paged queries and a paged scan return the same documents on an idle cluster. `None` if they do, or if a request fails.
