@@ -1,4 +1,6 @@
 //! How often an invariant that reads a whole engine's shadow is checked.
+//!
+//! The decision depends on the sequence alone, so it draws no random number and changes no trace.
 
 use engine::Sequence;
 

@@ -1,4 +1,6 @@
 //! Which size of world each seed generates. A larger one reaches more features, and a smaller one runs more often.
+//!
+//! Of 31 consecutive seeds, one is large, seven are medium, two test Raft alone, eight test the engine alone, and thirteen are small.
 
 use crate::scenario::Component;
 

@@ -1,4 +1,6 @@
 //! Random options, keys and values for the second engine.
+//!
+//! No I/O: the parent module makes the calls.
 
 use std::ops::Bound;
 use std::time::Duration;

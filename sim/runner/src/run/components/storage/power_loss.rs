@@ -1,4 +1,6 @@
 //! Holds the second engine to a promise of durability: opens what a power loss would leave of it, without causing one.
+//!
+//! It opens a copy of the disk without the unsynced bytes and names, so the run goes on undisturbed.
 
 use std::path::Path;
 
