@@ -94,13 +94,18 @@ impl<W: ClusterWorld> Worker for Streaming<W> {
         let plan =
             Plan::new(coordinator.placement().clone(), keyspaces.numbers(), own, saved.take().unwrap_or_default());
         status.set_progress(plan.progress());
+        let is_idle_in_move = plan.progress().is_none() && coordinator.placement().is_moving();
         if plan.is_empty() {
             if had_work {
                 probe("streaming: finished progress is deleted");
                 // If the delete fails, later epochs ignore the record.
                 let _ = context.db().write(Batch::new().delete(system_key(PROGRESS))).await;
             }
-            group.knows_epoch(epoch + 1).await;
+            tokio::select! {
+                biased;
+                () = group.knows_epoch(epoch + 1) => {}
+                () = keyspaces_outdated(group, keyspaces, true), if is_idle_in_move => {}
+            }
             return Next::Continue;
         }
         let round = Round { context, status, group, coordinator, plan: Mutex::new(plan), changed: Notify::new() };
@@ -109,7 +114,7 @@ impl<W: ClusterWorld> Worker for Streaming<W> {
             () = group.knows_epoch(epoch + 1) => {
                 probe("streaming: a new epoch interrupts a transfer");
             }
-            () = keyspace_dropped(group, keyspaces) => {}
+            () = keyspaces_outdated(group, keyspaces, is_idle_in_move) => {}
             () = round.run(timeouts, clients.next_u64()) => {}
         }
         *saved = Some(round.plan().save());
@@ -117,10 +122,17 @@ impl<W: ClusterWorld> Worker for Streaming<W> {
     }
 }
 
-/// Waits for a keyspace drop, which starts no new epoch but may remove the sets that block a plan.
-async fn keyspace_dropped<W: ClusterWorld>(group: &Group<W>, mut keyspaces: Arc<Keyspaces>) {
-    let dropped = keyspaces.removed().count();
-    while keyspaces.removed().count() == dropped {
+/// Waits for a change of the keyspaces that outdates a plan, but starts no new epoch.
+///
+/// A drop may remove the sets that block the plan. A creation matters to a node with nothing to receive in a move: the step may await
+/// it for a dropped keyspace, and is not aborted once a new keyspace gives it the same sets.
+async fn keyspaces_outdated<W: ClusterWorld>(group: &Group<W>, planned: Arc<Keyspaces>, is_idle_in_move: bool) {
+    let mut keyspaces = planned.clone();
+    loop {
+        let is_dropped = keyspaces.removed().count() != planned.removed().count();
+        if is_dropped || (is_idle_in_move && !keyspaces.numbers().eq(planned.numbers())) {
+            return;
+        }
         group.keyspaces_changed(&keyspaces).await;
         keyspaces = group.keyspaces();
     }
