@@ -199,8 +199,16 @@ fn next<W: World>(core: &Arc<Core<W>>) -> Option<(u64, Job)> {
     } else if schedule.running.len() - usize::from(schedule.full_running.is_some()) >= core.options.compaction_jobs {
         return None;
     } else {
-        let context = core.context(schedule, core.world.clock().now());
-        let job = pick(&view.shape, &core.options.strategy, &context)?;
+        let now = core.world.clock().now();
+        let context = core.context(schedule, now);
+        let Some(job) = pick(&view.shape, &core.options.strategy, &context) else {
+            // A job that ran out of space is not always picked again, and then no success would end the report of it.
+            let is_idle = schedule.running.is_empty() && view.frozen.is_empty();
+            if is_idle && !schedule.set_aside.awaits_retry(now) && core.trouble().out_of_space.is_some() {
+                core.set_out_of_space(None);
+            }
+            return None;
+        };
         // FIFO compaction ignores snapshots when it picks, so defer it while any snapshot is live. It runs one job at a time,
         // because a second one could drop a newer table first and leave a gap in the data.
         let is_fifo = matches!(core.options.strategy, Strategy::Fifo(_));

@@ -107,6 +107,11 @@ impl SetAside {
         self.tables.values().filter(is_left_alone).map(|entry| entry.claim.clone())
     }
 
+    /// Whether a failed job is still backing off at `now`.
+    pub(super) fn awaits_retry(&self, now: Instant) -> bool {
+        self.tables.values().any(|entry| entry.until.is_some_and(|until| until > now))
+    }
+
     /// All excluded tables, for the statistics.
     pub(super) fn report(&self) -> Vec<TableSetAside> {
         let report = |(table, entry): (&u64, &Entry)| TableSetAside {
