@@ -246,6 +246,8 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationF
         let failure = match &operation.outcome {
             Outcome::Ok { .. } => None,
             _ if has_failed_condition => continue,
+            // A disk that sheds writes is working at its limit, and those that it admits may time out in its queue.
+            Outcome::Fail { reason } | Outcome::Unknown { reason } if reason.contains("disk is overloaded") => None,
             Outcome::Fail { reason } | Outcome::Unknown { reason } if is_expected(reason) => continue,
             Outcome::Fail { reason } | Outcome::Unknown { reason } => Some(reason.as_str()),
         };
