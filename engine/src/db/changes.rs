@@ -102,17 +102,21 @@ impl<W: World> Changes<W> {
     ///
     /// # Errors
     ///
-    /// `ChangesGone`: the WAL no longer contains this position. `Corrupt`, `Disk`, `Closed`.
+    /// `ChangesGone`: the WAL no longer contains this position. `Corrupt`, `Disk`, `Closed`. An error does not move the position.
     pub async fn next(&mut self, most: usize) -> Result<Vec<Change>, Error> {
         self.core.check_open()?;
         let published = self.core.published();
         self.is_fresh = false;
         let mut changes = Vec::new();
         while self.next <= published && changes.len() < most {
-            if self.reading.is_none() {
-                self.find().await?;
-            }
-            let Some(record) = self.record().await? else { return Ok(changes) };
+            let record = match self.record().await {
+                Ok(record) => record,
+                Err(error) => {
+                    self.reading = None;
+                    // The position has passed these changes, so they must be delivered. A lasting error recurs in the next call.
+                    return if changes.is_empty() { Err(error) } else { Ok(changes) };
+                }
+            };
             if let Body::Batch(operations) = record.body {
                 let first = record.header.first_sequence;
                 let wanted = operations.iter().enumerate().filter(|(index, _)| first.plus(*index as u64) >= self.next);
@@ -123,14 +127,16 @@ impl<W: World> Changes<W> {
         Ok(changes)
     }
 
-    /// Finds the segment that contains the next change: the last one that starts at or before it.
-    async fn find(&mut self) -> Result<(), Error> {
+    /// Finds the segment that contains the next change: the last one that starts at or before it. Returns the error of an unreadable
+    /// segment that ended the search, which is harmless if that segment is still being created.
+    async fn find(&mut self) -> Result<Option<Error>, Error> {
         let (disk, directory) = (self.core.world.disk(), &self.core.directory);
         let oldest_kept = self.core.counters.oldest_segment.load(Ordering::Relaxed);
         let entries = disk.list(directory).await?;
         let numbers = entries.iter().filter_map(|entry| wal::segment_number(&entry.name));
         let mut oldest = None;
         let mut found = None;
+        let mut unreadable = None;
         for number in numbers.filter(|number| u64::from(*number) >= oldest_kept) {
             let mut reader = match Reader::open(disk, directory, number).await {
                 Ok(reader) => reader,
@@ -138,7 +144,15 @@ impl<W: World> Changes<W> {
                 Err(error) if error.kind == DiskErrorKind::NotFound => continue,
                 Err(error) => return Err(error.into()),
             };
-            let Step::Record(start) = reader.step().await? else { break };
+            let start = match reader.step().await? {
+                Step::Record(start) => start,
+                Step::End => break,
+                Step::Unreadable(fault) => {
+                    let file = directory.join(wal::segment_name(number));
+                    unreadable = Some(Error::Corrupt { file, offset: 0, length: 0, fault, advice: wal::ADVICE });
+                    break;
+                }
+            };
             oldest.get_or_insert(start.header.first_sequence);
             if start.header.first_sequence > self.next {
                 break;
@@ -149,13 +163,16 @@ impl<W: World> Changes<W> {
         let oldest = oldest.unwrap_or(self.core.published());
         self.reading = Some(found.ok_or(Error::ChangesGone { from: self.next, oldest })?);
         self.is_fresh = true;
-        Ok(())
+        Ok(unreadable)
     }
 
-    /// The next published record, or `None` if the WAL does not contain it.
-    async fn record(&mut self) -> Result<Option<Record>, Error> {
+    /// The next record. The next change must have been published.
+    async fn record(&mut self) -> Result<Record, Error> {
         loop {
-            let Some((number, reader, position)) = &mut self.reading else { return Ok(None) };
+            let Some((number, reader, position)) = &mut self.reading else {
+                self.find().await?;
+                continue;
+            };
             let Some(reader) = reader else {
                 self.reopen().await?;
                 continue;
@@ -166,16 +183,18 @@ impl<W: World> Changes<W> {
                 }
                 Step::Record(record) => {
                     *position = reader.position();
-                    return Ok(Some(record));
+                    return Ok(record);
                 }
                 // The segment may have grown since this reader was opened.
                 Step::End | Step::Unreadable(_) if !self.is_fresh => self.reading = Some((*number, None, *position)),
                 // The segment is unsealed after an unclean shutdown. The WAL continues in a later one.
                 Step::End => {
                     let ended = *number;
-                    self.find().await?;
+                    let unreadable = self.find().await?;
                     if self.reading.as_ref().is_none_or(|(found, _, _)| *found <= ended) {
-                        return Ok(None);
+                        // An empty result would make the consumer wait for ever for a write that was published.
+                        let oldest = self.core.published();
+                        return Err(unreadable.unwrap_or(Error::ChangesGone { from: self.next, oldest }));
                     }
                 }
                 Step::Unreadable(fault) => {
@@ -201,7 +220,7 @@ impl<W: World> Changes<W> {
                 Ok(())
             }
             // Removed, or a number that was skipped.
-            Err(error) if error.kind == DiskErrorKind::NotFound => self.find().await,
+            Err(error) if error.kind == DiskErrorKind::NotFound => self.find().await.map(drop),
             Err(error) => Err(error.into()),
         }
     }

@@ -78,6 +78,15 @@ pub(super) fn check_copy(db: &Db<NodeWorld>, at: Sequence, found: &[(Bytes, Byte
     });
 }
 
+/// A call has delivered `count` changes, none if it failed, and has moved a change stream from `before` to `after`.
+pub(super) fn check_position(before: Sequence, count: usize, after: Sequence) {
+    invariant("an engine's change stream passes only what it has delivered", || {
+        require(after.0 == before.0 + count as u64, || {
+            format!("{count} changes move it from {} to {}", before.0, after.0)
+        })
+    });
+}
+
 /// A change stream at `position` has returned `changes`, in a call that began when `last` was published.
 pub(super) fn check_changes(db: &Db<NodeWorld>, position: Sequence, last: Sequence, changes: &[Change]) {
     invariant("an engine's change stream has every write, in order", || {

@@ -296,8 +296,9 @@ impl Client {
         let from = Sequence(last.0.saturating_sub(self.rng.below(30)));
         let mut stream = self.stream.take().unwrap_or_else(|| self.whole.changes(from));
         let position = stream.position();
-        let changes = stream.next(one_of(&mut self.rng, &[1, 10, 1_000])).await?;
-        answers::check_changes(&self.whole, position, last, &changes);
+        let changes = stream.next(one_of(&mut self.rng, &[1, 10, 1_000])).await;
+        answers::check_position(position, changes.as_ref().map_or(0, Vec::len), stream.position());
+        answers::check_changes(&self.whole, position, last, &changes?);
         self.stream = Some(stream);
         Ok(())
     }
