@@ -202,13 +202,14 @@ impl Readers {
         let is_node_missing = count < self.cluster.nodes().count();
         let mut level = if is_node_missing { answering(&self.cluster, self.workload, key).await } else { Level::All };
         let mut reads = 0;
+        // The level fits this key's replicas only, and a scan needs it in every partition.
+        let mut way = if is_node_missing { 0 } else { key };
         loop {
             reads += 1;
             if level == Level::Number(0) && self.is_in_keyspace {
                 return (*node, FinalRead::Failed("every replica is unavailable".to_string()));
             }
-            // The level fits this key's replicas only, and a scan needs it in every partition.
-            let (way, now_micros) = (if is_node_missing { 0 } else { key }, &|| self.simulator.now_micros());
+            let now_micros = &|| self.simulator.now_micros();
             let read = Read { key: &key_name(key), way, level, timeout: READ_TIMEOUT, now_micros };
             match self.workload.read(client, read).await {
                 Ok(value) => return (*node, value.map_or(FinalRead::Absent, FinalRead::Value)),
@@ -217,6 +218,10 @@ impl Readers {
                 }
                 Err(failure) if failure.kind == FailureKind::Refused || self.workload.expiry_micros().is_some() => {
                     level = answering(&self.cluster, self.workload, key).await;
+                    // Even the scan of one row reads the entry after it, whose block may be corrupt.
+                    if failure.kind == FailureKind::Refused && self.cluster.may_lose_disks {
+                        way = 0;
+                    }
                 }
                 Err(_) => {}
             }
