@@ -219,6 +219,15 @@ pub enum RejoinMode {
 }
 
 impl Request {
+    /// Whether a request that was begun may still take effect after its caller has stopped waiting.
+    pub(super) fn has_effect(&self) -> bool {
+        match self {
+            Self::Change(_) | Self::Bootstrap(_) | Self::Recover | Self::Transfer { .. } => true,
+            Self::Rejoin { mode, .. } => *mode != RejoinMode::List,
+            Self::Read { .. } | Self::Status | Self::CheckRecovery => false,
+        }
+    }
+
     /// Whether the node that receives the request answers it without the leader.
     pub(super) fn is_local(&self) -> bool {
         matches!(

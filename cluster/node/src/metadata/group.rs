@@ -477,9 +477,10 @@ impl<W: ClusterWorld> Group<W> {
                 _ => tokio::select! {
                     biased;
                     reply = self.request_here(request.clone(), number, since) => reply,
-                    () = clock.sleep_until(deadline) => {
-                        Response::Unknown("this node is the metadata leader but cannot reach a quorum".to_string())
-                    }
+                    () = clock.sleep_until(deadline) => Response::Unknown(match is_local {
+                        true => "this node is still working on the request; look at its status before running it elsewhere".to_string(),
+                        false => "this node is the metadata leader but cannot reach a quorum".to_string(),
+                    }),
                 },
             };
             let is_over = clock.now() + PAUSE >= deadline;
@@ -491,7 +492,7 @@ impl<W: ClusterWorld> Group<W> {
                 Response::Rejected(error) => return Err(error),
                 Response::Unknown(why) => {
                     probe("metadata: a request has an unknown outcome");
-                    may_have_applied |= matches!(request, Request::Change(_));
+                    may_have_applied |= request.has_effect();
                     why
                 }
                 Response::NotLeader { .. } => "no metadata leader is reachable".to_string(),

@@ -49,7 +49,14 @@ impl Drill<'_> {
     pub(super) async fn recover(&mut self, node: NodeId) {
         let cluster = |drill: &Self| drill.status(node).map_or(0, |status| status.cluster);
         let before = cluster(self);
-        self.ask(node, Request::Recover).await;
+        let answer = self.ask(node, Request::Recover).await;
+        // On a slow disk it takes effect after its timeout. The operator looks at the status before running it elsewhere.
+        if !matches!(&answer, Some(Err(error)) if !error.is_unknown()) {
+            let deadline = self.simulator.now_micros() + 5 * SECOND;
+            while before != 0 && cluster(self) == before && self.simulator.now_micros() < deadline {
+                self.simulator.sleep_micros(SECOND / 100).await;
+            }
+        }
         if before != 0 && cluster(self) != before {
             self.note(format!("recover at {node}"));
             self.lineage.push(cluster(self));
