@@ -141,9 +141,21 @@ impl Drill<'_> {
 
     async fn give_up_too_early(&mut self, node: NodeId) -> Step {
         self.go_on_without(node).await?;
-        self.stop(node).await;
+        let machine = &self.cluster.member(node).machine;
+        // A node that was only paused returns without a restart.
+        let is_paused = self.is_running(node) && self.rng.chance(2, 3);
+        if is_paused {
+            self.note(format!("{node} is paused"));
+            machine.pause();
+        } else {
+            self.stop(node).await;
+        }
         self.wait(WITNESS_MICROS).await?;
         self.accept_loss(node).await;
+        if is_paused {
+            self.note(format!("{node} goes on"));
+            machine.resume();
+        }
         self.write(8).await;
         self.make_mistakes().await
     }
