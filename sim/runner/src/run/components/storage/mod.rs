@@ -192,7 +192,13 @@ impl Storage {
         let directory = Path::new(DIRECTORY);
         let report = async {
             let db = self.open(world, draw::options(&mut self.rng())).await?;
-            db.delete(&self.keys[0]).await?;
+            let mut deleted = db.delete(&self.keys[0]).await;
+            // What was recovered may exceed a smaller memory budget, and then writes are refused until it is flushed.
+            if matches!(deleted, Err(Error::Overloaded { .. })) {
+                db.flush().await?;
+                deleted = db.delete(&self.keys[0]).await;
+            }
+            deleted?;
             db.compact().await?;
             let mut everything = db.iterate(all_keys(), Direction::Forward, &db.snapshot())?;
             while let Some((_, entry)) = everything.next().await? {
