@@ -11,7 +11,7 @@ campaign: not known
 edits:
   - item: Changes::reopen
     replace: |-
-      Err(error) if error.kind == DiskErrorKind::NotFound => self.find().await,
+      Err(error) if error.kind == DiskErrorKind::NotFound => self.find().await.map(drop),
     with: |-
       Err(error) if error.kind == DiskErrorKind::NotFound => {
           self.reading = Some((number + 1, None, 0));

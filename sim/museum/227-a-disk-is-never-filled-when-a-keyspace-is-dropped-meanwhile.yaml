@@ -6,8 +6,8 @@ mechanism: >-
 check: it comes to rest
 campaign: storm fuzz scenarios/keyspace-drop-and-recreate.yaml
 edits:
-  - item: keyspace_dropped
+  - item: keyspaces_outdated
     replace: |-
-      while keyspaces.removed().count() == dropped
+      keyspaces.removed().count() != planned.removed().count()
     with: |-
-      while keyspaces.removed().count() >= dropped
+      keyspaces.removed().count() < planned.removed().count()
