@@ -1,12 +1,13 @@
 //! Decides which failures have the same cause.
 //!
-//! A cause is the check's exit status and the kinds of operation that had to be lost, with their files. Numbers and hashes in file
+//! A cause is the check's exit status, or its hang, and the kinds of operation that had to be lost, with their files. Numbers and hashes in file
 //! names are masked, so the same missing sync on `wal-1` and `wal-2` is one cause.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::history::{Change, History, OperationId};
+use crate::process::Outcome;
 
 /// A kind of operation on a kind of file.
 pub(crate) type Site = (&'static str, String);
@@ -14,7 +15,7 @@ pub(crate) type Site = (&'static str, String);
 /// What failures are grouped by.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Cause {
-    pub(crate) status: i32,
+    pub(crate) failure: Outcome,
     /// Whether anything must be lost. If not, the site is that of the operation after which the check starts to fail.
     pub(crate) needs_loss: bool,
     pub(crate) sites: BTreeSet<Site>,

@@ -6,16 +6,19 @@
 //!   scratch/check-N/log      what the check prints
 //! ```
 
-use std::fs::{self, File};
+use std::fs::{self, File, Permissions};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 
 use crate::describe::printable;
 use crate::error::Error;
 use crate::limits;
 use crate::options::Options;
 use crate::original::Original;
+use crate::owners::open_passage;
 use crate::process::{self, Bounds, Outcome};
 use crate::tree::{self, Tree};
 
@@ -24,11 +27,32 @@ pub(crate) struct Checker<'a> {
     pub(crate) options: &'a Options,
     pub(crate) scratch: &'a Path,
     pub(crate) cancel: &'a AtomicBool,
+    /// The longest time that a check has taken to pass, in microseconds.
+    pub(crate) slowest_micros: AtomicU64,
 }
 
 impl Checker<'_> {
     pub(crate) fn check(&self, job: usize, state: &Tree, output: &[u8]) -> Result<Outcome, Error> {
-        self.run(Command::new("sh"), job, state, output)
+        self.check_within(self.options.check_timeout, job, state, output)
+    }
+
+    pub(crate) fn check_within(
+        &self,
+        time: Duration,
+        job: usize,
+        state: &Tree,
+        output: &[u8],
+    ) -> Result<Outcome, Error> {
+        self.run(&Command::new("sh"), time, job, state, output)
+    }
+
+    pub(crate) fn slowest(&self) -> Duration {
+        Duration::from_micros(self.slowest_micros.load(Ordering::Relaxed))
+    }
+
+    /// The directory in which a job's latest check ran.
+    pub(crate) fn state(&self, job: usize) -> PathBuf {
+        self.directory(job).join("state")
     }
 
     /// The output of a job's latest check.
@@ -40,18 +64,33 @@ impl Checker<'_> {
         self.scratch.join(format!("check-{job}"))
     }
 
-    fn run(&self, mut shell: Command, job: usize, state: &Tree, output: &[u8]) -> Result<Outcome, Error> {
-        let (directory, log) = (self.directory(job), self.log(job));
-        let (root, printed) = (directory.join("state"), directory.join("output"));
+    /// Runs the check through `shell`: `sh`, or a wrapper whose last argument is `sh`.
+    pub(crate) fn run(
+        &self,
+        shell: &Command,
+        time: Duration,
+        job: usize,
+        state: &Tree,
+        output: &[u8],
+    ) -> Result<Outcome, Error> {
+        let directory = self.directory(job);
+        let log = self.log(job);
+        let printed = directory.join("output");
         tree::remove(&directory)?;
-        state.write(&root)?;
-        fs::write(&printed, output).map_err(Error::io(&printed))?;
+        state.write(&self.state(job))?;
+        open_passage(&directory)?;
+        let readable = || fs::set_permissions(&printed, Permissions::from_mode(0o644));
+        fs::write(&printed, output).and_then(|()| readable()).map_err(Error::io(&printed))?;
         let append = || File::options().create(true).append(true).open(&log).map_err(Error::io(&log));
-        process::in_shell(&mut shell, &self.options.check, &root);
-        shell.env("STORM_OUTPUT", &printed).stdin(File::open(&printed).map_err(Error::io(&printed))?);
-        let bounds =
-            Bounds { time: self.options.check_timeout, files: &[(&log, limits::LOG_BYTES)], cancel: self.cancel };
-        process::run(shell.stdout(append()?).stderr(append()?), &bounds)
+        let mut command = process::in_shell(shell, &self.options.check, &self.state(job));
+        command.env("STORM_OUTPUT", &printed).stdin(File::open(&printed).map_err(Error::io(&printed))?);
+        let bounds = Bounds { time, files: &[(&log, limits::LOG_BYTES)], cancel: self.cancel };
+        let started = Instant::now();
+        let outcome = process::run(command.stdout(append()?).stderr(append()?), &bounds)?;
+        if outcome == Outcome::PASSED && shell.get_program() == "sh" {
+            self.slowest_micros.fetch_max(started.elapsed().as_micros() as u64, Ordering::Relaxed);
+        }
+        Ok(outcome)
     }
 
     /// Requires that the check passes on an uncrashed state, and leaves the user's directory alone.
@@ -84,7 +123,7 @@ impl Checker<'_> {
             traced.arg("-P").arg(path);
         }
         traced.arg("-o").arg(&trace).arg("sh");
-        self.run(traced, 0, state, output)?;
+        self.run(&traced, self.options.check_timeout, 0, state, output)?;
         let text = fs::read_to_string(&trace).unwrap_or_default();
         let Some(line) = text.lines().find(|line| line.ends_with("(INJECTED)")) else { return Ok(()) };
         let call = line.split_once(' ').and_then(|(_, rest)| rest.split_once(" = ")).map_or(line, |(call, _)| call);

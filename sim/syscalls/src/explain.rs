@@ -7,7 +7,7 @@ use crate::describe::{self, counted, printable};
 use crate::disk::Loss;
 use crate::history::{History, OperationId, Time};
 use crate::oracle::Crash;
-use crate::process::last_lines;
+use crate::process::{Outcome, last_lines};
 use crate::report::{Event, Fate, Finding, Lost};
 use crate::triage::Witness;
 
@@ -17,7 +17,7 @@ const RECENT_EVENTS: usize = 25;
 /// An output event shows this many characters.
 const OUTPUT_CHARS: usize = 60;
 
-pub(crate) fn explain(witness: &Witness<'_>, kept: PathBuf) -> Finding {
+pub(crate) fn explain(witness: &Witness<'_>, overtaker: Option<OperationId>, kept: PathBuf) -> Finding {
     let Crash { disk, point, losses } = &witness.crash;
     let history = disk.history;
     let lost = losses.0.iter().map(|(id, loss)| Lost {
@@ -28,13 +28,18 @@ pub(crate) fn explain(witness: &Witness<'_>, kept: PathBuf) -> Finding {
     });
     let affected = disk.affected(*point, losses);
     let timeline = timeline(&witness.crash, &affected);
-    let crash = match timeline.last() {
-        _ if *point == Time::end_of(history.runs) => "after the workload exited".into(),
-        Some(event) => format!("after {} (trace line {})", event.what, event.line),
-        None => "before the first change".into(),
-    };
+    let crash = moment(&witness.crash, &timeline);
+    let overtaken_by = overtaker.map(|id| Event {
+        line: history.operations[id].during.start.line,
+        what: describe::operation(&history.operations[id]),
+        fate: if disk.durable_at(id) < *point { Fate::Durable } else { Fate::Kept },
+    });
+    let order = overtaken_by.as_ref().map(|event| format!("; {} can persist first", event.what));
     Finding {
-        cause: cause(&witness.crash),
+        cause: cause(&witness.crash) + &order.unwrap_or_default(),
+        overtaken_by,
+        first_crash: None,
+        check_hangs: witness.cause.failure == Outcome::TimedOut,
         model: witness.cause.needs_loss.then_some(disk.model),
         crash,
         lost: lost.collect(),
@@ -42,11 +47,34 @@ pub(crate) fn explain(witness: &Witness<'_>, kept: PathBuf) -> Finding {
         is_minimal: witness.is_minimal,
         states: witness.states,
         workload_output: last_lines(&witness.crash.output()),
-        check_status: witness.cause.status,
+        check_status: witness.cause.failure.status(),
         check_output: witness.log.clone(),
         timeline,
         kept: kept.to_string_lossy().into_owned(),
     }
+}
+
+/// A crash in one line, for the findings in its recovery.
+pub(crate) fn summary(crash: &Crash<'_>) -> String {
+    let lost = match crash.losses.0.len() {
+        0..=2 => crash.disk.describe(&crash.losses),
+        many => format!("{many} operations were lost or torn"),
+    };
+    format!("{}; {lost}", moment(crash, &timeline(crash, &[])))
+}
+
+fn moment(crash: &Crash<'_>, timeline: &[Event]) -> String {
+    let history = crash.disk.history;
+    match timeline.last() {
+        _ if crash.point == Time::end_of(history.runs) => format!("after {} exited", command(history)),
+        Some(event) => format!("after {} (trace line {})", event.what, event.line),
+        None => "before the first change".into(),
+    }
+}
+
+/// The command that was recorded. In a recovery, the workload's output is there from the start.
+fn command(history: &History) -> &'static str {
+    if history.outputs().any(|(time, _)| time == Time::BEFORE) { "the recovery" } else { "the workload" }
 }
 
 fn cause(crash: &Crash<'_>) -> String {
@@ -71,7 +99,8 @@ fn not_atomic(history: &History, point: Time) -> String {
     let after = issued.last().map(|last| format!("after {}", describe::operation(last)));
     let before = history.operations.get(issued.len()).map(|next| format!("before {}", describe::operation(next)));
     format!(
-        "the check fails if the workload stops {}",
+        "the check fails if {} stops {}",
+        command(history),
         after.into_iter().chain(before).collect::<Vec<_>>().join(" and ")
     )
 }
@@ -95,7 +124,7 @@ fn timeline(crash: &Crash<'_>, affected: &[OperationId]) -> Vec<Event> {
         });
     }
     for (time, bytes) in history.outputs().take_while(|(time, _)| *time < point) {
-        if bytes.trim_ascii().is_empty() {
+        if bytes.trim_ascii().is_empty() || time == Time::BEFORE {
             continue;
         }
         let text: String = String::from_utf8_lossy(bytes).trim_end().chars().take(OUTPUT_CHARS).collect();

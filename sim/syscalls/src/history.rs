@@ -14,8 +14,10 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::content::Content;
 use crate::error::Error;
 use crate::limits;
+use crate::owners::Owner;
 use crate::tree::{Entry, LinkTarget, Tree};
 
 /// An index into the nodes of a history.
@@ -40,6 +42,8 @@ pub struct Time {
 }
 
 impl Time {
+    /// Before every trace.
+    pub(crate) const BEFORE: Self = Self { run: 0, line: 0, is_end: false };
     pub(crate) const NEVER: Self = Self { run: u32::MAX, line: u32::MAX, is_end: true };
 
     pub(crate) fn end_of(run: u32) -> Self {
@@ -50,7 +54,7 @@ impl Time {
 /// The type of a node, with its initial contents.
 #[derive(Debug, Clone)]
 pub(crate) enum Kind {
-    File(Arc<Vec<u8>>),
+    File(Content),
     Directory,
     Symlink(LinkTarget),
     /// A socket, FIFO or device. It has a name, but is left out of trees.
@@ -61,6 +65,7 @@ pub(crate) enum Kind {
 pub(crate) struct Node {
     pub(crate) kind: Kind,
     initial_mode: u32,
+    pub(crate) owner: Option<Owner>,
     /// The current length of a file.
     pub(crate) length: usize,
     /// The directory and name that the node was last given.
@@ -171,7 +176,6 @@ pub struct History {
     /// What else the workload did that is not modelled.
     pub(crate) notes: BTreeSet<String>,
     pub(crate) runs: u32,
-    length_total: usize,
     written_total: usize,
 }
 
@@ -188,14 +192,13 @@ impl History {
             mapped: BTreeSet::new(),
             notes: BTreeSet::new(),
             runs: 0,
-            length_total: 0,
             written_total: 0,
         };
         let mut ids = BTreeMap::from([(Path::new(""), history.add_node(Kind::Directory, tree.mode))]);
         for (path, entry) in &tree.entries {
             let node = match entry {
                 Entry::Directory { mode } => history.add_node(Kind::Directory, *mode),
-                Entry::File { mode, bytes } => history.add_node(Kind::File(Arc::clone(bytes)), *mode),
+                Entry::File { mode, bytes } => history.add_node(Kind::File(bytes.clone()), *mode),
                 Entry::Symlink(target) => history.add_node(Kind::Symlink(target.clone()), 0),
                 Entry::HardLink(first) => ids[first.as_path()],
             };
@@ -204,6 +207,7 @@ impl History {
             history.entries.entry(ids[parent]).or_default().insert(name.into(), node);
             history.nodes[node].name = Some((ids[parent], name.into()));
         }
+        tree.owners.iter().for_each(|(path, owner)| history.nodes[ids[path.as_path()]].owner = Some(*owner));
         history.initial_entries.clone_from(&history.entries);
         history
     }
@@ -217,6 +221,7 @@ impl History {
         for node in &self.nodes {
             let id = history.add_node(node.kind.clone(), node.initial_mode);
             history.nodes[id].name.clone_from(&node.name);
+            history.nodes[id].owner = node.owner;
         }
         for (directory, entries) in &self.initial_entries {
             for (name, node) in entries {
@@ -250,8 +255,7 @@ impl History {
 
     pub(crate) fn add_node(&mut self, kind: Kind, mode: u32) -> NodeId {
         let length = if let Kind::File(bytes) = &kind { bytes.len() } else { 0 };
-        self.length_total += length;
-        self.nodes.push(Node { kind, initial_mode: mode, length, name: None, operations: Vec::new() });
+        self.nodes.push(Node { kind, initial_mode: mode, owner: None, length, name: None, operations: Vec::new() });
         self.nodes.len() - 1
     }
 
@@ -268,8 +272,9 @@ impl History {
                 vec![self.path(*node)]
             }
         };
+        let file = change.file();
         self.apply(Operation { change, paths, during, is_synchronous });
-        limits::data("the total length of the files", self.length_total)?;
+        limits::length(file.map_or(0, |file| self.nodes[file].length))?;
         limits::data("the data written", self.written_total)
     }
 
@@ -296,7 +301,6 @@ impl History {
 
     fn set_length(&mut self, file: NodeId, length: usize, operation: OperationId) {
         let node = &mut self.nodes[file];
-        self.length_total = (self.length_total - node.length).saturating_add(length);
         node.length = length;
         node.operations.push(operation);
     }
@@ -304,6 +308,11 @@ impl History {
     /// The node that a name currently refers to.
     pub(crate) fn lookup(&self, directory: NodeId, name: &OsStr) -> Option<NodeId> {
         self.entries.get(&directory)?.get(name).copied()
+    }
+
+    /// The node that a relative path currently refers to. Symbolic links are not followed.
+    pub(crate) fn resolve(&self, path: &Path) -> Option<NodeId> {
+        path.iter().try_fold(ROOT, |directory, name| self.lookup(directory, name))
     }
 
     pub(crate) fn is_directory(&self, node: NodeId) -> bool {
@@ -327,30 +336,31 @@ impl History {
         self.nodes[node].operations.iter().map(|id| (*id, &self.operations[*id].change))
     }
 
-    pub(crate) fn initial_content(&self, file: NodeId) -> Arc<Vec<u8>> {
-        if let Kind::File(bytes) = &self.nodes[file].kind { Arc::clone(bytes) } else { Arc::default() }
+    pub(crate) fn initial_content(&self, file: NodeId) -> Content {
+        if let Kind::File(bytes) = &self.nodes[file].kind { bytes.clone() } else { Content::default() }
     }
 
     /// The current bytes of a file.
-    fn content(&self, file: NodeId) -> Arc<Vec<u8>> {
+    pub(crate) fn content(&self, file: NodeId) -> Content {
         let mut content = self.initial_content(file);
-        self.changes(file).for_each(|(_, change)| apply_data(Arc::make_mut(&mut content), change));
+        self.changes(file).for_each(|(_, change)| apply_data(&mut content, change));
         content
     }
 
     /// A range of the current bytes of a file; `None` if the file is shorter.
     pub(crate) fn read(&self, file: NodeId, range: Range<usize>) -> Option<Vec<u8>> {
-        let mut found = (range.end <= self.nodes[file].length).then(|| vec![0; range.len()])?;
-        let overlay = |found: &mut [u8], offset: usize, bytes: &[u8]| {
-            let (start, end) = (offset.max(range.start), (offset + bytes.len()).min(range.end));
-            if start < end {
-                found[start - range.start..end - range.start].copy_from_slice(&bytes[start - offset..end - offset]);
-            }
-        };
-        overlay(&mut found, 0, &self.initial_content(file));
+        let Kind::File(initial) = &self.nodes[file].kind else { return None };
+        let mut found = (range.end <= self.nodes[file].length).then(|| initial.read(range.clone()))?;
         for (_, change) in self.changes(file) {
             match change {
-                Change::Write { offset, bytes, .. } => overlay(&mut found, *offset, bytes),
+                Change::Write { offset, bytes, .. } => {
+                    let start = range.start.max(*offset);
+                    let end = range.end.min(offset + bytes.len());
+                    if start < end {
+                        found[start - range.start..end - range.start]
+                            .copy_from_slice(&bytes[start - offset..end - offset]);
+                    }
+                }
                 Change::Resize { length, .. } => found[length.saturating_sub(range.start).min(range.len())..].fill(0),
                 Change::Entries { .. } | Change::Mode { .. } => {}
             }
@@ -371,7 +381,7 @@ impl History {
     pub(crate) fn build(
         &self,
         entries: &Entries,
-        content: impl Fn(NodeId) -> Arc<Vec<u8>>,
+        content: impl Fn(NodeId) -> Content,
         mode: impl Fn(NodeId) -> u32,
     ) -> Tree {
         let (mut tree, mut first_names) = (Tree { mode: mode(ROOT), ..Tree::default() }, BTreeMap::new());
@@ -390,6 +400,7 @@ impl History {
                 (Kind::Directory, Some(_)) | (Kind::Special, _) => continue,
             };
             first_names.entry(node).or_insert_with(|| path.clone());
+            tree.owners.extend(self.nodes[node].owner.map(|owner| (path.clone(), owner)));
             if node != ROOT {
                 tree.entries.insert(path, entry);
             }
@@ -409,14 +420,10 @@ pub(crate) fn update_entries(entries: &mut Entries, updates: &[Update]) {
 }
 
 /// Applies a write or a resize in full.
-pub(crate) fn apply_data(content: &mut Vec<u8>, change: &Change) {
+pub(crate) fn apply_data(content: &mut Content, change: &Change) {
     match change {
-        Change::Write { offset, bytes, .. } => {
-            let end = offset + bytes.len();
-            content.resize(content.len().max(end), 0);
-            content[*offset..end].copy_from_slice(bytes);
-        }
-        Change::Resize { length, .. } => content.resize(*length, 0),
+        Change::Write { offset, bytes, .. } => content.write(*offset, bytes),
+        Change::Resize { length, .. } => content.resize(*length),
         Change::Entries { .. } | Change::Mode { .. } => {}
     }
 }

@@ -15,12 +15,13 @@
 //! ```text
 //!   options, run       the inputs, and the steps of a test
 //!   original           the user's directory, and its protection
-//!   record, process    run the workload under strace
+//!   record, process    run the workload under strace; descendants leaves none of its processes behind
 //!   trace              parses the trace into calls
-//!   replay             resolves descriptors and paths into a history of operations on a tree
+//!   replay             resolves descriptors and paths into a history of operations on a tree, with content and owners
 //!   disk               applies a disk model: crash points, losses, and the resulting trees
 //!   search             visits crash states; oracle and check run the user's check on them
-//!   triage             groups failures by cause, and has reduce minimize them
+//!   triage             groups failures by cause, and has reduce minimize them; overtaking finds a wrong order
+//!   recovery           records the check, so that it can be crashed in turn
 //!   explain, describe  put a finding into words
 //!   report, out        text, JSON, JUnit and HTML; saved states
 //! ```
@@ -29,6 +30,8 @@
 
 mod cause;
 mod check;
+mod content;
+mod descendants;
 mod describe;
 mod disk;
 mod error;
@@ -39,8 +42,11 @@ mod options;
 mod oracle;
 mod original;
 mod out;
+mod overtaking;
+mod owners;
 mod process;
 mod record;
+mod recovery;
 mod reduce;
 mod replay;
 mod report;
@@ -55,7 +61,7 @@ pub use error::Error;
 pub use history::{History, Time};
 pub use options::Options;
 pub use replay::Place;
-pub use report::{Event, Fate, Finding, Lost, Report, Verdict};
+pub use report::{Coverage, Event, Fate, Finding, Lost, Report, Verdict};
 pub use run::crash_test;
 pub use search::Progress;
 pub use tree::Tree;

@@ -1,15 +1,16 @@
 //! The inputs of a crash test, and their validation.
 //! Everything that can be checked without running a command is checked here, first.
 
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
 use crate::disk::Model;
 use crate::error::Error;
 
-/// The largest values of `survivors` and `jobs`.
+/// The largest values of `survivors`, `jobs` and `recoveries`.
 const SURVIVORS_MAX: usize = 4096;
 const JOBS_MAX: usize = 256;
+const RECOVERIES_MAX: usize = 1000;
 
 /// What to test, and how hard. Each field is the option of `storm syscalls` with the same name.
 #[derive(Debug, Clone)]
@@ -29,8 +30,10 @@ pub struct Options {
     pub check_timeout: Duration,
     /// The search stops after this many distinct crash states.
     pub states: Option<u64>,
-    /// The largest number of crash states to try at one crash point.
+    /// The largest number of crash states to sample at one crash point, besides the single tears of its latest write.
     pub survivors: usize,
+    /// The number of distinct recoveries during which the check itself is crashed.
+    pub recoveries: usize,
     /// Selects the sample.
     pub seed: u64,
     /// The number of checks that run at once.
@@ -53,11 +56,18 @@ impl Options {
             check_timeout: Duration::from_secs(30),
             states: None,
             survivors: 24,
+            recoveries: 0,
             seed: 1,
             jobs: 1,
             ignore_mapped: Vec::new(),
             out: None,
         }
+    }
+
+    /// The paths of `ignore_mapped`, as a history spells them.
+    pub(crate) fn ignored_mappings(&self) -> Vec<PathBuf> {
+        let normalized = |path: &PathBuf| path.components().filter(|part| *part != Component::CurDir).collect();
+        self.ignore_mapped.iter().map(normalized).collect()
     }
 
     /// Validates the options, and returns the canonical path of the directory.
@@ -69,6 +79,7 @@ impl Options {
         let (survivors, jobs) = (2..=SURVIVORS_MAX, 1..=JOBS_MAX);
         require(survivors.contains(&self.survivors), "--survivors", format!("expected 2 to {SURVIVORS_MAX}"))?;
         require(jobs.contains(&self.jobs), "--jobs", format!("expected 1 to {JOBS_MAX}"))?;
+        require(self.recoveries <= RECOVERIES_MAX, "--recoveries", format!("expected at most {RECOVERIES_MAX}"))?;
         require(self.states != Some(0), "--states", "expected at least 1".into())?;
         require(!self.time.is_zero(), "--time", "expected more than zero".into())?;
         require(!self.check_timeout.is_zero(), "--check-timeout", "expected more than zero".into())?;

@@ -3,7 +3,7 @@
 //! Two crashes are the same state if they leave the same directory after the same output.
 
 use std::collections::BTreeMap;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::check::Checker;
 use crate::disk::{Disk, Losses};
@@ -14,6 +14,14 @@ use crate::tree::Tree;
 
 /// How often a failure must recur before it is reported.
 const CONFIRMATIONS: usize = 2;
+
+/// A timeout is a hang only if it is this many times as long as the slowest check that has passed.
+const HANG_MARGIN: u32 = 2;
+
+/// After a hang is confirmed, a check gets this many times as long as the slowest that has passed, and at least this time. Otherwise
+/// each state with that cause would take the whole timeout.
+const SHORTENED_MARGIN: u32 = 10;
+const SHORTENED_MIN: Duration = Duration::from_millis(500);
 
 /// One power loss.
 #[derive(Debug, Clone)]
@@ -54,23 +62,42 @@ pub(crate) struct Oracle<'a> {
     checker: &'a Checker<'a>,
     started: Instant,
     known: BTreeMap<Key, Outcome>,
+    has_seen_a_hang: bool,
 }
 
 impl<'a> Oracle<'a> {
     pub(crate) fn new(checker: &'a Checker<'a>, started: Instant) -> Self {
-        Self { checker, started, known: BTreeMap::new() }
+        Self { checker, started, known: BTreeMap::new(), has_seen_a_hang: false }
     }
 
     pub(crate) fn is_out_of_time(&self) -> bool {
         self.started.elapsed() >= self.checker.options.time
     }
 
+    /// Whether an outcome shows a fault of the program. A check that is slow anyway may exceed its timeout without one.
+    pub(crate) fn is_failure(&self, outcome: Outcome) -> bool {
+        match outcome {
+            Outcome::Exited(status) => status != 0,
+            Outcome::TimedOut => self.checker.slowest() * HANG_MARGIN <= self.checker.options.check_timeout,
+            Outcome::Overflowed => false,
+        }
+    }
+
+    fn timeout(&self) -> Duration {
+        let full = self.checker.options.check_timeout;
+        if self.has_seen_a_hang { full.min(SHORTENED_MIN.max(self.checker.slowest() * SHORTENED_MARGIN)) } else { full }
+    }
+
     pub(crate) fn outcome(&mut self, crash: &Crash<'_>) -> Result<Outcome, Error> {
-        let key = crash.key();
+        self.outcome_of(&crash.tree(), &crash.output())
+    }
+
+    pub(crate) fn outcome_of(&mut self, tree: &Tree, output: &[u8]) -> Result<Outcome, Error> {
+        let key = (tree.hash(), output.len());
         if let Some(outcome) = self.known.get(&key) {
             return Ok(*outcome);
         }
-        let outcome = self.checker.check(0, &crash.tree(), &crash.output())?;
+        let outcome = self.checker.check_within(self.timeout(), 0, tree, output)?;
         self.known.insert(key, outcome);
         Ok(outcome)
     }
@@ -78,9 +105,10 @@ impl<'a> Oracle<'a> {
     /// Checks states in parallel, one job each.
     pub(crate) fn outcomes(&mut self, batch: &[(Key, Crash<'_>)]) -> Result<Vec<Outcome>, Error> {
         let (checker, known) = (self.checker, &self.known);
+        let timeout = self.timeout();
         let check = |job, (key, crash): &(Key, Crash<'_>)| match known.get(key) {
             Some(outcome) => Ok(*outcome),
-            None => checker.check(job, &crash.tree(), &crash.output()),
+            None => checker.check_within(timeout, job, &crash.tree(), &crash.output()),
         };
         let outcomes: Vec<Outcome> = std::thread::scope(|scope| {
             let jobs: Vec<_> =
@@ -91,14 +119,17 @@ impl<'a> Oracle<'a> {
         Ok(outcomes)
     }
 
-    /// Runs the check again, alone. Returns the end of its output if it fails with `status` every time.
-    pub(crate) fn confirm(&self, crash: &Crash<'_>, status: i32) -> Result<Option<String>, Error> {
-        let (tree, output) = (crash.tree(), crash.output());
-        for _ in 0..CONFIRMATIONS {
-            if self.checker.check(0, &tree, &output)? != Outcome::Exited(status) {
+    /// Runs the check again, alone and with its whole timeout. Returns the end of its output if it ends in `failure` every time.
+    pub(crate) fn confirm(&mut self, crash: &Crash<'_>, failure: Outcome) -> Result<Option<String>, Error> {
+        let tree = crash.tree();
+        let output = crash.output();
+        let is_hang = failure == Outcome::TimedOut;
+        for _ in 0..if is_hang { 1 } else { CONFIRMATIONS } {
+            if self.checker.check(0, &tree, &output)? != failure {
                 return Ok(None);
             }
         }
+        self.has_seen_a_hang |= is_hang;
         Ok(Some(process::tail(&self.checker.log(0))))
     }
 }

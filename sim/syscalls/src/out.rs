@@ -3,6 +3,7 @@
 //! ```text
 //!   report.html  report.json  junit.xml     trace.txt   the strace output that line numbers refer to
 //!   finding-N/   state/   output.txt   replay           the crash state, the workload's output, and a script that checks a copy
+//!                trace.txt                              for a finding in a recovery, the trace of that recovery
 //!   unfinished/  the same, for a state on which the check was stopped
 //! ```
 //!
@@ -81,8 +82,9 @@ impl Out {
              # Runs the check on a copy of this crash state, since recovery may change it.\n\
              here=$(cd \"$(dirname \"$0\")\" && pwd) && copy=$(mktemp -d) || exit\n\
              trap 'chmod -R u+w \"$copy\"; rm -rf \"$copy\"' EXIT\n\
-             cp -a \"$here/state\" \"$copy/state\" && cd \"$copy/state\" || exit\n\
-             STORM_DIR=$PWD STORM_OUTPUT=$here/output.txt sh -c -- '{}' <\"$here/output.txt\"\n",
+             [ \"$(id -u)\" != 0 ] || chmod 711 \"$copy\"\n\
+             cp -a \"$here/state\" \"$here/output.txt\" \"$copy\" && cd \"$copy/state\" || exit\n\
+             STORM_DIR=$PWD STORM_OUTPUT=$copy/output.txt sh -c -- '{}' <\"$here/output.txt\"\n",
             check.replace('\'', r"'\''")
         );
         write(&directory.join("output.txt"), output)?;
@@ -103,7 +105,7 @@ impl Out {
     }
 }
 
-fn copy_readably(trace: &Path, copy: &Path) -> io::Result<()> {
+pub(crate) fn copy_readably(trace: &Path, copy: &Path) -> io::Result<()> {
     let mut copy = BufWriter::new(File::create(copy)?);
     for line in BufReader::new(File::open(trace)?).lines() {
         writeln!(copy, "{}", crate::trace::readable(&line?))?;

@@ -1,12 +1,12 @@
 //! Runs a user's command under a time and an output limit, and leaves none of its processes behind.
 //!
-//! Each command gets its own process group, which is killed when the command ends. A terminal's Ctrl-C does not reach that group,
+//! Each command runs below a supervisor in its own process group (`descendants`). A terminal's Ctrl-C does not reach that group,
 //! so the caller passes a cancellation flag.
 
 use std::fmt;
-use std::fs::{self, File};
-use std::io::{Read, Seek, SeekFrom};
-use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom};
+use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, kill_process_group, waitid};
 
+use crate::descendants;
 use crate::error::Error;
 
 /// How much of the end of a command's output is shown.
@@ -32,6 +33,11 @@ pub(crate) enum Outcome {
 
 impl Outcome {
     pub(crate) const PASSED: Self = Self::Exited(0);
+
+    /// The status in reports. That of a command that was stopped is the one that `timeout` uses.
+    pub(crate) fn status(self) -> i32 {
+        if let Self::Exited(status) = self { status } else { 124 }
+    }
 }
 
 impl fmt::Display for Outcome {
@@ -55,58 +61,52 @@ pub(crate) struct Bounds<'a> {
     pub(crate) cancel: &'a AtomicBool,
 }
 
-/// Makes `command` run `script` with `sh` in `directory`. `command` is `sh` itself, or a wrapper whose last argument is `sh`.
-pub(crate) fn in_shell(command: &mut Command, script: &str, directory: &Path) {
+/// Runs `script` with `sh` in `directory`. `shell` is `sh` itself, or a wrapper whose last argument is `sh`.
+pub(crate) fn in_shell(shell: &Command, script: &str, directory: &Path) -> Command {
+    let mut command = descendants::supervised(shell);
     command.args(["-c", "--", script]).current_dir(directory).env("PWD", directory).env("STORM_DIR", directory);
     // Shells inspect $OLDPWD, which may be the user's directory.
     command.env_remove("OLDPWD");
+    command
 }
 
+/// Runs a command that [`in_shell`] has made.
 pub(crate) fn run(command: &mut Command, bounds: &Bounds<'_>) -> Result<Outcome, Error> {
-    let program = Path::new(command.get_program()).to_path_buf();
-    let is_strace = program == Path::new("strace");
-    let mut child = command.process_group(0).spawn().map_err(|error| match is_strace {
-        true => Error::Strace { reason: error.to_string() },
-        false => Error::io(&program)(error),
-    })?;
-    let (id, started) = (Pid::from_child(&child), Instant::now());
+    let failed = Error::io(Path::new("sh"));
+    let mut child = command.spawn().map_err(&failed)?;
+    let id = Pid::from_child(&child);
+    let started = Instant::now();
     let is_over = |(path, limit): &(&Path, usize)| path.metadata().is_ok_and(|file| file.len() > *limit as u64);
-    let stopped = loop {
-        // NOWAIT leaves a zombie, so that the id still names this group when it is killed.
-        let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
-        let has_exited = !matches!(waitid(WaitId::Pid(id), options), Ok(None));
+    // NOWAIT leaves a zombie, so that the id still names this group when it is killed.
+    let ended = WaitIdOptions::EXITED | WaitIdOptions::STOPPED | WaitIdOptions::NOWAIT;
+    let cut_short = loop {
+        let has_ended = !matches!(waitid(WaitId::Pid(id), ended | WaitIdOptions::NOHANG), Ok(None));
         if bounds.files.iter().any(is_over) {
             break Some(Outcome::Overflowed);
-        } else if has_exited {
+        } else if has_ended {
             break None;
         } else if started.elapsed() > bounds.time || bounds.cancel.load(Ordering::Relaxed) {
             break Some(Outcome::TimedOut);
         }
         std::thread::sleep((started.elapsed() / 16).clamp(Duration::from_micros(200), Duration::from_millis(20)));
     };
-    if stopped.is_some() && is_strace {
-        kill_tracees(id);
+    // These calls fail only if the supervisor is gone.
+    let _ = kill_process(id, Signal::STOP);
+    let has_supervisor = waitid(WaitId::Pid(id), ended).is_ok_and(|status| status.is_some_and(|it| it.stopped()));
+    let killed = descendants::kill_all(id);
+    let _ = match has_supervisor && cut_short.is_none() {
+        true => kill_process(id, Signal::CONT),
+        false => kill_process_group(id, Signal::KILL),
+    };
+    let status = child.wait().map_err(&failed)?;
+    if let Err(left) = killed {
+        let reason = format!("process {} was started by a command, and cannot be killed", left.as_raw_nonzero());
+        return Err(failed(io::Error::other(reason)));
     }
-    // This fails only if no process is left.
-    let _ = kill_process_group(id, Signal::KILL);
-    let status = child.wait().map_err(Error::io(&program))?;
     if bounds.cancel.load(Ordering::Relaxed) {
         return Err(Error::Interrupted);
     }
-    Ok(stopped.unwrap_or(Outcome::Exited(status.code().unwrap_or(128 + status.signal().unwrap_or(0)))))
-}
-
-/// Kills the processes that `tracer` traces, including daemons that have left its process group.
-fn kill_tracees(tracer: Pid) {
-    let line = format!("\nTracerPid:\t{}\n", tracer.as_raw_nonzero());
-    for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
-        let id = entry.file_name().to_str().and_then(|name| name.parse().ok()).and_then(Pid::from_raw);
-        if let Some(id) = id
-            && fs::read_to_string(entry.path().join("status")).is_ok_and(|status| status.contains(&line))
-        {
-            let _ = kill_process(id, Signal::KILL);
-        }
-    }
+    Ok(cut_short.unwrap_or(Outcome::Exited(status.code().unwrap_or(128 + status.signal().unwrap_or(0)))))
 }
 
 /// The last lines of a log; empty if it cannot be read.

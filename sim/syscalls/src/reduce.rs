@@ -9,15 +9,15 @@ use crate::history::OperationId;
 use crate::oracle::{Crash, Oracle};
 use crate::process::Outcome;
 
-/// Reduces `crash`, which fails with `status` and does not if nothing is lost. Returns whether it is now minimal.
-pub(crate) fn reduce(oracle: &mut Oracle<'_>, crash: &mut Crash<'_>, status: i32) -> Result<bool, Error> {
+/// Reduces `crash`, which ends in `failure` and does not if nothing is lost. Returns whether it is now minimal.
+pub(crate) fn reduce(oracle: &mut Oracle<'_>, crash: &mut Crash<'_>, failure: Outcome) -> Result<bool, Error> {
     // List the dependents too: losing only one of them may be enough.
     let affected = crash.disk.affected(crash.point, &crash.losses);
     let whole = Losses(affected.into_iter().map(|id| (id, Loss::Whole)).collect());
     let mut listed = whole.clone();
     listed.0.extend(crash.losses.0.clone());
     for losses in [whole, listed] {
-        if adopt(oracle, crash, losses, status)? {
+        if adopt(oracle, crash, losses, failure)? {
             break;
         }
     }
@@ -32,7 +32,7 @@ pub(crate) fn reduce(oracle: &mut Oracle<'_>, crash: &mut Crash<'_>, status: i32
             }
             let mut losses = crash.losses.clone();
             losses.0.retain(|id, _| restored.binary_search(id).is_err());
-            has_shrunk |= adopt(oracle, crash, losses, status)?;
+            has_shrunk |= adopt(oracle, crash, losses, failure)?;
         }
         if chunk == 1 && !has_shrunk {
             return Ok(true);
@@ -41,10 +41,10 @@ pub(crate) fn reduce(oracle: &mut Oracle<'_>, crash: &mut Crash<'_>, status: i32
     }
 }
 
-/// Replaces the losses of `crash` if it then fails with the same status.
-fn adopt(oracle: &mut Oracle<'_>, crash: &mut Crash<'_>, losses: Losses, status: i32) -> Result<bool, Error> {
+/// Replaces the losses of `crash` if it then fails in the same way.
+fn adopt(oracle: &mut Oracle<'_>, crash: &mut Crash<'_>, losses: Losses, failure: Outcome) -> Result<bool, Error> {
     let candidate = crash.with(losses);
-    let fails = oracle.outcome(&candidate)? == Outcome::Exited(status);
+    let fails = oracle.outcome(&candidate)? == failure;
     if fails {
         *crash = candidate;
     }

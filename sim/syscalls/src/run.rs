@@ -1,26 +1,29 @@
 //! A crash test from start to end.
 //!
 //! ```text
-//!   validate ─▶ check the initial state ─▶ record ─▶ check the final state ─▶ search ─▶ explain, save, report
+//!   validate ─▶ check the initial state ─▶ record ─▶ check the final state ─▶ search ─▶ search recoveries ─▶ report
 //! ```
 
-use std::path::{Component, PathBuf};
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Instant;
 
+use crate::cause::Cause;
 use crate::check::Checker;
 use crate::describe::{counted, printable, quoted};
 use crate::disk::Disk;
 use crate::error::Error;
-use crate::explain::explain;
+use crate::explain::{explain, summary};
 use crate::history::Time;
 use crate::options::Options;
-use crate::oracle::{Oracle, output_before};
+use crate::oracle::{Crash, Oracle, output_before};
 use crate::original::Original;
-use crate::out::{Out, temporary};
+use crate::out::{Out, copy_readably, temporary};
+use crate::overtaking::overtaker;
+use crate::owners::open_passage;
 use crate::process::Outcome;
 use crate::record::{Recording, record};
-use crate::report::{Report, Verdict};
+use crate::recovery::Recoveries;
+use crate::report::{Finding, Report, Verdict};
 use crate::search::{Progress, Search, Stop};
 use crate::tree;
 use crate::triage::Triage;
@@ -37,8 +40,15 @@ pub fn crash_test(options: &Options, cancel: &AtomicBool, watch: &mut dyn FnMut(
     let original = Original::read(options.validate()?)?;
     let out = Out::new(options.out.as_deref(), &original.path)?;
     let scratch = temporary("storm-scratch-")?;
-    let checker = Checker { options, scratch: scratch.path(), cancel };
-    let report = Test { checker: &checker, original: &original, out, started }.run(watch);
+    // Other users may pass through both directories, but cannot list the name of the inner one.
+    let inner =
+        tempfile::Builder::new().rand_bytes(12).tempdir_in(scratch.path()).map_err(Error::io(scratch.path()))?;
+    open_passage(scratch.path()).and_then(|()| open_passage(inner.path()))?;
+    let checker = Checker { options, scratch: inner.path(), cancel, slowest_micros: AtomicU64::new(0) };
+    let oracle = Oracle::new(&checker, started);
+    let test =
+        Test { checker: &checker, original: &original, oracle, out, started, causes: Vec::new(), is_decided: true };
+    let report = test.run(watch);
     // Unlike `scratch`'s destructor, this removes read-only directories. A leftover only wastes space.
     let _ = tree::remove(scratch.path());
     original.require_unchanged()?;
@@ -48,13 +58,17 @@ pub fn crash_test(options: &Options, cancel: &AtomicBool, watch: &mut dyn FnMut(
 struct Test<'a> {
     checker: &'a Checker<'a>,
     original: &'a Original,
+    oracle: Oracle<'a>,
     out: Out,
     started: Instant,
+    /// The causes of the findings in recoveries, each with its index in the report.
+    causes: Vec<(Cause, usize)>,
+    is_decided: bool,
 }
 
 impl Test<'_> {
     fn run(mut self, watch: &mut dyn FnMut(Progress)) -> Result<Report, Error> {
-        let Checker { options, scratch, cancel } = *self.checker;
+        let Checker { options, scratch, cancel, .. } = *self.checker;
         let first = &self.original.tree;
         self.checker.baseline("the initial directory, with no output", first, b"", self.original)?;
         let recording = record(options, first, scratch, cancel)?;
@@ -76,61 +90,120 @@ impl Test<'_> {
                 };
                 report.notes.push(format!("{reason}, so a loss of acknowledged work may go unnoticed."));
             }
-            self.search(&recording, &mut report, watch)?;
+            self.search_all(&recording, &mut report, watch)?;
         }
         if !is_trusted {
             report.verdict = Verdict::Undecided;
         }
         report.out = self.out.existing().map(|path| path.to_string_lossy().into_owned());
         report.seconds = self.started.elapsed().as_secs_f64();
-        self.out.finish(&report, &scratch.join("trace"))?;
+        self.out.finish(&report, &recording.trace)?;
         Ok(report)
     }
 
-    fn search(
+    /// Searches the workload, and then the recoveries.
+    fn search_all(
         &mut self,
         recording: &Recording,
         report: &mut Report,
         watch: &mut dyn FnMut(Progress),
     ) -> Result<(), Error> {
         let options = self.checker.options;
-        let models = options.model.and_milder();
-        let disks: Vec<Disk<'_>> = models.into_iter().map(|model| Disk::new(&recording.history, model)).collect();
-        let mut points: Vec<Time> = disks.iter().flat_map(Disk::crash_points).collect();
-        points.sort_unstable();
-        points.dedup();
-        let harshest = disks.last().expect("a model is among its milder models");
-        let mut search = Search::new(options, Oracle::new(self.checker, self.started), Triage::new(&disks, &points));
-        let stop = search.run(harshest, &points, self.checker.cancel, watch)?;
-
-        (report.crash_points, report.sampled_points) = (points.len(), search.sampled.len());
-        (report.states, report.failing_states) = (search.states(), search.failing);
-        for (witness, number) in search.triage.witnesses.iter().zip(1..) {
-            let (name, crash) = (format!("finding-{number}"), &witness.crash);
+        let models = Models::of(options, recording);
+        let (mut stop, passed) = self.search(recording, &models, None, report, watch)?;
+        let mut recoveries = Recoveries::new(passed, options.recoveries, options.seed);
+        while stop.is_none()
+            && let Some((first, recovery)) = recoveries.next(self.checker, &mut self.oracle)?
+        {
+            report.recoveries += 1;
+            stop = self.search(&recovery, &Models::of(options, &recovery), Some(&first), report, watch)?.0;
+        }
+        if let Some(obstacle) = &recoveries.obstacle {
+            report.notes.push(format!("Some recoveries were not tested: {obstacle}"));
+            self.is_decided &= report.recoveries == options.recoveries;
+        } else if options.recoveries > 0 && report.recoveries == 0 && stop.is_none() {
             report
-                .findings
-                .push(explain(witness, self.out.keep(&name, &crash.tree(), &crash.output(), &options.check)?));
-        }
-        if let Some(crash) = search.unfinished.first() {
-            let kept = self.out.keep("unfinished", &crash.tree(), &crash.output(), &options.check)?;
-            report.notes.push(format!(
-                "On {}, the check exceeded --check-timeout or printed too much. One is kept in {}",
-                counted(search.unfinished.len(), "crash state"),
-                printable(&kept.to_string_lossy())
-            ));
-        }
-        if search.triage.unrepeatable > 0 {
-            let failures = counted(search.triage.unrepeatable as usize, "failure");
-            report.notes.push(format!("{failures} did not recur on the same state: the check is not deterministic."));
+                .notes
+                .push("The check changed none of the states that were tried, so it had no recovery to crash.".into());
         }
         report.notes.extend(stop.map(stop_note));
-        let is_decided = stop.is_none() && search.unfinished.is_empty() && search.triage.unrepeatable == 0;
-        report.verdict = match (report.findings.is_empty(), is_decided) {
+        report.verdict = match (report.findings.is_empty(), self.is_decided && stop.is_none()) {
             (false, _) => Verdict::Fails,
             (true, true) => Verdict::Holds,
             (true, false) => Verdict::Undecided,
         };
         Ok(())
+    }
+
+    /// Searches the workload, or the recovery from the crash `first`. Returns why it stopped early, and the states that passed.
+    fn search<'d>(
+        &mut self,
+        recording: &Recording,
+        models: &'d Models<'d>,
+        first: Option<&Crash<'_>>,
+        report: &mut Report,
+        watch: &mut dyn FnMut(Progress),
+    ) -> Result<(Option<Stop>, Vec<Crash<'d>>), Error> {
+        let options = self.checker.options;
+        let Models { disks, points } = models;
+        let harshest = disks.last().expect("a model is among its milder models");
+        let percent = if first.is_some() { 99 } else { 0 };
+        let earlier = Progress { states: report.states, findings: report.findings.len(), percent };
+        let mut search = Search::new(options, &mut self.oracle, Triage::new(disks, points), earlier);
+        let stop = search.run(harshest, self.checker.cancel, watch)?;
+        if first.is_none() {
+            report.crash_points = points.len();
+            report.sampled_points = search.sampled.len();
+            report.coverage = search.coverage();
+        }
+        report.states += search.states();
+        report.failing_states += search.failing;
+        let Search { triage, passed, unfinished, .. } = search;
+        for witness in &triage.witnesses {
+            if let Some((_, index)) = self.causes.iter().find(|(cause, _)| *cause == witness.cause) {
+                report.findings[*index].states += witness.states;
+                continue;
+            }
+            let crash = &witness.crash;
+            let overtaker = overtaker(&mut self.oracle, points, crash, witness.cause.failure)?;
+            let name = format!("finding-{}", report.findings.len() + 1);
+            let kept = self.out.keep(&name, &crash.tree(), &crash.output(), &options.check)?;
+            if first.is_some() {
+                copy_readably(&recording.trace, &kept.join("trace.txt")).map_err(Error::io(&kept))?;
+                self.causes.push((witness.cause.clone(), report.findings.len()));
+            }
+            report.findings.push(Finding { first_crash: first.map(summary), ..explain(witness, overtaker, kept) });
+        }
+        if let Some(crash) = unfinished.first().filter(|_| self.is_decided) {
+            let kept = self.out.keep("unfinished", &crash.tree(), &crash.output(), &options.check)?;
+            report.notes.push(format!(
+                "On {}, the check printed too much, or exceeded a --check-timeout that is too short to show a hang. One is kept in {}",
+                counted(unfinished.len(), "crash state"),
+                printable(&kept.to_string_lossy())
+            ));
+        }
+        if triage.unrepeatable > 0 {
+            let failures = counted(triage.unrepeatable as usize, "failure");
+            report.notes.push(format!("{failures} did not recur on the same state: the check is not deterministic."));
+        }
+        self.is_decided &= unfinished.is_empty() && triage.unrepeatable == 0;
+        Ok((stop, passed))
+    }
+}
+
+/// A recording under each disk model, mildest first, and the crash points of them all.
+struct Models<'a> {
+    disks: Vec<Disk<'a>>,
+    points: Vec<Time>,
+}
+
+impl<'a> Models<'a> {
+    fn of(options: &Options, recording: &'a Recording) -> Self {
+        let disks = Vec::from_iter(options.model.and_milder().into_iter().map(|it| Disk::new(&recording.history, it)));
+        let mut points: Vec<Time> = disks.iter().flat_map(Disk::crash_points).collect();
+        points.sort_unstable();
+        points.dedup();
+        Self { disks, points }
     }
 }
 
@@ -146,8 +219,7 @@ fn stop_note(stop: Stop) -> String {
 
 /// Names the mapped files. Returns whether the user has declared all of them irrelevant.
 fn note_mappings(options: &Options, recording: &Recording, notes: &mut Vec<String>) -> Result<bool, Error> {
-    let normalized = |path: &PathBuf| path.components().filter(|part| *part != Component::CurDir).collect();
-    let ignored: Vec<PathBuf> = options.ignore_mapped.iter().map(normalized).collect();
+    let ignored = options.ignored_mappings();
     if let Some(unused) = ignored.iter().find(|path| !recording.mapped.contains(*path)) {
         let mapped: Vec<String> = recording.mapped.iter().map(|path| quoted(path)).collect();
         let mapped = if mapped.is_empty() { "none".into() } else { mapped.join(", ") };

@@ -1,18 +1,19 @@
-//! The contents of a directory, in memory: names, bytes, permission bits and links.
+//! The contents of a directory, in memory: names, bytes, permission bits, owners and links.
 //!
-//! Owners, timestamps, extended attributes, sockets, FIFOs and devices are not part of a tree.
+//! Timestamps, extended attributes, sockets, FIFOs and devices are not part of a tree.
 
 use std::collections::BTreeMap;
-use std::fs::{self, Permissions};
+use std::fs::{self, File, Permissions};
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, lchown, symlink};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use xxhash_rust::xxh3::Xxh3;
 
+use crate::content::Content;
 use crate::error::Error;
 use crate::limits;
+use crate::owners::{self, Owner};
 
 /// The mode bits that are modelled.
 pub(crate) const PERMISSIONS: u32 = 0o777;
@@ -45,7 +46,7 @@ pub(crate) enum Entry {
     },
     File {
         mode: u32,
-        bytes: Arc<Vec<u8>>,
+        bytes: Content,
     },
     Symlink(LinkTarget),
     /// Another name of the file at this path, which sorts earlier.
@@ -59,11 +60,13 @@ pub struct Tree {
     pub(crate) mode: u32,
     /// By relative path. A directory sorts before its contents.
     pub(crate) entries: BTreeMap<PathBuf, Entry>,
+    /// The owners other than this process. The directory itself has the empty path.
+    pub(crate) owners: BTreeMap<PathBuf, Owner>,
 }
 
 impl Default for Tree {
     fn default() -> Self {
-        Self { mode: 0o755, entries: BTreeMap::new() }
+        Self { mode: 0o755, entries: BTreeMap::new(), owners: BTreeMap::new() }
     }
 }
 
@@ -75,7 +78,9 @@ impl Tree {
     /// Fails on an I/O error, or if the directory exceeds the [`limits`].
     pub fn read(root: &Path) -> Result<Self, Error> {
         let (mut tree, mut first_names, mut bytes_total) = (Self::default(), BTreeMap::new(), 0_usize);
-        tree.mode = root.metadata().map_err(Error::io(root))?.mode() & PERMISSIONS;
+        let own = root.metadata().map_err(Error::io(root))?;
+        tree.mode = own.mode() & PERMISSIONS;
+        tree.owners.extend(owners::foreign(&own).map(|owner| (PathBuf::new(), owner)));
         for (path, metadata) in list(root)? {
             let (full, mode) = (root.join(&path), metadata.mode() & PERMISSIONS);
             let entry = if metadata.is_dir() {
@@ -87,11 +92,17 @@ impl Tree {
             } else if let Some(first) = first_names.get(&(metadata.dev(), metadata.ino())) {
                 Entry::HardLink(PathBuf::clone(first))
             } else {
-                bytes_total = bytes_total.saturating_add(usize::try_from(metadata.len()).unwrap_or(usize::MAX));
+                let length = usize::try_from(metadata.len()).unwrap_or(usize::MAX);
+                limits::length(length)?;
+                let most_bytes = limits::DATA_BYTES - bytes_total;
+                let loaded = File::open(&full).and_then(|file| Content::load(&file, length, most_bytes));
+                let bytes = loaded.map_err(Error::io(&full))?;
+                bytes_total = bytes.as_ref().map_or(usize::MAX, |bytes| bytes_total + bytes.data_bytes());
                 limits::data("the directory", bytes_total)?;
                 first_names.insert((metadata.dev(), metadata.ino()), path.clone());
-                Entry::File { mode, bytes: Arc::new(fs::read(&full).map_err(Error::io(&full))?) }
+                Entry::File { mode, bytes: bytes.unwrap_or_default() }
             };
+            tree.owners.extend(owners::foreign(&metadata).map(|owner| (path.clone(), owner)));
             tree.entries.insert(path, entry);
         }
         Ok(tree)
@@ -108,11 +119,15 @@ impl Tree {
             let path = root.join(path);
             let written = match entry {
                 Entry::Directory { .. } => fs::create_dir(&path),
-                Entry::File { bytes, .. } => fs::write(&path, &bytes[..]),
+                Entry::File { bytes, .. } => File::create(&path).and_then(|file| bytes.store(&file)),
                 Entry::Symlink(target) => symlink(target.below(root), &path),
                 Entry::HardLink(first) => fs::hard_link(root.join(first), &path),
             };
             written.map_err(Error::io(&path))?;
+        }
+        for (path, (user, group)) in &self.owners {
+            let path = root.join(path);
+            lchown(&path, Some(*user), Some(*group)).map_err(Error::io(&path))?;
         }
         // Contents first, because a directory's mode may forbid access to them.
         for (path, entry) in self.entries.iter().rev() {
@@ -129,29 +144,32 @@ impl Tree {
         self.entries.keys().map(PathBuf::as_path)
     }
 
-    /// The contents of the regular file at a relative path.
+    /// The contents of the regular file at a relative path, unless it is longer than [`limits::DATA_BYTES`].
     pub fn file(&self, path: impl AsRef<Path>) -> Option<&[u8]> {
         match self.entries.get(path.as_ref())? {
-            Entry::File { bytes, .. } => Some(bytes),
+            Entry::File { bytes, .. } => (bytes.len() <= limits::DATA_BYTES).then(|| bytes.contiguous()),
             Entry::HardLink(first) => self.file(first),
             Entry::Directory { .. } | Entry::Symlink(_) => None,
         }
     }
 
-    /// The paths at which two trees differ.
+    /// The paths at which two trees differ, other than in their owners.
     pub fn differences<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Path> {
         let root = (self.mode != other.mode).then_some(Path::new("."));
         let added = other.paths().filter(|path| !self.entries.contains_key(*path));
         self.paths().filter(|path| self.entries.get(*path) != other.entries.get(*path)).chain(added).chain(root)
     }
 
-    /// A hash of everything in the tree.
+    /// A hash of everything in the tree but its owners.
     pub fn hash(&self) -> u128 {
         let mut hasher = Xxh3::with_seed(u64::from(self.mode));
         for (path, entry) in &self.entries {
             let (kind, mode, content): (u8, u32, &[u8]) = match entry {
                 Entry::Directory { mode } => (0, *mode, &[]),
-                Entry::File { mode, bytes } => (1, *mode, bytes),
+                Entry::File { mode, bytes } => {
+                    bytes.hash(&mut hasher);
+                    (1, *mode, &[])
+                }
                 Entry::Symlink(LinkTarget::Verbatim(target)) => (2, 0, target.as_os_str().as_bytes()),
                 Entry::Symlink(LinkTarget::Internal(target)) => (3, 0, target.as_os_str().as_bytes()),
                 Entry::HardLink(first) => (4, 0, first.as_os_str().as_bytes()),

@@ -3,12 +3,14 @@
 //! ```text
 //!   model    the named models                     order    dependencies, and when each operation is durable
 //!   sample   the losses to try at a crash point   state    the directory after those losses
+//!   tears    the single tears of a write
 //! ```
 
 mod model;
 mod order;
 mod sample;
 mod state;
+mod tears;
 
 use std::collections::BTreeSet;
 
@@ -48,6 +50,18 @@ impl<'a> Disk<'a> {
         let pending = (0..self.history.issued(point).len()).filter(|id| self.durable_at(*id) >= point).collect();
         let position = [point.run, point.line, u32::from(point.is_end)].map(u32::to_le_bytes);
         Sample::new(self.history, self.model, pending, most, xxh3_64_with_seed(position.as_flattened(), seed))
+    }
+
+    /// The last crash point at which an operation is the latest one, and not yet durable.
+    pub(crate) fn last_point_of(&self, operation: OperationId) -> Time {
+        let next = self.history.operations.get(operation + 1).map_or(Time::NEVER, |next| next.during.start);
+        let exit = Time::end_of(self.history.operations[operation].during.start.run);
+        self.durable_at(operation).min(next).min(exit)
+    }
+
+    /// The single tears of an operation that are worth trying, and how many it has.
+    pub(crate) fn single_tears(&self, operation: OperationId) -> (Vec<Loss>, usize) {
+        tears::single_tears(self.model, &self.history.operations[operation].change)
     }
 
     /// The directory after a power loss.

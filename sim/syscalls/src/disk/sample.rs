@@ -63,6 +63,11 @@ impl<'a> Sample<'a> {
         self.is_complete
     }
 
+    /// The number of operations that can be lost.
+    pub(crate) fn pending(&self) -> usize {
+        self.pending.len()
+    }
+
     fn change(&self, id: OperationId) -> &'a Change {
         &self.history.operations[id].change
     }

@@ -9,12 +9,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::Arc;
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::model::{Loss, Losses, sectors, within_sector};
 use super::order::Constraints;
+use crate::content::Content;
 use crate::history::{Change, History, NodeId, OperationId, Time, apply_data, update_entries};
 use crate::tree::Tree;
 
@@ -111,9 +111,9 @@ pub(super) fn tree(history: &History, point: Time, damaged: &BTreeMap<OperationI
         let mut content = history.initial_content(file);
         for (id, change) in history.changes(file).take_while(|(id, _)| *id < issued.len()) {
             match (damaged.get(&id), change) {
-                (None, _) => apply_data(Arc::make_mut(&mut content), change),
+                (None, _) => apply_data(&mut content, change),
                 (Some(damage), Change::Write { offset, bytes, .. }) => {
-                    write_damaged(Arc::make_mut(&mut content), *offset, bytes, damage);
+                    write_damaged(&mut content, *offset, bytes, damage);
                 }
                 (Some(_), _) => {}
             }
@@ -123,17 +123,16 @@ pub(super) fn tree(history: &History, point: Time, damaged: &BTreeMap<OperationI
     history.build(&entries, content, |node| history.mode(node, is_kept))
 }
 
-fn write_damaged(content: &mut Vec<u8>, offset: usize, bytes: &[u8], damage: &Damage) {
+fn write_damaged(content: &mut Content, offset: usize, bytes: &[u8], damage: &Damage) {
     let length = damage.length.unwrap_or(content.len().max(offset + bytes.len()));
-    content.resize(length, 0);
+    content.resize(length);
     let clipped = |range: &Range<usize>| range.start.min(length)..range.end.min(length);
     let written = clipped(&(offset..offset + bytes.len()));
-    let old: Vec<_> = damage.holes.iter().map(clipped).map(|hole| (content[hole.clone()].to_vec(), hole)).collect();
-    content[written.clone()].copy_from_slice(&bytes[..written.len()]);
-    for position in damage.garbage.iter().flat_map(clipped) {
-        content[position] = xxh3_64_with_seed(&position.to_le_bytes(), offset as u64) as u8;
+    let old: Vec<_> = damage.holes.iter().map(clipped).map(|hole| (hole.start, content.read(hole))).collect();
+    content.write(written.start, &bytes[..written.len()]);
+    if let Some(garbage) = damage.garbage.as_ref().map(clipped) {
+        let random = |position: usize| xxh3_64_with_seed(&position.to_le_bytes(), offset as u64) as u8;
+        content.write(garbage.start, &Vec::from_iter(garbage.clone().map(random)));
     }
-    for (old, hole) in old {
-        content[hole].copy_from_slice(&old);
-    }
+    old.into_iter().for_each(|(start, old)| content.write(start, &old));
 }

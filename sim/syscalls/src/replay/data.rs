@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use super::step::Step;
 use super::tasks::{Location, OpenFile};
+use crate::content::Content;
 use crate::error::Error;
 use crate::history::{Change, NodeId, Scope};
 use crate::limits;
@@ -77,7 +78,7 @@ fn push_write(step: &mut Step<'_>, file: NodeId, offset: usize, bytes: Vec<u8>, 
     if bytes.is_empty() {
         return Ok(());
     }
-    limits::data("a file", offset.saturating_add(bytes.len()))?;
+    limits::length(offset.saturating_add(bytes.len()))?;
     let old_length = step.history.nodes[file].length;
     step.push(Change::Write { file, offset, bytes: Arc::new(bytes), old_length }, syncs)
 }
@@ -140,15 +141,31 @@ pub(super) fn fallocate(step: &mut Step<'_>) -> Result<(), Error> {
     if call.has(1, "FALLOC_FL_KEEP_SIZE") {
         end = end.min(length);
     }
-    limits::data("a file", end)?;
+    limits::length(end)?;
     let mut flags = call.argument(1).unwrap_or_default().split('|');
     match flags.find(|flag| !matches!(*flag, "0" | "FALLOC_FL_ALLOCATE_RANGE" | "FALLOC_FL_KEEP_SIZE")) {
         None => step.resize(file, end.max(length)),
         Some("FALLOC_FL_PUNCH_HOLE" | "FALLOC_FL_ZERO_RANGE") => {
-            push_write(step, file, offset, vec![0; end.saturating_sub(offset)], false)
+            for range in data_within(&step.history.content(file), offset..end) {
+                push_write(step, file, range.start, vec![0; range.len()], false)?;
+            }
+            step.resize(file, end.max(length))
         }
         Some(flag) => Err(call.unsupported(format!("{flag} is not supported"))),
     }
+}
+
+/// The parts of `range` that are not holes already.
+fn data_within(content: &Content, range: Range<usize>) -> Vec<Range<usize>> {
+    let mut parts: Vec<Range<usize>> = Vec::new();
+    let clipped = content.extents().map(|extent| extent.start.max(range.start)..extent.end.min(range.end));
+    for part in clipped.filter(|part| !part.is_empty()) {
+        match parts.last_mut() {
+            Some(last) if last.end == part.start => last.end = part.end,
+            _ => parts.push(part),
+        }
+    }
+    parts
 }
 
 /// Replays `fsync`, `fdatasync`, `sync`, `syncfs` or `sync_file_range`.

@@ -4,11 +4,11 @@
 
 use std::cell::Cell;
 use std::ffi::OsString;
-use std::sync::Arc;
 
 use super::resolve::Resolved;
 use super::step::Step;
 use super::tasks::{Location, OpenFile};
+use crate::content::Content;
 use crate::error::Error;
 use crate::history::{Change, Kind, NodeId, Update};
 use crate::trace::{annotation, integer};
@@ -46,7 +46,7 @@ pub(super) fn open(step: &mut Step<'_>) -> Result<OpenFile, Error> {
             }
             Location::Outside(path)
         }
-        (Some(_), _) if has("O_TMPFILE") => Location::Inside(new_node(step, Kind::File(Arc::default()), mode()?)),
+        (Some(_), _) if has("O_TMPFILE") => Location::Inside(new_node(step, Kind::File(Content::default()), mode()?)),
         (Some(_), _) if has("O_CREAT") && has("O_EXCL") => return Err(exists(step)),
         (Some(Location::Inside(node)), _) => {
             if has("O_TRUNC") && !has("O_PATH") {
@@ -55,7 +55,7 @@ pub(super) fn open(step: &mut Step<'_>) -> Result<OpenFile, Error> {
             Location::Inside(node)
         }
         (None, Some(entry)) if has("O_CREAT") => {
-            let node = new_node(step, Kind::File(Arc::default()), mode()?);
+            let node = new_node(step, Kind::File(Content::default()), mode()?);
             set_entries(step, "creation", [(entry, Some(node))])?;
             Location::Inside(node)
         }
@@ -118,7 +118,7 @@ pub(super) fn create(step: &mut Step<'_>) -> Result<(), Error> {
         "symlink" => (first + 1, "symlink", Kind::Symlink(LinkTarget::new(&call.path(0)?, &step.place.root)), 0),
         "mknod" if call.has(first + 1, "S_IFREG") => {
             let mode = call.argument(first + 1).and_then(|mode| integer(mode.rsplit('|').next()?));
-            (first, "creation", Kind::File(Arc::default()), mode.unwrap_or(0))
+            (first, "creation", Kind::File(Content::default()), mode.unwrap_or(0))
         }
         "mknod" => (first, "creation", Kind::Special, 0),
         // An abstract socket, `sun_path=@"name"`, has no directory entry.

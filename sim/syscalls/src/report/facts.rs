@@ -65,6 +65,10 @@ pub struct Report {
     pub crash_points: usize,
     /// The crash points that have more states than were tried.
     pub sampled_points: usize,
+    /// How much of the space of crash states was tried.
+    pub coverage: Coverage,
+    /// The recoveries during which the check itself was crashed.
+    pub recoveries: usize,
     /// The distinct crash states checked, not counting those of reductions.
     pub states: u64,
     /// Those on which the check failed.
@@ -79,6 +83,22 @@ pub struct Report {
     pub seconds: f64,
 }
 
+/// How many of the simplest power losses of the workload were tried.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Coverage {
+    /// The ways to cut the latest write at a sector, or to leave out one of its sectors.
+    pub single_tears: usize,
+    /// Those that were tried.
+    pub single_tears_tried: usize,
+    /// The ways to lose one unsynced operation alone, at any crash point.
+    pub single_losses: usize,
+    /// Those that were tried.
+    pub single_losses_tried: usize,
+    /// The most operations that are unsynced at once. Each of their subsets is a power loss.
+    pub unsynced_max: usize,
+}
+
 /// A cause of failures, with its smallest example.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
@@ -89,6 +109,10 @@ pub struct Finding {
     pub model: Option<Model>,
     /// When the power failed.
     pub crash: String,
+    /// For a finding in a recovery: the crash that was being recovered. Trace lines are then those of the recovery.
+    pub first_crash: Option<String>,
+    /// For a wrong order: the later operation that persisted without the lost ones.
+    pub overtaken_by: Option<Event>,
     /// The operations that must be lost.
     pub lost: Vec<Lost>,
     /// The number of later operations that cannot persist without them.
@@ -99,8 +123,10 @@ pub struct Finding {
     pub states: u64,
     /// The last lines that the workload had printed.
     pub workload_output: String,
-    /// The check's exit status.
+    /// The check's exit status; 124 if it hangs.
     pub check_status: i32,
+    /// Whether the check does not finish within its timeout.
+    pub check_hangs: bool,
     /// The last lines that the check printed.
     pub check_output: String,
     /// The lost operations, and the last events before the crash.
@@ -169,6 +195,8 @@ impl Report {
             operations: history.operations.len(),
             crash_points: 0,
             sampled_points: 0,
+            coverage: Coverage::default(),
+            recoveries: 0,
             states: 0,
             failing_states: 0,
             findings: Vec::new(),
@@ -196,28 +224,63 @@ impl Report {
     }
 
     /// The scope of the test, as labelled values.
-    pub(super) fn scope(&self) -> [(&'static str, String); 3] {
-        let (calls, operations) =
-            (counted(self.system_calls, "system call"), counted(self.operations, "file operation"));
+    pub(super) fn scope(&self) -> Vec<(&'static str, String)> {
+        let calls = counted(self.system_calls, "system call");
+        let operations = counted(self.operations, "file operation");
         let points = counted(self.crash_points, "crash point");
-        let sampled = match self.sampled_points {
+        let recoveries = match self.recoveries {
             0 => String::new(),
-            at => format!("; at {at}, only a sample of the states (--seed {}; --survivors tries more)", self.seed),
+            1 => " and 1 recovery".into(),
+            many => format!(" and {many} recoveries"),
         };
-        [
+        let mut scope = vec![
             ("model", self.model.to_string()),
             ("recorded", format!("{calls}, {operations}")),
-            ("searched", format!("{points} in {:.1} s{sampled}", self.seconds)),
-        ]
+            ("searched", format!("{points}{recoveries} in {:.1} s", self.seconds)),
+        ];
+        if self.crash_points > 0 {
+            scope.push(("covered", self.covered()));
+        }
+        scope
+    }
+
+    fn covered(&self) -> String {
+        let Coverage { single_tears, single_tears_tried, single_losses, single_losses_tried, unsynced_max } =
+            self.coverage;
+        let singles = format!(
+            "{single_tears_tried} of {single_tears} single tears, {single_losses_tried} of {single_losses} single losses"
+        );
+        match self.sampled_points {
+            0 => singles,
+            at => format!(
+                "{singles}; at {}, with up to {}, only a sample of the combinations (--seed {}; --survivors tries more)",
+                counted(at, "crash point"),
+                counted(unsynced_max, "unsynced operation"),
+                self.seed
+            ),
+        }
     }
 }
 
 impl Finding {
+    /// How the check ended.
+    pub(super) fn ending(&self) -> String {
+        if self.check_hangs {
+            "hangs until --check-timeout".into()
+        } else {
+            format!("exit status {}", self.check_status)
+        }
+    }
+
     /// The details, as labelled values.
     pub(super) fn details(&self) -> Vec<(&'static str, String)> {
         let needs =
             self.model.map_or_else(|| "no data loss: killing the process is enough".into(), |model| model.to_string());
-        let mut details = vec![("needs", needs), ("crash", self.crash.clone())];
+        let mut details = vec![("needs", needs)];
+        match &self.first_crash {
+            Some(first) => details.extend([("crash", first.clone()), ("again", self.crash.clone())]),
+            None => details.push(("crash", self.crash.clone())),
+        }
         for Lost { line, operation, outcome, synced_at_line } in &self.lost {
             let how = if outcome == "lost" { String::new() } else { format!(": {outcome}") };
             let synced = synced_at_line.map(|line| format!(", not durable until line {line}")).unwrap_or_default();
@@ -225,6 +288,9 @@ impl Finding {
         }
         if self.dependents > 0 {
             details.push(("lost", format!("{} as a result", counted(self.dependents, "later operation"))));
+        }
+        if let Some(Event { line, what, .. }) = &self.overtaken_by {
+            details.push(("overtook", format!("{what} (trace line {line})")));
         }
         if !self.is_minimal {
             details.push(("note", "time ran out before this was reduced to the fewest lost operations".into()));

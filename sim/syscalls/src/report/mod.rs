@@ -6,4 +6,4 @@ mod junit;
 mod page;
 mod text;
 
-pub use self::facts::{Event, Fate, Finding, Lost, Report, Verdict};
+pub use self::facts::{Coverage, Event, Fate, Finding, Lost, Report, Verdict};

@@ -50,7 +50,7 @@ fn section(finding: &Finding, number: usize) -> Markup {
                 dd { @if finding.workload_output.is_empty() { "none yet" } @else { (verbatim(&finding.workload_output)) } }
                 dt { "check" }
                 dd {
-                    "exit status " (finding.check_status)
+                    (finding.ending())
                     @if !finding.check_output.is_empty() { (verbatim(&finding.check_output)) }
                 }
                 dt { "replay" } dd { code { (printable(&finding.kept)) "/replay" } }

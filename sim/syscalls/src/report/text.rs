@@ -35,7 +35,7 @@ impl Finding {
         let mut lines: Vec<String> = self.details().iter().flat_map(|(label, value)| labelled(label, value)).collect();
         let printed = self.workload_output.lines().last();
         lines.extend(labelled("output", &printed.map_or("none yet".into(), |line| format!("ends with \"{line}\""))));
-        lines.extend(labelled("check", &format!("exit status {}", self.check_status)));
+        lines.extend(labelled("check", &self.ending()));
         lines.extend(self.check_output.lines().flat_map(|line| wrap(&format!("{:13}| ", ""), line)));
         lines.push(format!("   {:10}{}/replay", "replay", printable(&self.kept)));
         lines.join("\n")

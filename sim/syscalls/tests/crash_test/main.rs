@@ -7,5 +7,6 @@ mod known_answers;
 mod models;
 mod properties;
 mod replay;
+mod search;
 mod support;
 mod verdicts;

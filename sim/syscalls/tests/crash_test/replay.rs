@@ -101,7 +101,7 @@ fn huge_lengths_are_refused_before_anything_is_allocated() {
     for call in [
         "ftruncate(3, 9223372036854775807) = 0",
         "pwrite64(3, \"A\", 1, 9223372036854775807) = 1",
-        "fallocate(3, FALLOC_FL_ZERO_RANGE, 0, 1099511627776) = 0",
+        "fallocate(3, FALLOC_FL_ZERO_RANGE, 0, 2199023255552) = 0",
     ] {
         let refused = history(&[], &format!("creat(\"x\", 0666) = 3\n{call}"));
         assert!(matches!(refused, Err(Error::TooLarge { .. })), "{call}: {refused:?}");

@@ -41,7 +41,7 @@ fn commands_that_fail_without_a_crash_are_errors() {
         assert_error(&Case::new(SETUP, "echo oops >&2; exit 3", CHECK), "workload exited with status 3\n  | oops");
         assert_error(&Case::new(SETUP, REPLACE, "grep -q new x"), "on the initial directory");
         assert_error(&Case::new(SETUP, REPLACE, "grep -q old x"), "on the directory that the workload left");
-        assert_error(&Case::new(SETUP, "truncate -s 1T x", "true"), "exceeds the limit");
+        assert_error(&Case::new(SETUP, "truncate -s 2T x", "true"), "exceeds the limit");
     }
 }
 
@@ -127,14 +127,12 @@ fn a_failure_that_needs_two_losses_is_reduced_to_them() {
 }
 
 #[test]
-fn limits_hangs_and_flaky_checks_are_undecided() {
+fn limits_and_flaky_checks_are_undecided() {
     if has_tools(&[]) {
         let cut = Case::new(SETUP, REPLACE, "true").with(|options| options.states = Some(2));
-        let hanging = Case::new(SETUP, "touch a; sync .; rm a; sync .", "! test -e a || sleep 60");
-        let hanging = hanging.with(|options| options.check_timeout = Duration::from_secs(1));
         let mut flaky = Case::new(SETUP, REPLACE, "");
         flaky.options.check = format!("! test -e t || ! mkdir {}/once", flaky.base.display());
-        for (case, note) in [(cut, "--states"), (hanging, "--check-timeout"), (flaky, "not deterministic")] {
+        for (case, note) in [(cut, "--states"), (flaky, "not deterministic")] {
             let report = case.run().unwrap();
             assert!(report.verdict == Verdict::Undecided && report.notes.concat().contains(note), "{}", report.text());
         }

@@ -32,9 +32,12 @@ pub(super) struct Program {
     /// What the disk guarantees [default: atomic].
     #[arg(long, value_name = "NAME", requires = "workload")]
     sectors: Option<SectorsName>,
-    /// Time limit for one run of the check [default: 30s].
+    /// Time limit for one run of the check. A check that hangs is a finding [default: 30s].
     #[arg(long, value_name = "TIME", requires = "workload", value_parser = humantime::parse_duration)]
     check_timeout: Option<Duration>,
+    /// Also crash the check itself, in up to N different recoveries. It must then pass on whatever it leaves [default: 0].
+    #[arg(long, value_name = "N", requires = "workload")]
+    recoveries: Option<usize>,
     /// A memory-mapped file whose contents do not matter after a crash, such as SQLite's `db-shm`. Repeatable.
     #[arg(long, value_name = "FILE", requires = "workload")]
     ignore_mapped: Vec<PathBuf>,
@@ -66,6 +69,7 @@ pub(super) fn options(arguments: &Syscalls) -> Option<Options> {
     );
     options.time = arguments.time.unwrap_or(options.time);
     options.check_timeout = program.check_timeout.unwrap_or(options.check_timeout);
+    options.recoveries = program.recoveries.unwrap_or(options.recoveries);
     options.jobs = arguments.jobs.unwrap_or(options.jobs);
     (options.states, options.survivors, options.seed) = (arguments.states, arguments.survivors, arguments.seed);
     options.ignore_mapped.clone_from(&program.ignore_mapped);
