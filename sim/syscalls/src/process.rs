@@ -92,12 +92,15 @@ pub(crate) fn run(command: &mut Command, bounds: &Bounds<'_>) -> Result<Outcome,
     };
     // These calls fail only if the supervisor is gone.
     let _ = kill_process(id, Signal::STOP);
-    let has_supervisor = waitid(WaitId::Pid(id), ended).is_ok_and(|status| status.is_some_and(|it| it.stopped()));
+    let is_stopped = || waitid(WaitId::Pid(id), ended).is_ok_and(|status| status.is_some_and(|it| it.stopped()));
+    let has_supervisor = is_stopped();
     let killed = descendants::kill_all(id);
-    let _ = match has_supervisor && cut_short.is_none() {
-        true => kill_process(id, Signal::CONT),
-        false => kill_process_group(id, Signal::KILL),
-    };
+    if has_supervisor && cut_short.is_none() && killed.is_ok() {
+        // If a signal to the whole group has stopped it, it has yet to stop itself.
+        while kill_process(id, Signal::CONT).is_ok() && is_stopped() {}
+    } else {
+        let _ = kill_process_group(id, Signal::KILL);
+    }
     let status = child.wait().map_err(&failed)?;
     if let Err(left) = killed {
         let reason = format!("process {} was started by a command, and cannot be killed", left.as_raw_nonzero());

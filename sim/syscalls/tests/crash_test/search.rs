@@ -98,6 +98,14 @@ fn a_server_in_a_new_session_is_gone_before_the_next_check() {
 }
 
 #[test]
+fn a_check_that_stops_its_process_group_does_not_block_the_test() {
+    if has_tools(&[]) {
+        let report = Case::new("", "touch a; rm a", "! test -e a || kill -STOP 0").run().unwrap();
+        assert_eq!(report.verdict, Verdict::Fails, "{}", report.text());
+    }
+}
+
+#[test]
 fn commands_can_switch_to_the_owner_of_the_files() {
     if rustix::process::geteuid().is_root() && has_tools(&["setpriv"]) {
         let user = "setpriv --reuid 4321 --regid 4321 --clear-groups sh -ec";
