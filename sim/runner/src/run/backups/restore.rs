@@ -55,13 +55,14 @@ pub(in crate::run) async fn restore(
     let mut restored = Restored::default();
     let Some(keeping) = keeping else { return restored };
     let mut keeper = keeping.join().await.expect("the task is not cancelled");
-    if rests && keeper.simulator.rng("backup at rest").chance(1, 3) {
-        // It has what only the end of a run does, such as a closed migration.
+    // Few runs close a migration, and only at their end. So each of them restores a backup that has its schema version.
+    let wants_latest = observed.models.has_closed_migration;
+    if rests && (wants_latest || keeper.simulator.rng("backup at rest").chance(1, 3)) {
         drop(keeper.back_up().await);
     }
     if rests
         && keeper.keep_undamaged(&observed.injected)
-        && let Err(failure) = keeper.restore(&mut restored, &observed.cold).await
+        && let Err(failure) = keeper.restore(&mut restored, &observed.cold, wants_latest).await
     {
         restored.failures.push(failure);
     }
@@ -93,7 +94,12 @@ impl Keeper {
         is_wipe && is_redundant && self.plan.cluster.metadata
     }
 
-    async fn restore(&mut self, restored: &mut Restored, cold: &[cold::Written]) -> Result<(), String> {
+    async fn restore(
+        &mut self,
+        restored: &mut Restored,
+        cold: &[cold::Written],
+        wants_latest: bool,
+    ) -> Result<(), String> {
         let nodes: Vec<NodeId> = self.cluster.nodes().collect();
         let loses_power = self.rng.chance(1, 2);
         let damaged = self.cluster.ledger.damaged_nodes();
@@ -108,7 +114,7 @@ impl Keeper {
                 self.cluster.kill(*node);
             }
         }
-        let chosen = self.choose(&nodes).await?;
+        let chosen = self.choose(&nodes, wants_latest).await?;
         let made = chosen.values().map(|number| self.made.get(number).cloned().unwrap_or_default()).reduce(Made::and);
         // Documented limit: node backups more than half the GC grace period apart can resurrect deleted keys.
         let limit = self.cluster.forgets_deletions().then_some(self.cluster.gc_grace.as_micros() as u64 / 2);
@@ -153,7 +159,7 @@ impl Keeper {
             && damaged.is_empty()
             && restored.made.ended_micros.is_some()
             && let [number] = Vec::from_iter(numbers)[..]
-            && self.simulator.rng("reload").chance(1, 2)
+            && (wants_latest || self.simulator.rng("reload").chance(1, 2))
         {
             let fetched = self.fetch(chosen.keys().copied().collect(), number).await?;
             Box::pin(self.restore_copies(workstation.insert(fetched))).await?;
@@ -241,7 +247,7 @@ impl Keeper {
 
     /// Picks a backup that excluded nodes, the latest common to all nodes, or a random one per node. Only backups with the same
     /// replicas are mixed: one from before a partition arrived and one from after it left would contain no copy of it.
-    async fn choose(&mut self, nodes: &[NodeId]) -> Result<BTreeMap<NodeId, u32>, String> {
+    async fn choose(&mut self, nodes: &[NodeId], wants_latest: bool) -> Result<BTreeMap<NodeId, u32>, String> {
         let mut found = BTreeMap::new();
         for node in nodes {
             found.insert(*node, self.restorable(*node).await?);
@@ -262,7 +268,7 @@ impl Keeper {
         else {
             return Ok(BTreeMap::new());
         };
-        let are_apart = !self.cluster.forgets_deletions() && self.rng.chance(1, 2);
+        let are_apart = !self.cluster.forgets_deletions() && self.rng.chance(1, 2) && !wants_latest;
         let choose = |(node, backups): (&NodeId, &BTreeMap<u32, Option<Manifest>>)| {
             let fits = backups.iter().filter(|(number, of)| {
                 have_same_replicas(of.as_ref(), manifest.as_ref()) && (are_apart || *number == latest)

@@ -126,7 +126,9 @@ impl Documents {
 
     /// Sometimes closes the migration and begins another. Then compares all keys.
     pub(super) async fn finish(&mut self, session: &mut Session) {
-        if session.awaits_backfills && self.rng.chance(1, 3) && self.versions.close(session, &mut self.rng).await {
+        let closes = session.awaits_backfills && (self.rng.chance(1, 3) || session.is_backed_up);
+        if closes && self.versions.close(session, &mut self.rng).await {
+            session.findings.has_closed_migration = true;
             session.insist(async |session| self.scan(session).await).await;
             // The next migration would take a blocked document for one of its own old version.
             self.keys.values_mut().for_each(|key| _ = key.take_if(|key| key.is_blocked()));

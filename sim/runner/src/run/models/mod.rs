@@ -38,6 +38,7 @@ pub(super) struct Findings {
     /// Keys and columns that were compared.
     compared: u64,
     wrong: Vec<String>,
+    pub(super) has_closed_migration: bool,
 }
 
 enum Driver {
@@ -105,6 +106,7 @@ impl Drivers {
                 Driver::Cells(mut cells) => Box::pin(cells.finish(&mut session)).await,
             }
             all.compared += session.findings.compared;
+            all.has_closed_migration |= session.findings.has_closed_migration;
             all.wrong.append(&mut session.findings.wrong);
         }
         all
@@ -112,7 +114,7 @@ impl Drivers {
 }
 
 /// The verdict row; `None` if the plan has no models.
-pub(super) fn judge(plan: &Scenario, Findings { compared, wrong }: &Findings) -> Option<ExpectationFact> {
+pub(super) fn judge(plan: &Scenario, Findings { compared, wrong, .. }: &Findings) -> Option<ExpectationFact> {
     (!plan.models.is_empty()).then(|| ExpectationFact {
         name: "reference models".to_string(),
         demanded: "equal".to_string(),

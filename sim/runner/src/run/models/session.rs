@@ -48,6 +48,7 @@ pub(super) struct Session {
     pub(super) has_true_clocks: bool,
     /// Whether the run may take the minute that a migration needs to finish.
     pub(super) awaits_backfills: bool,
+    pub(super) is_backed_up: bool,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     /// The node of the current request.
     node: NodeId,
@@ -74,6 +75,7 @@ impl Session {
             findings: Findings::default(),
             has_true_clocks: plan.keeps_true_time(),
             awaits_backfills: !plan.operator.skips_chores,
+            is_backed_up: plan.operator.backups == Some(true),
             clients: cluster.machines().keys().copied().map(client).collect(),
             node: NodeId(1),
             is_current: Box::new(move |catalog| catalog.get(&name).is_some()),
