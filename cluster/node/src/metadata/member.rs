@@ -11,6 +11,7 @@
 
 mod addresses;
 mod affiliation;
+mod backlog;
 mod bootstrap;
 mod clearance;
 mod contacts;

@@ -213,6 +213,11 @@ fn is_expected(reason: &str) -> bool {
         .any(|word| reason.contains(word))
 }
 
+/// Whether a disk or the metadata leader shed the request. It then works at its limit, and what it admits may time out in its queue.
+fn is_at_capacity(reason: &str) -> bool {
+    ["disk is overloaded", "metadata leader is overloaded"].iter().any(|words| reason.contains(words))
+}
+
 /// Runs of consecutive failures, by what they have in common.
 #[derive(Default)]
 struct Streaks {
@@ -246,8 +251,7 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationF
         let failure = match &operation.outcome {
             Outcome::Ok { .. } => None,
             _ if has_failed_condition => continue,
-            // A disk that sheds writes is working at its limit, and those that it admits may time out in its queue.
-            Outcome::Fail { reason } | Outcome::Unknown { reason } if reason.contains("disk is overloaded") => None,
+            Outcome::Fail { reason } | Outcome::Unknown { reason } if is_at_capacity(reason) => None,
             Outcome::Fail { reason } | Outcome::Unknown { reason } if is_expected(reason) => continue,
             Outcome::Fail { reason } | Outcome::Unknown { reason } => Some(reason.as_str()),
         };

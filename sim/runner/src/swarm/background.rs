@@ -7,8 +7,7 @@ use engine::world::Rng;
 
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    ColdKeyspace, Component, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario,
-    WorkloadKind, damage,
+    ColdKeyspace, Component, DataModel, Fault, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS, Scenario, damage,
 };
 use crate::world::BUGGIFY_SITES;
 
@@ -61,14 +60,10 @@ pub(super) fn bears_disasters(plan: &Scenario) -> bool {
 
 /// Activates a quarter or half of the sites, so that sites do not mask each other.
 pub(super) fn draw_sites(plan: &mut Scenario, rng: &Rng) {
-    // With one append in flight, the group may commit only one entry in a round trip. A greater load tests nothing but its queue.
-    let outruns_one_append = plan.workload.target == WorkloadKind::Settings
-        && plan.workload.operations_per_second * 2 * plan.network.latency.p99_micros > 1_000_000;
-    let sites = BUGGIFY_SITES.iter().filter(|site| !(outruns_one_append && **site == "Raft appends in flight"));
     let tests_engine = plan.components.contains(&Component::Engine);
     let one_in = if tests_engine { 2 } else { one_of(&mut rng.fork("share"), &[2, 4, 4, 4, 4]) };
     let is_active = |site: &&&str| rng.fork(site).chance(1, if COSTLY.contains(site) { 4 * one_in } else { one_in });
-    let sites = sites.filter(is_active).map(ToString::to_string);
+    let sites = BUGGIFY_SITES.iter().filter(is_active).map(ToString::to_string);
     let sites = plan.cluster.buggify.then(|| sites.collect());
     plan.buggify_sites = sites;
 }

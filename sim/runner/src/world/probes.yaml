@@ -44,7 +44,7 @@
 "command: RemoveNode": 109
 "command: ReplaceDisk": 418
 "command: Resize": 69
-"command: RestoreSchemaVersion": "It needs a backup of a keyspace whose migration is closed, and generated backups are taken before a backfill of a minute can end."
+"command: RestoreSchemaVersion": 10
 "command: ResumeNode": 631
 "command: Rules": 1402
 "command: Set": 654
@@ -128,6 +128,7 @@
 "manifest: a torn edit is ignored": 386
 "manifest: an append without space is undone": 244
 "manifest: an edit is retried on the reserve": 147
+"metadata: a change of a setting is shed": 10
 "metadata: a cluster is bootstrapped": 6753
 "metadata: a member rejoins a recovered cluster": 9
 "metadata: a member stops because its state diverged": "It needs a forked Raft log, and no generated scenario rolls back enough voters for that. `sim/tests/full_runs/forks.rs` does."

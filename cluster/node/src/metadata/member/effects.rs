@@ -184,7 +184,8 @@ impl<W: ClusterWorld> Participant<W> {
                 {
                     return Err(Diverged::State { index }.into());
                 }
-                self.requests.answer_change((index, entry.term), self.local.metadata.apply_entry(index, &proposal));
+                let result = self.local.metadata.apply_entry(index, &proposal);
+                self.requests.answer_change((index, entry.term), result, self.local.now());
                 if proposal.command.changes_cluster() {
                     self.writer.is_urgent = true;
                     self.reload_members();

@@ -7,9 +7,10 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, Instant, probe};
 use tokio::sync::oneshot;
 
+use super::backlog::Backlog;
 use super::local::Local;
 use crate::compat::metadata::encode_entry;
 use crate::metadata::command::{Command, Proposal, Response};
@@ -54,12 +55,20 @@ struct Read {
     caller: Caller,
 }
 
+/// A change that is in the log.
+struct Proposed {
+    term: u64,
+    at: Instant,
+    caller: Caller,
+}
+
 #[derive(Default)]
 pub(super) struct Requests {
     /// Changes to be proposed together.
     queued: Vec<(Bytes, Caller)>,
-    /// Proposed changes by log index, with the entry's term.
-    proposed: BTreeMap<u64, (u64, Caller)>,
+    /// Proposed changes by log index.
+    proposed: BTreeMap<u64, Proposed>,
+    last_applied: Option<Instant>,
     reads: BTreeMap<u64, Read>,
     reads_begun: u64,
 }
@@ -67,6 +76,10 @@ pub(super) struct Requests {
 impl Requests {
     /// Queues a change for the next call of [`Requests::propose`].
     pub(super) fn queue<W: ClusterWorld>(&mut self, local: &Local<W>, command: Command, caller: Caller) {
+        if matches!(command, Command::Set { .. }) && self.backlog().is_some_and(|it| it.is_overloaded(local.now())) {
+            probe("metadata: a change of a setting is shed");
+            return caller.respond(Response::not_started(ErrorCode::Overloaded, "the metadata leader is overloaded"));
+        }
         // Translate the command of older builds, so that the new disk is rebuilt before it serves.
         let command = match command {
             Command::KnowDisk { node, disk, instead_of, speaks } if instead_of != 0 => {
@@ -93,6 +106,11 @@ impl Requests {
         }
     }
 
+    fn backlog(&self) -> Option<Backlog> {
+        let (_, oldest) = self.proposed.first_key_value()?;
+        Some(Backlog { changes: self.proposed.len(), oldest_proposed: oldest.at, last_applied: self.last_applied? })
+    }
+
     pub(super) fn propose<W: ClusterWorld>(&mut self, local: &mut Local<W>) {
         if self.queued.is_empty() {
             return;
@@ -102,15 +120,17 @@ impl Requests {
             Ok((first, outputs)) => {
                 local.outputs.and_then(outputs);
                 let term = local.machine.status().term;
-                self.proposed.extend((first..).zip(callers.into_iter().map(|caller| (term, caller))));
+                let at = local.now();
+                self.proposed.extend((first..).zip(callers.into_iter().map(|caller| Proposed { term, at, caller })));
             }
             Err(refusal) => callers.into_iter().for_each(|caller| caller.respond(refused(refusal))),
         }
     }
 
     /// Answers the change that was proposed at `index`, now that the entry of `term` was applied there.
-    pub(super) fn answer_change(&mut self, (index, term): (u64, u64), result: Result<u64, Rejection>) {
-        let Some((proposed_term, caller)) = self.proposed.remove(&index) else { return };
+    pub(super) fn answer_change(&mut self, (index, term): (u64, u64), result: Result<u64, Rejection>, now: Instant) {
+        let Some(Proposed { term: proposed_term, caller, .. }) = self.proposed.remove(&index) else { return };
+        self.last_applied = Some(now);
         caller.respond(match result {
             _ if proposed_term != term => Response::Unknown("a new metadata leader replaced the log entry".to_string()),
             Ok(index) => Response::Done(Answer::Changed { index }),
@@ -121,7 +141,7 @@ impl Requests {
 
     /// The next leader may or may not keep the proposed entries. Clients retry with the same sequence number.
     pub(super) fn abandon_changes(&mut self) {
-        for (_, caller) in std::mem::take(&mut self.proposed).into_values() {
+        for Proposed { caller, .. } in std::mem::take(&mut self.proposed).into_values() {
             caller.respond(Response::Unknown("the metadata leader changed".to_string()));
         }
     }
