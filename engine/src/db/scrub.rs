@@ -27,6 +27,9 @@ pub struct QuarantinedBlock {
     pub offset: u64,
     /// The ranges of this handle's keyspace that still need replacing: the first key, and the exclusive end if there is one.
     pub ranges: Vec<(Bytes, Option<Bytes>)>,
+    /// Whether [`Db::recheck_quarantined`] has found the same damage in several reads. Until then the stored block may be intact, and
+    /// replacing its ranges may destroy the only copy of a row.
+    pub is_confirmed: bool,
 }
 
 /// A table that can be scrubbed.
@@ -65,7 +68,7 @@ impl<W: World> Db<W> {
         open.table.scrub().await
     }
 
-    /// Reads the quarantined blocks again, and releases those that pass their checksum now.
+    /// Reads the quarantined blocks again, releases those that pass their checksum now, and confirms those whose damage stays the same.
     pub async fn recheck_quarantined(&self) {
         let tables: Vec<_> = self.core.view.load().tables().cloned().collect();
         for open in tables {
@@ -85,7 +88,8 @@ impl<W: World> Db<W> {
                 let ranges =
                     deleted.uncovered((&gap.start).max(&first), (&gap.end).min(&last), open.facts.max_sequence);
                 let ranges = ranges.into_iter().map(for_user).collect();
-                blocks.push(QuarantinedBlock { file: open.table.path().to_path_buf(), offset: gap.offset, ranges });
+                let file = open.table.path().to_path_buf();
+                blocks.push(QuarantinedBlock { file, offset: gap.offset, ranges, is_confirmed: gap.is_confirmed });
             }
         }
         blocks

@@ -22,6 +22,8 @@ pub(crate) struct Gap {
     /// The internal keys whose newest version in this table may be lost. Empty for metadata that the open table holds in memory.
     pub(crate) start: Bytes,
     pub(crate) end: Bytes,
+    /// Whether several reads in a row have found the same damage, which is therefore stored and not a fault of reading.
+    pub(crate) is_confirmed: bool,
     error: Error,
 }
 
@@ -66,13 +68,18 @@ impl Quarantine {
         self.gaps.lock().unwrap_or_else(PoisonError::into_inner).retain(|gap| gap.offset != offset);
     }
 
+    pub(super) fn confirm(&self, offset: u64) {
+        let mut gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
+        gaps.iter_mut().filter(|gap| gap.offset == offset).for_each(|gap| gap.is_confirmed = true);
+    }
+
     /// Quarantines the block that a read found corrupt. Other errors pass through.
     pub(super) fn absorb<T>(&self, read: Result<T, Error>, start: &Bytes, end: &Bytes) -> Result<Option<T>, Error> {
         let Err(error @ Error::Corrupt { offset, length, .. }) = read else { return read.map(Some) };
         let mut gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
         if gaps.iter().all(|gap| gap.offset != offset) {
             probe("table: a corrupt block is quarantined");
-            gaps.push(Gap { offset, length, start: start.clone(), end: end.clone(), error });
+            gaps.push(Gap { offset, length, start: start.clone(), end: end.clone(), is_confirmed: false, error });
         }
         self.has_gaps.store(true, Ordering::Release);
         Ok(None)

@@ -4,14 +4,17 @@
 
 use bytes::Bytes;
 
-use super::Table;
 use super::quarantine::Quarantine;
 use super::reader::read_footer;
+use super::{ADVICE, Table};
 use crate::cost::ReadCost;
 use crate::error::Error;
 use crate::format::partition::Partition;
 use crate::format::seal::{self, Handle};
 use crate::world::File;
+
+/// Stored damage gives the same checksums in every read. A short or misdirected read rarely does so twice, let alone this often.
+const CONFIRMING_READS: usize = 4;
 
 impl<F: File> Table<F> {
     pub(crate) fn quarantine(&self) -> &Quarantine {
@@ -45,20 +48,37 @@ impl<F: File> Table<F> {
         Ok(())
     }
 
-    /// Reads the quarantined blocks again, and releases those that are intact: the fault may have been in the read.
+    /// Reads the quarantined blocks again. Releases those that are intact, because the fault may have been in the read, and confirms
+    /// those whose damage stays the same.
     pub(crate) async fn recheck(&self) {
         for gap in self.quarantine().gaps() {
             let handle = Handle { offset: gap.offset, length_bytes: gap.length as u32 };
-            let is_intact = if gap.offset + gap.length == self.source.file_bytes {
-                read_footer(&self.source).await.is_ok()
-            } else {
-                let sealed = self.source.read(handle, &mut ReadCost::default()).await;
-                sealed.is_ok_and(|sealed| seal::open(self.source.number, gap.offset, &sealed).is_ok())
-            };
-            if is_intact {
-                self.quarantine().release(gap.offset);
+            let mut faults = Vec::new();
+            for _ in 0..if gap.is_confirmed { 1 } else { CONFIRMING_READS } {
+                match self.read_again(handle).await {
+                    Ok(()) => self.quarantine().release(gap.offset),
+                    Err(Error::Corrupt { fault, .. }) if faults.last().is_none_or(|last| *last == fault) => {
+                        faults.push(fault);
+                        continue;
+                    }
+                    Err(_) => {}
+                }
+                break;
+            }
+            if faults.len() == CONFIRMING_READS {
+                self.quarantine().confirm(gap.offset);
             }
         }
+    }
+
+    async fn read_again(&self, handle: Handle) -> Result<(), Error> {
+        if handle.end() == Some(self.source.file_bytes) {
+            return read_footer(&self.source).await.map(drop);
+        }
+        let sealed = self.source.read(handle, &mut ReadCost::default()).await?;
+        let (file, length) = (self.path().to_path_buf(), u64::from(handle.length_bytes));
+        let corrupt = |fault| Error::Corrupt { file, offset: handle.offset, length, fault, advice: ADVICE };
+        seal::open(self.source.number, handle.offset, &sealed).map(drop).map_err(corrupt)
     }
 
     async fn scrub_block(&self, handle: Handle, start: &Bytes, end: &Bytes) -> Result<Option<Bytes>, Error> {

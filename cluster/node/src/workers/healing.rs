@@ -82,8 +82,12 @@ impl Healer {
             self.served_in = context.coordinator().placement().epoch();
         }
         self.known = known;
-        let mut ranges: Vec<_> = blocks.iter().flat_map(|block| block.ranges.clone()).collect();
-        if ranges.is_empty() {
+        let damaged = blocks.iter().filter(|block| block.is_confirmed || accepts_loss);
+        let mut ranges: Vec<_> = damaged.flat_map(|block| block.ranges.clone()).collect();
+        if ranges.is_empty() && blocks.iter().any(|block| !block.ranges.is_empty()) {
+            probe("healing: a block whose reads differ is kept");
+            return Err(format!("its reads differ, so the stored data may be intact; if that lasts, {GIVE_UP}"));
+        } else if ranges.is_empty() {
             return Ok(());
         }
         let mut recheck = Recheck::new(blocks.len(), context.world.clock().now());

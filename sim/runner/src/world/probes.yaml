@@ -101,6 +101,7 @@
 "flush: the manifest names the new tables": 8204
 "forwarding: a failed request is proposed locally": 734
 "forwarding: the proposer does not answer": 860
+"healing: a block whose reads differ is kept": 300
 "healing: a lost row is rebuilt": 152
 "healing: a new epoch is requested as a fence": 164
 "healing: a range replacement is retried": 39
