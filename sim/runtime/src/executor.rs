@@ -153,6 +153,13 @@ impl TaskTable {
         self.lock().gone_waiters.push(waker);
     }
 
+    /// See `Simulator::in_any_order`.
+    pub(super) fn in_any_order(&self, work: impl FnOnce()) {
+        let before = self.lock().ready.len();
+        work();
+        self.lock().ready[before..].sort_by_key(|task| task.as_ref().map(|task| task.metadata().number));
+    }
+
     /// Picks a ready task at random; `None` if there is none.
     fn next(&self, order: &mut Rng) -> Option<Next> {
         let mut inner = self.lock();

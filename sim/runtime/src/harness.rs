@@ -90,6 +90,12 @@ impl Simulator {
         Wait::until(&self.shared, None, micros)
     }
 
+    /// Does `work`, which may wake tasks in an order that differs between runs, without letting that order affect the run.
+    #[doc(hidden)]
+    pub fn in_any_order(&self, work: impl FnOnce()) {
+        self.shared.tasks.in_any_order(work);
+    }
+
     /// Waits for `micros` of true virtual time.
     pub fn sleep_micros(&self, micros: u64) -> impl Future<Output = ()> + Send + use<> {
         Wait::until(&self.shared, None, self.now_micros().saturating_add(micros))

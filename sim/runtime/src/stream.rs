@@ -88,10 +88,12 @@ pub struct Listener(UnboundedReceiver<Stream>);
 impl Listener {
     /// The next connection.
     pub async fn accept(&mut self) -> Stream {
-        match self.0.recv().await {
-            Some(stream) => stream,
-            None => std::future::pending().await,
-        }
+        std::future::poll_fn(|context| self.poll_accept(context)).await
+    }
+
+    /// The next connection, if there is one.
+    pub fn poll_accept(&mut self, context: &mut Context<'_>) -> Poll<Stream> {
+        std::task::ready!(self.0.poll_recv(context)).map_or(Poll::Pending, Poll::Ready)
     }
 }
 

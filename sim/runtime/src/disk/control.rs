@@ -84,11 +84,17 @@ impl DiskControl {
         self.shared.lock().seat_mut(self.seat).files.take_down(id)
     }
 
-    /// Flips one bit in each of `bytes` random bytes in files of the given kind (`None`: any engine file). Returns the number
-    /// of bits flipped.
+    /// Flips one bit in each of `bytes` random bytes in files of the given kind (`None`: any engine file, or else any
+    /// blocking file). Returns the number of bits flipped.
     pub fn rot_kind(&self, kind: Option<FileKind>, bytes: u64, rng: &mut Rng) -> u64 {
         let mut state = self.shared.lock();
-        let flipped = state.seat_mut(self.seat).files.rot_kind(kind, bytes, rng);
+        let now = state.now_micros();
+        let seat = state.seat_mut(self.seat);
+        let mut flipped = seat.files.rot_kind(kind, bytes, rng);
+        if kind.is_none() && flipped == 0 {
+            seat.positional.free_deleted(&seat.files);
+            flipped = seat.positional.rot(now, bytes, rng);
+        }
         let peer = state.seat(self.seat).peer;
         state.record("rot", peer, &[flipped]);
         flipped

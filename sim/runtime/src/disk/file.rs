@@ -19,6 +19,7 @@ use bytes::Bytes;
 use stormglass_world::{Access, DiskError, DiskErrorKind, File};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
+use super::blocking::BlockingFile;
 use super::file_system::Inode;
 use super::operation::{Begun, Call, Class};
 use crate::state::{Identity, State};
@@ -38,6 +39,18 @@ impl SimulatedFile {
     pub(super) fn new(identity: &Arc<Identity>, inode: Inode, path: &Path, access: Access) -> Self {
         let poisoned = AtomicBool::new(false);
         Self { identity: Arc::clone(identity), inode, path: path.to_path_buf(), access, poisoned }
+    }
+
+    /// Contents that can be overwritten, and that belong to this file under any of its names. They are apart from what is appended.
+    #[doc(hidden)]
+    pub fn positional(&self) -> BlockingFile {
+        let mut state = self.identity.shared.lock();
+        let seat = state.seat_mut(self.identity.seat);
+        // Rarely, because it visits every file.
+        if seat.positional.files.len() > 2 * seat.files.things.len() {
+            seat.positional.free_deleted(&seat.files);
+        }
+        BlockingFile::of_inode(Arc::clone(&self.identity), self.inode)
     }
 
     fn call(&self, operation: &'static str) -> Call<'_> {

@@ -5,19 +5,25 @@
 //!                                               ▲ a crash here: later changes never happened
 //! ```
 //!
-//! At a power loss, each sector keeps its first few unsynced writes, and the next one may be torn. Bytes outside a write never change.
-//! The length is one that the file had since the last sync, whatever became of the writes.
+//! At a power loss, each sector keeps its first few unsynced writes, and the next one may be torn among the bytes that it changes. Bytes
+//! outside a write never change. The length is one that the file had since the last sync, whatever became of the writes.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use stormglass_world::Rng;
 
 use super::content::SECTOR_BYTES;
+use super::file_system::{FileSystem, Inode};
 use super::settings::{PowerLoss, Survival};
 
 #[derive(Debug)]
 pub(super) enum Change {
-    Write { offset: usize, bytes: Vec<u8> },
+    /// A failed sync drops a write: it stays in the page cache, and only its length reaches the medium.
+    Write {
+        offset: usize,
+        bytes: Vec<u8>,
+        is_dropped: bool,
+    },
     Length(usize),
     Sync,
 }
@@ -25,9 +31,16 @@ pub(super) enum Change {
 impl Change {
     fn apply(&self, file: &mut Vec<u8>) {
         match self {
-            Self::Write { offset, bytes } => write(file, *offset, bytes),
+            Self::Write { offset, bytes, .. } => write(file, *offset, bytes),
             Self::Length(length) => file.resize(*length, 0),
             Self::Sync => {}
+        }
+    }
+
+    fn persist(&self, medium: &mut Vec<u8>) {
+        match self {
+            Self::Write { offset, bytes, is_dropped: true } => write(medium, offset + bytes.len(), &[]),
+            _ => self.apply(medium),
         }
     }
 }
@@ -35,6 +48,11 @@ impl Change {
 fn write(file: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
     file.resize(file.len().max(offset + bytes.len()), 0);
     file[offset..offset + bytes.len()].copy_from_slice(bytes);
+}
+
+/// The name of the positional contents of a file that has a directory entry. No file of a user has it.
+pub(super) fn name_of(inode: Inode) -> String {
+    format!("\0{}", inode.0)
 }
 
 /// One file.
@@ -58,12 +76,21 @@ impl PositionalFile {
 
     fn apply_completed_syncs(&mut self, now_micros: u64) {
         let last = self.changes.iter().rposition(|(at, change)| *at <= now_micros && matches!(change, Change::Sync));
-        self.changes.drain(..last.map_or(0, |last| last + 1)).for_each(|(_, change)| change.apply(&mut self.durable));
+        self.changes.drain(..last.map_or(0, |last| last + 1)).for_each(|(_, change)| change.persist(&mut self.durable));
+    }
+
+    /// A sync has failed.
+    pub(super) fn drop_unsynced(&mut self) {
+        for (_, change) in self.changes.iter_mut().rev().take_while(|(_, change)| !matches!(change, Change::Sync)) {
+            if let Change::Write { is_dropped, .. } = change {
+                *is_dropped = true;
+            }
+        }
     }
 
     fn process_died(&mut self, now_micros: u64) {
         self.apply_completed_syncs(now_micros);
-        if self.changes.back().is_some_and(|(at, _)| *at > now_micros) {
+        if self.changes.iter().any(|(at, _)| *at > now_micros) {
             self.changes.retain(|(at, _)| *at <= now_micros);
             self.cached.clone_from(&self.durable);
             self.changes.iter().for_each(|(_, change)| change.apply(&mut self.cached));
@@ -73,6 +100,8 @@ impl PositionalFile {
     fn power_loss(&mut self, survival: Survival, rng: &mut Rng, report: &mut PowerLoss) {
         let changes: Vec<Change> = self.changes.drain(..).map(|(_, change)| change).collect();
         if changes.is_empty() {
+            // They differ after a failed sync.
+            self.cached.clone_from(&self.durable);
             return;
         }
         report.files_unsynced += 1;
@@ -103,8 +132,9 @@ fn survive(file: &mut Vec<u8>, changes: &[Change], rng: &mut Rng, report: &mut P
                 length = *new;
             }
             Change::Length(_) | Change::Sync => {}
-            Change::Write { offset, bytes } => {
-                let (mut start, end) = (*offset, offset + bytes.len());
+            Change::Write { offset, bytes, is_dropped } => {
+                let end = offset + bytes.len();
+                let mut start = if *is_dropped { end } else { *offset };
                 length = if place < lengths_kept { length.max(end) } else { length };
                 while start < end {
                     let stop = end.min((start / SECTOR_BYTES + 1) * SECTOR_BYTES);
@@ -116,7 +146,7 @@ fn survive(file: &mut Vec<u8>, changes: &[Change], rng: &mut Rng, report: &mut P
                         stop
                     } else if kept_in_eight > 0 && rng.chance(1, 4) {
                         report.sectors_torn += 1;
-                        rng.within(start as u64..stop as u64) as usize
+                        start + tear(file.get(start..).unwrap_or_default(), &bytes[start - offset..stop - offset], rng)
                     } else {
                         report.sectors_lost += 1;
                         start
@@ -129,6 +159,12 @@ fn survive(file: &mut Vec<u8>, changes: &[Change], rng: &mut Rng, report: &mut P
         }
     }
     file.resize(length, 0);
+}
+
+/// How many bytes of `new` a torn write keeps. Where few differ from `old`, a tear at any byte would nearly always keep all or none.
+fn tear(old: &[u8], new: &[u8], rng: &mut Rng) -> usize {
+    let changed: Vec<usize> = (0..new.len()).filter(|at| old.get(*at).copied().unwrap_or(0) != new[*at]).collect();
+    rng.pick(changed.get(1..).unwrap_or_default()).copied().unwrap_or(0)
 }
 
 /// A machine's positional files.
@@ -148,6 +184,36 @@ impl PositionalFiles {
 
     pub(crate) fn power_loss(&mut self, survival: Survival, rng: &mut Rng, report: &mut PowerLoss) {
         self.files.values_mut().for_each(|file| file.power_loss(survival, rng, report));
+    }
+
+    /// Frees the contents of the files that `names` no longer has.
+    pub(super) fn free_deleted(&mut self, names: &FileSystem) {
+        let inode = |name: &str| name.strip_prefix('\0')?.parse().ok().map(Inode);
+        self.files.retain(|name, _| inode(name).is_none_or(|inode| names.things.contains_key(&inode)));
+    }
+
+    /// Flips one bit in each of `bytes` random stored bytes, and returns how many it flipped.
+    pub(super) fn rot(&mut self, now_micros: u64, bytes: u64, rng: &mut Rng) -> u64 {
+        self.files.values_mut().for_each(|file| file.apply_completed_syncs(now_micros));
+        let whole: usize = self.files.values().map(|file| file.durable.len()).sum();
+        let flips = if whole == 0 { 0 } else { bytes };
+        for _ in 0..flips {
+            let (mut offset, mask) = (rng.below(whole as u64) as usize, 1_u8 << rng.below(8));
+            for file in self.files.values_mut() {
+                if let Some(stored) = file.durable.get_mut(offset) {
+                    // A byte that was overwritten since is still sound in the cache.
+                    file.cached
+                        .get_mut(offset)
+                        .filter(|cached| **cached == *stored)
+                        .into_iter()
+                        .for_each(|it| *it ^= mask);
+                    *stored ^= mask;
+                    break;
+                }
+                offset -= file.durable.len();
+            }
+        }
+        flips
     }
 
     /// Removes all files, and returns their number.
@@ -175,7 +241,7 @@ mod tests {
     }
 
     fn put(offset: usize, bytes: &[u8]) -> Change {
-        Change::Write { offset, bytes: bytes.to_vec() }
+        Change::Write { offset, bytes: bytes.to_vec(), is_dropped: false }
     }
 
     #[test]
@@ -192,6 +258,26 @@ mod tests {
     fn a_length_and_a_later_write_survive_independently() {
         let changes = || vec![put(0, b"a"), Change::Sync, Change::Length(2), put(0, b"b")];
         assert_eq!(states(changes, 9), [&b"a"[..], b"a\0", b"b", b"b\0"].map(<[u8]>::to_vec).into());
+    }
+
+    #[test]
+    fn a_write_is_torn_between_the_bytes_that_it_changes() {
+        let changes = || vec![put(0, &[0; 512]), Change::Sync, put(0, &[&[0; 500][..], b"ab", &[0; 10]].concat())];
+        let changed: BTreeSet<_> = states(changes, 9).iter().map(|state| state[500..502].to_vec()).collect();
+        assert_eq!(changed, [b"\0\0", b"a\0", b"ab"].map(|text| text.to_vec()).into());
+    }
+
+    #[test]
+    fn what_a_failed_sync_dropped_is_read_until_the_power_goes_although_a_later_sync_succeeds() {
+        let mut file = PositionalFile::default();
+        file.change(0, 1, put(0, b"a"));
+        file.drop_unsynced();
+        file.change(0, 2, put(1, b"b"));
+        file.change(0, 3, Change::Sync);
+        file.process_died(9);
+        assert_eq!(file.cached, b"ab");
+        file.power_loss(Survival::Random, &mut Rng::from_seed(1), &mut PowerLoss::default());
+        assert_eq!(file.cached, b"\0b");
     }
 
     #[test]

@@ -186,6 +186,14 @@ impl FileSystem {
         Some(Struck { fault, draw })
     }
 
+    /// The one of `faults`, if any, that the rules inject into a call on a positional file.
+    pub(super) fn struck_positional(&mut self, faults: &[DiskFault]) -> Option<Struck> {
+        self.faults.rules.in_force.iter_mut().find_map(|(_, rule, aim)| {
+            let is_struck = faults.contains(&rule.fault) && rule.file.is_none() && aim.strikes();
+            is_struck.then(|| Struck { fault: rule.fault, draw: aim.stream().next_u64() })
+        })
+    }
+
     /// Applies the rules to a file sync that is about to start.
     pub(super) fn sync_under_rules(&mut self, inode: Inode) -> Synced {
         match self.struck(FileOperation::Sync, inode) {
