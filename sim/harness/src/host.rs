@@ -3,8 +3,10 @@
 //! Code that takes these from anywhere else escapes the faults, and its runs cannot be replayed.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::io;
+use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -14,9 +16,11 @@ use stormglass_world::{Clock, ClusterWorld, Instant, Network, NodeId, Peer, Rng,
 
 /// What all nodes of a run share.
 #[derive(Debug)]
-pub(crate) struct Setting {
+pub(crate) struct RunState {
     pub(crate) simulator: Simulator,
     pub(crate) nodes: Vec<NodeId>,
+    /// The value of every declared setting.
+    pub(crate) settings: BTreeMap<&'static str, &'static str>,
     pub(crate) violation: Arc<OnceLock<Violation>>,
 }
 
@@ -41,6 +45,8 @@ pub(crate) enum ViolationKind {
     NoRecovery,
     /// A reply did not fit the model.
     WrongReply,
+    /// The nodes' states did not pass the workload's check after all faults had healed.
+    NoConvergence,
 }
 
 impl ViolationKind {
@@ -52,11 +58,12 @@ impl ViolationKind {
             Self::Start => "start",
             Self::NoRecovery => "no recovery",
             Self::WrongReply => "wrong reply",
+            Self::NoConvergence => "no convergence",
         }
     }
 }
 
-impl Setting {
+impl RunState {
     /// Records a violation, unless there is one already.
     pub(crate) fn fail(&self, kind: ViolationKind, sentence: String) {
         self.violation.get_or_init(|| Violation { at_micros: self.simulator.now_micros(), kind, sentence });
@@ -65,12 +72,27 @@ impl Setting {
 
 thread_local! {
     /// A run has its own thread.
-    static SETTING: RefCell<std::sync::Weak<Setting>> = const { RefCell::new(std::sync::Weak::new()) };
+    static RUN: RefCell<std::sync::Weak<RunState>> = const { RefCell::new(std::sync::Weak::new()) };
 }
 
 /// Makes [`Host::current`] work on this thread.
-pub(crate) fn enter(setting: &Arc<Setting>) {
-    SETTING.set(Arc::downgrade(setting));
+pub(crate) fn enter(run: &Arc<RunState>) {
+    RUN.set(Arc::downgrade(run));
+}
+
+/// This run's value of one of [`System::SETTINGS`](crate::System::SETTINGS). It is the same for all nodes and clients.
+///
+/// # Panics
+///
+/// No run is in progress on this thread, the setting is not declared, or its value is not a `T`.
+#[track_caller]
+pub fn setting<T: FromStr<Err: Display>>(name: &str) -> T {
+    let run = RUN.with_borrow(std::sync::Weak::upgrade).expect("settings exist only during a run");
+    let Some(value) = run.settings.get(name) else { panic!("`{name}` is not in System::SETTINGS") };
+    match value.parse() {
+        Ok(value) => value,
+        Err(error) => panic!("the setting `{name}` has the value `{value}`: {error}"),
+    }
 }
 
 /// One process of a node. Cheap to clone. After a crash its tasks are dropped, and its calls have no effect.
@@ -94,19 +116,19 @@ pub(crate) fn enter(setting: &Arc<Setting>) {
 pub struct Host {
     id: NodeId,
     world: NodeWorld,
-    setting: Arc<Setting>,
+    run: Arc<RunState>,
 }
 
 impl Host {
-    pub(crate) fn new(id: NodeId, world: NodeWorld, setting: Arc<Setting>) -> Self {
-        Self { id, world, setting }
+    pub(crate) fn new(id: NodeId, world: NodeWorld, run: Arc<RunState>) -> Self {
+        Self { id, world, run }
     }
 
     /// The host of the calling task, for code that is given no handle; `None` outside a node's task.
     pub fn current() -> Option<Self> {
         let world = NodeWorld::current()?;
         let Peer::Node(id) = world.network().identity() else { return None };
-        Some(Self { id, world, setting: SETTING.with_borrow(std::sync::Weak::upgrade)? })
+        Some(Self { id, world, run: RUN.with_borrow(std::sync::Weak::upgrade)? })
     }
 
     /// This node.
@@ -116,7 +138,7 @@ impl Host {
 
     /// All nodes, from n1, including this one.
     pub fn nodes(&self) -> &[NodeId] {
-        &self.setting.nodes
+        &self.run.nodes
     }
 
     /// The I/O traits of [`crate::world`], which also have a wall clock and an async file system.
@@ -191,6 +213,6 @@ impl Host {
 
     /// Fails the run, because an invariant does not hold. Unlike a panic, this keeps the messages for the timeline.
     pub fn fail(&self, reason: impl Display) {
-        self.setting.fail(ViolationKind::Invariant, format!("{}: {reason}", self.id));
+        self.run.fail(ViolationKind::Invariant, format!("{}: {reason}", self.id));
     }
 }

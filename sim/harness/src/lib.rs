@@ -7,7 +7,8 @@
 //! The modules:
 //!
 //! ```text
-//!   system, host   what you implement, and what a node is given
+//!   system, host   what you implement, and what a node is given        executor   what runs its tasks
+//!   declared       its constants, for the generator and for scenario files
 //!   scenario       a cluster, a workload and faults, in YAML            generate   seed ─▶ scenario
 //!   simulation     runs, checks, reports and the command line           campaign   many seeds, of anything
 //!
@@ -21,7 +22,10 @@
 pub mod aim;
 pub mod campaign;
 mod compat;
+mod declared;
+mod difference;
 pub mod errors;
+mod executor;
 pub mod fault;
 #[doc(hidden)]
 pub mod file;
@@ -41,11 +45,15 @@ pub mod yaml;
 
 pub use bytes::Bytes;
 pub use reports::facts::{RunFacts, Verdict};
+pub use serde_json::{Value, json};
 pub use stormglass_runtime::{self as runtime, BlockingFile, Listener, Stream};
 pub use stormglass_world::{self as world, Limit, NodeId, Rng, invariant, probe};
 
 pub use self::compat::Campaign;
-pub use self::host::Host;
+pub use self::executor::Executor;
+#[doc(hidden)]
+pub use self::executor::Spawner;
+pub use self::host::{Host, setting};
 pub use self::scenario::Scenario;
 pub use self::simulation::{CampaignResults, Cause, Limits, Run, Simulation};
-pub use self::system::{Error, FAULTS, Model, Operation, Reply, Request, System, Workload};
+pub use self::system::{Error, FAULTS, Model, Operation, Reply, Request, Setting, System, Workload, always, sometimes};

@@ -5,19 +5,26 @@
 //! cluster:  { nodes: 3 }
 //! network:  { latency: { median: 500us, p99: 5ms }, loss: 0%, duplicate: 0% }
 //! disk:     { latency: { median: 1ms, p99: 5ms } }                                # of a sync
-//! workload: { clients: 4, duration: 10s, rate: 100/s, timeout: 1s, keys: 4, value_bytes: 16..100 }
+//! workload: { clients: 4, duration: 10s, rate: 100/s, timeout: 1s, keys: 4, value_bytes: 16..100, idle: 2s..8s }
+//! settings: { cache_bytes: 4096 }                                                 # System::SETTINGS
+//! actions:  [{ at: 3s, node: n1, do: compact }]                                   # System::ACTIONS
 //! faults:   [{ at: 2s, for: 1s, isolate: { node: any } }]                         # scenarios/FAULTS.md
 //! ```
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::Deserialize;
 use stormglass_world::NodeId;
 
+use crate::declared::Declared;
 use crate::errors::ScenarioError;
 use crate::fault::{Cue, Fault, FaultEntry, Injected, Start};
 use crate::file;
-use crate::yaml::{Checker, FieldPath, Flaw, Latency, LatencyText, Node, Note, Text, TextOrMap, positive_time, units};
+use crate::yaml::{
+    Checker, FieldPath, Flaw, Latency, LatencyText, Node, Note, Text, TextOrMap, TimeRange, nearest, positive_time,
+    units, word,
+};
 
 pub(crate) const NODES_MAX: u64 = 256;
 const CLIENTS_MAX: u64 = 1_024;
@@ -45,7 +52,21 @@ pub struct Scenario {
     pub(crate) timeout_micros: u64,
     pub(crate) keys: u64,
     pub(crate) value_bytes: (u64, u64),
+    /// When the clients send nothing.
+    pub(crate) idle: Option<TimeRange>,
+    /// The settings that do not have their default.
+    pub(crate) settings: BTreeMap<&'static str, &'static str>,
+    pub(crate) actions: Vec<Action>,
     pub(crate) faults: Vec<FaultEntry>,
+    pub(crate) declared: Declared,
+}
+
+/// A maintenance action.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Action {
+    pub(crate) at_micros: u64,
+    pub(crate) node: NodeId,
+    pub(crate) name: &'static str,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -56,7 +77,17 @@ struct Raw {
     network: Option<RawNetwork>,
     disk: Option<RawDisk>,
     workload: Option<RawWorkload>,
+    settings: Option<BTreeMap<String, Text>>,
+    actions: Option<Vec<RawAction>>,
     faults: Option<Vec<Node>>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+struct RawAction {
+    at: Option<Text>,
+    node: Option<Text>,
+    #[serde(rename = "do")]
+    name: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -84,15 +115,16 @@ struct RawWorkload {
     timeout: Option<Text>,
     keys: Option<Text>,
     value_bytes: Option<Text>,
+    idle: Option<Text>,
 }
 
 impl Scenario {
     /// The defaults, without faults.
-    pub(crate) fn calm(nodes: u16) -> Self {
+    pub(crate) fn calm(declared: &Declared) -> Self {
         Self {
             name: "scenario".to_string(),
             seed: 1,
-            nodes,
+            nodes: *declared.nodes.start(),
             latency: Latency { median_micros: 500, p99_micros: 5_000 },
             loss_ppm: 0,
             duplicate_ppm: 0,
@@ -103,17 +135,20 @@ impl Scenario {
             timeout_micros: 1_000_000,
             keys: 4,
             value_bytes: (16, 100),
+            idle: None,
+            settings: BTreeMap::new(),
+            actions: Vec::new(),
             faults: Vec::new(),
+            declared: declared.clone(),
         }
     }
 
-    /// `nodes` is the default size of the cluster.
-    pub(crate) fn load(path: &Path, nodes: u16) -> Result<Self, ScenarioError> {
-        Self::parse(&path.display().to_string(), &file::read(path)?, nodes)
+    pub(crate) fn load(path: &Path, declared: &Declared) -> Result<Self, ScenarioError> {
+        Self::parse(&path.display().to_string(), &file::read(path)?, declared)
     }
 
-    pub(crate) fn parse(file: &str, text: &str, nodes: u16) -> Result<Self, ScenarioError> {
-        file::parse(file, text, |tree| file::validate(tree, |raw| Self::calm(nodes).with(raw)))
+    pub(crate) fn parse(file: &str, text: &str, declared: &Declared) -> Result<Self, ScenarioError> {
+        file::parse(file, text, |tree| file::validate(tree, |raw| Self::calm(declared).with(raw)))
     }
 
     fn with(self, raw: &Raw) -> Result<Self, Vec<Note>> {
@@ -125,6 +160,8 @@ impl Scenario {
         checker.duration_micros =
             checker.measure(&workload.duration, self.duration_micros, units::TIME_MICROS_MAX, positive_time);
         let sync_latency = raw.disk.clone().unwrap_or_default().latency;
+        let clients = checker.measure(&workload.clients, self.clients.into(), CLIENTS_MAX, count(CLIENTS_MAX)) as u32;
+        checker.client_count = if self.declared.has_remote_clients { clients } else { 0 };
         let scenario = Self {
             name: raw.name.as_ref().map_or(self.name, |name| name.text.clone()),
             seed: checker.value(&raw.seed, self.seed, |text| units::whole_number(text, 0, u64::MAX)),
@@ -133,14 +170,18 @@ impl Scenario {
             loss_ppm: checker.value(&network.loss, 0, units::share),
             duplicate_ppm: checker.value(&network.duplicate, 0, units::share),
             sync_latency: checker.latency(&sync_latency, &root.key("disk").key("latency")).unwrap_or(self.sync_latency),
-            clients: checker.value(&workload.clients, self.clients.into(), count(CLIENTS_MAX)) as u32,
+            clients,
             duration_micros: checker.duration_micros,
             operations_per_second: checker.value(&workload.rate, self.operations_per_second, units::rate),
             timeout_micros: checker.positive_time(&workload.timeout, self.timeout_micros),
             keys: checker.value(&workload.keys, self.keys, count(KEYS_MAX)),
             value_bytes: checker
                 .value(&workload.value_bytes, self.value_bytes, |text| units::size_range(text, 0, VALUE_BYTES_MAX)),
+            idle: read_idle(&mut checker, &workload.idle),
+            settings: read_settings(&mut checker, raw.settings.iter().flatten(), &self.declared),
+            actions: read_actions(&mut checker, raw.actions.as_deref().unwrap_or_default(), &self.declared),
             faults: checker.faults(raw.faults.as_deref().unwrap_or_default()),
+            declared: self.declared,
         };
         // Positions are right only if every fault was read.
         if checker.notes.is_empty() {
@@ -167,7 +208,13 @@ impl Scenario {
 
     /// Whether a file could hold it.
     pub(crate) fn is_valid(&self) -> bool {
-        Self::parse("", &self.to_yaml(), self.nodes).is_ok_and(|loaded| loaded == *self)
+        Self::parse("", &self.to_yaml(), &self.declared).is_ok_and(|loaded| loaded == *self)
+    }
+
+    /// The value of every declared setting.
+    pub(crate) fn all_settings(&self, declared: &Declared) -> BTreeMap<&'static str, &'static str> {
+        let defaults = declared.settings.iter().map(|setting| (setting.name, setting.values[0]));
+        defaults.chain(self.settings.clone()).collect()
     }
 
     pub(crate) fn node_ids(&self) -> Vec<NodeId> {
@@ -182,14 +229,81 @@ impl Scenario {
         let [duration, timeout] = [self.duration_micros, self.timeout_micros].map(units::time_text);
         let (name, (least, most)) = (serde_json::json!(self.name), self.value_bytes);
         let faults: String = self.faults.iter().map(|fault| format!("\n  - {}", fault.to_yaml())).collect();
+        let idle = self.idle.map(|idle| format!("\n  idle: {idle}")).unwrap_or_default();
+        let settings = self.settings.iter().map(|(name, value)| format!("\n  {name}: {}", serde_json::json!(value)));
+        let actions = self.actions.iter().map(|Action { at_micros, node, name }| {
+            format!("\n  - {{ at: {}, node: {node}, do: {name} }}", units::time_text(*at_micros))
+        });
+        let section = |key: &str, lines: String| if lines.is_empty() { lines } else { format!("\n{key}:{lines}") };
+        let (settings, actions) = (section("settings", settings.collect()), section("actions", actions.collect()));
         format!(
             "name: {name}\nseed: {seed}\ncluster: {{ nodes: {nodes} }}\n\
              network: {{ {latency}, loss: {loss}, duplicate: {duplicate} }}\ndisk: {{ {sync_latency} }}\n\
              workload:\n  clients: {clients}\n  duration: {duration}\n  rate: {rate}/s\n  timeout: {timeout}\n  keys: {keys}\n  \
-             value_bytes: {least}..{most}\nfaults:{}\n",
+             value_bytes: {least}..{most}{idle}{settings}{actions}\nfaults:{}\n",
             if faults.is_empty() { " []" } else { &faults }
         )
     }
+}
+
+fn within_workload(micros: u64, duration_micros: u64) -> Result<u64, Flaw> {
+    let [text, least, most] = [micros, 0, duration_micros].map(units::time_text);
+    if micros <= duration_micros { Ok(micros) } else { Err(Flaw::OutOfBounds { text, least, most }) }
+}
+
+fn read_idle(checker: &mut Checker, text: &Option<Text>) -> Option<TimeRange> {
+    let duration_micros = checker.duration_micros;
+    checker.optional(text, |text| {
+        let idle = units::time_range(text)?;
+        if idle.least_micros == idle.most_micros {
+            return Err(Flaw::NotUnderstood { text: text.to_string(), expected: "a period, such as 2s..8s" });
+        }
+        within_workload(idle.most_micros, duration_micros).map(|_| idle)
+    })
+}
+
+/// One of `names`. If there are none, the error says `expected`.
+fn declared_word(text: &str, names: &[&'static str], expected: &'static str) -> Result<&'static str, Flaw> {
+    if names.is_empty() {
+        return Err(Flaw::NotUnderstood { text: text.to_string(), expected });
+    }
+    word(text, &names.iter().map(|name| (*name, *name)).collect::<Vec<_>>())
+}
+
+fn read_settings<'r>(
+    checker: &mut Checker,
+    raw: impl Iterator<Item = (&'r String, &'r Text)>,
+    declared: &Declared,
+) -> BTreeMap<&'static str, &'static str> {
+    let names: Vec<&str> = declared.settings.iter().map(|setting| setting.name).collect();
+    let read = |(key, value): (&String, &Text)| {
+        checker.optional(&Some(value.clone()), |text| {
+            let name = declared_word(key, &names, "a setting of this system, which has none")?;
+            let values = declared.settings.iter().find(|setting| setting.name == name).map_or(&[][..], |it| it.values);
+            let value = values.iter().find(|value| **value == text).ok_or_else(|| Flaw::UnknownWord {
+                word: text.to_string(),
+                nearest: nearest(text, values.iter().copied()),
+                valid: values.iter().map(ToString::to_string).collect(),
+            })?;
+            Ok((name, *value))
+        })
+    };
+    raw.filter_map(read).collect()
+}
+
+fn read_actions(checker: &mut Checker, raw: &[RawAction], declared: &Declared) -> Vec<Action> {
+    let read = |(place, raw): (usize, &RawAction)| {
+        let (path, duration_micros) = (FieldPath::root().key("actions").index(place), checker.duration_micros);
+        checker.required(&raw.at, &path, "at", "the time of the action, e.g. 2s");
+        checker.required(&raw.name, &path, "do", "one of System::ACTIONS");
+        let at_micros = checker.optional(&raw.at, |text| within_workload(units::time(text)?, duration_micros));
+        let node = checker.node_required(&raw.node, &path);
+        let name = checker.optional(&raw.name, |text| {
+            declared_word(text, declared.actions, "an action of this system, which has none")
+        });
+        Some(Action { at_micros: at_micros?, node: node?, name: name? })
+    };
+    raw.iter().enumerate().filter_map(read).collect()
 }
 
 /// The part of a fault that needs to know the system's messages or files, or copies its disk.
@@ -199,10 +313,9 @@ pub(crate) fn unavailable(fault: &FaultEntry) -> Option<&'static str> {
         (Fault::Messages { message: Some(_), .. }, _) | (_, Some(Cue::Message { message: Some(_), .. })) => {
             Some("message")
         }
-        (Fault::Disk { file: Some(_), .. }, _) | (_, Some(Cue::Operation { file: Some(_), .. })) => Some("file"),
-        (Fault::BitRot { .. } | Fault::RestoreBackup { .. } | Fault::Unmount { .. }, _) => {
-            Some(fault.action.declaration().key)
-        }
+        (Fault::Disk { file: Some(_), .. } | Fault::BitRot { file: Some(_), .. }, _)
+        | (_, Some(Cue::Operation { file: Some(_), .. })) => Some("file"),
+        (Fault::RestoreBackup { .. } | Fault::Unmount { .. }, _) => Some(fault.action.declaration().key),
         (action, _) if matches!(action.declaration().injected(), Injected::ByDatabase) => {
             Some(action.declaration().key)
         }
@@ -216,12 +329,32 @@ mod tests {
 
     #[test]
     fn errors_name_the_line_and_no_fault_is_silently_ignored() {
-        let refused = |text: &str| Scenario::parse("x.yaml", text, 3).unwrap_err().to_string();
+        let refused = |text: &str| Scenario::parse("x.yaml", text, &Declared::plain(3..=3)).unwrap_err().to_string();
         assert!(refused("name: a\nworkload: { client: 2 }").starts_with("x.yaml:2: unknown key 'client'"));
         assert!(refused("faults: [{ at: 1s, crash: { node: n4 } }]").contains("n4 does not exist"));
         assert!(refused("workload: { duration: 1h, rate: 10000/s }").contains("36000000 operations"));
-        for fault in ["drop: { message: replica_put }", "bit_rot: { node: n1 }", "unmount: { node: n1 }"] {
+        for fault in ["drop: { message: replica_put }", "bit_rot: { node: n1, file: wal }", "unmount: { node: n1 }"] {
             assert!(refused(&format!("faults: [{{ at: 1s, {fault} }}]")).contains("not available"), "{fault}");
+        }
+    }
+
+    #[test]
+    fn settings_and_actions_must_be_declared() {
+        const SETTINGS: &[crate::Setting] = &[crate::Setting::new("cache", &["64", "1"])];
+        let declared = Declared { settings: SETTINGS, actions: &["compact"], ..Declared::plain(1..=1) };
+        let parse = |text: &str| Scenario::parse("x.yaml", text, &declared).map_err(|error| error.to_string());
+        let text = "workload: { idle: 1s..9s }\nsettings: { cache: 1 }\nactions: [{ at: 1s, node: n1, do: compact }]";
+        assert!(parse(text).is_ok_and(|it| it.is_valid() && it.settings["cache"] == "1" && it.actions.len() == 1));
+        for (old, new, named) in [
+            ("cache:", "cash:", "'cash' is not one of"),
+            ("cache: 1", "cache: 2", "'2' is not one of"),
+            ("compact", "flush", "'flush' is not one of"),
+            ("at: 1s, ", "", "'at' is missing"),
+            ("at: 1s", "at: 11s", "11s"),
+            ("1s..9s", "1s", "a period"),
+        ] {
+            let error = parse(&text.replace(old, new)).unwrap_err();
+            assert!(error.contains(named), "{error}");
         }
     }
 }

@@ -7,8 +7,10 @@ use std::fmt::Display;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use stormglass_world::NodeId;
+use serde_json::Value;
+use stormglass_world::{NodeId, invariant, probe};
 
+use crate::executor::Executor;
 use crate::host::Host;
 
 /// The faults that a correct system survives on sound hardware, whatever its clocks say. They are the default of [`System::FAULTS`].
@@ -67,8 +69,31 @@ pub trait System: Default + Send + Sync + 'static {
     /// The faults of generated scenarios, by their keys in `scenarios/FAULTS.md`.
     const FAULTS: &'static [&'static str] = FAULTS;
 
+    /// What runs the tasks of each process. For tokio's `spawn`, timers and I/O, use `stormglass_tokio::EXECUTOR`.
+    const EXECUTOR: Executor = Executor::SIMULATOR;
+
+    /// The settings that each seed draws, and [`setting`](crate::setting) returns.
+    const SETTINGS: &'static [Setting] = &[];
+
+    /// The names of the maintenance actions that [`System::act`] performs, such as a compaction.
+    const ACTIONS: &'static [&'static str] = &[];
+
+    /// The probes that some run of a campaign must hit; see [`sometimes`]. Otherwise the campaign is vacuous.
+    const SOMETIMES: &'static [&'static str] = &[];
+
     /// Starts a node, at the beginning and after each crash. An error fails the run, unless a fault made one of its disk calls fail.
     fn start(&self, host: Host) -> impl Future<Output = Result<Self::Node, Error>> + Send;
+
+    /// Performs one of [`System::ACTIONS`], as a task of the node, beside the workload. An error is counted, and does not fail the run.
+    fn act(&self, _node: &Self::Node, action: &str) -> impl Future<Output = Result<(), Error>> + Send {
+        async move { panic!("`{action}` is in System::ACTIONS, but System::act is not implemented") }
+    }
+
+    /// Begins a clean shutdown, in some rolling restarts. Once it and the node's operations have ended, the node is dropped and its
+    /// process ends. After 30 seconds it is killed.
+    fn stop(&self, _node: &Self::Node) -> impl Future<Output = ()> + Send {
+        async {}
+    }
 
     /// The name of a message on the timeline.
     fn name_message(_frame: &Bytes) -> &'static str {
@@ -81,13 +106,62 @@ pub trait System: Default + Send + Sync + 'static {
     }
 }
 
+/// A setting of the system under test, with the values to try.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Setting {
+    pub(crate) name: &'static str,
+    pub(crate) values: &'static [&'static str],
+}
+
+impl Setting {
+    /// The first value is the default, to which shrinking returns.
+    pub const fn new(name: &'static str, values: &'static [&'static str]) -> Self {
+        Self { name, values }
+    }
+}
+
+/// Fails the run unless `condition` holds. To describe the violation, use [`invariant`].
+pub fn always(name: &'static str, condition: bool) {
+    invariant(name, || if condition { Ok(()) } else { Err("it is false".to_string()) });
+}
+
+/// Hits the probe `name` if `condition` holds. List the name in [`System::SOMETIMES`], so that a campaign also notices if it is never reached.
+pub fn sometimes(name: &'static str, condition: bool) {
+    if condition {
+        probe(name);
+    }
+}
+
 /// What clients do with a system. [`Simulation`](crate::Simulation) has an example.
 pub trait Workload<S: System>: Default + Send + Sync + 'static {
     /// What each key is. It decides which operations are sent, and they must be linearizable under it.
     const MODEL: Model;
 
+    /// Whether the history must be linearizable. If not, [`Workload::check`] and assertions decide.
+    const LINEARIZABLE: bool = true;
+
+    /// Whether each client is a host on the network, and calls [`Workload::request`]. Otherwise it calls [`Workload::invoke`].
+    const REMOTE: bool = false;
+
     /// Performs an operation, as a task of the node. The outcome is unknown if the node crashes or the client times out first.
-    fn invoke(&self, node: &S::Node, operation: Operation) -> impl Future<Output = Result<Reply, Error>> + Send;
+    fn invoke(&self, _node: &S::Node, _operation: Operation) -> impl Future<Output = Result<Reply, Error>> + Send {
+        async { panic!("implement Workload::invoke, or Workload::request with `const REMOTE: bool = true`") }
+    }
+
+    /// Sends an operation to a node, as a task of the client's host. It is cancelled when the client times out.
+    fn request(&self, _node: NodeId, _operation: Operation) -> impl Future<Output = Result<Reply, Error>> + Send {
+        async { panic!("Workload::REMOTE is set, but Workload::request is not implemented") }
+    }
+
+    /// A node's state after all faults have healed, for [`Workload::check`]. By default `null`, and nothing is checked.
+    fn state(&self, _node: &S::Node) -> impl Future<Output = Result<Value, Error>> + Send {
+        async { Ok(Value::Null) }
+    }
+
+    /// Checks the states of all nodes, from n1. It must pass within a minute. By default they must be equal.
+    fn check(&self, states: &[Value]) -> Result<(), String> {
+        crate::difference::between_states(states).map_or(Ok(()), Err)
+    }
 
     /// The node to send an operation to. By default a random one.
     fn node_for(&self, _operation: &Operation) -> Option<NodeId> {
@@ -121,6 +195,8 @@ pub struct Operation {
     pub request: Request,
     /// How large to make a stored value, for a system whose behaviour depends on sizes.
     pub value_bytes: usize,
+    /// The client that sends it, from 0. The final reads come from one more.
+    pub client: u32,
 }
 
 /// What a client asks for. No value is written, added to a set or enqueued twice.

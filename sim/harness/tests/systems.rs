@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use stormglass_harness::{
-    BlockingFile, CampaignResults, Error, Host, Limit, Limits, Model, Operation, Reply, Request, Simulation, System,
-    Verdict, Workload, invariant, probe,
+    BlockingFile, CampaignResults, Error, Host, Limit, Limits, Model, NodeId, Operation, Reply, Request, Setting,
+    Simulation, System, Value, Verdict, Workload, always, invariant, probe, setting, sometimes,
 };
 
 const CORRECT: u8 = 0;
@@ -179,6 +180,7 @@ fn generated_scenarios_accuse_no_correct_system() {
 fn a_failure_is_shrunk_to_one_fault_and_its_saved_scenario_replays() {
     let campaign = Careless::fuzz(&Limits::seeds(1..=10));
     assert_eq!(Vec::from_iter(campaign.causes.iter().map(|cause| &cause.signature)), ["not linearizable"]);
+    assert_eq!(campaign.causes[0].others.len() as u64, (campaign.causes[0].runs - 1).min(2));
     let (run, folder) =
         (Careless::shrink(&campaign.causes[0].scenario, Duration::from_secs(60)), tempfile::tempdir().unwrap());
     run.save(folder.path()).unwrap();
@@ -284,4 +286,134 @@ fn shards_add_up_to_the_whole_campaign() {
     let [whole, first, second] = ["1/1", "1/2", "2/2"].map(shard);
     assert_eq!((first.0, second.0, first.1 + second.1), (5, 5, whole.1));
     assert!(whole.1 > 0);
+}
+
+#[test]
+fn blocking_files_feel_disk_errors_lying_syncs_and_bit_rot() {
+    type Correct = Simulation<Lists<CORRECT>, As<0>>;
+    let run = |fault: &str| {
+        let crash = "{ at: 1900ms, crash: { node: n1, power: lost, down: 1ms } }";
+        let run = Correct::run(
+            &Correct::parse(&format!("workload: {{ duration: 2s }}\nfaults: [{fault}, {crash}]")).unwrap(),
+        );
+        assert!(run.facts().faults[0].met > 0, "{fault}");
+        run
+    };
+    for operation in ["append", "sync"] {
+        let run =
+            run(&format!("{{ at: 1s, for: 200ms, disk_error: {{ node: n1, operation: {operation}, count: 1 }} }}"));
+        assert_eq!(run.facts().phases[0].unknown.min(1), 1, "{operation}");
+    }
+    run("{ at: 1s, bit_rot: { node: n1 } }");
+    let lied = run("{ at: 1s, lying_sync: { node: n1 } }");
+    assert!(lied.facts().counters.iter().any(|counter| counter.name.starts_with("sectors") && counter.value > 0));
+}
+
+/// Each node keeps the highest value that it has heard of, and tells the others once, or again and again.
+#[derive(Default)]
+struct Gossip;
+
+impl System for Gossip {
+    type Node = (Host, Arc<AtomicU64>);
+    const FAULTS: &[&str] = &["isolate", "rolling_restart"];
+    const SETTINGS: &[Setting] = &[Setting::new("repeats", &["true", "false"])];
+    const ACTIONS: &[&str] = &["assert_empty"];
+    const SOMETIMES: &[&str] = &["a node stops", "a node stops with the largest value"];
+
+    async fn start(&self, host: Host) -> Result<Self::Node, Error> {
+        let highest = Arc::<AtomicU64>::default();
+        let node = (host.clone(), highest.clone());
+        host.clone().spawn(async move {
+            loop {
+                match host.timeout(Duration::from_millis(300), host.recv()).await {
+                    Some((_, frame)) => {
+                        _ = highest.fetch_max(serde_json::from_slice(&frame).unwrap_or(0), Ordering::Relaxed)
+                    }
+                    None if setting("repeats") => tell(&host, highest.load(Ordering::Relaxed)),
+                    None => {}
+                }
+            }
+        });
+        Ok(node)
+    }
+
+    async fn act(&self, (_, highest): &Self::Node, _: &str) -> Result<(), Error> {
+        always("the node is empty", highest.load(Ordering::Relaxed) == 0);
+        Ok(())
+    }
+
+    async fn stop(&self, (_, highest): &Self::Node) {
+        probe("a node stops");
+        sometimes("a node stops with the largest value", highest.load(Ordering::Relaxed) == u64::MAX);
+    }
+}
+
+fn tell(host: &Host, value: u64) {
+    host.nodes().iter().for_each(|node| host.send(*node, value.to_string()));
+}
+
+impl Workload<Self> for Gossip {
+    const MODEL: Model = Model::Register;
+    const LINEARIZABLE: bool = false;
+
+    async fn invoke(&self, (host, highest): &(Host, Arc<AtomicU64>), operation: Operation) -> Result<Reply, Error> {
+        let Request::Write(value) = operation.request else {
+            return Ok(Reply::Value(Some(highest.load(Ordering::Relaxed))));
+        };
+        tell(host, value);
+        Ok(Reply::Done)
+    }
+
+    async fn state(&self, (_, highest): &(Host, Arc<AtomicU64>)) -> Result<Value, Error> {
+        Ok(highest.load(Ordering::Relaxed).into())
+    }
+}
+
+fn gossip(text: &str) -> stormglass_harness::Run {
+    Simulation::<Gossip>::run(&Simulation::<Gossip>::parse(text).expect("it is valid"))
+}
+
+#[test]
+fn nodes_converge_only_with_the_setting_that_repeats_messages() {
+    let isolated = "workload: { duration: 1s }\nfaults: [{ at: 500ms, isolate: { node: n3 } }]";
+    assert_eq!(gossip(isolated).verdict(), Verdict::Holds);
+    let run = gossip(&format!("{isolated}\nsettings: {{ repeats: false }}"));
+    assert!(run.facts().anomalies[0].kind == "no convergence" && run.facts().anomalies[0].sentence.contains("n1 has"));
+}
+
+#[test]
+fn an_action_runs_at_its_time_and_no_client_sends_while_idle() {
+    let action = "actions: [{ at: 4s, node: n2, do: assert_empty }]";
+    assert_eq!(gossip(&format!("workload: {{ duration: 6s, idle: 0s..5s }}\n{action}")).verdict(), Verdict::Holds);
+    let run = gossip(&format!("workload: {{ duration: 6s }}\n{action}"));
+    assert_eq!(run.facts().anomalies[0].at_micros, 4_000_000);
+}
+
+#[test]
+fn a_campaign_shuts_nodes_down_and_names_the_condition_that_never_held() {
+    let results = Simulation::<Gossip>::fuzz(&Limits::seeds(1..=30));
+    assert_eq!(results.never_hit, ["a node stops with the largest value"]);
+}
+
+/// Connects to a port on which nothing listens.
+#[derive(Default)]
+struct Remote;
+
+impl Workload<Gossip> for Remote {
+    const MODEL: Model = Model::Register;
+    const REMOTE: bool = true;
+
+    async fn request(&self, node: NodeId, _: Operation) -> Result<Reply, Error> {
+        let world = stormglass_harness::runtime::NodeWorld::current().ok_or("no process")?;
+        world.connect(node, 80).await?;
+        Ok(Reply::Done)
+    }
+}
+
+#[test]
+fn remote_clients_are_hosts_that_faults_can_name() {
+    type Far = Simulation<Gossip, Remote>;
+    let text = "workload: { duration: 1s, keys: 1 }\nfaults: [{ at: 1us, partition: [[c0], [n1, n2, n3]] }]";
+    assert!(Simulation::<Gossip>::parse(text).is_err());
+    assert!(Far::run(&Far::parse(text).unwrap()).facts().faults[0].met > 0);
 }

@@ -18,10 +18,19 @@ use crate::campaign::{
     Campaign, CaseResult, Driver, Folder, FolderError, Item, Judgement, Outcome, Record, Shard, Signature, Stop,
     Summary, build_id,
 };
+use crate::difference::between_events;
 use crate::fault;
 use crate::scenario::Scenario;
 
 const REPEATED_ONE_IN: u64 = 20;
+
+/// How many more failures of one cause are kept. Two failures at one assertion may have different reasons.
+const OTHER_EXAMPLES_MAX: usize = 2;
+
+/// How often a scenario is repeated in search of the first event that differs.
+const COMPARISONS_MAX: usize = 5;
+
+const ONLY_ONCE: &str = "further runs were all equal, so look for a static that is initialised on first use";
 
 const NONDETERMINISM: &str = "two runs of this seed differ: the system uses a clock, randomness, threads or a hash order that the \
     simulator does not control; the feature `madsim` seeds clocks and hash orders";
@@ -68,6 +77,10 @@ pub struct CampaignResults {
     pub hits: BTreeMap<&'static str, u64>,
     /// The failures, by their lowest seed.
     pub causes: Vec<Cause>,
+    /// The probes of `System::SOMETIMES` that no run has hit.
+    pub never_hit: Vec<&'static str>,
+    /// A hash of the traces of all runs. Another process that runs the same seeds must get the same.
+    pub traces: u64,
 }
 
 /// Failures that have the same signature.
@@ -80,17 +93,20 @@ pub struct Cause {
     pub runs: u64,
     /// The one with the lowest seed.
     pub scenario: Scenario,
-    /// What went wrong in it.
+    /// Up to two more, which may have other reasons.
+    pub others: Vec<Scenario>,
+    /// What went wrong in the first.
     pub sentence: String,
     /// Whether the cause is that two runs of one seed differ.
     pub is_nondeterminism: bool,
 }
 
 impl CampaignResults {
-    /// Fails if any run did. Otherwise it holds if at least one run did.
+    /// Fails if any run did. Otherwise it holds if at least one run did, and every required probe was hit.
     pub fn verdict(&self) -> Verdict {
         match () {
             () if !self.causes.is_empty() => Verdict::Fails,
+            () if !self.never_hit.is_empty() => Verdict::Vacuous,
             () if self.runs > self.vacuous + self.undecided => Verdict::Holds,
             () if self.undecided > 0 => Verdict::Undecided,
             () => Verdict::Vacuous,
@@ -98,16 +114,19 @@ impl CampaignResults {
     }
 }
 
-type Runner = fn(&Scenario) -> Run;
+/// The generic functions of a `Simulation`.
+pub(super) struct Runners {
+    pub(super) generate: fn(u64) -> Scenario,
+    pub(super) run: fn(&Scenario) -> Run,
+    /// Runs a generated scenario and its replays.
+    pub(super) search: fn(&Scenario) -> Run,
+    pub(super) events: fn(&Scenario) -> Vec<String>,
+}
 
 /// The campaign of one system. It is not generic, so a user's program compiles little of it.
 pub(super) struct SystemCampaign<'s> {
-    generate: fn(u64) -> Scenario,
-    run: Runner,
-    /// Runs a generated scenario and its replays.
-    search: Runner,
-    /// The smallest cluster that the system supports.
-    nodes_least: u16,
+    runners: Runners,
+    sometimes: &'static [&'static str],
     /// The scenario of every seed, and its path. Without one, each seed generates its own.
     pub(super) file: Option<(&'s Path, Scenario)>,
     repeats_all: bool,
@@ -121,19 +140,30 @@ struct Details {
     first_verdict: Verdict,
     first_failure: Option<String>,
     hits: BTreeMap<String, u64>,
+    /// The probes of `System::SOMETIMES` that it hit.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    probes: Vec<String>,
 }
 
 impl SystemCampaign<'_> {
-    pub(super) fn new((generate, search): (fn(u64) -> Scenario, Runner), run: Runner, nodes_least: u16) -> Self {
-        Self { generate, run, search, nodes_least, file: None, repeats_all: false, totals: Mutex::default() }
+    pub(super) fn new(runners: Runners, sometimes: &'static [&'static str]) -> Self {
+        let results = CampaignResults { never_hit: sometimes.to_vec(), ..CampaignResults::default() };
+        Self { runners, sometimes, file: None, repeats_all: false, totals: Mutex::new((results, Summary::default())) }
     }
 
-    pub(super) fn without_replays(self) -> Self {
-        Self { search: self.run, ..self }
+    pub(super) fn without_replays(mut self) -> Self {
+        self.runners.search = self.runners.run;
+        self
     }
 
     fn try_out(&self, scenario: &Scenario) -> Run {
-        (if self.file.is_some() { self.run } else { self.search })(scenario)
+        (if self.file.is_some() { self.runners.run } else { self.runners.search })(scenario)
+    }
+
+    fn describe_nondeterminism(&self, scenario: &Scenario) -> String {
+        let first = (self.runners.events)(scenario);
+        let difference = (0..COMPARISONS_MAX).find_map(|_| between_events(&first, &(self.runners.events)(scenario)));
+        format!("{NONDETERMINISM}; {}", difference.as_deref().unwrap_or(ONLY_ONCE))
     }
 
     /// Runs it, in `directory` if there is one.
@@ -159,13 +189,18 @@ impl SystemCampaign<'_> {
         results.resumed = resumed.unwrap_or(0);
         for (signature, cause) in failures.causes {
             let is_nondeterminism = cause.judgement == Judgement::NotDeterministic;
-            let sentence =
-                if is_nondeterminism { NONDETERMINISM } else { cause.unmet.last().map_or("", String::as_str) };
+            let example = |item: &Item| self.try_out(&self.generate(*item)).scenario;
+            let scenario = example(&cause.first[0]);
+            let sentence = match is_nondeterminism {
+                true => self.describe_nondeterminism(&scenario),
+                false => cause.unmet.last().cloned().unwrap_or_default(),
+            };
             results.causes.push(Cause {
                 signature: signature.to_string(),
                 runs: cause.count,
-                scenario: self.try_out(&self.generate(cause.first[0])).scenario,
-                sentence: sentence.to_string(),
+                scenario,
+                others: cause.first[1..].iter().take(OTHER_EXAMPLES_MAX).map(example).collect(),
+                sentence,
                 is_nondeterminism,
             });
         }
@@ -191,7 +226,9 @@ impl Campaign for SystemCampaign<'_> {
     }
 
     fn generate(&self, Item { seed, .. }: Item) -> Scenario {
-        self.file.as_ref().map_or_else(|| (self.generate)(seed), |(_, scenario)| Scenario { seed, ..scenario.clone() })
+        self.file
+            .as_ref()
+            .map_or_else(|| (self.runners.generate)(seed), |(_, scenario)| Scenario { seed, ..scenario.clone() })
     }
 
     fn run(&self, scenario: &Scenario) -> CaseResult {
@@ -216,15 +253,17 @@ impl Campaign for SystemCampaign<'_> {
         for (place, fault) in &run.executed.record.faults {
             *hits.entry(run.scenario.faults[*place].action.declaration().key.to_string()).or_default() += fault.met;
         }
+        let is_hit = |probe: &&&str| run.executed.record.probes.contains_key(**probe);
         result.with_details(&Details {
             first_verdict: run.verdict(),
             first_failure: failure.map(|(signature, _)| signature),
             hits,
+            probes: self.sometimes.iter().filter(is_hit).map(ToString::to_string).collect(),
         })
     }
 
     fn smaller(&self, scenario: &Scenario) -> Vec<Scenario> {
-        shrink::candidates(&(self.run)(scenario), self.nodes_least)
+        shrink::candidates(&(self.runners.run)(scenario))
     }
 
     fn replay(&self, _: &str, seed: u64) -> String {
@@ -236,8 +275,11 @@ impl Campaign for SystemCampaign<'_> {
     }
 
     fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
-        let Details { first_verdict, first_failure, hits } = record.details()?;
+        let Details { first_verdict, first_failure, hits, probes } = record.details()?;
         let (results, failures) = &mut *locked(&self.totals);
+        results.never_hit.retain(|probe| !probes.iter().any(|hit| hit == probe));
+        let trace = xxhash_rust::xxh3::xxh3_64_with_seed(record.outcome.trace.as_bytes(), item.seed);
+        results.traces = results.traces.wrapping_add(trace);
         results.vacuous += u64::from(first_verdict == Verdict::Vacuous);
         if first_verdict == Verdict::Undecided {
             results.undecided += 1;

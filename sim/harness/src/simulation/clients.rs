@@ -1,16 +1,18 @@
 //! The clients of a run. Each has one operation in flight, on one node.
 //!
-//! An operation is a task of that node, so it shares the node's pauses and crashes. Clients are not on the network.
+//! An operation is a task of that node, so it shares the node's pauses and crashes. A remote client is instead a host on the
+//! network, which never crashes.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use stormglass_world::{NodeId, Rng, TaskHandle as _};
+use stormglass_world::{ClientId, NodeId, Rng};
 
 use super::locked;
 use super::nodes::Nodes;
 use super::record::{Call, Record};
-use crate::host::{Setting, ViolationKind};
+use crate::executor::Process;
+use crate::host::{RunState, ViolationKind};
 use crate::scenario::Scenario;
 use crate::system::{Error, Model, Operation, Reply, Request, System, Workload};
 
@@ -25,7 +27,7 @@ const PATIENCE_MICROS_MAX: u64 = RECOVERY_MICROS / 4;
 pub(super) struct Clients<S: System, W> {
     pub(super) workload: Arc<W>,
     pub(super) nodes: Nodes<S>,
-    pub(super) setting: Arc<Setting>,
+    pub(super) run: Arc<RunState>,
     pub(super) scenario: Scenario,
     pub(super) record: Arc<Mutex<Record>>,
     /// The last value that a client saw in each key.
@@ -38,21 +40,30 @@ struct Session {
     process: u64,
     timeout_micros: u64,
     rng: Rng,
+    /// The process of a remote client.
+    host: Option<Process>,
 }
 
 impl<S: System, W: Workload<S>> Clients<S, W> {
     fn session(&self, client: u32) -> Session {
-        let rng = self.setting.simulator.rng(&format!("client {client}"));
-        Session { client, process: client.into(), timeout_micros: self.scenario.timeout_micros, rng }
+        let simulator = &self.run.simulator;
+        let rng = simulator.rng(&format!("client {client}"));
+        let host = W::REMOTE.then(|| S::EXECUTOR.start(simulator, &simulator.client(ClientId(client.into()), None)));
+        Session { client, process: client.into(), timeout_micros: self.scenario.timeout_micros, rng, host }
     }
 
     /// Sends random operations until the workload ends.
     pub(super) async fn work(&self, client: u32) {
-        let (simulator, scenario, mut session) = (&self.setting.simulator, &self.scenario, self.session(client));
+        let (simulator, scenario, mut session) = (&self.run.simulator, &self.scenario, self.session(client));
         let gap_micros = u64::from(scenario.clients) * 1_000_000 / scenario.operations_per_second.max(1);
         let mut next_micros = 0;
         loop {
             next_micros = simulator.now_micros().max(next_micros + 1 + session.rng.below(2 * gap_micros + 1));
+            if let Some(idle) =
+                scenario.idle.filter(|idle| (idle.least_micros..idle.most_micros).contains(&next_micros))
+            {
+                next_micros = idle.most_micros;
+            }
             if next_micros >= scenario.duration_micros {
                 return;
             }
@@ -80,7 +91,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
 
     /// Reads every key, so that a lost write shows in the history. A queue is drained.
     pub(super) async fn read_everything(&self) {
-        let (simulator, mut session) = (&self.setting.simulator, self.session(self.scenario.clients));
+        let (simulator, mut session) = (&self.run.simulator, self.session(self.scenario.clients));
         let request = if W::MODEL == Model::Queue { Request::Dequeue } else { Request::Read };
         for key in 0..self.scenario.keys {
             let mut deadline = simulator.now_micros() + RECOVERY_MICROS;
@@ -97,10 +108,12 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
                         session.timeout_micros = PATIENCE_MICROS_MAX.min(2 * timeout_micros).max(timeout_micros);
                         simulator.sleep_micros(RETRY_MICROS).await;
                     }
+                    // No majority of sound copies is left.
+                    Err(_) if 2 * self.nodes.rotted().len() >= self.run.nodes.len() => return,
                     Err(error) => {
                         let sentence =
                             format!("k{key} cannot be read although all faults have healed: {}", error.message);
-                        return self.setting.fail(ViolationKind::NoRecovery, sentence);
+                        return self.run.fail(ViolationKind::NoRecovery, sentence);
                     }
                 }
             }
@@ -109,18 +122,15 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
     }
 
     async fn call(&self, session: &mut Session, key: u64, request: Request) -> Result<Reply, Error> {
-        let (simulator, (least, most)) = (&self.setting.simulator, self.scenario.value_bytes);
-        let any = *session.rng.pick(&self.setting.nodes).expect("a cluster has nodes");
-        let operation = Operation { key, request, value_bytes: session.rng.within(least..most + 1) as usize };
+        let (simulator, (least, most)) = (&self.run.simulator, self.scenario.value_bytes);
+        let any = *session.rng.pick(&self.run.nodes).expect("a cluster has nodes");
+        let value_bytes = session.rng.within(least..most + 1) as usize;
+        let operation = Operation { key, request, value_bytes, client: session.client };
         let node = self.workload.node_for(&operation).unwrap_or(any);
-        assert!(
-            self.setting.nodes.contains(&node),
-            "`Workload::node_for` returned {node}, which is not in the cluster"
-        );
+        assert!(self.run.nodes.contains(&node), "`Workload::node_for` returned {node}, which is not in the cluster");
         let (client, process, invoked_micros) = (session.client, session.process, simulator.now_micros());
         let call = locked(&self.record).invoke(Call { client, process, node, operation, invoked_micros, ended: None });
-        let result =
-            self.perform(node, operation, session.timeout_micros).await.and_then(|reply| self.accept(operation, reply));
+        let result = self.perform(session, node, operation).await.and_then(|reply| self.accept(operation, reply));
         let outcome = match &result {
             Ok(Reply::Done) => 0,
             Ok(Reply::Value(value)) => value.unwrap_or(0),
@@ -135,20 +145,20 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         result
     }
 
-    async fn perform(&self, node: NodeId, operation: Operation, timeout_micros: u64) -> Result<Reply, Error> {
-        let (host, serving) = self.nodes.serving(node).ok_or_else(|| Error::not_applied(format!("{node} is down")))?;
+    async fn perform(&self, session: &Session, node: NodeId, operation: Operation) -> Result<Reply, Error> {
         let workload = self.workload.clone();
-        let task = host.clone().spawn(async move {
-            // A process that is blocked in I/O takes no request.
-            host.unblocked().await;
-            let result = workload.invoke(&serving, operation).await;
-            host.unblocked().await;
-            result
-        });
+        let reply = async {
+            if let Some(host) = &session.host {
+                let reply = host.run_attached(async move { workload.request(node, operation).await }).await;
+                return reply.expect("clients do not crash");
+            }
+            let serving = self.nodes.serving(node).ok_or_else(|| Error::not_applied(format!("{node} is down")))?;
+            serving.call(async move |node| workload.invoke(&node, operation).await).await
+        };
         tokio::select! {
             biased;
-            joined = task.join() => joined.unwrap_or_else(|_| Err(format!("{node} crashed").into())),
-            () = self.setting.simulator.sleep_micros(timeout_micros) => Err("timed out".into()),
+            reply = reply => reply,
+            () = self.run.simulator.sleep_micros(session.timeout_micros) => Err("timed out".into()),
         }
     }
 
@@ -160,7 +170,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
                 locked(&self.seen).insert(key, value);
             }
             (Model::Counter, Request::Read, &Reply::Value(Some(sum))) if i64::try_from(sum).is_err() => {
-                self.setting.fail(
+                self.run.fail(
                     ViolationKind::WrongReply,
                     format!("k{key} was read as {sum}, which is more than was ever added"),
                 );
@@ -173,7 +183,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
             | (_, Request::Add(_) | Request::Enqueue(_), Reply::Done) => {}
             (model, ..) => {
                 let sentence = format!("the workload replied {reply:?} to {request:?}; see `Model::{model:?}`");
-                self.setting.fail(ViolationKind::WrongReply, sentence.clone());
+                self.run.fail(ViolationKind::WrongReply, sentence.clone());
                 return Err(sentence.into());
             }
         }

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use super::campaign::{CampaignResults, Cause, Limits};
 use super::{Run, Simulation};
 use crate::campaign::{Shard, Summary};
+use crate::declared::Declared;
 use crate::scenario::Scenario;
 use crate::system::{System, Workload};
 
@@ -219,7 +220,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     }
 
     fn load(file: Option<&Path>) -> Result<Option<Scenario>, Failed> {
-        let loaded = file.map(|file| Scenario::load(file, *S::NODES.start())).transpose();
+        let loaded = file.map(|file| Scenario::load(file, &Declared::of::<S, W>())).transpose();
         loaded.map_err(|error| (INVALID, error.to_string()))
     }
 
@@ -249,18 +250,20 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         let mut campaign = Self::run_campaign(many, saving.is_none(), saving.and_then(|saving| saving.results))?;
         if saving.is_none() {
             campaign.causes.retain(|cause| cause.is_nondeterminism);
-            campaign = CampaignResults { vacuous: 0, undecided: 0, first_undecided: None, ..campaign };
+            campaign =
+                CampaignResults { vacuous: 0, undecided: 0, first_undecided: None, never_hit: Vec::new(), ..campaign };
         }
         let seconds = began.elapsed().as_secs_f64();
         let mut text = String::new();
         let mut causes = Vec::new();
-        for (place, Cause { signature, runs, scenario, sentence, is_nondeterminism }) in
+        for (place, Cause { signature, runs, scenario, others, sentence, is_nondeterminism }) in
             campaign.causes.iter().enumerate()
         {
             let seed = scenario.seed;
             let mut directory = None;
             let mut sentence = sentence.clone();
             let mut saved = String::new();
+            let mut examples = Vec::new();
             if let Some(Saving { failures: out, shrink_time, .. }) = saving.filter(|_| !is_nondeterminism) {
                 show_progress(&format!("shrinking seed {seed}"));
                 let time = if place < SHRUNK_MAX { *shrink_time } else { Duration::ZERO };
@@ -271,11 +274,19 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
                 saved = format!("saved:    faults: {faults}, operations: {operations}\n{paths}");
                 // It must agree with the page.
                 sentence = run.failure().map_or(sentence, |(_, shrunk)| shrunk);
+                for other in others {
+                    show_progress(&format!("shrinking seed {}", other.seed));
+                    let run = Self::shrink_with_jobs(other, time / 4, many.jobs.map(usize::from));
+                    let directory = out.join(format!("seed-{}", other.seed));
+                    save(&run, &directory)?;
+                    saved += &format!("also:     {} (faults: {})\n", directory.display(), run.scenario().faults.len());
+                    examples.push(json!({ "seed": other.seed, "saved": directory.to_string_lossy() }));
+                }
             }
             text += &format!("{}\n{saved}\n", reports::wrapped(&format!("seed {seed} ({runs} in all): {sentence}")));
             let directory = directory.as_ref().map(|path| path.to_string_lossy());
             causes.push(
-                json!({ "signature": signature, "runs": runs, "seed": seed, "sentence": sentence, "saved": directory }),
+                json!({ "signature": signature, "runs": runs, "seed": seed, "sentence": sentence, "saved": directory, "others": examples }),
             );
         }
         let verdict = campaign.verdict();
@@ -285,6 +296,9 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         if !missed.is_empty() {
             text += &(reports::wrapped(&format!("faults that never hit anything: {}", missed.join(", "))) + "\n");
         }
+        text.extend(campaign.never_hit.iter().map(|probe| reports::wrapped(&format!("no run hit `{probe}`")) + "\n"));
+        let traces = format!("{:016x}", campaign.traces);
+        text.extend(saving.is_none().then(|| format!("traces: {traces} (another process must print the same)\n")));
         text.extend(campaign.first_undecided.map(|seed| format!("the first undecided run has seed {seed}\n")));
         let word = verdict.word().to_uppercase();
         let earlier = if *resumed == 0 { String::new() } else { format!(" ({resumed} of them resumed)") };
@@ -294,6 +308,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         let json = json!({
             "verdict": verdict, "runs": runs, "vacuous": vacuous, "undecided": undecided, "seconds": seconds, "causes": causes,
             "first_undecided": campaign.first_undecided, "hits": campaign.hits, "resumed": resumed,
+            "never_hit": campaign.never_hit, "traces": traces,
         });
         Ok(Output { verdict, json, text })
     }

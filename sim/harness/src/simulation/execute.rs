@@ -1,7 +1,7 @@
 //! Executes one scenario in the simulator, and returns what happened. It checks no history.
 //!
 //! ```text
-//!   start the nodes ─▶ clients and faults ─▶ all faults heal ─▶ every key is read
+//!   start the nodes ─▶ clients and faults ─▶ all faults heal ─▶ every key is read ─▶ the states converge
 //! ```
 
 use std::collections::BTreeMap;
@@ -14,15 +14,16 @@ use stormglass_runtime::{LinkSettings, Mark, MessageLog, Protocol, Recording, Se
 use stormglass_world::TaskHandle as _;
 
 use super::clients::{Clients, RECOVERY_MICROS};
-use super::locked;
 use super::nodes::Nodes;
 use super::record::Record;
+use super::{convergence, locked};
+use crate::declared::Declared;
 use crate::fault::{Power, ResolvedFault};
-use crate::host::{self, Setting, Violation, ViolationKind};
+use crate::host::{self, RunState, Violation, ViolationKind};
 use crate::inject::FaultTasks;
 use crate::inject::{Injector, LinkChanges, Machines as _, latency};
 use crate::panics::PanicSlot;
-use crate::scenario::Scenario;
+use crate::scenario::{Action, Scenario};
 use crate::schedule::{Occurrence, schedule};
 use crate::system::{System, Workload};
 
@@ -39,7 +40,11 @@ pub(super) struct Executed {
     pub(super) sealed: Sealed<MessageLog>,
 }
 
-pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messages: bool) -> Executed {
+pub(super) fn execute<S: System, W: Workload<S>>(
+    scenario: &Scenario,
+    logs_messages: bool,
+    recording: Recording,
+) -> Executed {
     let (record, violation, slot) = (Arc::<Mutex<Record>>::default(), Arc::new(OnceLock::new()), PanicSlot::default());
     let shared = (scenario.clone(), record.clone(), violation.clone(), slot.clone());
     let body = async move |simulator: Simulator| {
@@ -50,12 +55,13 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
         simulator.reduce_limits();
         simulator.keep_messages(if logs_messages { MESSAGES_MAX } else { 0 });
         set_up_network::<S>(&simulator, &scenario);
-        let setting = Arc::new(Setting { simulator: simulator.clone(), nodes: scenario.node_ids(), violation });
-        host::enter(&setting);
-        let (nodes, workload) = (Nodes::<S>::new(setting.clone(), &scenario), Arc::new(W::default()));
-        let clients = Arc::new(Clients { workload, nodes, setting, scenario, record, seen: Mutex::default() });
+        let settings = scenario.all_settings(&Declared::of::<S, W>());
+        let run = Arc::new(RunState { simulator: simulator.clone(), nodes: scenario.node_ids(), settings, violation });
+        host::enter(&run);
+        let (nodes, workload) = (Nodes::<S>::new(run.clone(), &scenario), Arc::new(W::default()));
+        let clients = Arc::new(Clients { workload, nodes, run, scenario, record, seen: Mutex::default() });
         let is_violated = async {
-            while clients.setting.violation.get().is_none() && violated.get().is_none() {
+            while clients.run.violation.get().is_none() && violated.get().is_none() {
                 simulator.sleep_micros(POLL_MICROS).await;
             }
         };
@@ -66,7 +72,7 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
         }
         if let Some(violated) = violated.get() {
             let (at_micros, sentence) = (violated.at_micros, violated.to_string());
-            clients.setting.violation.get_or_init(|| Violation { at_micros, kind: ViolationKind::Invariant, sentence });
+            clients.run.violation.get_or_init(|| Violation { at_micros, kind: ViolationKind::Invariant, sentence });
         }
         locked(&clients.record).probes = simulator.probe_hits();
         // Tasks are dropped while `Host::current` still works.
@@ -76,13 +82,13 @@ pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messa
         }
         simulator.take_messages()
     };
-    let sealed =
-        catch_unwind(AssertUnwindSafe(|| run_sealed_within(S::around, Recording::default(), scenario.seed, body)));
+    let sealed = catch_unwind(AssertUnwindSafe(|| run_sealed_within(S::around, recording, scenario.seed, body)));
     let record = std::mem::take(&mut *locked(&record));
     let sealed = sealed.unwrap_or_else(|panic| {
         let at_micros = record.calls.last().map_or(0, |call| call.invoked_micros);
         let panic = slot.take(&*panic);
-        let sentence = panic.to_string();
+        let mut sentence = panic.to_string();
+        sentence.extend((S::EXECUTOR.explain_panic)(&sentence).map(|advice| format!(" ({advice})")));
         violation.get_or_init(|| Violation {
             at_micros,
             kind: ViolationKind::Panic { location: panic.location },
@@ -102,16 +108,27 @@ fn set_up_network<S: System>(simulator: &Simulator, scenario: &Scenario) {
 }
 
 async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
-    let Clients { nodes, setting, scenario, record, .. } = &**clients;
-    let simulator = &setting.simulator;
+    let Clients { nodes, run, scenario, record, .. } = &**clients;
+    let simulator = &run.simulator;
     let links = LinkChanges::new(simulator, BTreeMap::new());
-    let scheduled = schedule(&scenario.faults, &setting.nodes, scenario.duration_micros, &simulator.rng("schedule"));
+    let scheduled = schedule(&scenario.faults, &run.nodes, scenario.duration_micros, &simulator.rng("schedule"));
     let faults = FaultTasks::default();
     let mut tasks = Vec::new();
-    setting.nodes.iter().for_each(|node| nodes.start(*node));
+    run.nodes.iter().for_each(|node| nodes.start(*node));
     for (place, fault) in scheduled.into_iter().enumerate() {
         let injector = Injector::new(simulator, nodes.clone(), &links, place, 0);
         faults.start(simulator, &fault, 0, inject(injector, fault.clone(), scenario.duration_micros, record.clone()));
+    }
+    for Action { at_micros, node, name } in scenario.actions.iter().copied() {
+        let (nodes, record, due) = (nodes.clone(), record.clone(), simulator.sleep_until_micros(at_micros));
+        // Nothing waits for it: an action may never end, for example on a node that has lost its leadership.
+        drop(simulator.spawn(async move {
+            due.await;
+            match nodes.act(node, name).await {
+                Ok(()) => locked(&record).actions_done += 1,
+                Err(_) => locked(&record).actions_failed += 1,
+            }
+        }));
     }
     for client in 0..scenario.clients {
         let clients = clients.clone();
@@ -121,24 +138,29 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     for task in tasks {
         task.join().await.expect("the harness's tasks are not cancelled");
     }
+    // An idle period may last until the end.
+    simulator.sleep_until_micros(scenario.duration_micros).await;
     // A probe may have started a fault meanwhile.
     faults.finish().await;
-    for node in setting.nodes.iter().filter(|node| nodes.disk_errors(**node) > 0) {
+    for node in run.nodes.iter().filter(|node| nodes.disk_errors(**node) > 0) {
         nodes.strike(Power::Kept, *node);
         nodes.start(*node);
     }
     // Blocking calls that a fault has slowed down are still part of it.
-    for (host, _) in setting.nodes.iter().filter_map(|node| nodes.serving(*node)) {
+    for host in run.nodes.iter().filter_map(|node| Some(nodes.serving(*node)?.host)) {
         host.unblocked().await;
     }
     clients.read_everything().await;
     let deadline = simulator.now_micros() + RECOVERY_MICROS;
-    while let Some(node) = setting.nodes.iter().find(|node| nodes.serving(**node).is_none()) {
+    let rotted = nodes.rotted();
+    while let Some(node) = run.nodes.iter().find(|node| nodes.serving(**node).is_none() && !rotted.contains(node)) {
         if simulator.now_micros() >= deadline {
-            return setting
-                .fail(ViolationKind::Start, format!("{node} is still starting although all faults have healed"));
+            return run.fail(ViolationKind::Start, format!("{node} is still starting although all faults have healed"));
         }
         simulator.sleep_micros(POLL_MICROS).await;
+    }
+    if run.nodes.iter().all(|node| nodes.serving(*node).is_some()) {
+        convergence::check(clients).await;
     }
 }
 
@@ -157,11 +179,16 @@ async fn inject<S: System>(
         faults.len() - 1
     };
     let met = injector.inject(&fault.injection, end).await.expect("a scenario has no other faults");
+    if let ResolvedFault::BitRot { node, .. } = fault.injection
+        && met > 0
+    {
+        injector.machines.note_rot(node);
+    }
     if fault.injection.is_of_the_network() {
         injector.simulator.mark(Mark::Heal);
     }
     let mut record = locked(&record);
-    // Clients are not on the network, so the injector does not see what these faults do to them.
+    // Only remote clients are on the network, so the injector may not see what these faults do to them.
     let slowed = match fault.injection {
         ResolvedFault::Pause { node } | ResolvedFault::Freeze { node } | ResolvedFault::SlowNode { node, .. } => {
             Some(node)

@@ -1,7 +1,7 @@
 //! Decides the verdict of an executed scenario.
 //!
-//! A run fails if its history is not linearizable, or if it ended with a violation: a panic, an invariant, a node that does not start, or
-//! no recovery. It is vacuous if no read was answered or no change acknowledged.
+//! A run fails if its history is not linearizable, or if it ended with a violation: a panic, an invariant, a node that does not start,
+//! no recovery or no convergence. It is vacuous if no read was answered or no change acknowledged.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
@@ -13,7 +13,7 @@ use stormglass_check::journal::{self, KeyStyle, ModelName, Options};
 
 use super::clients::RECOVERY_MICROS;
 use super::execute::Executed;
-use super::record::Record;
+use super::record::{Call, Record};
 use crate::host::{Violation, ViolationKind};
 use crate::panics::PANICKED_AT;
 use crate::system::{Model, Reply};
@@ -34,10 +34,13 @@ pub(super) struct Judged {
     pub(super) signature: Option<String>,
 }
 
-pub(super) fn judge(model: Model, Executed { record, violation, .. }: &Executed) -> Judged {
-    let (linearizable, mut anomalies) = linearizability(model, record);
-    let failure =
-        |is_of_recovery| violation.as_ref().filter(|it| (it.kind == ViolationKind::NoRecovery) == is_of_recovery);
+/// `model` is `None` if the history need not be linearizable.
+pub(super) fn judge(model: Option<Model>, Executed { record, violation, .. }: &Executed) -> Judged {
+    let (history, mut anomalies) =
+        model.map_or_else(|| (progress(record), Vec::new()), |it| linearizability(it, record));
+    let of_kind = |kind| violation.as_ref().filter(|it| it.kind == kind);
+    let (no_recovery, no_convergence) = (of_kind(ViolationKind::NoRecovery), of_kind(ViolationKind::NoConvergence));
+    let other = violation.as_ref().filter(|_| no_recovery.or(no_convergence).is_none());
     let row = |name: &str, demanded: String, examined, failure: Option<&Violation>| ExpectationFact {
         name: name.to_string(),
         demanded,
@@ -47,10 +50,13 @@ pub(super) fn judge(model: Model, Executed { record, violation, .. }: &Executed)
         note: String::new(),
     };
     let mut expectations =
-        vec![linearizable, row("no panic or violation", "true".to_string(), record.calls.len() as u64, failure(false))];
-    if failure(false).is_none() {
-        let within = format!("within {}", time_text(RECOVERY_MICROS));
-        expectations.push(row("recovers after faults", within, record.keys_recovered, failure(true)));
+        vec![history, row("no panic or violation", "true".to_string(), record.calls.len() as u64, other)];
+    let within = format!("within {}", time_text(RECOVERY_MICROS));
+    if other.is_none() {
+        expectations.push(row("recovers after faults", within.clone(), record.keys_recovered, no_recovery));
+    }
+    if other.is_none() && record.states_checked > 0 {
+        expectations.push(row("converges", within, record.states_checked, no_convergence));
     }
     let first_micros = anomalies.iter().map(|anomaly| anomaly.at_micros).min();
     let signature = match violation {
@@ -99,6 +105,20 @@ fn search(journal: &journal::Journal) -> order::Judgement {
     })
 }
 
+/// Without an acknowledged change, the other checks prove nothing.
+fn progress(record: &Record) -> ExpectationFact {
+    let is_change = |call: &&Call| matches!(call.ended, Some((_, Ok(Reply::Done))));
+    let changes = record.calls.iter().filter(is_change).count() as u64;
+    ExpectationFact {
+        name: "changes acknowledged".to_string(),
+        demanded: ">= 1".to_string(),
+        observed: changes.to_string(),
+        examined: record.calls.len() as u64,
+        held: if changes == 0 { Held::Vacuous } else { Held::Yes },
+        note: String::new(),
+    }
+}
+
 fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<AnomalyFact>) {
     let replies = || record.calls.iter().filter_map(|call| call.ended.as_ref()?.1.as_ref().ok());
     let mut fact = ExpectationFact {
@@ -141,7 +161,7 @@ fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<Anoma
 /// What violations with one cause have in common.
 fn signature(Violation { kind, sentence, .. }: &Violation) -> String {
     match kind {
-        ViolationKind::NoRecovery | ViolationKind::WrongReply => kind.name().to_string(),
+        ViolationKind::NoRecovery | ViolationKind::NoConvergence | ViolationKind::WrongReply => kind.name().to_string(),
         ViolationKind::Panic { location } => format!("{PANICKED_AT}{location}"),
         // The system supplies the text, in which names, counts and lists vary.
         ViolationKind::Invariant | ViolationKind::Start => {

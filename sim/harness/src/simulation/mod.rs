@@ -8,6 +8,7 @@ mod aimed;
 mod campaign;
 mod clients;
 mod command_line;
+mod convergence;
 mod execute;
 mod judge;
 mod nodes;
@@ -18,16 +19,18 @@ mod shrink;
 use std::marker::PhantomData;
 use std::ops::RangeInclusive;
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use reports::facts::{RunFacts, Verdict};
+use stormglass_runtime::{Event, Recording};
 
-use self::campaign::SystemCampaign;
 pub use self::campaign::{CampaignResults, Cause, Limits};
+use self::campaign::{Runners, SystemCampaign};
 use self::execute::{Executed, execute};
 use crate::campaign::{Bounds, Driver, FolderError};
+use crate::declared::Declared;
 use crate::errors::ScenarioError;
 use crate::generate::{generate, generator};
 use crate::scenario::{NODES_MAX, Scenario};
@@ -35,6 +38,9 @@ use crate::system::{System, Workload};
 
 /// How long a failing test shrinks its scenario.
 const TEST_SHRINK_TIME: Duration = Duration::from_secs(20);
+
+/// The most events of a run that are compared with those of its repetition.
+const EVENTS_COMPARED_MAX: usize = 2_000_000;
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -91,16 +97,17 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     ///
     /// # Panics
     ///
-    /// [`System::NODES`] or [`System::FAULTS`] is invalid.
+    /// A constant of the [`System`] is invalid.
     pub fn generate(seed: u64) -> Scenario {
         Self::check_constants().unwrap_or_else(|reason| panic!("{reason}"));
-        generate(seed, S::NODES, S::FAULTS)
+        generate(seed, &Declared::of::<S, W>())
     }
 
     fn check_constants() -> Result<(), String> {
         if *S::NODES.start() == 0 || S::NODES.is_empty() || u64::from(*S::NODES.end()) > NODES_MAX {
             return Err(format!("System::NODES must be a range within 1..={NODES_MAX}"));
         }
+        Declared::of::<S, W>().check_names()?;
         let Some(key) = S::FAULTS.iter().find(|key| generator(key).is_none()) else { return Ok(()) };
         let valid: Vec<&str> = crate::fault::all().map(|it| it.key).filter(|key| generator(key).is_some()).collect();
         Err(format!("System::FAULTS: `{key}` is not one of {}", valid.join(", ")))
@@ -108,7 +115,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
 
     /// Reads a scenario from YAML text.
     pub fn parse(text: &str) -> Result<Scenario, ScenarioError> {
-        Scenario::parse("scenario", text, *S::NODES.start())
+        Scenario::parse("scenario", text, &Declared::of::<S, W>())
     }
 
     /// Runs a scenario with its seed.
@@ -123,15 +130,32 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
 
     fn run_logging(scenario: &Scenario, logs_messages: bool) -> Run {
         let began = Instant::now();
-        let executed = execute::<S, W>(scenario, logs_messages);
-        let judged = judge::judge(W::MODEL, &executed);
+        let executed = execute::<S, W>(scenario, logs_messages, Recording::default());
+        let model = W::LINEARIZABLE.then_some(W::MODEL);
+        let judged = judge::judge(model, &executed);
         let signature = judged.signature.clone();
-        let facts = report::facts((scenario, W::MODEL), &executed, judged, began.elapsed().as_micros() as u64);
+        let facts = report::facts((scenario, model), &executed, judged, began.elapsed().as_micros() as u64);
         Run { scenario: scenario.clone(), facts, signature, executed }
     }
 
     fn campaign<'s>() -> SystemCampaign<'s> {
-        SystemCampaign::new((Self::generate, Self::search), Self::run_quickly, *S::NODES.start())
+        let runners =
+            Runners { generate: Self::generate, run: Self::run_quickly, search: Self::search, events: Self::events };
+        SystemCampaign::new(runners, S::SOMETIMES)
+    }
+
+    /// The events of a run, as text.
+    fn events(scenario: &Scenario) -> Vec<String> {
+        let events = Arc::<Mutex<Vec<String>>>::default();
+        let kept = events.clone();
+        let each = move |event: &Event<'_>| {
+            let mut kept = locked(&kept);
+            if kept.len() < EVENTS_COMPARED_MAX {
+                kept.push(event.to_string());
+            }
+        };
+        execute::<S, W>(scenario, false, Recording { last: 0, each: Some(Box::new(each)) });
+        std::mem::take(&mut *locked(&events))
     }
 
     /// The run of a generated scenario, or the first that fails with more faults aimed at its probes.
@@ -176,6 +200,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
             let run = Self::shrink(scenario, TEST_SHRINK_TIME);
             panic!("seed {}: {sentence}\n\n{}\n{}", scenario.seed, run.text(), run.scenario.to_yaml());
         }
+        assert!(campaign.never_hit.is_empty(), "no run hit {:?}", campaign.never_hit);
         assert!(campaign.verdict() == Verdict::Holds, "all {} runs were {}", campaign.runs, campaign.verdict());
     }
 }

@@ -30,6 +30,10 @@ pub(super) struct Record {
     pub(super) faults: Vec<(usize, FaultFact)>,
     /// The keys that were read after all faults had healed.
     pub(super) keys_recovered: u64,
+    /// The nodes whose states were compared after that.
+    pub(super) states_checked: u64,
+    pub(super) actions_done: u64,
+    pub(super) actions_failed: u64,
 }
 
 impl Record {

@@ -21,7 +21,7 @@ const MESSAGES_DRAWN_MAX: usize = 3_000;
 const AROUND_MICROS: u64 = 200_000;
 
 pub(super) fn facts(
-    (scenario, model): (&Scenario, Model),
+    (scenario, model): (&Scenario, Option<Model>),
     executed: &Executed,
     judged: Judged,
     wall_micros: u64,
@@ -35,7 +35,7 @@ pub(super) fn facts(
         PhaseFact { name: "run".into(), from_micros: 0, until_micros: virtual_micros, operations, ok, fail, unknown };
     RunFacts {
         scenario: scenario.name.clone(),
-        about: format!("Each key is checked as a {}.", model.checked_as().name()),
+        about: about(scenario, model),
         file: String::new(),
         seed: scenario.seed,
         cluster: format!("nodes: {}, clients: {}, keys: {}", scenario.nodes, scenario.clients, scenario.keys),
@@ -55,6 +55,16 @@ pub(super) fn facts(
         wall_micros,
         speed_ratio: speed_ratio(virtual_micros, wall_micros),
     }
+}
+
+fn about(scenario: &Scenario, model: Option<Model>) -> String {
+    let checked = model.map(|model| format!("Each key is checked as a {}.", model.checked_as().name()));
+    let mut about = checked.unwrap_or_else(|| "The history need not be linearizable.".to_string());
+    if !scenario.settings.is_empty() {
+        let settings: Vec<String> = scenario.settings.iter().map(|(name, value)| format!("{name} = {value}")).collect();
+        about += &format!(" Settings: {}.", settings.join(", "));
+    }
+    about
 }
 
 fn outcome(call: &Call) -> OutcomeFact {
@@ -119,6 +129,8 @@ fn counters(executed: &Executed) -> Vec<CounterFact> {
         ("power losses", counted.power_losses),
         ("sectors lost at power losses", counted.sectors_lost),
         ("sectors torn at power losses", counted.sectors_torn),
+        ("actions done", executed.record.actions_done),
+        ("actions failed", executed.record.actions_failed),
     ];
     counters
         .into_iter()

@@ -1,4 +1,4 @@
-//! The smaller forms of a failing scenario: fewer faults, a shorter run, fewer nodes, clients and keys, and a calmer network.
+//! The smaller forms of a failing scenario: fewer faults, actions and settings, a shorter run, fewer nodes, clients and keys, and a calmer network.
 //!
 //! Any change reshuffles the run, so each smaller scenario is proposed with several seeds.
 
@@ -7,13 +7,17 @@ use std::ops::Range;
 use super::Run;
 use crate::fault::{Fault, FaultEntry, Start};
 use crate::scenario::Scenario;
+use crate::yaml::TimeRange;
 
 /// What is added to the seed, in successive rounds over all edits. Cheap rounds come first, and make the later ones cheaper.
 const SEED_OFFSETS: [Range<u64>; 3] = [0..1, 1..8, 8..64];
 
+/// How many actions are removed one at a time. Of more, halves are removed first.
+const ACTIONS_TRIED_MAX: usize = 8;
+
 /// Valid scenarios that are smaller than that of a failed run, the most promising first.
-pub(super) fn candidates(run: &Run, nodes_least: u16) -> Vec<Scenario> {
-    let mut edited = edits(run, nodes_least);
+pub(super) fn candidates(run: &Run) -> Vec<Scenario> {
+    let mut edited = edits(run);
     edited.retain(Scenario::is_valid);
     let mut candidates = Vec::new();
     for offsets in SEED_OFFSETS {
@@ -25,7 +29,7 @@ pub(super) fn candidates(run: &Run, nodes_least: u16) -> Vec<Scenario> {
     candidates
 }
 
-fn edits(run: &Run, nodes_least: u16) -> Vec<Scenario> {
+fn edits(run: &Run) -> Vec<Scenario> {
     let scenario = run.scenario();
     let mut candidates = Vec::new();
     let mut add = |change: &dyn Fn(&mut Scenario)| {
@@ -46,13 +50,27 @@ fn edits(run: &Run, nodes_least: u16) -> Vec<Scenario> {
         }
     }
     (0..count).for_each(|place| add(&|it| crash_once(&mut it.faults[place].action)));
+    add(&|it| it.actions.clear());
+    add(&|it| it.settings.clear());
+    let actions = scenario.actions.len();
+    add(&|it| it.actions.truncate(actions / 2));
+    add(&|it| drop(it.actions.drain(..actions / 2)));
+    (0..actions.min(ACTIONS_TRIED_MAX)).for_each(|place| add(&|it| _ = it.actions.remove(place)));
+    scenario.settings.keys().for_each(|name| add(&|it| _ = it.settings.remove(name)));
     add(&|it| it.loss_ppm = 0);
     add(&|it| it.duplicate_ppm = 0);
-    add(&|it| it.nodes = nodes_least.max(it.nodes - 1).min(it.nodes));
+    add(&|it| {
+        let nodes = (*it.declared.nodes.start()).max(it.nodes - 1).min(it.nodes);
+        it.nodes = nodes;
+        it.actions.retain(|action| action.node.0 <= nodes);
+    });
     add(&|it| it.clients = it.clients.div_ceil(2));
     add(&|it| it.keys = it.keys.div_ceil(2));
     add(&|it| it.value_bytes = (it.value_bytes.0.min(16), it.value_bytes.1.min(100)));
-    add(&|it| skip(it, it.faults.iter().map(|fault| fault.times.from_micros()).min().unwrap_or(0) / 2));
+    add(&|it| {
+        let others = it.actions.iter().map(|action| action.at_micros).chain(it.idle.map(|idle| idle.least_micros));
+        skip(it, it.faults.iter().map(|fault| fault.times.from_micros()).chain(others).min().unwrap_or(0) / 2);
+    });
     add(&|it| end_at(it, it.duration_micros / 2));
     add(&|it| it.operations_per_second = it.operations_per_second.div_ceil(2));
     candidates
@@ -64,6 +82,9 @@ fn end_at(scenario: &mut Scenario, micros: u64) {
     let end = micros.max(1).next_multiple_of(STEP_MICROS).min(scenario.duration_micros);
     scenario.duration_micros = end;
     scenario.faults.retain(|fault| fault.times.from_micros() < end);
+    scenario.actions.retain(|action| action.at_micros < end);
+    let idle = scenario.idle.filter(|idle| idle.least_micros < end);
+    scenario.idle = idle.map(|idle| TimeRange { most_micros: idle.most_micros.min(end), ..idle });
     for FaultEntry { times, .. } in &mut scenario.faults {
         if let Start::Every { until_micros, .. } = times {
             *until_micros = end.min(*until_micros);
@@ -71,10 +92,14 @@ fn end_at(scenario: &mut Scenario, micros: u64) {
     }
 }
 
-/// Removes up to `micros` from the beginning, before any fault.
+/// Removes up to `micros` from the beginning, before any fault, action or idle period.
 fn skip(scenario: &mut Scenario, micros: u64) {
     let micros = micros / STEP_MICROS * STEP_MICROS;
     scenario.duration_micros -= micros;
+    scenario.actions.iter_mut().for_each(|action| action.at_micros -= micros);
+    if let Some(idle) = &mut scenario.idle {
+        *idle = TimeRange { least_micros: idle.least_micros - micros, most_micros: idle.most_micros - micros };
+    }
     for fault in &mut scenario.faults {
         match &mut fault.times {
             Start::At { micros: at } => *at -= micros,
