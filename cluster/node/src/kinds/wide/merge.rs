@@ -93,13 +93,11 @@ pub(super) fn stops<'s>(pages: &BTreeMap<NodeId, NodePage>, picker: impl Fn() ->
     let mut stops = Stops::new();
     for (node, page) in pages {
         let mut picker = picker();
-        let mut is_known = false;
         for (key, (row, _)) in &page.rows {
             picker.pick(key, row.stamp, row.value.is_none());
-            if picker.is_full() && !is_known {
-                stops.entry(picker.column().to_vec()).or_default().insert(*node, key.clone());
+            if picker.is_full() {
+                stops.entry(picker.column().to_vec()).or_default().entry(*node).or_insert_with(|| key.clone());
             }
-            is_known = picker.is_full();
         }
     }
     stops
@@ -168,4 +166,24 @@ pub(super) fn merge(
     is_short |= ends_short(column, was_full);
     let next = end.as_ref().map(|end| resume(&picker, end));
     Answers { cells, next, is_short, behind }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cells::{Address, Family, Layout, Retention, Rows, Selection};
+
+    #[test]
+    fn a_replica_stops_in_each_of_two_adjacent_columns_that_keep_one_version() {
+        let families = [("f".to_string(), Family { versions: Some(1), age_micros: None })].into();
+        let retention = Retention { layout: Layout { families, splits: Vec::new() }, history: Vec::new() };
+        let cell = |qualifier: &'static str| {
+            let address =
+                Address { row: "r".into(), family: "f".to_string(), qualifier: qualifier.into(), timestamp: 1 };
+            (address.key(), (Row { stamp: Stamp { time: 1, node: NodeId(1) }, value: None }, Bytes::new()))
+        };
+        let pages = [(NodeId(1), NodePage { rows: ["a", "b"].map(cell).into(), ..NodePage::default() })].into();
+        let selection = Selection::of(&Rows::One("r".into()), &[]);
+        assert_eq!(stops(&pages, || Picker::new(&selection, &retention, 2, false)).len(), 2);
+    }
 }
