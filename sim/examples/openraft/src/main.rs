@@ -16,7 +16,9 @@ use std::time::Duration;
 
 use openraft::{Config, EmptyNode, Raft, SnapshotPolicy};
 use serde::{Deserialize, Serialize};
-use stormglass_harness::{Bytes, Error, Host, Model, NodeId, Operation, Reply, Request, Simulation, System, Workload};
+use stormglass_harness::{
+    Bytes, Error, Host, Model, NodeId, Operation, Reply, Request, Setting, Simulation, System, Workload, setting,
+};
 use tokio::runtime::{Builder, RngSeed};
 
 use crate::invariants::Invariants;
@@ -45,14 +47,28 @@ struct Cluster {
 impl System for Cluster {
     type Node = (Raft<Types>, Store);
     const NODES: RangeInclusive<u16> = 3..=7;
+    const SETTINGS: &[Setting] = &[
+        Setting::new("heartbeat_ms", &["100", "50"]),
+        Setting::new("snapshot_every", &["200", "10"]),
+        Setting::new("logs_kept", &["50", "0"]),
+        Setting::new("purge_batch_size", &["1", "16"]),
+        Setting::new("payload_entries", &["300", "4"]),
+        Setting::new("snapshot_chunk_bytes", &["3145728", "256"]),
+        Setting::new("lag_threshold", &["5000", "200"]),
+    ];
+    const ACTIONS: &[&str] = &["elect", "heartbeat", "snapshot", "purge_log"];
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
         let config = Config {
-            heartbeat_interval: 100,
+            heartbeat_interval: setting("heartbeat_ms"),
             election_timeout_min: 300,
             election_timeout_max: 600,
-            snapshot_policy: SnapshotPolicy::LogsSinceLast(200),
-            max_in_snapshot_log_to_keep: 50,
+            snapshot_policy: SnapshotPolicy::LogsSinceLast(setting("snapshot_every")),
+            max_in_snapshot_log_to_keep: setting("logs_kept"),
+            purge_batch_size: setting("purge_batch_size"),
+            max_payload_entries: setting("payload_entries"),
+            snapshot_max_chunk_size: setting("snapshot_chunk_bytes"),
+            replication_lag_threshold: setting("lag_threshold"),
             ..Config::default()
         };
         let (store, network) = (Store::open(host.clone(), self.invariants.clone())?, Network::new(host.clone()));
@@ -61,6 +77,19 @@ impl System for Cluster {
         host.spawn(network.serve(raft.clone()));
         host.spawn(administer(host.clone(), raft.clone()));
         Ok((raft, store))
+    }
+
+    async fn act(&self, (raft, _): &Self::Node, action: &str) -> Result<(), Error> {
+        Ok(match action {
+            "elect" => raft.trigger().elect().await,
+            "heartbeat" => raft.trigger().heartbeat().await,
+            "snapshot" => raft.trigger().snapshot().await,
+            _ => raft.trigger().purge_log(u64::MAX - 1).await,
+        }?)
+    }
+
+    async fn stop(&self, (raft, _): &Self::Node) {
+        drop(raft.shutdown().await);
     }
 
     fn name_message(frame: &Bytes) -> &'static str {
