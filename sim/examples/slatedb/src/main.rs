@@ -75,7 +75,7 @@ impl System for Slate {
         let scan = async |snapshot: &DbSnapshot| collect(snapshot.scan(..).await?, IterationOrder::Ascending).await;
         match action {
             "flush_memtable" => db.flush_with_options(FlushOptions { flush_type: FlushType::MemTable }).await?,
-            "checkpoint" => drop(db.create_checkpoint(CheckpointScope::All, &CheckpointOptions::default()).await?),
+            "checkpoint" => _ = db.create_checkpoint(CheckpointScope::All, &CheckpointOptions::default()).await?,
             _ => {
                 let former = held.lock()?.take();
                 if let Some((snapshot, rows)) = former {
