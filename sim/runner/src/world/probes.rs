@@ -17,7 +17,7 @@ const TEXT: &str = include_str!("probes.yaml");
 pub enum Reach {
     /// How many of 10,000 generated seeds hit it.
     Share(u64),
-    /// Why no generated scenario can hit it.
+    /// Why a campaign cannot be expected to hit it.
     Never(String),
 }
 
