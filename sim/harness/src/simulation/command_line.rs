@@ -149,8 +149,11 @@ impl Output {
 }
 
 /// The command that runs a saved scenario, or else a generated one.
+///
+/// It names this program, because the options that Cargo built it with are unknown. A test has no such command, and Cargo keeps it in `deps`.
 pub(super) fn replay_command(file: Option<&Path>) -> String {
-    let program = std::env::args_os().next().filter(|_| std::env::var_os("CARGO_MANIFEST_DIR").is_none());
+    let is_test = |program: &Path| program.parent().is_some_and(|folder| folder.ends_with("deps"));
+    let program = std::env::args_os().next().filter(|program| !is_test(Path::new(program)));
     let program = program.map_or("cargo run --release --".into(), |it| reports::shell_word(&it.to_string_lossy()));
     let file = file.map(|file| format!(" {}", reports::shell_word(&file.to_string_lossy())));
     format!("{program} run{}", file.unwrap_or_default())
