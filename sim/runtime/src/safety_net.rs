@@ -12,8 +12,12 @@
 /// Runs `body` inside madsim's runtime.
 #[cfg(all(madsim, any(feature = "madsim", stormglass_checkout)))]
 pub(super) fn above<T>(seed: u64, body: impl FnOnce() -> T) -> T {
+    use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
     let runtime = madsim::runtime::Runtime::with_seed_and_config(seed, madsim::Config::default());
-    runtime.block_on(async move { body() })
+    // madsim prints a line about its own task for each panic that unwinds through it.
+    let result = runtime.block_on(async move { catch_unwind(AssertUnwindSafe(body)) });
+    result.unwrap_or_else(|panic| resume_unwind(panic))
 }
 
 /// Runs `body` without madsim.
