@@ -18,6 +18,16 @@ use crate::error::Error;
 use crate::report::Report;
 use crate::tree::{self, Tree};
 
+/// Part of a replay script. Some daemons change their directory, and others overwrite their environment.
+const STOP_DAEMONS: &str = r#"stop_daemons() {
+    for process in /proc/[0-9]*; do
+        if [ "$process/cwd" -ef "$copy/state" ] || grep -qszxF "STORM_OUTPUT=$copy/output.txt" "$process/environ"; then
+            kill -KILL "${process#/proc/}" 2>/dev/null
+        fi
+    done
+}
+"#;
+
 const MARKER: &str = ".storm-syscalls";
 
 const REPLACED: [&str; 5] = ["report.html", "report.json", "junit.xml", "trace.txt", "unfinished"];
@@ -81,7 +91,8 @@ impl Out {
             "#!/bin/sh\n\
              # Runs the check on a copy of this crash state, since recovery may change it.\n\
              here=$(cd \"$(dirname \"$0\")\" && pwd) && copy=$(mktemp -d) || exit\n\
-             trap 'chmod -R u+w \"$copy\"; rm -rf \"$copy\"' EXIT\n\
+             {STOP_DAEMONS}\
+             trap 'cd /; stop_daemons; chmod -R u+w \"$copy\"; rm -rf \"$copy\"' EXIT\n\
              [ \"$(id -u)\" != 0 ] || chmod 711 \"$copy\"\n\
              cp -a \"$here/state\" \"$here/output.txt\" \"$copy\" && cd \"$copy/state\" || exit\n\
              STORM_DIR=$PWD STORM_OUTPUT=$copy/output.txt sh -c -- '{}' <\"$here/output.txt\"\n",

@@ -203,6 +203,19 @@ fn reports_escape_the_users_text_and_the_saved_state_replays() {
 }
 
 #[test]
+fn a_replay_stops_the_daemons_of_its_check() {
+    if has_tools(&[]) {
+        let check = "(cd /; setsid sleep 100) & ! grep -q saved || test -e file";
+        let case = Case::new("", "touch file; echo saved", check);
+        let report = case.run().unwrap();
+        let began = std::time::Instant::now();
+        // The daemon holds the pipes open.
+        let replay = Command::new(format!("{}/replay", report.findings[0].kept)).output().unwrap();
+        assert!(replay.status.code() == Some(1) && began.elapsed().as_secs() < 90);
+    }
+}
+
+#[test]
 fn many_unsynced_writes_to_another_file_do_not_hide_a_wrong_order() {
     if has_tools(&[]) {
         let workload =
