@@ -18,6 +18,7 @@
 mod backup;
 mod blocking;
 pub(super) mod content;
+mod contents;
 mod control;
 mod durability;
 mod faults;
@@ -38,6 +39,7 @@ use stormglass_world::{Access, Directory, Disk, DiskError, DiskErrorKind, Space}
 
 pub use self::backup::DiskCopy;
 pub use self::blocking::BlockingFile;
+pub use self::contents::FileContents;
 pub use self::control::DiskControl;
 pub use self::file::SimulatedFile;
 use self::file_system::{FileSystem, Inode};

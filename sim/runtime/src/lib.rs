@@ -59,7 +59,7 @@ pub use self::counters::{Counters, DiskCounters, SeatCounters};
 pub use self::disk::Auditor;
 pub use self::disk::{
     BlockingFile, Boundary, Casualties, DiskControl, DiskCopy, DiskFault, DiskImage, DiskRule, DiskRuleId,
-    DiskSettings, Fate, PowerLoss, SimulatedDisk, SimulatedFile, SimulatedLock, Survival, Survivor,
+    DiskSettings, Fate, FileContents, PowerLoss, SimulatedDisk, SimulatedFile, SimulatedLock, Survival, Survivor,
 };
 pub use self::harness::{Simulator, simulator_rng};
 pub use self::latency::Latency;

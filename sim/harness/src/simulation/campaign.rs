@@ -32,8 +32,8 @@ const COMPARISONS_MAX: usize = 5;
 
 const ONLY_ONCE: &str = "further runs were all equal, so look for a static that is initialised on first use";
 
-const NONDETERMINISM: &str = "two runs of this seed differ: the system uses a clock, randomness, threads or a hash order that the \
-    simulator does not control; the feature `madsim` seeds clocks and hash orders";
+const NONDETERMINISM: &str = "two runs of this seed differ: the system shares a static between runs, or uses a clock, randomness, \
+    threads or a hash order that the simulator does not control; without `stormglass-tokio`, the feature `madsim` seeds clocks and hash orders";
 
 /// How much a campaign runs.
 #[derive(Debug, Clone)]

@@ -22,6 +22,9 @@ use crate::system::{System, Workload};
 const INVALID: u8 = 2;
 const ENVIRONMENT: u8 = 3;
 
+/// The most notes that `fuzz` prints for a cause.
+const NOTES_OF_A_CAUSE: usize = 3;
+
 /// The most causes that are shrunk. Others are saved as they are.
 const SHRUNK_MAX: usize = 5;
 
@@ -144,7 +147,7 @@ struct Output {
 
 impl Output {
     fn of(run: &Run, more: &str) -> Self {
-        Self { verdict: run.verdict(), json: json!(run.facts()), text: run.text() + more }
+        Self { verdict: run.verdict(), json: run.json(), text: run.text() + more }
     }
 }
 
@@ -270,11 +273,15 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
             if let Some(Saving { failures: out, shrink_time, .. }) = saving.filter(|_| !is_nondeterminism) {
                 show_progress(&format!("shrinking seed {seed}"));
                 let time = if place < SHRUNK_MAX { *shrink_time } else { Duration::ZERO };
+                let shrinking = Instant::now();
                 let run = Self::shrink_with_jobs(scenario, time, many.jobs.map(usize::from));
+                let is_cut_short = !time.is_zero() && shrinking.elapsed() >= time;
+                let limit = if is_cut_short { " (--shrink-time ran out)" } else { "" };
                 let faults = run.scenario().faults.len();
                 let operations = run.executed.record.calls.len();
                 let paths = save(&run, directory.insert(out.join(format!("seed-{seed}"))))?;
-                saved = format!("saved:    faults: {faults}, operations: {operations}\n{paths}");
+                saved = run.last_notes(NOTES_OF_A_CAUSE);
+                saved += &format!("saved:    faults: {faults}, operations: {operations}{limit}\n{paths}");
                 // It must agree with the page.
                 sentence = run.failure().map_or(sentence, |(_, shrunk)| shrunk);
                 for other in others {

@@ -16,7 +16,7 @@ use stormglass_world::TaskHandle as _;
 use super::clients::{Clients, RECOVERY_MICROS};
 use super::nodes::Nodes;
 use super::record::Record;
-use super::{convergence, locked};
+use super::{convergence, exit, locked};
 use crate::declared::Declared;
 use crate::fault::{Power, ResolvedFault};
 use crate::host::{self, RunState, Violation, ViolationKind};
@@ -42,7 +42,7 @@ pub(super) struct Executed {
 
 pub(super) fn execute<S: System, W: Workload<S>>(
     scenario: &Scenario,
-    logs_messages: bool,
+    is_detailed: bool,
     recording: Recording,
 ) -> Executed {
     let (record, violation, slot) = (Arc::<Mutex<Record>>::default(), Arc::new(OnceLock::new()), PanicSlot::default());
@@ -53,12 +53,13 @@ pub(super) fn execute<S: System, W: Workload<S>>(
         let violated = Arc::<OnceLock<Violated>>::default();
         simulator.report_violation_to(violated.clone());
         simulator.reduce_limits();
-        simulator.keep_messages(if logs_messages { MESSAGES_MAX } else { 0 });
+        simulator.keep_messages(if is_detailed { MESSAGES_MAX } else { 0 });
         set_up_network::<S>(&simulator, &scenario);
         let settings = scenario.all_settings(&Declared::of::<S, W>());
         let run = Arc::new(RunState { simulator: simulator.clone(), nodes: scenario.node_ids(), settings, violation });
         host::enter(&run);
-        let (nodes, workload) = (Nodes::<S>::new(run.clone(), &scenario), Arc::new(W::default()));
+        let nodes = Nodes::<S>::new(run.clone(), &scenario, is_detailed.then(|| record.clone()));
+        let workload = Arc::new(W::default());
         let clients = Arc::new(Clients { workload, nodes, run, scenario, record, seen: Mutex::default() });
         let is_violated = async {
             while clients.run.violation.get().is_none() && violated.get().is_none() {
@@ -82,13 +83,15 @@ pub(super) fn execute<S: System, W: Workload<S>>(
         }
         simulator.take_messages()
     };
-    let sealed = catch_unwind(AssertUnwindSafe(|| run_sealed_within(S::around, recording, scenario.seed, body)));
+    let sealed = catch_unwind(AssertUnwindSafe(|| run_sealed_within(around::<S>, recording, scenario.seed, body)));
     let record = std::mem::take(&mut *locked(&record));
     let sealed = sealed.unwrap_or_else(|panic| {
         let at_micros = record.calls.last().map_or(0, |call| call.invoked_micros);
         let panic = slot.take(&*panic);
         let mut sentence = panic.to_string();
-        sentence.extend((S::EXECUTOR.explain_panic)(&sentence).map(|advice| format!(" ({advice})")));
+        if let Some(advice) = (S::EXECUTOR.explain_panic)(&sentence) {
+            sentence = format!("{advice} ({sentence})");
+        }
         violation.get_or_init(|| Violation {
             at_micros,
             kind: ViolationKind::Panic { location: panic.location },
@@ -97,6 +100,11 @@ pub(super) fn execute<S: System, W: Workload<S>>(
         Sealed { virtual_micros: at_micros, ..Sealed::of(MessageLog::default()) }
     });
     Executed { record, violation: violation.get().cloned(), sealed }
+}
+
+fn around<S: System>(seed: u64, run: &mut dyn FnMut()) {
+    let _exit = exit::Forbidden::in_run_of(seed);
+    S::around(seed, run);
 }
 
 fn set_up_network<S: System>(simulator: &Simulator, scenario: &Scenario) {
@@ -126,7 +134,10 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
             due.await;
             match nodes.act(node, name).await {
                 Ok(()) => locked(&record).actions_done += 1,
-                Err(_) => locked(&record).actions_failed += 1,
+                Err(error) => {
+                    locked(&record).actions_failed += 1;
+                    nodes.note(|| format!("the action `{name}` fails on {node}: {}", error.message));
+                }
             }
         }));
     }

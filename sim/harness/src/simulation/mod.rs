@@ -10,7 +10,9 @@ mod clients;
 mod command_line;
 mod convergence;
 mod execute;
+mod exit;
 mod judge;
+mod losses;
 mod nodes;
 mod record;
 mod report;
@@ -24,6 +26,7 @@ use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use reports::facts::{RunFacts, Verdict};
+use serde_json::{Value, json};
 use stormglass_runtime::{Event, Recording};
 
 pub use self::campaign::{CampaignResults, Cause, Limits};
@@ -38,6 +41,9 @@ use crate::system::{System, Workload};
 
 /// How long a failing test shrinks its scenario.
 const TEST_SHRINK_TIME: Duration = Duration::from_secs(20);
+
+/// The most notes in the text report.
+const NOTES_SHOWN_MAX: usize = 12;
 
 /// The most events of a run that are compared with those of its repetition.
 const EVENTS_COMPARED_MAX: usize = 2_000_000;
@@ -123,14 +129,14 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         Self::run_logging(scenario, true)
     }
 
-    /// A run without messages on its page.
+    /// A run without messages on its page, and without notes about power losses.
     fn run_quickly(scenario: &Scenario) -> Run {
         Self::run_logging(scenario, false)
     }
 
-    fn run_logging(scenario: &Scenario, logs_messages: bool) -> Run {
+    fn run_logging(scenario: &Scenario, is_detailed: bool) -> Run {
         let began = Instant::now();
-        let executed = execute::<S, W>(scenario, logs_messages, Recording::default());
+        let executed = execute::<S, W>(scenario, is_detailed, Recording::default());
         let model = W::LINEARIZABLE.then_some(W::MODEL);
         let judged = judge::judge(model, &executed);
         let signature = judged.signature.clone();
@@ -231,7 +237,34 @@ impl Run {
 
     /// The report for a terminal.
     pub fn text(&self) -> String {
-        reports::text(&self.facts, reports::Style::default())
+        reports::text(&self.facts, reports::Style::default()) + &self.last_notes(NOTES_SHOWN_MAX)
+    }
+
+    /// What may explain the result: what power losses undid, and failed actions and shutdowns, up to the first anomaly. Then the faults that
+    /// never started.
+    pub fn notes(&self) -> Vec<String> {
+        let Executed { record, violation, .. } = &self.executed;
+        let end_micros = self.facts.anomalies.first().map_or(u64::MAX, |anomaly| anomaly.at_micros);
+        let timed = record.notes.iter().filter(|(micros, _)| *micros <= end_micros);
+        let mut notes: Vec<_> = timed.map(|(micros, text)| format!("{:.3} s: {text}", *micros as f64 / 1e6)).collect();
+        if violation.is_none() {
+            let has_started = |place: &usize| record.faults.iter().any(|(started, _)| started == place);
+            let unused = (0..self.scenario.faults.len()).filter(|place| !has_started(place));
+            notes.extend(unused.map(|place| format!("faults[{place}] never started")));
+        }
+        notes
+    }
+
+    fn last_notes(&self, count: usize) -> String {
+        let notes = self.notes();
+        let last = notes[notes.len().saturating_sub(count)..].iter();
+        last.map(|note| reports::wrapped(&format!("note:     {note}")) + "\n").collect()
+    }
+
+    fn json(&self) -> Value {
+        let mut json = json!(self.facts);
+        json["notes"] = json!(self.notes());
+        json
     }
 
     /// Writes `report.html`, `report.json`, `history.jsonl` and `scenario.yaml` to a directory, which is created if need be.
@@ -241,7 +274,7 @@ impl Run {
         let page = reports::run_page_with_replay(&self.facts, &detail, &replay).map_err(io::Error::other)?;
         fs::create_dir_all(directory)?;
         fs::write(directory.join("report.html"), page)?;
-        fs::write(directory.join("report.json"), serde_json::to_string_pretty(&self.facts)? + "\n")?;
+        fs::write(directory.join("report.json"), serde_json::to_string_pretty(&self.json())? + "\n")?;
         fs::write(directory.join("history.jsonl"), self.executed.record.history())?;
         fs::write(directory.join("scenario.yaml"), self.scenario.to_yaml())
     }

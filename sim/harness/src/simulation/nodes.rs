@@ -11,7 +11,8 @@ use stormglass_runtime::{DiskCopy, DiskSettings, NodeSettings, SimulatedNode, Su
 use stormglass_world::NodeId;
 use tokio::sync::Notify;
 
-use super::locked;
+use super::record::Record;
+use super::{locked, losses};
 use crate::executor::Process;
 use crate::fault::Power;
 use crate::host::{Host, RunState, ViolationKind};
@@ -78,6 +79,8 @@ struct Inner<S: System> {
     serving: Mutex<BTreeMap<NodeId, Serving<S>>>,
     claimed: Mutex<BTreeSet<NodeId>>,
     rotted: Mutex<BTreeSet<NodeId>>,
+    /// Takes the notes, if the run is reported in detail.
+    record: Option<Arc<Mutex<Record>>>,
 }
 
 impl<S: System> Clone for Nodes<S> {
@@ -87,12 +90,27 @@ impl<S: System> Clone for Nodes<S> {
 }
 
 impl<S: System> Nodes<S> {
-    pub(super) fn new(run: Arc<RunState>, scenario: &Scenario) -> Self {
+    pub(super) fn new(run: Arc<RunState>, scenario: &Scenario, record: Option<Arc<Mutex<Record>>>) -> Self {
         let disk = DiskSettings { sync: latency(scenario.sync_latency), ..DiskSettings::default() };
         let machine = |node: &NodeId| (*node, run.simulator.node(*node, NodeSettings { disk, ..Default::default() }));
         let (machines, system) = (run.nodes.iter().map(machine).collect(), S::default());
         let (serving, claimed, rotted) = Default::default();
-        Self(Arc::new(Inner { system, run, machines, serving, claimed, rotted }))
+        Self(Arc::new(Inner { system, run, machines, serving, claimed, rotted, record }))
+    }
+
+    pub(super) fn note(&self, text: impl FnOnce() -> String) {
+        if let Some(record) = &self.0.record {
+            locked(record).notes.push((self.0.run.simulator.now_micros(), text()));
+        }
+    }
+
+    fn cut_power(&self, node: NodeId) {
+        let machine = self.machine(node);
+        let before = self.0.record.is_some().then(|| machine.disk().contents());
+        machine.power_loss(Survival::Random);
+        for loss in before.map(|before| losses::describe(&before, &machine.disk().contents())).unwrap_or_default() {
+            self.note(|| format!("the power loss of {node} {loss}"));
+        }
     }
 
     pub(super) fn serving(&self, node: NodeId) -> Option<Serving<S>> {
@@ -176,7 +194,7 @@ impl<S: System> Machines for Nodes<S> {
 
     fn strike(&self, power: Power, node: NodeId) -> u64 {
         match power {
-            Power::Lost => _ = self.machine(node).power_loss(Survival::Random),
+            Power::Lost => self.cut_power(node),
             Power::Kept => _ = self.machine(node).kill(),
         }
         locked(&self.0.serving).remove(&node);
@@ -194,7 +212,7 @@ impl<S: System> Machines for Nodes<S> {
             tokio::select! {
                 biased;
                 () = stop.done.notified() => {}
-                () = self.0.run.simulator.sleep_micros(STOP_MICROS) => {}
+                () = self.0.run.simulator.sleep_micros(STOP_MICROS) => self.note(|| format!("{node} is killed, because its shutdown takes too long")),
             }
         }
         self.strike(Power::Kept, node)

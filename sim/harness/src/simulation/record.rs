@@ -34,6 +34,8 @@ pub(super) struct Record {
     pub(super) states_checked: u64,
     pub(super) actions_done: u64,
     pub(super) actions_failed: u64,
+    /// What else may explain a failure, and when it happened.
+    pub(super) notes: Vec<(u64, String)>,
 }
 
 impl Record {

@@ -3,6 +3,7 @@
 //! Probabilistic faults are settings; one-shot faults are requested here (see `faults`). The effect of a power loss is an
 //! argument of `SimulatedNode::power_loss`.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -11,6 +12,7 @@ use bytes::Bytes;
 use stormglass_world::Rng;
 
 use super::backup::DiskCopy;
+use super::contents::{FileContents, by_path};
 use super::image::{Boundary, DiskImage};
 use super::rules::{DiskRule, DiskRuleId};
 use super::settings::DiskSettings;
@@ -103,6 +105,14 @@ impl DiskControl {
     /// A snapshot of the disk, including unsynced data. Does not affect the run or its trace.
     pub fn copy(&self) -> DiskCopy {
         self.shared.lock().seat(self.seat).files.copy()
+    }
+
+    /// The positional files by path. Does not affect the run or its trace.
+    #[doc(hidden)]
+    pub fn contents(&self) -> BTreeMap<String, FileContents> {
+        let state = self.shared.lock();
+        let seat = state.seat(self.seat);
+        by_path(&seat.files, &seat.positional)
     }
 
     /// Replaces the disk's contents with `copy`, or wipes it for `None`. Returns the number of files removed or changed. Panics

@@ -55,6 +55,11 @@ pub(super) fn name_of(inode: Inode) -> String {
     format!("\0{}", inode.0)
 }
 
+/// The inverse of `name_of`.
+pub(super) fn inode_of(name: &str) -> Option<Inode> {
+    name.strip_prefix('\0')?.parse().ok().map(Inode)
+}
+
 /// One file.
 #[derive(Debug, Default)]
 pub(super) struct PositionalFile {
@@ -188,8 +193,7 @@ impl PositionalFiles {
 
     /// Frees the contents of the files that `names` no longer has.
     pub(super) fn free_deleted(&mut self, names: &FileSystem) {
-        let inode = |name: &str| name.strip_prefix('\0')?.parse().ok().map(Inode);
-        self.files.retain(|name, _| inode(name).is_none_or(|inode| names.things.contains_key(&inode)));
+        self.files.retain(|name, _| inode_of(name).is_none_or(|inode| names.things.contains_key(&inode)));
     }
 
     /// Flips one bit in each of `bytes` random stored bytes, and returns how many it flipped.
