@@ -29,7 +29,7 @@ pub const EXECUTOR: Executor = Executor::new(start, explain_panic);
 /// Tasks that are polled before other processes get a turn.
 const TASKS_A_TICK: usize = 64;
 
-/// A process that is still busy after this many ticks waits for `BUSY_MICROS`, so that a task that spins sees time pass.
+/// A process that is still busy after this many ticks waits for `BUSY_MICROS` after each further one, so that a task that spins sees time pass.
 const BUSY_TICKS_MAX: u32 = 100;
 const BUSY_MICROS: u64 = 1_000;
 
@@ -66,14 +66,16 @@ fn start(simulator: &Simulator, world: &NodeWorld) -> Spawner {
     Arc::new(move |task| drop(handle.spawn(task)))
 }
 
-const NO_THREADS: &str = "tokio's `spawn_blocking` is not simulated, nor is `tokio::fs` or a name lookup, which use it; import `task`, \
-    `fs` and `net` from `stormglass_tokio`";
+const NO_THREADS: &str = "tokio's `spawn_blocking` is not simulated, nor are `tokio::fs`, name lookups and tokio's standard streams, \
+    which use it; import `task`, `fs` and `net` from `stormglass_tokio`";
 
+/// The first entry that matches the panic's location or message counts.
 fn explain_panic(message: &str) -> Option<&'static str> {
-    const ADVICE: [(&str, &str); 5] = [
+    const ADVICE: [(&str, &str); 6] = [
+        ("/src/signal/", "`tokio::signal` and `tokio::process` are not simulated; use `System::stop` for a shutdown"),
         ("IO is disabled", "`tokio::net` and `tokio::process` are not simulated; import `net` from `stormglass_tokio`"),
-        ("signal driver", "`tokio::signal` and `tokio::process` are not simulated; use `System::stop` for a shutdown"),
-        ("multi-threaded runtime", "`block_in_place` is not simulated; import `task` from `stormglass_tokio`"),
+        ("`block_in_place`", "`block_in_place` is not simulated; import `task` from `stormglass_tokio`"),
+        ("/std/src/sys/thread/", "threads are not simulated"),
         ("failed to spawn thread", "threads are not simulated"),
         ("within a runtime", "a second runtime and `block_on` are not simulated; await the future"),
     ];
@@ -112,12 +114,11 @@ impl Driver {
         self.process.enter(|| event_loop.tick(TASKS_A_TICK));
         let sleep =
             event_loop.next_sleep().map(|sleep| u64::try_from(sleep.as_nanos().div_ceil(1_000)).unwrap_or(u64::MAX));
-        self.busy = if sleep == Some(0) { self.busy + 1 } else { 0 };
+        self.busy = if sleep == Some(0) { BUSY_TICKS_MAX.min(self.busy + 1) } else { 0 };
         if (1..BUSY_TICKS_MAX).contains(&self.busy) {
             context.waker().wake_by_ref();
             return Poll::Pending;
         }
-        self.busy = 0;
         *locked(&self.waker) = Some(context.waker().clone());
         let due = sleep.map(|sleep| now.saturating_add(if sleep == 0 { BUSY_MICROS } else { sleep }));
         if let Some(due) = due.filter(|due| self.timer.as_ref().is_none_or(|(set, _)| due < set)) {

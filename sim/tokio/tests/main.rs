@@ -52,10 +52,13 @@ fn a_day_passes_exactly_on_every_clock_and_without_polling() {
 #[test]
 fn a_spinning_task_does_not_stop_time() {
     alone(1, async {
-        let timer = tokio::spawn(sleep(Duration::from_millis(50)));
+        let timer = tokio::spawn(sleep(Duration::from_secs(2)));
+        let mut polls = 0;
         while !timer.is_finished() {
             tokio::task::yield_now().await;
+            polls += 1;
         }
+        assert!(polls < 150_000, "{polls}");
     });
 }
 
@@ -118,6 +121,8 @@ macro_rules! file_calls {
         let root: std::path::PathBuf = $root;
         let (one, two) = (root.join("a/b/one"), root.join("a/b/../two"));
         let mut seen = vec![format!("{:?}", files::read(&one).await.map_err(|error| error.kind()))];
+        seen.push(format!("{:?}", files::File::open("").await.map(drop).map_err(|error| error.kind())));
+        files::create_dir_all("").await.unwrap();
         files::create_dir_all(root.join("a/b")).await.unwrap();
         files::write(&one, "0123456789").await.unwrap();
         let mut file = files::OpenOptions::new().read(true).write(true).open(&one).await.unwrap();
@@ -175,7 +180,7 @@ fn a_power_loss_spares_only_a_synced_file_in_a_synced_directory() {
     );
 }
 
-/// Holds connections in many tasks. Its `CALL`, if any, is not simulated.
+/// Holds connections in many tasks. It starts with the `CALL`, which in most cases is not simulated.
 #[derive(Default)]
 struct Server<const CALL: u8>;
 
@@ -189,6 +194,15 @@ impl<const CALL: u8> System for Server<CALL> {
         match CALL {
             1 => drop(tokio::fs::read("file").await),
             2 => drop(tokio::net::UdpSocket::bind("127.0.0.1:0").await),
+            3 => tokio::task::block_in_place(|| ()),
+            4 => drop(std::thread::spawn(|| ())),
+            5 => {
+                fs::write("new", "text").await?;
+                fs::File::open("new").await?.sync_all().await?;
+                fs::File::open(".").await?.sync_all().await?;
+                fs::rename("new", "file").await?;
+            }
+            6 => std::process::exit(0),
             _ => {}
         }
         let listener = TcpListener::bind("0.0.0.0:80").await?;
@@ -230,4 +244,28 @@ fn what_is_not_simulated_is_named() {
     }
     assert!(sentence::<1>().contains("`tokio::fs`"), "{}", sentence::<1>());
     assert!(sentence::<2>().contains("`tokio::net`"), "{}", sentence::<2>());
+    assert!(sentence::<3>().starts_with("`block_in_place` is not"), "{}", sentence::<3>());
+    assert!(sentence::<4>().starts_with("threads are not"), "{}", sentence::<4>());
+}
+
+#[test]
+fn notes_name_an_undone_rename_and_a_fault_that_never_started() {
+    let notes = |seed: u64| {
+        let faults = "[{ at: 1s, for: 1s, crash: { node: n1, power: lost } }, { when: { probe: typo }, for: 1s, crash: { node: n1 } }]";
+        let text = format!("seed: {seed}\nworkload: {{ duration: 3s }}\nfaults: {faults}");
+        Simulation::<Server<5>>::run(&Simulation::<Server<5>>::parse(&text).unwrap()).notes()
+    };
+    let notes: BTreeSet<String> = (1..=10).flat_map(notes).collect();
+    let expected = ["1.000 s: the power loss of n1 undid the rename of `new` to `file`", "faults[1] never started"];
+    assert_eq!(Vec::from_iter(notes), expected);
+}
+
+#[test]
+fn an_exit_is_no_success() {
+    if std::env::var_os("EXITS").is_some() {
+        Simulation::<Server<6>>::run(&Simulation::<Server<6>>::generate(1));
+    }
+    let mut again = std::process::Command::new(std::env::current_exe().unwrap());
+    let output = again.arg("an_exit_is_no_success").env("EXITS", "1").output().unwrap();
+    assert!(!output.status.success() && String::from_utf8_lossy(&output.stderr).contains("`std::process::exit`"));
 }

@@ -13,12 +13,14 @@ use crate::current::Process;
 
 /// Creates a directory in an existing one.
 pub async fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
-    disk()?.create_dir(&absolute(path)).await.map_err(io_error)
+    disk()?.create_dir(&absolute(path)?).await.map_err(io_error)
 }
 
 /// Creates a directory, and those above it that are missing.
 pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
-    let (path, mut directory) = (absolute(path), PathBuf::new());
+    // The empty path is accepted.
+    let path = absolute(Path::new(".").join(path))?;
+    let mut directory = PathBuf::new();
     for component in path.components() {
         directory.push(component);
         match metadata(&directory).await {
@@ -38,7 +40,7 @@ pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
 /// Lists a directory.
 pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
     let (path, world) = (path.as_ref().to_path_buf(), Process::current()?.world.clone());
-    let listed = world.disk().list(&absolute(&path)).await.map_err(io_error)?;
+    let listed = world.disk().list(&absolute(&path)?).await.map_err(io_error)?;
     let mut entries: Vec<DirEntry> = listed.into_iter().map(|entry| DirEntry(path.join(entry.name))).collect();
     world.rng("listing").shuffle(&mut entries);
     Ok(ReadDir(entries))

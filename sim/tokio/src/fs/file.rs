@@ -56,7 +56,7 @@ impl OpenOptions {
 
     /// Opens a file, or a directory for reading.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
-        let (path, disk) = (absolute(path), disk()?);
+        let (path, disk) = (absolute(path)?, disk()?);
         let changes = self.truncate || self.create || self.create_new;
         if (!self.writes() && (changes || !self.read)) || (self.append && self.truncate && !self.create_new) {
             return Err(io::Error::new(ErrorKind::InvalidInput, "these options do not go together"));

@@ -23,7 +23,10 @@ fn disk() -> io::Result<SimulatedDisk> {
 }
 
 /// The path from the root, without `.` and `..`.
-fn absolute(path: impl AsRef<Path>) -> PathBuf {
+fn absolute(path: impl AsRef<Path>) -> io::Result<PathBuf> {
+    if path.as_ref().as_os_str().is_empty() {
+        return Err(ErrorKind::NotFound.into());
+    }
     let mut absolute = PathBuf::from("/");
     for component in path.as_ref().components() {
         match component {
@@ -32,7 +35,7 @@ fn absolute(path: impl AsRef<Path>) -> PathBuf {
             Component::RootDir | Component::CurDir | Component::Prefix(_) => {}
         }
     }
-    absolute
+    Ok(absolute)
 }
 
 fn io_error(error: DiskError) -> io::Error {
@@ -89,7 +92,7 @@ impl Metadata {
 
 /// What a path refers to.
 pub async fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
-    match disk()?.open(&absolute(path), Access::Read).await {
+    match disk()?.open(&absolute(path)?, Access::Read).await {
         Ok(file) => Ok(Metadata { length: Some(file.positional().cached_length()) }),
         Err(error) if error.kind == DiskErrorKind::IsADirectory => Ok(Metadata { length: None }),
         Err(error) => Err(io_error(error)),
@@ -106,7 +109,7 @@ pub async fn try_exists(path: impl AsRef<Path>) -> io::Result<bool> {
 
 /// The absolute form of an existing path.
 pub async fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
-    let path = absolute(path);
+    let path = absolute(path)?;
     metadata(&path).await.map(|_| path)
 }
 
@@ -138,7 +141,7 @@ pub async fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<u6
 
 /// Renames a file, and replaces `to` if it exists.
 pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
-    let (from, to) = (absolute(from), absolute(to));
+    let (from, to) = (absolute(from)?, absolute(to)?);
     match disk()?.rename(&from, &to).await {
         Err(error) if error.kind == DiskErrorKind::IsADirectory && metadata(&from).await?.is_dir() => {
             Err(unsupported("renaming a directory"))
@@ -149,12 +152,12 @@ pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<
 
 /// Gives a file another name.
 pub async fn hard_link(existing: impl AsRef<Path>, link: impl AsRef<Path>) -> io::Result<()> {
-    disk()?.link(&absolute(existing), &absolute(link)).await.map_err(io_error)
+    disk()?.link(&absolute(existing)?, &absolute(link)?).await.map_err(io_error)
 }
 
 /// Removes a name of a file.
 pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
-    disk()?.remove(&absolute(path)).await.map_err(io_error)
+    disk()?.remove(&absolute(path)?).await.map_err(io_error)
 }
 
 /// Fails with `Unsupported`.
