@@ -251,7 +251,7 @@ fn what_is_not_simulated_is_named() {
 #[test]
 fn notes_name_an_undone_rename_and_a_fault_that_never_started() {
     let notes = |seed: u64| {
-        let faults = "[{ at: 1s, for: 1s, crash: { node: n1, power: lost } }, { when: { probe: typo }, for: 1s, crash: { node: n1 } }]";
+        let faults = "[{ at: 1s, crash: { node: n1, power: lost, down: 1s } }, { when: { probe: typo }, crash: { node: n1, down: 1s } }]";
         let text = format!("seed: {seed}\nworkload: {{ duration: 3s }}\nfaults: {faults}");
         Simulation::<Server<5>>::run(&Simulation::<Server<5>>::parse(&text).unwrap()).notes()
     };
