@@ -44,9 +44,12 @@ impl History {
                     "a write is missing: {key} of {owner:?} at version {version}, from a view at {at}"
                 ));
             }
-            if last.is_deleted() && view.contains_key(key) {
+            if let Some(seen) = view.get_versioned(key).filter(|seen| last.is_deleted() && !seen.is_deleted()) {
                 return Err(format!(
-                    "a deletion is missing: {key} of {owner:?} at version {version}, from a view at {at}"
+                    "a deletion is missing: {key} of {owner:?} at version {version}, from a view at {at} that has its version {} and \
+                     has collected tombstones up to {}",
+                    seen.version,
+                    view.last_gc_version()
                 ));
             }
         }

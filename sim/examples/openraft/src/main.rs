@@ -1,47 +1,32 @@
-//! A key-value store on openraft, unmodified: three to seven nodes, whose leader keeps changing the set of voters.
+//! A key-value store on openraft 0.9, unmodified: three to seven nodes, whose leader keeps changing the set of voters.
 //!
-//! `runtime`, `network` and `store` implement openraft's traits, and `invariants` checks what it commits.
+//! `runtime`, `network` and `store` implement openraft's traits.
 
-mod invariants;
 mod network;
 mod runtime;
 mod store;
 
-use std::collections::BTreeSet;
 use std::io::Cursor;
 use std::ops::RangeInclusive;
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use openraft::{Config, EmptyNode, Raft, SnapshotPolicy};
-use serde::{Deserialize, Serialize};
+use openraft::{Config, EmptyNode, LogId, Raft, SnapshotPolicy};
+use raft_parts::{Change, Invariants, Requests, draw_voters, locked, members};
 use stormglass_harness::{
-    Bytes, Error, Host, Model, NodeId, Operation, Reply, Request, Setting, Simulation, System, Workload, setting,
+    Bytes, Error, Host, Model, NodeId, Operation, Reply, Setting, Simulation, System, Workload, setting,
 };
 use tokio::runtime::{Builder, RngSeed};
 
-use crate::invariants::Invariants;
 use crate::network::Network;
 use crate::store::Store;
 
-/// Sets a register, if it has the expected value.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Change {
-    key: u64,
-    expected: Option<u64>,
-    new: u64,
-}
-
 openraft::declare_raft_types!(pub Types: D = Change, R = bool, Node = EmptyNode, AsyncRuntime = runtime::Simulated);
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().expect("a panic ends the run")
-}
 
 #[derive(Default)]
 struct Cluster {
-    invariants: Arc<Mutex<Invariants>>,
+    invariants: Arc<Mutex<Invariants<LogId<u64>>>>,
 }
 
 impl System for Cluster {
@@ -71,10 +56,12 @@ impl System for Cluster {
             replication_lag_threshold: setting("lag_threshold"),
             ..Config::default()
         };
-        let (store, network) = (Store::open(host.clone(), self.invariants.clone())?, Network::new(host.clone()));
-        let id = host.id().0.into();
-        let raft = Raft::new(id, Arc::new(config.validate()?), network.clone(), store.clone(), store.clone()).await?;
-        host.spawn(network.serve(raft.clone()));
+        let store = Store::open(host.clone(), self.invariants.clone())?;
+        let requests = Requests::new(host.clone());
+        let config = Arc::new(config.validate()?);
+        let raft =
+            Raft::new(host.id().0.into(), config, Network(requests.clone()), store.clone(), store.clone()).await?;
+        host.spawn(network::serve(host.clone(), requests, raft.clone()));
         host.spawn(administer(host.clone(), raft.clone()));
         Ok((raft, store))
     }
@@ -105,17 +92,15 @@ impl System for Cluster {
 
 /// Forms the cluster, and then changes its voters now and then. The others stay as learners.
 async fn administer(host: Host, raft: Raft<Types>) {
-    let (mut nodes, mut rng) = (Vec::from_iter(host.nodes().iter().map(|node| u64::from(node.0))), host.rng("voters"));
+    let mut rng = host.rng("voters");
     if host.id() == NodeId(1) {
         // It fails after a restart, when the cluster exists.
-        let _ = raft.initialize(BTreeSet::from_iter(nodes.clone())).await;
+        let _ = raft.initialize(members(&host)).await;
     }
     loop {
         host.sleep(Duration::from_millis(rng.within(100..3_000))).await;
-        rng.shuffle(&mut nodes);
-        let count = rng.within(nodes.len().min(3) as u64..nodes.len() as u64 + 1) as usize;
         // Only a leader succeeds.
-        let _ = raft.change_membership(BTreeSet::from_iter(nodes[..count].iter().copied()), true).await;
+        let _ = raft.change_membership(draw_voters(&host, &mut rng), true).await;
     }
 }
 
@@ -138,19 +123,11 @@ impl Workload<Cluster> for Registers {
         if metrics.current_leader != Some(metrics.id) {
             return Err(Error::not_applied("not the leader"));
         }
-        let key = operation.key;
-        let change = match operation.request {
-            Request::Write(new) => Change { key, expected: None, new },
-            Request::Cas { expected, new } => Change { key, expected: Some(expected), new },
-            _ => {
-                raft.ensure_linearizable().await?;
-                return Ok(Reply::Value(store.read(key)));
-            }
+        let Some(change) = Change::of(&operation) else {
+            raft.ensure_linearizable().await?;
+            return Ok(Reply::Value(store.read(operation.key)));
         };
-        match raft.client_write(change).await?.data {
-            true => Ok(Reply::Done),
-            false => Err(Error::not_applied("it has another value")),
-        }
+        Change::reply(raft.client_write(change).await?.data)
     }
 }
 

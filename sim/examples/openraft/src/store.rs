@@ -1,8 +1,6 @@
-//! openraft's log and state machine: registers in memory, over one append-only file that is synced after every change.
+//! openraft's log and state machine: registers in memory, over a journal.
 //!
-//! ```text
-//!   a line of the file:   CRC-32, and a JSON list of records                   a torn last line is dropped at the next start
-//! ```
+//! The journal is synced after every change.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -15,11 +13,11 @@ use openraft::{
     EmptyNode, Entry, EntryPayload, LogId, LogState, RaftLogReader, RaftSnapshotBuilder, Snapshot, SnapshotMeta,
     StorageError, StorageIOError, StoredMembership, Vote,
 };
+use raft_parts::{Invariants, Journal, Registers, locked};
 use serde::{Deserialize, Serialize};
-use stormglass_harness::{BlockingFile, Host};
+use stormglass_harness::Host;
 
-use crate::invariants::Invariants;
-use crate::{Change, Types, locked};
+use crate::Types;
 
 type Stored<T> = Result<T, StorageError<u64>>;
 type Meta = SnapshotMeta<u64, EmptyNode>;
@@ -34,11 +32,8 @@ enum Record {
     Snapshot(Meta, Registers),
 }
 
-type Registers = Vec<(u64, u64)>;
-
 #[derive(Default)]
 struct State {
-    file_bytes: u64,
     vote: Option<Vote<u64>>,
     committed: Option<LogId<u64>>,
     log: BTreeMap<u64, Entry<Types>>,
@@ -46,7 +41,7 @@ struct State {
     snapshot: Option<(Meta, Registers)>,
     applied: Option<LogId<u64>>,
     membership: StoredMembership<u64, EmptyNode>,
-    registers: BTreeMap<u64, u64>,
+    registers: Registers,
 }
 
 impl State {
@@ -66,20 +61,16 @@ impl State {
 
     fn restore(&mut self, meta: Meta, registers: Registers) {
         (self.applied, self.membership) = (meta.last_log_id, meta.last_membership);
-        self.registers = registers.into_iter().collect();
+        self.registers = registers;
     }
 }
 
 #[derive(Clone)]
 pub struct Store {
     host: Host,
-    file: BlockingFile,
+    journal: Arc<Mutex<Journal>>,
     state: Arc<Mutex<State>>,
-    invariants: Arc<Mutex<Invariants>>,
-}
-
-fn line_of(json: &[u8]) -> Vec<u8> {
-    [format!("{:08x}", crc32fast::hash(json)).as_bytes(), json, b"\n"].concat()
+    invariants: Arc<Mutex<Invariants<LogId<u64>>>>,
 }
 
 fn snapshot_of((meta, registers): (Meta, Registers)) -> Snapshot<Types> {
@@ -87,19 +78,12 @@ fn snapshot_of((meta, registers): (Meta, Registers)) -> Snapshot<Types> {
 }
 
 impl Store {
-    pub fn open(host: Host, invariants: Arc<Mutex<Invariants>>) -> io::Result<Self> {
-        let (file, mut state) = (host.file("raft"), State::default());
-        let mut bytes = vec![0; file.length()? as usize];
-        file.read_exact_at(&mut bytes, 0)?;
-        for line in bytes.split_inclusive(|byte| *byte == b'\n') {
-            let Some(json) = line.get(8..line.len() - 1).filter(|json| line_of(json) == line) else { break };
-            serde_json::from_slice::<Vec<Record>>(json)?.into_iter().for_each(|record| state.replay(record));
-            state.file_bytes += line.len() as u64;
-        }
-        file.set_len(state.file_bytes)?;
-        file.sync()?;
+    pub fn open(host: Host, invariants: Arc<Mutex<Invariants<LogId<u64>>>>) -> io::Result<Self> {
+        let (journal, records) = Journal::open(&host)?;
+        let mut state = State::default();
+        records.into_iter().for_each(|record| state.replay(record));
         state.snapshot.clone().into_iter().for_each(|(meta, registers)| state.restore(meta, registers));
-        Ok(Self { host, file, state: Arc::new(Mutex::new(state)), invariants })
+        Ok(Self { host, journal: Arc::new(Mutex::new(journal)), state: Arc::new(Mutex::new(state)), invariants })
     }
 
     pub fn read(&self, key: u64) -> Option<u64> {
@@ -108,11 +92,9 @@ impl Store {
 
     async fn persist(&self, records: Vec<Record>) -> Stored<()> {
         {
+            let mut journal = locked(&self.journal);
+            journal.append(&records).and_then(|()| journal.sync()).map_err(|error| StorageIOError::write(&error))?;
             let mut state = locked(&self.state);
-            let line = line_of(&serde_json::to_vec(&records).expect("records serialize"));
-            let written = self.file.write_all_at(&line, state.file_bytes).and_then(|()| self.file.sync());
-            written.map_err(|error| StorageIOError::write(&error))?;
-            state.file_bytes += line.len() as u64;
             records.into_iter().for_each(|record| state.replay(record));
         }
         self.host.unblocked().await;
@@ -164,7 +146,13 @@ impl RaftLogStorage<Types> for Store {
         entries: I,
         done: LogFlushed<Types>,
     ) -> Stored<()> {
-        let note = |entry: &Entry<Types>| locked(&self.invariants).note_written(self.host.id().0.into(), entry);
+        let note = |entry: &Entry<Types>| {
+            let mut invariants = locked(&self.invariants);
+            invariants.note_synced(self.host.id().0.into(), entry.log_id);
+            if let EntryPayload::Membership(membership) = &entry.payload {
+                invariants.note_membership(entry.log_id, membership.get_joint_config());
+            }
+        };
         let records = entries.into_iter().inspect(note).map(Record::Entry).collect();
         self.persist(records).await?;
         done.log_io_completed(Ok(()));
@@ -186,7 +174,7 @@ impl RaftSnapshotBuilder<Types> for Store {
             let state = locked(&self.state);
             let snapshot_id = format!("{} {:?} {}", self.host.id(), state.applied, self.host.now().as_nanos());
             let meta = Meta { last_log_id: state.applied, last_membership: state.membership.clone(), snapshot_id };
-            (meta, state.registers.clone().into_iter().collect())
+            (meta, state.registers.clone())
         };
         self.persist(vec![Record::Snapshot(meta.clone(), registers.clone())]).await?;
         Ok(snapshot_of((meta, registers)))
@@ -209,11 +197,10 @@ impl RaftStateMachine<Types> for Store {
             if let EntryPayload::Membership(membership) = &payload {
                 state.membership = StoredMembership::new(Some(log_id), Clone::clone(membership));
             }
-            locked(&self.invariants).check_applied(log_id, &state.membership).unwrap_or_else(|why| self.host.fail(why));
-            let EntryPayload::<Types>::Normal(Change { key, expected, new }) = payload else { return true };
-            let applies = expected.is_none() || expected == state.registers.get(&key).copied();
-            state.registers.extend(applies.then_some((key, new)));
-            applies
+            let checked = locked(&self.invariants).check_applied(log_id.index, log_id, *state.membership.log_id());
+            checked.unwrap_or_else(|why| self.host.fail(why));
+            let EntryPayload::<Types>::Normal(change) = payload else { return true };
+            change.apply(&mut state.registers)
         };
         Ok(entries.into_iter().map(apply).collect())
     }

@@ -3,20 +3,23 @@
 //! They are applied to the JSON form of its defaults, so a version that lacks one of them ignores it.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use slatedb::bytes::Bytes;
-use slatedb::object_store::memory::InMemory;
-use slatedb::object_store::throttle::{ThrottleConfig, ThrottledStore};
-use slatedb::{Db, MergeOperator, MergeOperatorError, Settings, SstBlockSize};
+use slatedb::{Db, DbReader, DbReaderMode, MergeOperator, MergeOperatorError, Settings, SstBlockSize};
 use stormglass_harness::{Error, Setting, Value, json, setting};
+
+use crate::store::Connection;
+
+pub const PATH: &str = "db";
 
 pub const SETTINGS: &[Setting] = &[
     Setting::new("store_latency_ms", &["5", "1", "40"]),
+    Setting::new("store_errors_percent", &["0", "1", "5"]),
     Setting::new("flush_interval", &["100ms", "10ms"]),
     Setting::new("wal_enabled", &["true", "false"]),
     Setting::new("l0_sst_size_bytes", &["67108864", "20000", "1000"]),
     Setting::new("l0_max_ssts", &["8", "64"]),
+    Setting::new("l0_flush_parallelism", &["4", "1"]),
     Setting::new("max_unflushed_bytes", &["1073741824", "100000000"]),
     Setting::new("min_filter_keys", &["1000", "0"]),
     Setting::new("compression_codec", &["null", "Lz4"]),
@@ -49,6 +52,7 @@ fn settings() -> Result<Settings, Error> {
         "wal_enabled",
         "l0_sst_size_bytes",
         "l0_max_ssts",
+        "l0_flush_parallelism",
         "max_unflushed_bytes",
         "min_filter_keys",
         "compression_codec",
@@ -67,18 +71,13 @@ fn settings() -> Result<Settings, Error> {
     Ok(serde_json::from_value(settings)?)
 }
 
-/// Every call to the store takes time, so a crash can fall between any two.
-pub async fn open(store: Arc<InMemory>, seed: u64) -> Result<Db, Error> {
-    let latency = Duration::from_millis(setting("store_latency_ms"));
-    let waits = ThrottleConfig {
-        wait_put_per_call: 2 * latency,
-        wait_get_per_call: latency,
-        wait_list_per_call: latency,
-        wait_delete_per_call: latency,
-        ..ThrottleConfig::default()
-    };
+pub async fn writer(store: &Arc<Connection>) -> Result<Db, Error> {
     let block = if setting("small_blocks") { SstBlockSize::Block1Kib } else { SstBlockSize::default() };
-    let builder =
-        Db::builder("db", Arc::new(ThrottledStore::new(store, waits))).with_settings(settings()?).with_seed(seed);
+    let builder = Db::builder(PATH, store.clone()).with_settings(settings()?).with_seed(store.draw(u64::MAX));
     Ok(builder.with_sst_block_size(block).with_merge_operator(Arc::new(Replace)).build().await?)
+}
+
+pub async fn reader(store: &Arc<Connection>, path: &str, mode: DbReaderMode) -> Result<DbReader, Error> {
+    let builder = DbReader::builder(path, store.clone()).with_reader_mode(mode).with_seed(store.draw(u64::MAX));
+    Ok(builder.with_merge_operator(Arc::new(Replace)).build().await?)
 }
