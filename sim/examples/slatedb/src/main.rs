@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use slatedb::config::{DurabilityLevel, PutOptions, ReadOptions, ScanOptions, Ttl};
 use slatedb::object_store::memory::InMemory;
-use slatedb::{Db, ErrorKind, IsolationLevel, IterationOrder, WriteBatch, WriteHandle};
+use slatedb::{CloseReason, Db, ErrorKind, IsolationLevel, IterationOrder, WriteBatch, WriteHandle};
 use stormglass_harness::{
     Error, Executor, Host, Model, Operation, Reply, Request, Setting, Simulation, System, Workload, always, setting,
     sometimes,
@@ -47,7 +47,9 @@ impl System for Slate {
     }
 
     async fn stop(&self, node: &Node) {
-        drop(node.db().close().await);
+        let closed = node.db().close().await.map_err(|error| error.kind());
+        // A second writer may be opening.
+        always("a database closes", matches!(closed, Ok(()) | Err(ErrorKind::Closed(CloseReason::Fenced))));
     }
 }
 
