@@ -240,18 +240,19 @@ impl Run {
         reports::text(&self.facts, reports::Style::default()) + &self.last_notes(NOTES_SHOWN_MAX)
     }
 
-    /// What may explain the result: what power losses undid, and failed actions and shutdowns, up to the first anomaly. Then the faults that
-    /// never started.
+    /// Sentences that may explain the result. The faults that never started come first. What power losses undid, and failed actions and
+    /// shutdowns, follow in order of time, up to the first anomaly.
     pub fn notes(&self) -> Vec<String> {
         let Executed { record, violation, .. } = &self.executed;
-        let end_micros = self.facts.anomalies.first().map_or(u64::MAX, |anomaly| anomaly.at_micros);
-        let timed = record.notes.iter().filter(|(micros, _)| *micros <= end_micros);
-        let mut notes: Vec<_> = timed.map(|(micros, text)| format!("{:.3} s: {text}", *micros as f64 / 1e6)).collect();
+        let mut notes = Vec::new();
         if violation.is_none() {
             let has_started = |place: &usize| record.faults.iter().any(|(started, _)| started == place);
             let unused = (0..self.scenario.faults.len()).filter(|place| !has_started(place));
             notes.extend(unused.map(|place| format!("faults[{place}] never started")));
         }
+        let end_micros = self.facts.anomalies.first().map_or(u64::MAX, |anomaly| anomaly.at_micros);
+        let timed = record.notes.iter().filter(|(micros, _)| *micros <= end_micros);
+        notes.extend(timed.map(|(micros, text)| format!("{:.3} s: {text}", *micros as f64 / 1e6)));
         notes
     }
 
