@@ -38,6 +38,25 @@ pub use self::http_stacks::HttpConnector;
 #[cfg(feature = "tonic")]
 pub use self::http_stacks::TcpIncoming;
 
+/// What a program that simulates a service needs: the harness's traits and types, and the look-alikes.
+///
+/// With it, this package is the only dependency. A service that takes `fs` and `net` from the root of its crate needs no `cfg`: one
+/// program imports them from tokio, and the other from here.
+pub mod prelude {
+    pub use std::process::ExitCode;
+
+    pub use stormglass_harness::{
+        Error, Executor, Host, Model, NodeId, Operation, Reply, Request, Setting, Simulation, System, Value, Workload,
+        always, invariant, json, probe, setting, sometimes,
+    };
+
+    #[cfg(feature = "hyper")]
+    pub use crate::HttpConnector;
+    #[cfg(feature = "tonic")]
+    pub use crate::TcpIncoming;
+    pub use crate::{fs, net, task};
+}
+
 /// tokio's tasks, without threads.
 pub mod task {
     pub use tokio::task::*;

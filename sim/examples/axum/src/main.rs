@@ -1,16 +1,11 @@
-//! One program for production and for the simulator.
-//! Without the feature `simulated`, it serves: `axum-guest ADDRESS DIRECTORY [PRIMARY]`.
+//! The service in production, on real sockets and files.
+//! Its arguments are `ADDRESS DIRECTORY [PRIMARY]`.
 
 mod service;
-#[cfg(feature = "simulated")]
-mod simulated;
 
-#[cfg(feature = "simulated")]
-fn main() -> std::process::ExitCode {
-    stormglass_harness::Simulation::<simulated::Service>::main()
-}
+use hyper_util::client::legacy::connect::HttpConnector;
+use tokio::{fs, net};
 
-#[cfg(not(feature = "simulated"))]
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), service::Failure> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();

@@ -16,12 +16,10 @@ use axum::http::{Method, Request, StatusCode};
 use axum::routing::get;
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
-#[cfg(feature = "simulated")]
-use stormglass_tokio::{HttpConnector, fs, net};
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::Mutex;
-#[cfg(not(feature = "simulated"))]
-use {hyper_util::client::legacy::connect::HttpConnector, tokio::fs, tokio::net};
+
+use crate::{HttpConnector, fs, net};
 
 pub type Failure = Box<dyn Error + Send + Sync>;
 pub type Shared = Arc<Mutex<Store>>;

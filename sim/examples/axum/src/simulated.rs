@@ -1,13 +1,13 @@
-//! The glue between the service and the simulator.
+//! The service in the simulator.
 //! n1 is the primary, clients are hosts on the network, and all logs must be equal in the end.
 
-use axum::http::Method;
-use stormglass_harness::{Error, Executor, Host, Model, NodeId, Operation, Reply, Request, System, Value, Workload};
+mod service;
 
-use crate::service;
+use axum::http::Method;
+use stormglass_tokio::prelude::*;
 
 #[derive(Default)]
-pub struct Service;
+struct Service;
 
 impl System for Service {
     type Node = service::Shared;
@@ -33,4 +33,8 @@ impl Workload<Self> for Service {
     async fn state(&self, store: &service::Shared) -> Result<Value, Error> {
         Ok(store.lock().await.log.lines().collect())
     }
+}
+
+fn main() -> ExitCode {
+    Simulation::<Service>::main()
 }
