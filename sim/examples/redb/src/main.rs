@@ -1,8 +1,13 @@
 //! redb, unmodified, on a simulated disk. Each key is a register, and each operation a transaction.
 //!
-//! Every write also changes the `tables`. Actions add commits that are not durable, aborts, long readers, savepoints and compaction.
+//! Every write also changes the `tables`. Actions add commits that are not durable, aborts, long readers, savepoints, compaction and
+//! further `handles`.
 
 mod backend;
+mod handles;
+#[cfg(five)]
+mod locks;
+mod queries;
 mod tables;
 
 use std::ops::RangeInclusive;
@@ -17,7 +22,7 @@ use stormglass_harness::{
     Error, Host, Model, Operation, Reply, Request, Setting, Simulation, System, Workload, always, setting,
 };
 
-use crate::backend::Backend;
+use crate::handles::Opener;
 use crate::tables::References;
 
 /// A register's value, and padding.
@@ -32,7 +37,15 @@ struct Redb(Arc<Mutex<References>>);
 struct Node {
     reader: Option<ReadTransaction>,
     savepoint: Option<Savepoint>,
+    /// A handle that only reads, and one of its transactions.
+    #[cfg(five)]
+    follower: Option<(ReadTransaction, redb::ReadOnlyDatabase)>,
+    /// A second handle that writes, which may take the place of `database`.
+    #[cfg(five)]
+    other: Option<Database>,
     database: Database,
+    #[cfg(five)]
+    opener: Opener,
     references: Arc<Mutex<References>>,
 }
 
@@ -51,7 +64,38 @@ impl Node {
     fn check(&self) -> Result<(), Error> {
         let references = self.references.lock()?;
         references.check(&self.database.begin_read()?)?;
+        #[cfg(five)]
+        if let Some((reader, follower)) = &self.follower {
+            references.check(reader)?;
+            references.check(&follower.begin_read()?)?;
+        }
         self.reader.iter().try_for_each(|reader| references.check(reader))
+    }
+
+    /// Opens another handle, if the concurrency mode allows it, and closes the one before.
+    #[cfg(five)]
+    fn share(&mut self, action: &str) -> Result<(), Error> {
+        use redb::{ConcurrencyMode, DatabaseError};
+
+        let is_refused = |error: Option<&DatabaseError>| matches!(error, Some(DatabaseError::DatabaseAlreadyOpen));
+        if action == "open_reader" {
+            self.follower.take().map(|(_, follower)| follower.close()).transpose()?;
+            let opened = self.opener.reader();
+            let is_exclusive = handles::concurrency() == ConcurrencyMode::ExclusiveWriter;
+            always("only an exclusive writer excludes readers", is_refused(opened.as_ref().err()) == is_exclusive);
+            let follower = opened?;
+            self.follower = Some((follower.begin_read()?, follower));
+            return Ok(());
+        }
+        // The reader may belong to the handle that closes.
+        self.reader = None;
+        self.other.take().map(Database::close).transpose()?;
+        let opened = self.opener.writer();
+        let is_shared = handles::concurrency() == ConcurrencyMode::MultiWriter;
+        always("only one mode allows two writers", is_refused(opened.as_ref().err()) != is_shared);
+        let transaction = self.other.insert(opened?).begin_write()?;
+        always("writers take turns", self.database.try_begin_write().is_err());
+        Ok(transaction.abort()?)
     }
 
     /// Goes back to a savepoint, but keeps the registers.
@@ -72,6 +116,8 @@ impl Node {
         match action {
             "compact" | "check_integrity" => {
                 (self.reader, self.savepoint) = (None, None);
+                #[cfg(five)]
+                drop(self.follower.take());
                 if action == "check_integrity" {
                     let checked = self.database.check_integrity();
                     always(
@@ -81,11 +127,19 @@ impl Node {
                     return Ok(checked.map(drop)?);
                 }
                 #[cfg(five)]
-                self.database.compact(redb::CompactionMode::Balanced)?;
+                self.database.compact(if setting("full_compaction") {
+                    redb::CompactionMode::Maximum
+                } else {
+                    redb::CompactionMode::Balanced
+                })?;
                 #[cfg(not(five))]
                 self.database.compact()?;
             }
             "hold_reader" => self.reader = Some(self.database.begin_read()?),
+            #[cfg(five)]
+            "open_reader" | "open_writer" => self.share(action)?,
+            #[cfg(not(five))]
+            "open_reader" | "open_writer" => return Err("it needs redb 5".into()),
             _ => self.act_in_transaction(action)?,
         }
         Ok(())
@@ -128,6 +182,11 @@ impl System for Redb {
         Setting::new("quick_repair", &["false", "true"]),
         Setting::new("changes", &["0", "1", "8"]),
         Setting::new("key_bytes", &["3", "300"]),
+        Setting::new("range_changes", &["0", "2"]),
+        Setting::new("queries", &["false", "true"]),
+        Setting::new("concurrency", &["exclusive_writer", "single_writer", "multi_writer"]),
+        Setting::new("check_on_open", &["false", "true"]),
+        Setting::new("full_compaction", &["false", "true"]),
     ];
     const ACTIONS: &[&str] = &[
         "compact",
@@ -139,17 +198,30 @@ impl System for Redb {
         "persistent_savepoint",
         "restore_savepoint",
         "delete_savepoint",
+        "open_reader",
+        "open_writer",
     ];
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
         // A file whose creation was interrupted holds no data, and redb may refuse it. So a second file says that it is complete.
-        let (file, created) = (host.file("data.redb"), host.file("created"));
+        let (file, created) = (host.file(handles::FILE), host.file("created"));
         if created.length()? == 0 {
             file.set_len(0)?;
             file.sync()?;
         }
-        let database = Database::builder().set_cache_size(setting("cache_bytes")).create_with_backend(Backend(file))?;
-        let node = Node { reader: None, savepoint: None, database, references: self.0.clone() };
+        let opener = Opener::new(host);
+        let node = Node {
+            reader: None,
+            savepoint: None,
+            #[cfg(five)]
+            follower: None,
+            #[cfg(five)]
+            other: None,
+            database: opener.writer()?,
+            #[cfg(five)]
+            opener,
+            references: self.0.clone(),
+        };
         let transaction = node.begin()?;
         transaction.open_table(TABLE)?;
         node.change(&transaction, 100)?;
@@ -175,7 +247,11 @@ impl Workload<Self> for Redb {
     const MODEL: Model = Model::CasRegister;
 
     async fn invoke(&self, node: &Mutex<Node>, operation: Operation) -> Result<Reply, Error> {
-        let (node, Operation { key, request, value_bytes, .. }) = (node.lock()?, operation);
+        let (node, Operation { key, request, value_bytes, .. }) = (&mut *node.lock()?, operation);
+        #[cfg(five)]
+        if let Some(other) = node.other.as_mut().filter(|_| value_bytes.is_multiple_of(3)) {
+            std::mem::swap(other, &mut node.database);
+        }
         let (Request::Write(new) | Request::Cas { new, .. }) = request else {
             if value_bytes.is_multiple_of(16) {
                 node.check()?;

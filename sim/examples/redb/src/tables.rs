@@ -10,16 +10,19 @@ use redb::{
 };
 use stormglass_harness::{Error, Rng, always, setting};
 
+use crate::queries;
+
 const NUMBER: TableDefinition<(), u64> = TableDefinition::new("number");
-const ITEMS: TableDefinition<&str, &[u8]> = TableDefinition::new("items");
+pub const ITEMS: TableDefinition<&str, &[u8]> = TableDefinition::new("items");
 const RENAMED: TableDefinition<&str, &[u8]> = TableDefinition::new("renamed");
-const TAGS: MultimapTableDefinition<u64, u64> = MultimapTableDefinition::new("tags");
+pub const TAGS: MultimapTableDefinition<u64, u64> = MultimapTableDefinition::new("tags");
+const RENAMED_TAGS: MultimapTableDefinition<u64, u64> = MultimapTableDefinition::new("renamed tags");
 
 #[derive(Clone, Default)]
-struct Contents {
+pub struct Contents {
     /// Each value is one byte, repeated.
-    items: BTreeMap<String, (u8, usize)>,
-    tags: BTreeSet<(u64, u64)>,
+    pub items: BTreeMap<String, (u8, usize)>,
+    pub tags: BTreeSet<(u64, u64)>,
 }
 
 /// The contents that each transaction would commit, from number 1.
@@ -38,6 +41,9 @@ impl References {
         let rng = &mut Rng::from_seed(self.0.len() as u64);
         for _ in 0..count {
             change_one(transaction, &mut contents, value_bytes, rng)?;
+        }
+        for _ in 0..setting::<u64>("range_changes") {
+            change_range(transaction, &mut contents, value_bytes.min(2_000), rng)?;
         }
         drop((transaction.open_table(ITEMS)?, transaction.open_multimap_table(TAGS)?));
         self.0.push(contents);
@@ -68,8 +74,15 @@ impl References {
             }
         }
         always("a multimap table has the values that were committed", tags.iter().eq(&contents.tags));
+        if setting("queries") {
+            queries::check(transaction, &contents, &mut Rng::from_seed(self.0.len() as u64))?;
+        }
         Ok(())
     }
+}
+
+pub fn draw_key(rng: &mut Rng) -> String {
+    format!("{:0width$}", rng.below(200), width = setting("key_bytes"))
 }
 
 fn change_one(
@@ -79,7 +92,7 @@ fn change_one(
     rng: &mut Rng,
 ) -> Result<(), Error> {
     let Contents { items, tags } = contents;
-    let key = format!("{:0width$}", rng.below(200), width = setting("key_bytes"));
+    let key = draw_key(rng);
     let (value @ (byte, length), tag) =
         ((rng.next_u64() as u8, rng.below(value_bytes as u64 + 1) as usize), rng.below(3));
     let (mut table, mut multimap) = (transaction.open_table(ITEMS)?, transaction.open_multimap_table(TAGS)?);
@@ -154,4 +167,115 @@ fn change_one(
         }
     }
     Ok(())
+}
+
+/// A change through a range, an entry or a cursor.
+fn change_range(
+    transaction: &WriteTransaction,
+    Contents { items, .. }: &mut Contents,
+    value_bytes: usize,
+    rng: &mut Rng,
+) -> Result<(), Error> {
+    let mut table = transaction.open_table(ITEMS)?;
+    let (key, other) = (draw_key(rng), draw_key(rng));
+    let range = key.as_str().min(&other)..=key.as_str().max(&other);
+    let value @ (byte, length) = (rng.next_u64() as u8, rng.below(value_bytes as u64 + 1) as usize);
+    let bytes = vec![byte; length];
+    match rng.below(12) {
+        0 => {
+            table.retain_in(range.clone(), |_, value| value.len() % 2 == 0)?;
+            items.retain(|key, (_, length)| !range.contains(&key.as_str()) || *length % 2 == 0);
+        }
+        1 => {
+            #[cfg(five)]
+            let taken = table.extract_if(range.clone(), |_, _| true)?;
+            #[cfg(not(five))]
+            let taken = table.extract_from_if(range.clone(), |_, _| true)?;
+            for item in taken.rev().take(5) {
+                let last = items.keys().rfind(|key| range.contains(&key.as_str())).cloned().unwrap_or_default();
+                always("an extraction starts at the end of its range", item?.0.value() == last);
+                items.remove(&last);
+            }
+        }
+        2 => {
+            drop(transaction.open_multimap_table(TAGS)?);
+            transaction.rename_multimap_table(TAGS, RENAMED_TAGS)?;
+            transaction.rename_multimap_table(RENAMED_TAGS, TAGS)?;
+        }
+        #[cfg(entries)]
+        3..6 => match table.entry(key.as_str())? {
+            redb::Entry::Vacant(entry) => {
+                entry.insert(bytes.as_slice())?;
+                always("a vacant entry has no item", items.insert(key.clone(), value).is_none());
+            }
+            redb::Entry::Occupied(entry) if byte % 2 == 0 => {
+                let removed = entry.remove()?.value().len();
+                always("an entry has its item", items.remove(&key).is_some_and(|(_, length)| length == removed));
+            }
+            redb::Entry::Occupied(mut entry) => {
+                entry.insert(bytes.as_slice())?;
+                always("an entry has its item", items.insert(key.clone(), value).is_some());
+            }
+        },
+        #[cfg(five)]
+        6..10 => edit_at_cursor(&mut table, items, &key, value, rng)?,
+        _ => {
+            table.insert(key.as_str(), bytes.as_slice())?;
+            items.insert(key.clone(), value);
+        }
+    }
+    Ok(())
+}
+
+/// Walks from `start`, and inserts and removes on the way.
+#[cfg(five)]
+fn edit_at_cursor(
+    table: &mut redb::Table<&str, &[u8]>,
+    items: &mut BTreeMap<String, (u8, usize)>,
+    start: &str,
+    value @ (byte, length): (u8, usize),
+    rng: &mut Rng,
+) -> Result<(), Error> {
+    use std::ops::Bound::Included;
+
+    // The cursor is in the gap before this many keys.
+    let mut position = items.keys().filter(|key| key.as_str() < start).count();
+    let mut cursor = table.lower_bound_mut(Included(start))?;
+    for _ in 0..rng.below(20) {
+        let before = position.checked_sub(1).and_then(|index| items.keys().nth(index)).cloned();
+        let (after, step) = (items.keys().nth(position).cloned(), rng.below(8));
+        let (found, expected) = match step {
+            0 => (cursor.next()?, after),
+            1 => (cursor.prev()?, before),
+            2 => (cursor.remove_next()?, after),
+            3 => (cursor.remove_prev()?, before),
+            _ => {
+                let near = before.as_ref().map_or(Ok(0), |key| key.parse())? + rng.below(4);
+                let (key, bytes) = (format!("{near:0width$}", width = setting("key_bytes")), vec![byte; length]);
+                if near > 999 {
+                    continue;
+                }
+                let inserted = match step {
+                    4 => cursor.insert_after(key.as_str(), bytes.as_slice()),
+                    _ => cursor.insert_before(key.as_str(), bytes.as_slice()),
+                };
+                let is_inserted = match inserted {
+                    Err(redb::CursorError::UnorderedKey) => false,
+                    inserted => inserted.map(|()| true)?,
+                };
+                let fits = before.is_none_or(|before| before < key) && after.is_none_or(|after| key < after);
+                always("a cursor inserts only in order", is_inserted == fits);
+                items.extend(is_inserted.then_some((key, value)));
+                position += usize::from(is_inserted && step != 4);
+                continue;
+            }
+        };
+        always("a cursor finds its neighbour", found.map(|(key, _)| key.value().to_string()) == expected);
+        let Some(key) = expected else { continue };
+        position = position + usize::from(step == 0) - usize::from(step % 2 == 1);
+        if step >= 2 {
+            items.remove(&key);
+        }
+    }
+    Ok(cursor.close()?)
 }
