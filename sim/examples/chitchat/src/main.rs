@@ -4,6 +4,7 @@
 //! live nodes and the same keys.
 
 mod history;
+mod observers;
 mod transport;
 
 use std::net::SocketAddr;
@@ -95,7 +96,7 @@ impl System for Cluster {
         Setting::new("protocol", &["v0", "v1", "mixed"]),
         Setting::new("value_bytes_max", &["100", "4000", "30000"]),
     ];
-    const ACTIONS: &[&str] = &["gossip", "snapshot", "catch_up"];
+    const ACTIONS: &[&str] = &["gossip", "snapshot", "catch_up", "listen", "inspect", "foreign_node"];
     const SOMETIMES: &[&str] = &["a node's state is reset", "a node is dead", "a dead node is scheduled for deletion"];
 
     async fn start(&self, host: Host) -> Result<Node, Error> {
@@ -114,7 +115,13 @@ impl System for Cluster {
         Ok(Node { host, handle, history: self.history.clone() })
     }
 
-    async fn act(&self, Node { host, handle, .. }: &Node, action: &str) -> Result<(), Error> {
+    async fn act(&self, node @ Node { host, handle, .. }: &Node, action: &str) -> Result<(), Error> {
+        match action {
+            "listen" => return observers::listen(node).await,
+            "inspect" => return observers::inspect(node).await,
+            "foreign_node" => return observers::run_foreign_node(node, &self.transport).await,
+            _ => {}
+        }
         let chitchat = handle.chitchat();
         let mut chitchat = chitchat.lock().await;
         match action {
@@ -171,6 +178,7 @@ impl Workload<Self> for Cluster {
         }
         for view in chitchat.node_states().values() {
             invariant("a view is a prefix of its owner's changes", || history.check(view));
+            always("no node of another cluster is known", &*view.chitchat_id().node_id != observers::FOREIGN);
             always("a prefix selects its keys", view.iter_prefix("").count() == view.num_key_values());
         }
         always(
