@@ -1,24 +1,22 @@
 //! A key-value store on openraft 0.10, unmodified and on tokio: three to seven nodes, whose leader keeps changing the set of voters.
 //!
-//! `network` and `store` implement openraft's traits. Reads use a quorum or the lease, and writes are single or in a batch.
+//! `network` and `store` implement openraft's traits. `operations` has the reads and writes, and `administration` the rest.
 
+mod administration;
 mod network;
+mod operations;
 mod store;
 mod types;
 
 use std::ops::RangeInclusive;
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
-use futures::StreamExt as _;
-use openraft10::raft::WriteOption;
-use openraft10::{
-    ChangeMembers, Config, LinearizerOption, Membership, Raft, ReadPolicy, SnapshotPolicy, StepDownPolicy,
-};
-use raft_parts::{Change, Invariants, Requests, draw_voters, locked, members};
+use openraft10::{Config, Raft, SnapshotPolicy, StepDownPolicy};
+use raft_parts::{Change, Invariants, Requests, locked};
 use stormglass_harness::{
-    Bytes, Error, Executor, Host, Model, NodeId, Operation, Reply, Setting, Simulation, System, Workload, setting,
+    Bytes, Error, Executor, Host, Model, NodeId, Operation, Reply, Request, Setting, Simulation, System, Workload,
+    setting,
 };
 
 use crate::network::Network;
@@ -34,6 +32,7 @@ struct Node {
     host: Host,
     raft: Raft<Types, Store>,
     store: Store,
+    requests: Requests,
 }
 
 fn config() -> Config {
@@ -41,13 +40,19 @@ fn config() -> Config {
         heartbeat_interval: setting("heartbeat_ms"),
         heartbeat_min_interval: Some(setting("heartbeat_min_ms")),
         election_timeout_min: 300,
-        election_timeout_max: 600,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(setting("snapshot_every")),
+        election_timeout_max: setting("election_timeout_max_ms"),
+        install_snapshot_timeout: setting("snapshot_timeout_ms"),
+        replication_lag_threshold: setting("lag_threshold"),
+        snapshot_policy: match setting("snapshot_every") {
+            0 => SnapshotPolicy::Never,
+            logs => SnapshotPolicy::LogsSinceLast(logs),
+        },
         max_in_snapshot_log_to_keep: setting("logs_kept"),
         purge_batch_size: setting("purge_batch_size"),
         max_payload_entries: setting("payload_entries"),
         max_append_entries: Some(setting("append_entries")),
         api_batch_linger_ms: Some(setting("linger_ms")),
+        api_batch_capacity: Some(setting("batch_capacity")),
         api_channel_size: Some(setting("channel_size")),
         notification_channel_size: Some(setting("channel_size")),
         state_machine_channel_size: Some(setting("channel_size")),
@@ -57,8 +62,11 @@ fn config() -> Config {
         enable_relaxed_read: Some(setting("relaxed_reads")),
         enable_pre_vote: Some(setting("pre_vote")),
         enable_leader_restore: Some(setting("leader_restore")),
-        quorum_loss_probe_interval: setting::<bool>("check_quorum").then_some(1_500),
+        quorum_loss_probe_interval: setting::<bool>("check_quorum")
+            .then(|| 3 * setting::<u64>("election_timeout_max_ms")),
         removed_leader_step_down: StepDownPolicy::After(setting("step_down_ms")),
+        backoff: setting::<bool>("short_backoff").then(|| "10ms 20ms ...500ms".to_string()),
+        reset_backoff_on_transfer_leader: Some(setting("transfer_resets_backoff")),
         ..Config::default()
     }
 }
@@ -70,7 +78,7 @@ impl System for Cluster {
     const SETTINGS: &[Setting] = &[
         Setting::new("heartbeat_ms", &["100", "50"]),
         Setting::new("heartbeat_min_ms", &["0", "100"]),
-        Setting::new("snapshot_every", &["200", "10"]),
+        Setting::new("snapshot_every", &["200", "10", "0"]),
         Setting::new("logs_kept", &["50", "0"]),
         Setting::new("purge_batch_size", &["1", "16"]),
         Setting::new("payload_entries", &["300", "4"]),
@@ -89,8 +97,18 @@ impl System for Cluster {
         Setting::new("flush_ms", &["0", "2", "30"]),
         Setting::new("apply_ms", &["0", "10"]),
         Setting::new("save_committed", &["true", "false"]),
+        Setting::new("election_timeout_max_ms", &["600", "1500"]),
+        Setting::new("snapshot_timeout_ms", &["200", "2000"]),
+        Setting::new("lag_threshold", &["5000", "200"]),
+        Setting::new("batch_capacity", &["4096", "2"]),
+        Setting::new("short_backoff", &["false", "true"]),
+        Setting::new("transfer_resets_backoff", &["true", "false"]),
+        Setting::new("append_as_stream", &["false", "true"]),
+        Setting::new("removes_nodes", &["false", "true"]),
+        Setting::new("follower_reads", &["false", "true"]),
+        Setting::new("conditional_writes", &["false", "true"]),
     ];
-    const ACTIONS: &[&str] = &["elect", "heartbeat", "snapshot", "purge_log", "transfer_leader", "write_blank"];
+    const ACTIONS: &[&str] = administration::ACTIONS;
 
     async fn start(&self, host: Host) -> Result<Node, Error> {
         let store = Store::open(host.clone(), self.invariants.clone()).await?;
@@ -98,24 +116,13 @@ impl System for Cluster {
         let config = Arc::new(config().validate()?);
         let raft =
             Raft::new(host.id().0.into(), config, Network(requests.clone()), store.clone(), store.clone()).await?;
-        tokio::spawn(network::serve(requests, raft.clone()));
-        tokio::spawn(administer(host.clone(), raft.clone()));
-        Ok(Node { host, raft, store })
+        tokio::spawn(network::serve(requests.clone(), raft.clone()));
+        tokio::spawn(administration::change_members(host.clone(), raft.clone()));
+        Ok(Node { host, raft, store, requests })
     }
 
-    async fn act(&self, Node { host, raft, .. }: &Node, action: &str) -> Result<(), Error> {
-        let trigger = raft.trigger();
-        match action {
-            "elect" => trigger.elect(setting("pre_vote")).await?,
-            "heartbeat" => trigger.heartbeat().await?,
-            "snapshot" => trigger.snapshot().await?,
-            "purge_log" => trigger.purge_log(u64::MAX - 1).await?,
-            "transfer_leader" => {
-                trigger.transfer_leader(1 + host.now().as_nanos() / 1_000 % host.nodes().len() as u64).await?
-            }
-            _ => _ = raft.write_blank().await?,
-        }
-        Ok(())
+    async fn act(&self, node: &Node, action: &str) -> Result<(), Error> {
+        administration::act(node, action).await
     }
 
     async fn stop(&self, node: &Node) {
@@ -124,26 +131,6 @@ impl System for Cluster {
 
     fn name_message(frame: &Bytes) -> &'static str {
         network::KINDS[usize::from(frame[0])]
-    }
-}
-
-/// Forms the cluster, and then changes its voters now and then. The others stay as learners.
-async fn administer(host: Host, raft: Raft<Types, Store>) {
-    let mut rng = host.rng("voters");
-    if host.id() == NodeId(1) {
-        // It fails after a restart, when the cluster exists.
-        let _ = raft.initialize(Membership::new_with_defaults(vec![members(&host)], [])).await;
-    }
-    loop {
-        tokio::time::sleep(Duration::from_millis(rng.within(100..3_000))).await;
-        let voters = draw_voters(&host, &mut rng);
-        let change = if rng.below(4) == 0 {
-            ChangeMembers::AddVoterIds(voters)
-        } else {
-            ChangeMembers::ReplaceAllVoters(voters)
-        };
-        // Only a leader succeeds.
-        let _ = raft.change_membership(change, true).await;
     }
 }
 
@@ -156,28 +143,22 @@ struct Registers {
 impl Workload<Cluster> for Registers {
     const MODEL: Model = Model::CasRegister;
 
-    fn node_for(&self, _: &Operation) -> Option<NodeId> {
-        locked(&self.leader).take()
+    fn node_for(&self, operation: &Operation) -> Option<NodeId> {
+        if operation.request == Request::Read && setting("follower_reads") { None } else { locked(&self.leader).take() }
     }
 
-    async fn invoke(&self, Node { raft, store, .. }: &Node, operation: Operation) -> Result<Reply, Error> {
-        let leader = raft.current_leader().await;
+    async fn invoke(&self, node: &Node, operation: Operation) -> Result<Reply, Error> {
+        let leader = node.raft.current_leader().await;
         *locked(&self.leader) = leader.map(|leader| NodeId(leader as u16));
-        if leader != Some(*raft.node_id()) {
-            return Err(Error::not_applied("not the leader"));
+        let leader = leader.ok_or(Error::not_applied("not the leader"))?;
+        let variant = operation.value_bytes;
+        match (Change::of(&operation), leader == *node.raft.node_id()) {
+            (Some(change), true) => return operations::write(&node.raft, change, variant).await,
+            (None, true) => operations::confirm_leadership(&node.raft, variant).await?,
+            (None, false) if setting("follower_reads") => operations::catch_up(node, leader, variant).await?,
+            _ => return Err(Error::not_applied("not the leader")),
         }
-        let is_even = operation.value_bytes.is_multiple_of(2);
-        let Some(change) = Change::of(&operation) else {
-            let policy = if is_even && setting("lease_reads") { ReadPolicy::LeaseRead } else { ReadPolicy::ReadIndex };
-            let option = LinearizerOption::from(policy).with_relaxed(setting("relaxed_reads"));
-            raft.get_local_read_linearizer(option).await?.await_ready(raft).await?;
-            return Ok(Reply::Value(store.read(operation.key)));
-        };
-        if is_even {
-            return Change::reply(raft.client_write(change).await?.data);
-        }
-        let mut results = raft.client_write_many([change], WriteOption::default()).await?;
-        Change::reply(results.next().await.ok_or("the write has no result")???.response)
+        Ok(Reply::Value(node.store.read(operation.key)))
     }
 }
 

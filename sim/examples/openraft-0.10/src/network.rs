@@ -19,16 +19,19 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use stormglass_harness::setting;
 
+use crate::operations::read_option;
 use crate::store::Store;
 use crate::types::{LogId, Snapshot, Types, Vote};
 
 /// The name of each kind of frame.
-pub const KINDS: [&str; 6] = ["reply", "append entries", "install snapshot", "vote", "pre-vote", "transfer leader"];
+pub const KINDS: [&str; 7] =
+    ["reply", "append entries", "install snapshot", "vote", "pre-vote", "transfer leader", "read index"];
 const APPEND: u8 = 1;
 const SNAPSHOT: u8 = 2;
 const VOTE: u8 = 3;
 const PRE_VOTE: u8 = 4;
 const TRANSFER: u8 = 5;
+pub const READ_INDEX: u8 = 6;
 
 type Replied<T> = Result<T, RPCError<Types>>;
 
@@ -65,6 +68,10 @@ pub async fn serve(requests: Requests, raft: Raft<Types, Store>) {
         let raft = raft.clone();
         tokio::spawn(async move {
             match request.kind() {
+                APPEND if setting("append_as_stream") => {
+                    let mut results = Box::pin(raft.stream_append(futures::stream::iter([request.body()])));
+                    request.reply(results.next().await.and_then(Result::ok).map(Appended::of));
+                }
                 APPEND => request.reply(raft.append_entries(request.body()).await.ok().map(Appended::of)),
                 SNAPSHOT => {
                     let (vote, meta, snapshot) = request.body();
@@ -72,6 +79,10 @@ pub async fn serve(requests: Requests, raft: Raft<Types, Store>) {
                 }
                 VOTE => request.reply(raft.vote(request.body()).await.ok()),
                 PRE_VOTE => request.reply(raft.pre_vote(request.body()).await.ok()),
+                READ_INDEX => {
+                    let linearizer = raft.get_read_linearizer(read_option(request.body())).await.ok();
+                    request.reply(linearizer.map(|it| (*it.noop_log_id(), it.committed().copied())));
+                }
                 _ => request.reply(raft.handle_transfer_leader(request.body()).await.ok()),
             }
         });

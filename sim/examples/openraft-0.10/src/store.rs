@@ -88,6 +88,10 @@ impl Store {
         locked(&self.machine).1.get(&key).copied()
     }
 
+    pub fn applied(&self) -> Option<LogId> {
+        locked(&self.machine).0.last_log_id
+    }
+
     fn write(&self, records: Vec<Record>) -> io::Result<()> {
         locked(&self.journal).append(&records)?;
         records.into_iter().for_each(|record| locked(&self.log).replay(record));

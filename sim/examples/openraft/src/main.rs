@@ -1,7 +1,8 @@
 //! A key-value store on openraft 0.9, unmodified: three to seven nodes, whose leader keeps changing the set of voters.
 //!
-//! `runtime`, `network` and `store` implement openraft's traits.
+//! `runtime`, `network` and `store` implement openraft's traits. Reads are served by the leader, or by any node after it asked the leader.
 
+mod administration;
 mod network;
 mod runtime;
 mod store;
@@ -10,12 +11,11 @@ use std::io::Cursor;
 use std::ops::RangeInclusive;
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use openraft::{Config, EmptyNode, LogId, Raft, SnapshotPolicy};
-use raft_parts::{Change, Invariants, Requests, draw_voters, locked, members};
+use raft_parts::{Change, Invariants, Requests, locked};
 use stormglass_harness::{
-    Bytes, Error, Host, Model, NodeId, Operation, Reply, Setting, Simulation, System, Workload, setting,
+    Bytes, Error, Host, Model, NodeId, Operation, Reply, Request, Setting, Simulation, System, Workload, probe, setting,
 };
 use tokio::runtime::{Builder, RngSeed};
 
@@ -29,26 +29,42 @@ struct Cluster {
     invariants: Arc<Mutex<Invariants<LogId<u64>>>>,
 }
 
+struct Node {
+    host: Host,
+    raft: Raft<Types>,
+    store: Store,
+    requests: Requests,
+}
+
 impl System for Cluster {
-    type Node = (Raft<Types>, Store);
+    type Node = Node;
     const NODES: RangeInclusive<u16> = 3..=7;
     const SETTINGS: &[Setting] = &[
         Setting::new("heartbeat_ms", &["100", "50"]),
-        Setting::new("snapshot_every", &["200", "10"]),
+        Setting::new("snapshot_every", &["200", "10", "0"]),
         Setting::new("logs_kept", &["50", "0"]),
         Setting::new("purge_batch_size", &["1", "16"]),
         Setting::new("payload_entries", &["300", "4"]),
         Setting::new("snapshot_chunk_bytes", &["3145728", "256"]),
         Setting::new("lag_threshold", &["5000", "200"]),
+        Setting::new("snapshot_timeout_ms", &["200", "2000"]),
+        Setting::new("election_timeout_max_ms", &["600", "1500"]),
+        Setting::new("removes_nodes", &["false", "true"]),
+        Setting::new("follower_reads", &["false", "true"]),
+        Setting::new("detached_writes", &["false", "true"]),
     ];
-    const ACTIONS: &[&str] = &["elect", "heartbeat", "snapshot", "purge_log"];
+    const ACTIONS: &[&str] = administration::ACTIONS;
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
         let config = Config {
             heartbeat_interval: setting("heartbeat_ms"),
             election_timeout_min: 300,
-            election_timeout_max: 600,
-            snapshot_policy: SnapshotPolicy::LogsSinceLast(setting("snapshot_every")),
+            election_timeout_max: setting("election_timeout_max_ms"),
+            install_snapshot_timeout: setting("snapshot_timeout_ms"),
+            snapshot_policy: match setting("snapshot_every") {
+                0 => SnapshotPolicy::Never,
+                logs => SnapshotPolicy::LogsSinceLast(logs),
+            },
             max_in_snapshot_log_to_keep: setting("logs_kept"),
             purge_batch_size: setting("purge_batch_size"),
             max_payload_entries: setting("payload_entries"),
@@ -61,22 +77,17 @@ impl System for Cluster {
         let config = Arc::new(config.validate()?);
         let raft =
             Raft::new(host.id().0.into(), config, Network(requests.clone()), store.clone(), store.clone()).await?;
-        host.spawn(network::serve(host.clone(), requests, raft.clone()));
-        host.spawn(administer(host.clone(), raft.clone()));
-        Ok((raft, store))
+        host.spawn(network::serve(host.clone(), requests.clone(), raft.clone()));
+        host.spawn(administration::change_members(host.clone(), raft.clone()));
+        Ok(Node { host, raft, store, requests })
     }
 
-    async fn act(&self, (raft, _): &Self::Node, action: &str) -> Result<(), Error> {
-        Ok(match action {
-            "elect" => raft.trigger().elect().await,
-            "heartbeat" => raft.trigger().heartbeat().await,
-            "snapshot" => raft.trigger().snapshot().await,
-            _ => raft.trigger().purge_log(u64::MAX - 1).await,
-        }?)
+    async fn act(&self, node: &Node, action: &str) -> Result<(), Error> {
+        administration::act(&node.host, &node.raft, action).await
     }
 
-    async fn stop(&self, (raft, _): &Self::Node) {
-        drop(raft.shutdown().await);
+    async fn stop(&self, node: &Node) {
+        drop(node.raft.shutdown().await);
     }
 
     fn name_message(frame: &Bytes) -> &'static str {
@@ -90,18 +101,13 @@ impl System for Cluster {
     }
 }
 
-/// Forms the cluster, and then changes its voters now and then. The others stay as learners.
-async fn administer(host: Host, raft: Raft<Types>) {
-    let mut rng = host.rng("voters");
-    if host.id() == NodeId(1) {
-        // It fails after a restart, when the cluster exists.
-        let _ = raft.initialize(members(&host)).await;
-    }
-    loop {
-        host.sleep(Duration::from_millis(rng.within(100..3_000))).await;
-        // Only a leader succeeds.
-        let _ = raft.change_membership(draw_voters(&host, &mut rng), true).await;
-    }
+/// Asks the leader which entry a linearizable read needs, and waits until this node has applied it.
+async fn catch_up(Node { raft, requests, .. }: &Node, leader: u64) -> Result<(), Error> {
+    let needed: Option<Option<LogId<u64>>> = requests.call(leader, network::READ_INDEX, ()).await;
+    let index = needed.ok_or("it is no longer the leader")?.map(|id| id.index);
+    raft.wait(None).applied_index_at_least(index, "a read").await?;
+    probe("a follower serves a read");
+    Ok(())
 }
 
 /// Clients follow a redirection, and otherwise try any node after a failure.
@@ -113,21 +119,24 @@ struct Registers {
 impl Workload<Cluster> for Registers {
     const MODEL: Model = Model::CasRegister;
 
-    fn node_for(&self, _: &Operation) -> Option<NodeId> {
-        locked(&self.leader).take()
+    fn node_for(&self, operation: &Operation) -> Option<NodeId> {
+        if operation.request == Request::Read && setting("follower_reads") { None } else { locked(&self.leader).take() }
     }
 
-    async fn invoke(&self, (raft, store): &(Raft<Types>, Store), operation: Operation) -> Result<Reply, Error> {
+    async fn invoke(&self, node @ Node { raft, store, .. }: &Node, operation: Operation) -> Result<Reply, Error> {
         let metrics = raft.metrics().borrow().clone();
         *locked(&self.leader) = metrics.current_leader.map(|leader| NodeId(leader as u16));
-        if metrics.current_leader != Some(metrics.id) {
-            return Err(Error::not_applied("not the leader"));
+        let leader = metrics.current_leader.ok_or(Error::not_applied("not the leader"))?;
+        match (Change::of(&operation), leader == metrics.id) {
+            (Some(change), true) if setting("detached_writes") => {
+                return Change::reply(raft.client_write_ff(change).await?.await??.data);
+            }
+            (Some(change), true) => return Change::reply(raft.client_write(change).await?.data),
+            (None, true) => drop(raft.ensure_linearizable().await?),
+            (None, false) if setting("follower_reads") => catch_up(node, leader).await?,
+            _ => return Err(Error::not_applied("not the leader")),
         }
-        let Some(change) = Change::of(&operation) else {
-            raft.ensure_linearizable().await?;
-            return Ok(Reply::Value(store.read(operation.key)));
-        };
-        Change::reply(raft.client_write(change).await?.data)
+        Ok(Reply::Value(store.read(operation.key)))
     }
 }
 

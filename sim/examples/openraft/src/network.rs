@@ -19,10 +19,11 @@ use stormglass_harness::Host;
 use crate::Types;
 
 /// The name of each kind of frame.
-pub const KINDS: [&str; 4] = ["reply", "append entries", "install snapshot", "vote"];
+pub const KINDS: [&str; 5] = ["reply", "append entries", "install snapshot", "vote", "read index"];
 const APPEND: u8 = 1;
 const SNAPSHOT: u8 = 2;
 const VOTE: u8 = 3;
+pub const READ_INDEX: u8 = 4;
 
 type Replied<T, E = openraft::error::Infallible> = Result<T, RPCError<u64, EmptyNode, RaftError<u64, E>>>;
 
@@ -35,6 +36,7 @@ pub async fn serve(host: Host, requests: Requests, raft: Raft<Types>) {
             match request.kind() {
                 APPEND => request.reply(raft.append_entries(request.body()).await),
                 SNAPSHOT => request.reply(raft.install_snapshot(request.body()).await),
+                READ_INDEX => request.reply(raft.get_read_log_id().await.ok().map(|(needed, _)| needed)),
                 _ => request.reply(raft.vote(request.body()).await),
             }
         });
