@@ -3,9 +3,12 @@
 //! Padding makes messages span frames and flow-control windows, and shows damage.
 
 use bytes::{Buf as _, BufMut as _};
-use stormglass_harness::{always, setting};
+use stormglass_harness::always;
+use tokio_stream::{Stream, StreamExt as _};
 use tonic::Status;
-use tonic::codec::{Codec, CompressionEncoding, DecodeBuf, Decoder, EncodeBuf, Encoder};
+use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
+
+use crate::settings::{optional, optional_time};
 
 /// A stream has this many messages, numbered by `part`.
 pub const PARTS: u64 = 3;
@@ -21,9 +24,24 @@ pub struct Message {
 }
 
 impl Message {
+    /// Its encoded length.
+    pub fn bytes(self) -> usize {
+        40 + self.padding as usize
+    }
+
     pub fn parts(self) -> Vec<Self> {
         (0..PARTS).map(|part| Self { part, ..self }).collect()
     }
+}
+
+/// With the setting `part_ms`, a stream lasts long enough for a fault or a cancellation to cut it.
+pub fn paced<T: Send>(items: Vec<T>) -> impl Stream<Item = T> + Send {
+    tokio_stream::iter(items).then(|item| async {
+        if let Some(delay) = optional_time("part_ms") {
+            tokio::time::sleep(delay).await;
+        }
+        item
+    })
 }
 
 /// Reads a stream. One that ends without an error must be whole and in order.
@@ -38,12 +56,8 @@ pub async fn last_part(mut stream: tonic::Streaming<Message>) -> Result<Message,
 
 pub const CUT_SHORT: &str = "the stream ended early, without an error";
 
-pub fn compression() -> Option<CompressionEncoding> {
-    match setting::<String>("compression").as_str() {
-        "gzip" => Some(CompressionEncoding::Gzip),
-        "deflate" => Some(CompressionEncoding::Deflate),
-        _ => None,
-    }
+fn buffer_settings() -> BufferSettings {
+    optional("codec_buffer_bytes").map(|bytes| BufferSettings::new(bytes as usize, bytes as usize)).unwrap_or_default()
 }
 
 pub struct Plain;
@@ -73,6 +87,10 @@ impl Encoder for Plain {
         buffer.put_bytes((new + part) as u8, padding as usize);
         Ok(())
     }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        buffer_settings()
+    }
 }
 
 impl Decoder for Plain {
@@ -84,5 +102,9 @@ impl Decoder for Plain {
         let rest = buffer.copy_to_bytes(buffer.remaining());
         always("a message arrives unchanged", rest == vec![(new + part) as u8; padding as usize]);
         Ok(Some(Message { key, expected, new, part, padding }))
+    }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        buffer_settings()
     }
 }
