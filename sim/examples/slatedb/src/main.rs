@@ -1,12 +1,18 @@
 //! SlateDB, unmodified, on a simulated object store. Each key is a register.
 //!
 //! Writes are puts, merges, batches and transactions, and are acknowledged once they are durable. Reads are gets and scans of durable data.
-//! Readers, checkpoints, clones and a second writer are actions of the `node`.
+//! Beside them, the `ledger` changes other keys, and the actions in `views` and `maintenance` use the rest of the interface.
 
+mod builders;
+mod compat;
+mod ledger;
+mod maintenance;
 mod node;
 mod options;
+mod plugins;
 mod rows;
 mod store;
+mod views;
 
 use std::ops::RangeInclusive;
 use std::process::ExitCode;
@@ -14,42 +20,80 @@ use std::sync::Arc;
 
 use slatedb::config::{DurabilityLevel, PutOptions, ReadOptions, ScanOptions, Ttl};
 use slatedb::object_store::memory::InMemory;
-use slatedb::{CloseReason, Db, ErrorKind, IsolationLevel, IterationOrder, WriteBatch, WriteHandle};
+use slatedb::{Db, ErrorKind, IsolationLevel, IterationOrder, WriteBatch, WriteHandle};
 use stormglass_harness::{
     Error, Executor, Host, Model, Operation, Reply, Request, Setting, Simulation, System, Workload, always, setting,
     sometimes,
 };
 
+use crate::builders::Builders;
+use crate::ledger::Ledger;
 use crate::node::Node;
 use crate::rows::{collect, number, value};
 use crate::store::Connection;
 
 #[derive(Default)]
-struct Slate(Arc<InMemory>);
+struct Slate {
+    main: Arc<InMemory>,
+    wal: Arc<InMemory>,
+    ledger: Arc<Ledger>,
+}
 
 impl System for Slate {
-    type Node = Node;
+    type Node = Arc<Node>;
     const NODES: RangeInclusive<u16> = 1..=1;
     const FAULTS: &[&str] = &["crash", "rolling_restart", "pause"];
     const EXECUTOR: Executor = stormglass_tokio::EXECUTOR;
     const SETTINGS: &[Setting] = options::SETTINGS;
-    const ACTIONS: &[&str] = node::ACTIONS;
-    const SOMETIMES: &[&str] = node::ACTIONS;
+    const ACTIONS: &[&str] = &[
+        "flush_memtable",
+        "checkpoint",
+        "clone",
+        "reader",
+        "snapshot",
+        "take_over",
+        "read_wal",
+        "read_table",
+        "compact",
+        "filter",
+        "drain_segment",
+        "expire",
+        "collect_garbage",
+        "warm_cache",
+        "conflict",
+    ];
+    const SOMETIMES: &[&str] = Self::ACTIONS;
 
-    async fn start(&self, host: Host) -> Result<Node, Error> {
-        Node::open(Connection::new(self.0.clone(), host.rng("store"))).await
+    async fn start(&self, host: Host) -> Result<Arc<Node>, Error> {
+        let main = Connection::new(self.main.clone(), host.rng("store"));
+        let wal = Connection::new(self.wal.clone(), host.rng("WAL store"));
+        Node::open(Builders::new(main, wal), self.ledger.clone()).await
     }
 
-    async fn act(&self, node: &Node, action: &str) -> Result<(), Error> {
-        node.act(action).await?;
-        node::ACTIONS.iter().for_each(|name| sometimes(name, *name == action));
+    async fn act(&self, node: &Arc<Node>, action: &str) -> Result<(), Error> {
+        match action {
+            "flush_memtable" => maintenance::flush_memtable(&node.db()).await?,
+            "checkpoint" => views::renew_checkpoint(node).await?,
+            "clone" => views::compare_clone(node).await?,
+            "reader" => views::follow(node).await?,
+            "snapshot" => views::renew_snapshot(node).await?,
+            "take_over" => node.take_over().await?,
+            "read_wal" => views::read_wal(node).await?,
+            "read_table" => views::read_table(node).await?,
+            "compact" => maintenance::compact(node).await?,
+            "filter" => maintenance::filter(node).await?,
+            "drain_segment" => maintenance::drain_segment(node).await?,
+            "expire" => maintenance::expire(node).await?,
+            "collect_garbage" => maintenance::collect_garbage(node).await?,
+            "warm_cache" => maintenance::warm_cache(node).await?,
+            _ => maintenance::conflict(node).await?,
+        }
+        Self::ACTIONS.iter().for_each(|name| sometimes(name, *name == action));
         Ok(())
     }
 
-    async fn stop(&self, node: &Node) {
-        let closed = node.db().close().await.map_err(|error| error.kind());
-        // A second writer may be opening.
-        always("a database closes", matches!(closed, Ok(()) | Err(ErrorKind::Closed(CloseReason::Fenced))));
+    async fn stop(&self, node: &Arc<Node>) {
+        node.close().await;
     }
 }
 
@@ -57,7 +101,7 @@ async fn read(node: &Node, key: String) -> Result<Option<u64>, Error> {
     let db = node.db();
     let durability_filter = DurabilityLevel::Remote;
     let ascending = ScanOptions { durability_filter, ..ScanOptions::default() };
-    let (scan, order) = match node.store.draw(64) {
+    let (scan, order) = match node.draw(64) {
         0..8 => (db.scan_with_options(.., &ascending).await?, ascending.order),
         8..16 => {
             let order = IterationOrder::Descending;
@@ -73,7 +117,9 @@ async fn read(node: &Node, key: String) -> Result<Option<u64>, Error> {
             return Ok(found.as_deref().map(number));
         }
     };
-    Ok(collect(scan, order).await?.get(key.as_bytes()).copied())
+    let rows = collect(scan, order).await?;
+    node.ledger.check(&rows);
+    Ok(rows.get(key.as_bytes()).copied())
 }
 
 async fn write(db: &Db, key: String, new: u64, value: Vec<u8>) -> Result<WriteHandle, slatedb::Error> {
@@ -91,7 +137,7 @@ async fn write(db: &Db, key: String, new: u64, value: Vec<u8>) -> Result<WriteHa
 
 async fn swap(db: &Db, key: String, expected: u64, new: u64, value: Vec<u8>) -> Result<WriteHandle, Error> {
     let level = if new.is_multiple_of(2) { IsolationLevel::Snapshot } else { IsolationLevel::SerializableSnapshot };
-    let transaction = db.begin(level)?;
+    let transaction = compat::begin(db, level).await?;
     if transaction.get(&key).await?.as_deref().map(number) != Some(expected) {
         return Err(Error::not_applied("it has another value"));
     }
@@ -106,7 +152,7 @@ async fn swap(db: &Db, key: String, expected: u64, new: u64, value: Vec<u8>) -> 
 impl Workload<Self> for Slate {
     const MODEL: Model = Model::CasRegister;
 
-    async fn invoke(&self, node: &Node, operation: Operation) -> Result<Reply, Error> {
+    async fn invoke(&self, node: &Arc<Node>, operation: Operation) -> Result<Reply, Error> {
         let db = &node.db();
         let key = format!("k{}", operation.key);
         let bytes = operation.value_bytes;

@@ -1,133 +1,140 @@
-//! A process with its writer, and the actions on it.
+//! A process: its writer, and the tasks beside it.
 //!
 //! `take_over` opens a second writer while the first still has requests in progress, so SlateDB must fence the first.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use slatedb::admin::Admin;
-use slatedb::config::{CheckpointOptions, CheckpointScope, FlushOptions, FlushType, PutOptions, Ttl, WriteOptions};
-use slatedb::{CloneSourceSpec, Db, DbReader, DbReaderMode, DbSnapshot, IterationOrder};
-use stormglass_harness::{Error, always};
-use stormglass_tokio::sync;
+use slatedb::{CloseReason, Db, DbReadOps, DbReaderMode, DbSnapshot, ErrorKind, IterationOrder};
+use stormglass_harness::{Error, Rng, always, invariant, setting};
 use stormglass_tokio::time::sleep;
+use stormglass_tokio::{spawn, sync};
 
-use crate::options::{self, PATH};
-use crate::rows::{Rows, collect, value};
-use crate::store::Connection;
-
-pub const ACTIONS: &[&str] = &["flush_memtable", "checkpoint", "clone", "reader", "snapshot", "take_over"];
+use crate::builders::{Builders, PATH};
+use crate::ledger::Ledger;
+use crate::options::{self, is};
+use crate::rows::{Rows, collect};
 
 pub struct Node {
-    pub store: Arc<Connection>,
+    pub builders: Builders,
+    pub ledger: Arc<Ledger>,
     db: Mutex<Arc<Db>>,
     /// Writers are opened one at a time, so that `db` is the newest.
     opening: sync::Mutex<()>,
+    is_stopping: AtomicBool,
     /// A snapshot, and what it had when it was taken.
-    snapshot: Mutex<Option<(Arc<DbSnapshot>, Rows)>>,
+    pub snapshot: Mutex<Option<(Arc<DbSnapshot>, Rows)>>,
     /// The same of a checkpoint.
-    checkpoint: Mutex<Option<(DbReaderMode, Rows)>>,
+    pub checkpoint: Mutex<Option<(DbReaderMode, Rows)>>,
 }
 
-async fn rows_of(reader: DbReader) -> Result<Rows, Error> {
-    let rows = collect(reader.scan(..).await?, IterationOrder::Ascending).await?;
-    reader.close().await?;
-    Ok(rows)
+/// Whether SlateDB passes on the store's errors. A writer then closes if one of its background tasks gets one.
+fn gives_up() -> bool {
+    !is("object_store_max_retries", "null") && !is("store_errors_percent", "0")
+}
+
+/// A writer may be fenced or closed at any time.
+fn is_expected(error: &slatedb::Error) -> bool {
+    match error.kind() {
+        ErrorKind::Closed(CloseReason::Fenced | CloseReason::Clean) => true,
+        ErrorKind::Unavailable | ErrorKind::Closed(_) => gives_up(),
+        _ => false,
+    }
+}
+
+fn check_error(name: &'static str, result: Result<(), slatedb::Error>) {
+    invariant(name, || result.err().filter(|error| !is_expected(error)).map_or(Ok(()), |error| Err(error.to_string())));
 }
 
 impl Node {
-    pub async fn open(store: Connection) -> Result<Self, Error> {
-        let store = Arc::new(store);
-        let db = Mutex::new(Arc::new(options::writer(&store).await?));
-        Ok(Self {
-            store,
+    pub async fn open(builders: Builders, ledger: Arc<Ledger>) -> Result<Arc<Self>, Error> {
+        let db = loop {
+            match builders.writer(PATH, None).await {
+                Err(error) if gives_up() && is_expected(&error) => {}
+                opened => break Mutex::new(Arc::new(opened?)),
+            }
+        };
+        let node = Arc::new(Self {
+            builders,
+            ledger,
             db,
             opening: sync::Mutex::default(),
+            is_stopping: AtomicBool::default(),
             snapshot: Mutex::default(),
             checkpoint: Mutex::default(),
-        })
+        });
+        spawn(node.clone().keep_ledger());
+        spawn(node.clone().compact());
+        spawn(node.clone().reopen());
+        Ok(node)
+    }
+
+    pub async fn close(&self) {
+        self.is_stopping.store(true, Ordering::Relaxed);
+        check_error("a database closes", self.db().close_with_options(options::close()).await);
     }
 
     pub fn db(&self) -> Arc<Db> {
         self.db.lock().expect("a panic ends the run").clone()
     }
 
-    pub async fn act(&self, action: &str) -> Result<(), Error> {
-        match action {
-            "flush_memtable" => {
-                Ok(self.db().flush_with_options(FlushOptions { flush_type: FlushType::MemTable }).await?)
-            }
-            "checkpoint" => self.renew_checkpoint().await,
-            "clone" => self.compare_clone().await,
-            "reader" => self.follow().await,
-            "snapshot" => self.renew_snapshot().await,
-            _ => self.take_over().await,
-        }
+    pub fn draw(&self, bound: u64) -> u64 {
+        self.builders.main.draw(bound)
     }
 
-    async fn take_over(&self) -> Result<(), Error> {
+    /// A key that no other task uses.
+    pub fn new_key(&self, prefix: &str) -> String {
+        format!("{prefix}{}", self.builders.seed())
+    }
+
+    /// All rows of a view, which must agree with the ledger.
+    pub async fn rows_of(&self, view: &(impl DbReadOps + Sync)) -> Result<Rows, Error> {
+        let rows = collect(view.scan(..).await?, IterationOrder::Ascending).await?;
+        self.ledger.check(&rows);
+        Ok(rows)
+    }
+
+    pub async fn take_over(&self) -> Result<(), Error> {
         let _opening = self.opening.try_lock()?;
-        let db = Arc::new(options::writer(&self.store).await?);
-        *self.db.lock()? = db;
-        Ok(())
-    }
-
-    async fn renew_snapshot(&self) -> Result<(), Error> {
-        let scan = async |snapshot: &DbSnapshot| collect(snapshot.scan(..).await?, IterationOrder::Ascending).await;
-        let former = self.snapshot.lock()?.take();
-        if let Some((snapshot, rows)) = former {
-            always("a snapshot does not change", scan(&snapshot).await? == rows);
+        let mut epoch = None;
+        if setting("expected_epoch") {
+            epoch = self.builders.admin(PATH).read_manifest(None).await?.map(|manifest| manifest.writer_epoch());
         }
-        let snapshot = self.db().snapshot()?;
-        let rows = scan(&snapshot).await?;
-        *self.snapshot.lock()? = Some((snapshot, rows));
+        let db = Arc::new(self.builders.writer(PATH, epoch).await?);
+        let old = std::mem::replace(&mut *self.db.lock()?, db.clone());
+        always("a new writer has a higher epoch", db.manifest().writer_epoch() > old.manifest().writer_epoch());
         Ok(())
     }
 
-    fn admin(&self, path: &str) -> Admin {
-        Admin::builder(path, self.store.clone()).with_seed(self.store.draw(u64::MAX)).build()
-    }
-
-    async fn renew_checkpoint(&self) -> Result<(), Error> {
-        let former = self.checkpoint.lock()?.take();
-        if let Some((mode @ DbReaderMode::Checkpoint(id), rows)) = former {
-            always(
-                "a checkpoint does not change",
-                rows_of(options::reader(&self.store, PATH, mode).await?).await? == rows,
-            );
-            self.admin(PATH).delete_checkpoint(id).await?;
+    async fn keep_ledger(self: Arc<Self>) {
+        let mut rng = Rng::from_seed(self.builders.seed());
+        for _ in 0..setting::<u32>("ledger_changes") {
+            sleep(Duration::from_millis(rng.below(200))).await;
+            check_error("only a closed writer fails", self.ledger.advance(&self.db(), &mut rng).await);
         }
-        let created = self.db().create_checkpoint(CheckpointScope::All, &CheckpointOptions::default()).await?;
-        let mode = DbReaderMode::Checkpoint(created.id);
-        let rows = rows_of(options::reader(&self.store, PATH, mode).await?).await?;
-        *self.checkpoint.lock()? = Some((mode, rows));
-        Ok(())
     }
 
-    /// A new reader must see a durable write. It then follows the writer until that is deleted.
-    async fn follow(&self) -> Result<(), Error> {
-        let db = self.db();
-        let key = format!("m{}", self.store.draw(u64::MAX));
-        let expiring = PutOptions { ttl: Ttl::ExpireAfterMillis(3_600_000) };
-        db.put_with_options(&key, value(0, 0), &expiring, &WriteOptions::default()).await?;
-        db.flush().await?;
-        let reader = options::reader(&self.store, PATH, DbReaderMode::ManagedCheckpoint).await?;
-        always("a new reader sees a durable write", reader.get(&key).await?.is_some());
-        db.delete(&key).await?;
-        db.flush().await?;
-        while reader.get(&key).await?.is_some() {
+    /// Runs a compactor or a worker outside the writer, and restarts it as a supervisor would.
+    async fn compact(self: Arc<Self>) {
+        while !is("compactor", "embedded") {
+            let ended = if is("compactor", "separate") {
+                self.builders.compactor(PATH).build().run().await
+            } else {
+                async { self.builders.worker().build().await?.run().await }.await
+            };
+            check_error("only a fenced compactor ends", ended);
             sleep(Duration::from_secs(1)).await;
         }
-        rows_of(reader).await.map(drop)
     }
 
-    async fn compare_clone(&self) -> Result<(), Error> {
-        let id = self.db().create_checkpoint(CheckpointScope::All, &CheckpointOptions::default()).await?.id;
-        let path = format!("clone-{id}");
-        self.admin(&path).create_clone_builder_from_source(CloneSourceSpec::with_checkpoint(PATH, id)).build().await?;
-        let source = rows_of(options::reader(&self.store, PATH, DbReaderMode::Checkpoint(id)).await?).await?;
-        let clone = rows_of(options::reader(&self.store, &path, DbReaderMode::ManagedCheckpoint).await?).await?;
-        always("a clone equals its checkpoint", clone == source);
-        Ok(())
+    /// Replaces a writer that has given up.
+    async fn reopen(self: Arc<Self>) {
+        while gives_up() && !self.is_stopping.load(Ordering::Relaxed) {
+            if self.db().subscribe().borrow().close_reason.is_some() {
+                drop(self.take_over().await);
+            }
+            sleep(Duration::from_secs(1)).await;
+        }
     }
 }

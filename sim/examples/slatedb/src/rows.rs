@@ -1,12 +1,23 @@
-//! Values, and what every scan must show.
+//! Keys and values, and what every scan must show.
 //!
-//! A value is a number and padding. The twin keys `a…` and `z…` are always written or deleted together.
+//! A value is a number and padding. A key's first letter says what it is for, and is its segment. The registers are `k…`, and their
+//! twins `a…` and `z…` are always written or deleted together.
 
 use std::collections::BTreeMap;
 
 use slatedb::bytes::Bytes;
-use slatedb::{DbIterator, IterationOrder};
-use stormglass_harness::{Error, always};
+use slatedb::{DbIterator, Error, IterationOrder};
+use stormglass_harness::always;
+
+/// The keys of the `ledger`.
+pub const LEDGER: &str = "p";
+/// Keys that the compaction filter drops, and that it turns into tombstones.
+pub const DROPPED: &str = "d";
+pub const ERASED: &str = "e";
+/// Keys whose segment is drained.
+pub const DRAINED: &str = "f";
+/// Keys with a short TTL.
+pub const EXPIRING: &str = "t";
 
 /// The number in each value, by key.
 pub type Rows = BTreeMap<Bytes, u64>;
@@ -21,6 +32,7 @@ pub fn number(value: &[u8]) -> u64 {
     u64::from_be_bytes(*number)
 }
 
+/// Leaves out the keys that a compaction may remove, even from a snapshot.
 pub async fn collect(mut scan: DbIterator, order: IterationOrder) -> Result<Rows, Error> {
     let mut rows = Rows::new();
     while let Some(row) = scan.next().await? {
@@ -31,6 +43,7 @@ pub async fn collect(mut scan: DbIterator, order: IterationOrder) -> Result<Rows
         always("a scan keeps its order", is_next);
         rows.insert(row.key, number(&row.value));
     }
+    rows.retain(|key, _| ![DROPPED, ERASED, DRAINED, EXPIRING].iter().any(|prefix| key.starts_with(prefix.as_bytes())));
     let twins =
         |letter: u8| rows.iter().filter(move |(key, _)| key[0] == letter).map(|(key, number)| (&key[1..], number));
     always("a batch is atomic", twins(b'a').eq(twins(b'z')));
