@@ -216,6 +216,13 @@ fn a_fault_is_aimed_at_a_probe_and_the_saved_scenario_has_it() {
 }
 
 #[test]
+fn a_probe_starts_a_fault_when_no_other_is_pending() {
+    let fault = "{ when: { probe: a cleanup has begun, node: n1 }, crash: { node: n1, down: 10ms } }";
+    let text = format!("workload: {{ duration: 2s }}\nfaults: [{fault}]");
+    assert_eq!(verdict_of::<CANNOT_RESUME_A_CLEANUP, 0>(&text).0, Verdict::Fails);
+}
+
+#[test]
 fn some_seeds_reduce_a_limit() {
     let campaign = Simulation::<Lists<OVERRUNS_ITS_LIMIT>, As<0>>::fuzz(&Limits::seeds(1..=30));
     assert_eq!(campaign.causes.len(), 1, "{campaign:?}");

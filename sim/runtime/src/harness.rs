@@ -227,8 +227,7 @@ impl Simulator {
         nodes.any(|process| process.alive && process.frames.held_since(micros).is_some())
     }
 
-    /// Reports a violation if [`Self::holds_frames`]. Where memory for received frames is bounded, such a slice keeps its whole frame
-    /// in that budget.
+    /// Reports a violation if [`Self::holds_frames`]. Such a slice keeps its whole frame in memory.
     pub fn check_frames_released(&self, micros: u64) {
         let mut state = self.shared.lock();
         let held = state.processes.iter().filter(|process| process.alive).find_map(|process| {

@@ -145,13 +145,12 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
         let clients = clients.clone();
         tasks.push(simulator.spawn(async move { clients.work(client).await }));
     }
-    faults.finish().await;
     for task in tasks {
         task.join().await.expect("the harness's tasks are not cancelled");
     }
     // An idle period may last until the end.
     simulator.sleep_until_micros(scenario.duration_micros).await;
-    // A probe may have started a fault meanwhile.
+    // Not earlier, because a probe may start a fault until now.
     faults.finish().await;
     for node in run.nodes.iter().filter(|node| nodes.disk_errors(**node) > 0) {
         nodes.strike(Power::Kept, *node);
