@@ -9,8 +9,6 @@ campaign: storm crashes
 edits:
   - item: repair
     replace: |-
-      Some((number, Ending::Whole { .. })) => {
-          disk.open(&directory.join(segment_name(*number)), Access::Append).await?.sync().await?;
-      }
+      segment.sync().await?;
     with: |-
-      Some((_, Ending::Whole { .. })) => {}
+      drop(segment);

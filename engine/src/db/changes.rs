@@ -168,6 +168,7 @@ impl<W: World> Changes<W> {
 
     /// The next record. The next change must have been published.
     async fn record(&mut self) -> Result<Record, Error> {
+        let mut has_failed = false;
         loop {
             let Some((number, reader, position)) = &mut self.reading else {
                 self.find().await?;
@@ -177,7 +178,15 @@ impl<W: World> Changes<W> {
                 self.reopen().await?;
                 continue;
             };
-            match reader.step().await? {
+            let step = match reader.step().await {
+                // A preallocated segment shrinks when it is sealed.
+                Err(Error::Disk(_)) if !std::mem::replace(&mut has_failed, true) => {
+                    self.reading = Some((*number, None, *position));
+                    continue;
+                }
+                step => step?,
+            };
+            match step {
                 Step::Record(record) if matches!(record.body, Body::Seal) => {
                     self.reading = Some((*number + 1, None, 0))
                 }

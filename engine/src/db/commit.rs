@@ -69,8 +69,8 @@ pub(super) struct WriteRequest {
 
 /// Pending requests, and the committer while it is idle.
 pub(super) struct Queue<W: World> {
-    requests: VecDeque<Request>,
-    committer: Option<Box<Committer<W>>>,
+    pub(super) requests: VecDeque<Request>,
+    pub(super) committer: Option<Box<Committer<W>>>,
     /// The committer panicked and will not return.
     is_abandoned: bool,
 }
@@ -133,7 +133,10 @@ pub(super) fn send<W: World>(core: &Arc<Core<W>>, request: Request) {
         queue.requests.push_back(request);
         queue.committer.take()
     };
-    let Some(committer) = committer else { return };
+    committer.into_iter().for_each(|committer| start(core, committer));
+}
+
+pub(super) fn start<W: World>(core: &Arc<Core<W>>, committer: Box<Committer<W>>) {
     let driven = Arc::clone(core);
     let mut driving = Box::pin(async move {
         if !watched(&driven, "commit", drive(&driven, committer)).await {

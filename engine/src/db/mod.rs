@@ -36,6 +36,7 @@ mod directory;
 mod explain;
 mod flush;
 mod group;
+mod hold;
 mod iterate;
 mod keyspace;
 mod latency;

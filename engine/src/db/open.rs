@@ -144,7 +144,10 @@ async fn begin<W: World>(
 ) -> Result<Begun<W>, Error> {
     let disk = world.disk();
     let repaired = wal::repair(disk, directory, &found.log, is_full).await?;
-    let writer = Writer::begin(disk.clone(), directory.to_path_buf(), options.segment_bytes, &found.log).await?;
+    let mut writer = Writer::begin(disk.clone(), directory.to_path_buf(), options.segment_bytes, &found.log).await?;
+    if options.durability == super::options::Durability::Always && !is_full {
+        writer.preallocate(options.memtable_bytes as u64);
+    }
     linger(world, "an opening waits between its log and its manifest").await;
     wal::replace_last(disk, directory, &repaired).await?;
     let manifest = begin_manifest::<W>(world, directory, found, writer.began(), options).await?;
@@ -188,7 +191,11 @@ fn may_be_at_work(error: &Error) -> bool {
         Error::Corrupt { file, .. } => {
             file.file_name().and_then(|name| name.to_str()).and_then(version::manifest_number).is_some()
         }
-        Error::Disk(error) => error.kind == DiskErrorKind::NotFound,
+        // A preallocated segment changes within its length, and shrinks when it is sealed.
+        Error::Disk(error) => {
+            let is_segment = error.path.file_name().and_then(|name| wal::segment_number(name.to_str()?)).is_some();
+            error.kind == DiskErrorKind::NotFound || (is_segment && error.kind == DiskErrorKind::InputOutput)
+        }
         _ => false,
     }
 }

@@ -43,6 +43,9 @@ const START_PAYLOAD_BYTES: usize = 12;
 /// The size of an empty segment: the preamble and the start record.
 pub(crate) const BEGINNING_BYTES: u64 = (PREAMBLE_BYTES + record::HEADER_BYTES + START_PAYLOAD_BYTES) as u64;
 
+/// The last segment may be preallocated to a multiple of this length. Zeros from a record boundary to such an end were never written.
+pub(crate) const PREALLOCATION_UNIT_BYTES: u64 = 4096;
+
 /// A file's link to its predecessor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Start {

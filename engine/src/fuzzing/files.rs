@@ -72,7 +72,7 @@ fn walked(disk: &Memory, file_bytes: u64, mut chain: Chain, has_successor: bool)
         Err(error) => panic!("in-memory I/O cannot fail: {error}"),
     };
     match &ending {
-        Ending::Whole { .. } => assert_eq!(next, file_bytes, "an intact segment consists only of records"),
+        Ending::Whole { .. } => assert_eq!(next, reader.file_bytes(), "an intact segment consists only of records"),
         Ending::Torn { offset, length, .. } => {
             assert_eq!(offset + length, file_bytes, "a torn tail goes to the end of the file");
             assert!(*offset == 0 || *offset == next, "a torn tail starts after the last record");

@@ -14,7 +14,7 @@
 //! reorder writes, and recovery keeps only a contiguous prefix of the log.
 
 use crate::format::Fault;
-use crate::format::segment::BEGINNING_BYTES;
+use crate::format::segment::{BEGINNING_BYTES, PREALLOCATION_UNIT_BYTES};
 
 /// What the reader found at and after the first unreadable position.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,6 +33,14 @@ pub(crate) struct Evidence {
     pub(crate) next_record: Option<u64>,
     /// Whether all bytes from `offset` on are zero. Covers the whole file if its start record is incomplete.
     pub(crate) zeros: bool,
+}
+
+impl Evidence {
+    /// Whether the rest of the segment is preallocated space. Whole records that a crash has lost there leave no trace.
+    pub(crate) fn is_unwritten(&self) -> bool {
+        let is_preallocated = !self.has_successor && self.file_bytes.is_multiple_of(PREALLOCATION_UNIT_BYTES);
+        is_preallocated && self.zeros && self.offset >= BEGINNING_BYTES
+    }
 }
 
 /// How a segment ends.

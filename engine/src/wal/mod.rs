@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   wal-00000000000000000001.log   start | batch | batch | ... | seal
-//!   wal-00000000000000000002.log   start | batch | batch | torn
+//!   wal-00000000000000000002.log   start | batch | batch | torn, or preallocated zeros
 //!        │                           │
 //!        │                           └─ records the exact length of file 1
 //!        └─ one writer appends; a file that has a successor is never truncated

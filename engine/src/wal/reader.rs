@@ -6,7 +6,7 @@
 //!   position            ▲
 //! ```
 //!
-//! The file length is sampled once, at open, so a reader does not see later appends. Only the end of the file ends the log: a failed
+//! The file length is sampled once, at open, so a reader does not see later appends beyond it. Only the end of the file ends the log: a failed
 //! read is always an error. (RocksDB once treated one as the end of the log and lost the writes that followed.)
 
 use std::path::{Path, PathBuf};
@@ -97,6 +97,20 @@ impl<F: File> Reader<F> {
     pub(crate) fn skip_to(&mut self, offset: u64) -> bool {
         self.position = self.position.max(offset);
         self.position < self.file_bytes
+    }
+
+    /// Ignores the rest of the file.
+    pub(crate) fn end_here(&mut self) {
+        self.file_bytes = self.position;
+    }
+
+    /// Whether a new read finds a record at the position. It does not advance.
+    pub(crate) async fn is_readable_now(&mut self) -> Result<bool, Error> {
+        let position = self.position;
+        self.window = Bytes::new();
+        let step = self.step().await?;
+        self.position = position;
+        Ok(matches!(step, Step::Record(_)))
     }
 
     /// Reads what is at the position.

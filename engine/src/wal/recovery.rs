@@ -3,7 +3,7 @@
 //! ```text
 //!   read     all segments in order, modifying nothing; corruption aborts recovery here
 //!   repair   1 copy the torn tail to `wal-N.log.tail-X.tmp`, sync, rename to `wal-N.log.tail-X`, sync the directory
-//!            2 truncate the segment at X, sync: everything recovered is durable before anything new is written
+//!            2 truncate the segment at X, or where its preallocated space begins, and sync: everything recovered is durable before anything new is written
 //!            3 copy the last segment to `wal-N.log.copy`, verifying the copy before it gets that name
 //!   then     start a new segment, which records this one's length
 //!   replace  rename the copy over the segment
@@ -228,7 +228,12 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
         None => {}
         Some((_, Ending::Corrupt(damage))) => return Err(corrupt(directory, damage.clone())),
         Some((number, Ending::Whole { .. })) => {
-            disk.open(&directory.join(segment_name(*number)), Access::Append).await?.sync().await?;
+            let segment = disk.open(&directory.join(segment_name(*number)), Access::Append).await?;
+            if segment.len().await? > log.start.previous_bytes {
+                probe("wal: preallocated space is truncated");
+                segment.truncate(log.start.previous_bytes).await?;
+            }
+            segment.sync().await?;
         }
         Some((number, Ending::Torn { offset, length, zeros, fault })) => {
             let file = directory.join(segment_name(*number));

@@ -4,7 +4,7 @@
 //!   chain before ──▶ start: must match the predecessor and its exact length
 //!                    batch: must start at the next sequence              ──▶ each is passed to the visitor
 //!                    seal:  ends the file
-//!                    ?      classified as torn or corrupt                ──▶ chain after, Ending
+//!                    ?      preallocated, torn or corrupt                ──▶ chain after, Ending
 //! ```
 //!
 //! Checksums detect changed bytes. The chain detects what checksums cannot: a file that is missing, truncated at a record boundary
@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::format::record::Body;
 use crate::format::segment::Start;
 use crate::format::{Fault, Sequence};
-use crate::world::File;
+use crate::world::{File, probe};
 
 /// What the next segment and record must contain, given the log read so far.
 #[derive(Debug, Clone, Copy)]
@@ -120,6 +120,15 @@ pub(crate) async fn walk<F: File>(
             }
             Step::Unreadable(fault) => {
                 let evidence = reader.evidence(fault, has_successor).await?;
+                if evidence.is_unwritten() {
+                    probe("wal: a segment ends in preallocated space");
+                    reader.end_here();
+                    continue;
+                }
+                // A running engine may have filled its preallocated space between the two reads.
+                if evidence.proven_by_record && !has_successor && reader.is_readable_now().await? {
+                    continue;
+                }
                 return Ok(judge(reader.number(), evidence));
             }
         }

@@ -3,7 +3,7 @@
 //! ```text
 //!   append(group)   [rotate if the group does not fit]  encode all batches into one buffer ─▶ one append
 //!   sync            makes the appended records durable; the next record carries the new synced offset
-//!   rotate          sync ─▶ seal ─▶ sync ─▶ create the next segment, recording this one's length ─▶ sync ─▶ sync_dir
+//!   rotate          sync ─▶ drop the preallocated rest ─▶ seal ─▶ sync ─▶ create the next segment, recording this one's length ─▶ sync ─▶ sync_dir
 //! ```
 //!
 //! After an error the writer must not be used: the state on disk is unknown, and a later sync could report success for lost data.
@@ -22,11 +22,14 @@ use super::recovery::{Log, LogStart};
 use crate::format::Sequence;
 use crate::format::operation;
 use crate::format::record::{self, HEADER_BYTES, Kind, Place};
-use crate::format::segment::{self, BEGINNING_BYTES, Start};
+use crate::format::segment::{self, BEGINNING_BYTES, PREALLOCATION_UNIT_BYTES, Start};
 use crate::world::{Access, Disk, DiskError, DiskErrorKind, File, Limit, probe};
 
 /// Unsynced records are written back in chunks of this size, so that a rotation does not wait for a whole segment.
 const WRITEBACK_BYTES: Limit<u64> = Limit::new("bytes in a writeback of the WAL", 1024 * 1024, 64);
+
+/// The most that a segment is preallocated ahead of its records.
+const PREALLOCATION_BYTES_MAX: u64 = 256 * 1024;
 
 /// An atomic batch, ready to be written.
 #[derive(Debug, Clone, Copy)]
@@ -64,6 +67,10 @@ pub(crate) struct Writer<D: Disk> {
     file: D::File,
     length: u64,
     synced: u64,
+    /// How far to preallocate at a time; 0 for not at all.
+    preallocation_bytes: u64,
+    /// The length to which the segment was preallocated; 0 if it was not.
+    allocated: u64,
     began: LogStart,
     /// The segment is sealed and has no successor yet, for example for lack of space.
     is_sealed: bool,
@@ -86,7 +93,27 @@ impl<D: Disk> Writer<D> {
         let began = LogStart { number, previous: log.start, next_sequence: log.next_sequence };
         let (is_sealed, is_intact) = (false, true);
         let synced = length;
-        Ok(Self { disk, directory, segment_bytes, number, file, length, synced, began, is_sealed, is_intact, counters })
+        let (preallocation_bytes, allocated) = (0, 0);
+        Ok(Self {
+            disk,
+            directory,
+            segment_bytes,
+            number,
+            file,
+            length,
+            synced,
+            preallocation_bytes,
+            allocated,
+            began,
+            is_sealed,
+            is_intact,
+            counters,
+        })
+    }
+
+    /// Preallocates segments, which makes each sync cheaper. They are expected to reach `expected_bytes`.
+    pub(crate) fn preallocate(&mut self, expected_bytes: u64) {
+        self.preallocation_bytes = (expected_bytes.min(self.segment_bytes) / 8).clamp(1, PREALLOCATION_BYTES_MAX);
     }
 
     /// Appends a group of batches, each as one record. None of them is durable before [`Writer::sync`].
@@ -97,6 +124,11 @@ impl<D: Disk> Writer<D> {
         if is_full || self.is_sealed {
             probe("wal: an append starts a new segment");
             Box::pin(self.rotate(first.first_sequence)).await?;
+        }
+        let end = self.length + group_bytes as u64;
+        if self.preallocation_bytes > 0 && end > self.allocated {
+            self.allocated = (end + self.preallocation_bytes).next_multiple_of(PREALLOCATION_UNIT_BYTES);
+            Box::pin(self.file.preallocate(self.allocated)).await;
         }
         let mut buffer = BytesMut::with_capacity(group_bytes);
         for batch in group {
@@ -137,6 +169,11 @@ impl<D: Disk> Writer<D> {
             return Ok(());
         }
         self.sync().await?;
+        if std::mem::take(&mut self.allocated) > 0 {
+            // The sync of the seal makes this durable, before a successor records the length.
+            self.is_intact = false;
+            self.file.truncate(self.length).await?;
+        }
         let mut buffer = BytesMut::with_capacity(HEADER_BYTES);
         record::encode(&mut buffer, self.place(0), Kind::Seal, next_sequence, self.synced, |_| {});
         self.append_bytes(buffer.freeze()).await?;
@@ -224,7 +261,7 @@ impl<D: Disk> Writer<D> {
         let file = self.disk.open(&self.path(), Access::Append).await?;
         file.truncate(self.length).await?;
         file.sync().await?;
-        (self.file, self.synced) = (file, self.length);
+        (self.file, self.synced, self.allocated) = (file, self.length, 0);
         self.counters.syncs += 1;
         Ok(())
     }

@@ -220,6 +220,11 @@ pub trait File: Send + Sync + 'static {
     fn truncate(&self, length: u64) -> impl Future<Output = Result<(), DiskError>> + Send;
     /// Makes what was appended or truncated before this call durable.
     fn sync(&self) -> impl Future<Output = Result<(), DiskError>> + Send;
+    /// Hints that the file will grow to `length` bytes, so that syncs need not record its length until then. The disk may extend the
+    /// file with zeros, which `len`, reads and later handles see. This handle's appends overwrite them, and `truncate` removes them.
+    fn preallocate(&self, _length: u64) -> impl Future<Output = ()> + Send {
+        std::future::ready(())
+    }
     /// Hints that these bytes will be synced later and are unlikely to be read, so that writing them out can start now. It makes
     /// nothing durable, and a failed write is reported by the next `sync`.
     fn start_writeback(&self, _range: Range<u64>) {}

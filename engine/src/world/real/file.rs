@@ -210,6 +210,18 @@ impl File for RealFile {
         Ok(())
     }
 
+    /// A failure is ignored: the file system lacks the call, or the appends will report the same.
+    #[cfg(target_os = "linux")]
+    async fn preallocate(&self, length: u64) {
+        let end = self.end.lock().await;
+        let (file, offset) = (Arc::clone(&self.file), *end);
+        if self.access == Access::Append && length > offset {
+            let flags = rustix::fs::FallocateFlags::empty();
+            _ = on_io_thread(&self.threads, move || Ok(rustix::fs::fallocate(&*file, flags, offset, length - offset)?))
+                .await;
+        }
+    }
+
     /// `POSIX_FADV_DONTNEED` starts writing the dirty pages without waiting for them, and evicts only clean ones.
     #[cfg(target_os = "linux")]
     fn start_writeback(&self, range: std::ops::Range<u64>) {

@@ -62,6 +62,8 @@ pub(crate) struct Content {
     unreported: VecDeque<(u64, usize)>,
     /// Completion time of the last write. Writes to one file are serialized.
     pub(super) busy_until_micros: u64,
+    /// The length to which the file was preallocated. Readers see zeros up to it. They take no space, and are in no image.
+    pub(super) allocated: usize,
 }
 
 impl Content {
@@ -123,6 +125,11 @@ impl Content {
         let Some((_, start)) = under_way.next() else { return self.bytes.len() };
         let end = under_way.next().map_or(self.bytes.len(), |(_, next)| *next);
         start + (end - start) / 2
+    }
+
+    /// The length that readers are told.
+    pub(super) fn length(&self, now_micros: u64) -> usize {
+        self.visible_bytes(now_micros).max(self.allocated)
     }
 
     /// Truncates the file. `views` belong to its pending syncs.

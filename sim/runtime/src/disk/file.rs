@@ -98,7 +98,12 @@ impl SimulatedFile {
         // `read` below reports any error.
         let visible = files.content(self.inode).map_or(u64::MAX, |content| content.visible_bytes(now) as u64);
         let seen = usize::try_from(visible.saturating_sub(offset)).unwrap_or(usize::MAX).min(length);
-        let result = files.read(self.inode, offset, seen);
+        let allocated = files.content(self.inode).map_or(0, |content| content.allocated as u64);
+        let padded = usize::try_from(allocated.saturating_sub(offset)).unwrap_or(usize::MAX).min(length);
+        let result = files.read(self.inode, offset, seen).map(|read| match read.len() == seen && padded > seen {
+            true => read.iter().copied().chain(std::iter::repeat(0)).take(padded).collect(),
+            false => read,
+        });
         let bytes = result.as_ref().map_or(0, |read| read.len() as u64);
         call.begun(state, Class::Read { bytes }, None, result, [offset, length as u64])
     }
@@ -143,7 +148,7 @@ impl File for SimulatedFile {
     fn len(&self) -> impl Future<Output = Result<u64, DiskError>> + Send {
         self.call("length").perform(move |call, state| {
             let now = state.now_micros();
-            let result = call.files(state).content(self.inode).map(|content| content.visible_bytes(now) as u64);
+            let result = call.files(state).content(self.inode).map(|content| content.length(now) as u64);
             call.begun(state, Class::Metadata, None, result, [0; 2])
         })
     }
@@ -157,6 +162,16 @@ impl File for SimulatedFile {
         match cut.await? {
             true => Ok(()),
             false => Err(DiskError::new(DiskErrorKind::InputOutput, "truncate", &self.path)),
+        }
+    }
+
+    async fn preallocate(&self, length: u64) {
+        let mut state = self.identity.shared.lock();
+        if self.access == Access::Append
+            && state.is_alive(self.identity.process)
+            && let Ok(content) = state.seat_mut(self.identity.seat).files.content_mut(self.inode)
+        {
+            content.allocated = content.allocated.max(length as usize);
         }
     }
 

@@ -248,7 +248,7 @@ impl FileSystem {
     /// The entries of a directory, sorted by name.
     pub(crate) fn list(&self, path: &Path) -> Result<Directory, DiskErrorKind> {
         let entries = self.names(self.find(path)?)?.iter().map(|(name, inode)| match self.content(*inode) {
-            Ok(content) => (name, EntryKind::File, content.bytes().len() as u64),
+            Ok(content) => (name, EntryKind::File, content.bytes().len().max(content.allocated) as u64),
             Err(_) => (name, EntryKind::Directory, 0),
         });
         let entry =
@@ -346,10 +346,16 @@ impl FileSystem {
     /// Truncates a file. Does nothing and returns false if the file is shorter than `length`.
     pub(crate) fn truncate(&mut self, inode: Inode, length: u64) -> Result<bool, DiskErrorKind> {
         self.check_mounted_for_writing()?;
-        let before = self.content(inode)?.bytes().len() as u64;
-        if length > before {
+        let content = self.content_mut(inode)?;
+        let written = content.bytes().len() as u64;
+        if length > written.max(content.allocated as u64) {
             return Ok(false);
         }
+        // The part of the preallocated zeros that stays becomes content.
+        let before = written.max(length);
+        content.extend(&vec![0; (before - written) as usize]);
+        content.allocated = 0;
+        self.used_bytes += before - written;
         let Some(Thing::File(content)) = self.things.get_mut(&inode) else { return Err(DiskErrorKind::NotFound) };
         let views = self.syncs.values_mut().filter_map(|sync| match sync {
             PendingSync::File { inode: synced, view } if *synced == inode => Some(view),
