@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use cluster::coordinator::{Level, majority};
+use cluster::outcome::ErrorCode;
 use cluster::ring::{PartitionId, Placement};
 use cluster::world::NodeId;
 use reports::facts::{ExpectationFact, Held};
@@ -237,6 +238,21 @@ impl Streaks {
         if *count >= FAILURES_LEAST && at_micros >= *since + OUTAGE_MICROS {
             let (since, until) = (time_text(*since / 1_000 * 1_000), time_text(at_micros / 1_000 * 1_000));
             self.violation.get_or_insert(format!("all {count} {of} failed from {since} to {until}: {failure}"));
+        }
+    }
+}
+
+impl Observed {
+    /// Whether an operation succeeded, or was declined because of its condition or its document.
+    pub(super) fn is_answered(&self, operation: &Operation) -> bool {
+        let has_failed_condition = self.swaps.get(&operation.id).is_some_and(|swap| swap.found.is_some());
+        match &operation.outcome {
+            Outcome::Ok { .. } => true,
+            Outcome::Fail { reason } => {
+                let code = ErrorCode::of_reason(reason);
+                has_failed_condition || matches!(code, Some(ErrorCode::ConditionFailed | ErrorCode::SchemaViolation))
+            }
+            Outcome::Unknown { .. } => false,
         }
     }
 }

@@ -290,7 +290,7 @@ fn availability(of: &Selection, is: Comparison, plan: &Scenario, observed: &Obse
     let (mut ok, mut all) = (0_u64, 0_u64);
     for operation in selected(of, observed, plan) {
         all += 1;
-        ok += u64::from(operation.outcome.is_ok());
+        ok += u64::from(observed.is_answered(operation));
     }
     let share = if all == 0 { 0 } else { u128::from(ok) * 1_000_000 / u128::from(all) };
     ExpectationFact {

@@ -27,7 +27,7 @@ pub(super) const TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a healed cluster may take for the last comparison.
 const FINISH_MICROS: u64 = 30_000_000;
 
-const FIRST_CLIENT: u64 = 5 << 45;
+pub(super) const FIRST_CLIENT: u64 = 5 << 45;
 
 /// The true times between which something happened, in microseconds since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +51,7 @@ pub(super) struct Session {
     pub(super) is_backed_up: bool,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     /// The node of the current request.
-    node: NodeId,
+    pub(super) node: NodeId,
     is_current: IsCurrent,
     /// Whether a change of the definition may or may not have been applied. Nothing more can be compared then.
     is_uncertain: bool,

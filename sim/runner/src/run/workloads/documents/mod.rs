@@ -218,7 +218,7 @@ async fn patch<W: ClusterWorld>(
         Ok(Patched::Refused(error)) if error != nothing_to_change() && !matches!(error, DocumentError::TooLarge(_)) => {
             Asked::wrongly_rejected(format!("the patch is applicable: {error}"))
         }
-        Ok(other) => Outcome::Fail { reason: format!("{other:?}") }.into(),
+        Ok(other) => super::declined(format!("{other:?}")).into(),
         Err(failure) => outcome(failure).into(),
     }
 }
