@@ -9,6 +9,6 @@ campaign: storm fuzz scenarios/cas-read-committed-value.yaml
 edits:
   - item: Last::take
     replace: |-
-      let (row, stamp) = self.promised.take()?;
+      self.accepted.take()
     with: |-
-      let (row, stamp) = self.promised.clone()?;
+      self.accepted.clone()

@@ -11,6 +11,6 @@ blind: true
 edits:
   - item: Last::take
     replace: |-
-      (row.epoch() == epoch && self.is_soon(now)).then_some((row, Ballot { epoch, stamp }))
+      row.epoch() == epoch && self.is_soon(now)
     with: |-
-      self.is_soon(now).then_some((row, Ballot { epoch, stamp }))
+      row.epoch() <= epoch && self.is_soon(now)

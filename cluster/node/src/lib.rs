@@ -21,8 +21,8 @@
 //! it to all N replicas of the key's partition → `replica` on each: read, compare timestamps, one conditional batch → engine: WAL, sync,
 //! memtable → W acknowledgements → a reply with a consistency report.
 //!
-//! The path of one read: the same route to all N replicas → the newest of R responses → written back until max(majority,
-//! N - R + 1) replicas hold it → the reply → read repair of replicas that responded late with a stale version.
+//! The path of one read: the same route to R replicas, hedged to the others → the newest of R responses → written back until
+//! max(majority, N - R + 1) replicas hold it → the reply → read repair of other replicas that responded with a stale version.
 //!
 //! Only `world/real` uses real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
 

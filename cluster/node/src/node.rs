@@ -47,6 +47,7 @@ pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;
 use crate::startup::ownership::{self, Before};
 use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, begin_run, placement_record};
+use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 /// The polling interval while draining requests.
@@ -284,11 +285,11 @@ impl<W: ClusterWorld> Node<W> {
         self.dispatch.start_workers();
         // A future that held the trait object itself would not be `Send` in every context.
         let node = self.clone();
-        self.world().network().deliver_to(move |from, frame| node.receive(from, frame)).await;
+        self.world().network().deliver_reserved(move |from, frame, held| node.receive(from, frame, held)).await;
     }
 
-    fn receive(&self, from: Peer, frame: Bytes) {
-        self.dispatch.receive(from, frame);
+    fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
+        self.dispatch.receive(from, frame, held);
     }
 
     /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.

@@ -89,6 +89,17 @@ impl FromStr for NodeId {
     }
 }
 
+/// A received frame's share of the memory budget for frames. While the budget is used up, the network stops reading large frames.
+#[derive(Default)]
+pub struct Reservation(#[expect(dead_code, reason = "it acts by being dropped")] Option<Box<dyn Send + Sync>>);
+
+impl Reservation {
+    /// Dropping the reservation drops `permit`.
+    pub fn new(permit: impl Send + Sync + 'static) -> Self {
+        Self(Some(Box::new(permit)))
+    }
+}
+
 /// One process's end of the network.
 ///
 /// Guaranteed: a received frame is exactly (by checksum) a frame that the stated identity sent to this one. A frame sent to an
@@ -114,5 +125,13 @@ pub trait Network: Clone + Send + Sync + 'static {
                 receiver(from, frame);
             }
         }
+    }
+    /// Like `deliver_to`, for a receiver that works on a frame after it returns. The frame counts against the network's memory budget
+    /// until its reservation is dropped.
+    fn deliver_reserved(
+        &self,
+        receiver: impl Fn(Peer, Bytes, Reservation) + Send + Sync + 'static,
+    ) -> impl Future<Output = ()> + Send {
+        self.deliver_to(move |from, frame| receiver(from, frame, Reservation::default()))
     }
 }

@@ -1,5 +1,5 @@
 //! One request type for every operation on a linearizable key. Clients use it for what the released messages cannot express, and nodes
-//! to forward the requests for a contended key.
+//! to forward a request to its proposer.
 
 use std::num::NonZeroU64;
 
@@ -10,8 +10,8 @@ use super::{GetReply, Payload, WriteOptions, WriteReply};
 use crate::Feature;
 use crate::data_model::Stated;
 use crate::documents::{DocumentError, Modification, Patch};
-use crate::register::Condition;
-use crate::versioning::{EncodedExpiry, Stamp};
+use crate::register::{Condition, Current};
+use crate::versioning::{EncodedExpiry, RequestId, Stamp, Tagged};
 use crate::wire::{ChangeCondition, Version};
 
 /// What to do with the key.
@@ -32,11 +32,23 @@ pub(crate) struct RegisterCommand {
     pub(crate) options: WriteOptions,
     /// The revision in which an older client read the document that it has patched. The condition fails in any other.
     pub(crate) revision: Option<u64>,
+    /// Set by the coordinator of a write, from cluster version 4 on.
+    pub(crate) id: Option<RequestId>,
+    /// Makes a read return the value as it is stored, for another node's scan.
+    pub(crate) is_for_scan: bool,
 }
 
 impl RegisterCommand {
     pub(crate) fn new(key: Bytes, operation: RegisterOperation) -> Self {
-        Self { key, operation, condition: None, options: WriteOptions::default(), revision: None }
+        Self {
+            key,
+            operation,
+            condition: None,
+            options: WriteOptions::default(),
+            revision: None,
+            id: None,
+            is_for_scan: false,
+        }
     }
 
     /// What it uses that the released form of the request lacks.
@@ -71,6 +83,8 @@ pub(crate) enum RegisterReply {
     /// The state that was read, or on which the condition failed.
     Current(GetReply),
     Inapplicable(DocumentError),
+    /// The state that was read for a scan.
+    Stored(Current),
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -96,6 +110,10 @@ struct Encoded {
     expiry: Option<EncodedExpiry>,
     #[prost(bool, tag = "16")]
     keeps_expiry: bool,
+    #[prost(message, optional, tag = "17")]
+    id: Option<RequestId>,
+    #[prost(bool, tag = "18")]
+    is_for_scan: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -119,7 +137,7 @@ enum EncodedOperation {
 impl Payload for Box<RegisterRequest> {
     fn into_bytes(self) -> Bytes {
         let RegisterRequest { keyspace, level, command } = *self;
-        let RegisterCommand { key, operation, condition, options, revision } = command;
+        let RegisterCommand { key, operation, condition, options, revision, id, is_for_scan } = command;
         let WriteOptions { schema_version, expiry, keeps_expiry } = options;
         let expiry = expiry.map(Into::into);
         let mut path = String::new();
@@ -137,8 +155,21 @@ impl Payload for Box<RegisterRequest> {
             }
         });
         let condition = condition.as_ref().map(Condition::to_wire);
-        Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry, keeps_expiry }
-            .into_bytes()
+        Encoded {
+            keyspace,
+            level,
+            key,
+            condition,
+            schema_version,
+            revision,
+            operation,
+            path,
+            expiry,
+            keeps_expiry,
+            id,
+            is_for_scan,
+        }
+        .into_bytes()
     }
 
     fn from_bytes(bytes: Bytes) -> Option<Self> {
@@ -153,6 +184,8 @@ impl Payload for Box<RegisterRequest> {
             path,
             expiry,
             keeps_expiry,
+            id,
+            is_for_scan,
         } = Encoded::from_bytes(bytes)?;
         let options = WriteOptions { schema_version, expiry: expiry.map(Into::into), keeps_expiry };
         let increment = |by| RegisterOperation::Modify(Modification::Increment { path, by });
@@ -170,14 +203,14 @@ impl Payload for Box<RegisterRequest> {
             Some(condition) => Some(Condition::from_wire(condition)?),
             None => None,
         };
-        let command = RegisterCommand { key, operation, condition, options, revision };
+        let command = RegisterCommand { key, operation, condition, options, revision, id, is_for_scan };
         Some(Box::new(RegisterRequest { keyspace, level, command }))
     }
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct EncodedReply {
-    #[prost(oneof = "EncodedResult", tags = "1, 2, 3, 4, 5")]
+    #[prost(oneof = "EncodedResult", tags = "1, 2, 3, 4, 5, 6")]
     result: Option<EncodedResult>,
     #[prost(bytes = "bytes", optional, tag = "10")]
     value: Option<Bytes>,
@@ -204,6 +237,9 @@ enum EncodedResult {
     Conflict(String),
     #[prost(string, tag = "5")]
     TooLarge(String),
+    /// With the migration of the value.
+    #[prost(uint64, tag = "6")]
+    Stored(u64),
 }
 
 impl Payload for RegisterReply {
@@ -219,6 +255,13 @@ impl Payload for RegisterReply {
                 revision,
                 expires_micros: expires.map_or(0, NonZeroU64::get),
                 ..of(EncodedResult::Current(true))
+            },
+            Self::Stored(Current { value, version }) => EncodedReply {
+                version: version.map(Into::into),
+                expires_micros: value.as_ref().and_then(|value| value.expires).map_or(0, NonZeroU64::get),
+                result: Some(EncodedResult::Stored(value.as_ref().map_or(0, |value| value.migration))),
+                value: value.map(|value| value.value),
+                ..EncodedReply::default()
             },
             Self::Inapplicable(DocumentError::Malformed(why)) => of(EncodedResult::Malformed(why)),
             Self::Inapplicable(DocumentError::Conflict(why)) => of(EncodedResult::Conflict(why)),
@@ -240,6 +283,10 @@ impl Payload for RegisterReply {
                 revision,
                 expires: NonZeroU64::new(expires_micros),
             }),
+            EncodedResult::Stored(migration) => {
+                let value = value.map(|value| Tagged { value, migration, expires: NonZeroU64::new(expires_micros) });
+                Self::Stored(Current { value, version })
+            }
             EncodedResult::Malformed(why) => Self::Inapplicable(DocumentError::Malformed(why)),
             EncodedResult::Conflict(why) => Self::Inapplicable(DocumentError::Conflict(why)),
             EncodedResult::TooLarge(why) => Self::Inapplicable(DocumentError::TooLarge(why)),

@@ -123,13 +123,16 @@ impl<W: ClusterWorld> Client<W> {
         }
         let command = RegisterCommand::new(key.clone(), RegisterOperation::Modify(modification));
         let command = RegisterCommand { condition: version.map(Condition::Version), ..command };
-        self.register(command, level, timeout).await.map(|reply| match reply {
+        self.register(command, level, timeout).await.and_then(|reply| match reply {
             RegisterReply::Applied(written, document) => {
                 let version = self.note_write(&key, written);
-                Patched::Made { version, document: document.unwrap_or_default(), begun_again: 0 }
+                Ok(Patched::Made { version, document: document.unwrap_or_default(), begun_again: 0 })
             }
-            RegisterReply::Current(GetReply { value, version, .. }) => Patched::Differs(Versioned { value, version }),
-            RegisterReply::Inapplicable(error) => Patched::Refused(error),
+            RegisterReply::Current(GetReply { value, version, .. }) => {
+                Ok(Patched::Differs(Versioned { value, version }))
+            }
+            RegisterReply::Inapplicable(error) => Ok(Patched::Refused(error)),
+            RegisterReply::Stored(_) => Err(super::malformed().into()),
         })
     }
 

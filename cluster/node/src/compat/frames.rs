@@ -26,7 +26,7 @@ pub(crate) fn into_body(message: Message) -> Option<Body> {
     Some(match message {
         Message::Request(EncodedRequest::Released(body)) => body,
         Message::Reply(EncodedReply::Released(reply)) => Body::ClientReply(reply),
-        Message::Replica(request) => replica_body(request),
+        Message::Replica(request) => replica_body(request)?,
         Message::ReplicaReply(reply) => Body::ReplicaReply(reply.into()),
         Message::MetadataRequest(request) => Body::MetadataAsk(request),
         Message::MetadataResponse(response) => Body::MetadataReply(response),
@@ -35,8 +35,9 @@ pub(crate) fn into_body(message: Message) -> Option<Body> {
     })
 }
 
-fn replica_body(request: ReplicaRequest) -> Body {
-    match request {
+fn replica_body(request: ReplicaRequest) -> Option<Body> {
+    Some(match request {
+        ReplicaRequest::Claim(_) => return None,
         ReplicaRequest::Get(get) => Body::ReplicaGet(get),
         ReplicaRequest::Put(put) => Body::ReplicaPut(put),
         ReplicaRequest::Update(update) => Body::ReplicaUpdate(update),
@@ -57,7 +58,7 @@ fn replica_body(request: ReplicaRequest) -> Body {
         ReplicaRequest::Heal(heal) => Body::ReplicaHeal(heal),
         ReplicaRequest::Settle(settle) => Body::ReplicaSettle(settle),
         ReplicaRequest::Hints(hints) => Body::ReplicaHints(hints),
-    }
+    })
 }
 
 pub(crate) fn from_body(body: Body) -> Message {
@@ -151,7 +152,10 @@ impl From<wire::ReplicaReply> for ReplicaReply {
 impl ReplicaRequest {
     /// Its size on the wire, without the header.
     pub(crate) fn encoded_len(&self) -> usize {
-        replica_body(self.clone()).encoded_len()
+        match self {
+            Self::Claim(claim) => claim.encoded_len(),
+            released => replica_body(released.clone()).map_or(0, |body| body.encoded_len()),
+        }
     }
 }
 

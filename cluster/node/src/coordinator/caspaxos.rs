@@ -7,11 +7,11 @@
 //!                   ╰─ preempted ─▶ back off ─▶ retry with a higher ballot
 //! ```
 //!
-//! This node batches its requests per key, and back-to-back proposals can skip the prepare phase (`proposal_queue.rs`).
+//! The proposer of the key's partition skips the prepare phase (`partition_proposer.rs`). Any node batches its requests per key, and can
+//! skip it for back-to-back proposals (`proposal_queue.rs`).
 //!
 //! The protocol needs a majority to persist each decision, so lower consistency levels are raised to quorum.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,17 +19,18 @@ use bytes::Bytes;
 use engine::world::{Clock, Instant, probe};
 
 use super::fail_fast::{Wanted as Asked, in_vain};
+use super::leaderships::Led;
 use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
 use super::vote_failures::{hidden_by_other_writes, not_its_turn, refused, timed_out};
-use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Said, Tried, majority};
-use crate::message::{ReplicaReply, ReplicaRequest};
+use super::votes::Votes;
+use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Tried, majority};
+use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer, Standing, Tally, Vote, Wanted};
+use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer, Standing, Wanted};
 use crate::replica_set::Configuration;
-use crate::rpc::Exchange;
-use crate::versioning::{ReadRow, Stamp};
-use crate::wire::{ReplicaVote, ReplicaVoted};
+use crate::versioning::{ReadRow, RequestId, Stamp};
+use crate::wire::ReplicaVote;
 use crate::world::{ClusterWorld, NodeId};
 
 /// The initial bound of the random backoff after a preemption. It doubles each time.
@@ -37,46 +38,69 @@ const PAUSE: Duration = Duration::from_millis(2);
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
 /// The minimum time that a read waits for replicas that may still agree.
-const MOMENT: Duration = Duration::from_millis(1);
+pub(super) const MOMENT: Duration = Duration::from_millis(1);
 
 /// A linearizable request, with the state that it keeps across ballots and epochs.
 pub(crate) struct Agreement {
-    key: Bytes,
+    pub(super) key: Bytes,
     level: Level,
-    started: Instant,
-    deadline: Instant,
-    pending: Arc<Pending>,
+    pub(super) started: Instant,
+    pub(super) deadline: Instant,
+    pub(super) pending: Arc<Pending>,
+    /// Whether the request was routed to this node as the proposer of its partition.
+    pub(crate) may_lead: bool,
     /// What the next ballot must exceed.
-    ahead: Option<Stamp>,
+    pub(super) ahead: Option<Stamp>,
     /// The number of preemptions so far.
-    beaten: u32,
+    pub(super) beaten: u32,
     /// How long the last ballot took.
     took: Duration,
     /// The current retransmission timeout. It doubles each time that it expires.
-    silence: Duration,
+    pub(super) silence: Duration,
 }
 
 /// The result of one ballot.
-enum Round {
+pub(super) enum Round {
     /// Without a result if it is unknown whether an earlier ballot applied the request.
     Ended(Option<Ended>, Option<Box<LateWrite>>),
     /// Preempted by a higher ballot.
     Beaten,
     /// Too few responses; a request or reply may have been lost.
     Silence,
+    /// Too many replicas refused. The flag is set if it is certain that none has stored the request.
+    Refused(Error, bool),
     Failed(Error),
     NewerEpoch(u64),
 }
 
 /// The replicas and quorum of a request in one epoch.
-struct Asking {
-    nodes: Vec<NodeId>,
-    counted: Counted,
+pub(super) struct Asking {
+    pub(super) nodes: Vec<NodeId>,
+    pub(super) counted: Counted,
     required: usize,
 }
 
+/// A ballot that needs only its accept phase.
+pub(super) struct Prepared {
+    pub(super) ballot: Ballot,
+    pub(super) newest: Option<ReadRow>,
+    pub(super) is_chosen: bool,
+    /// Set if the ballot relies on the partition's promise.
+    pub(super) led: Option<Arc<Led>>,
+}
+
+impl Prepared {
+    /// From the votes of a majority that has promised `ballot`.
+    pub(super) fn of(ballot: Ballot, votes: &Votes, asking: &Asking) -> Self {
+        // The remaining replicas might show that the row is chosen, but re-proposing it is harmless.
+        let (newest, is_chosen) = Proposer::look(&votes.held, (asking.configuration(), asking.required), ballot.epoch)
+            .unwrap_or_else(|| (Proposer::newest(&votes.held).cloned(), false));
+        Self { ballot, newest, is_chosen, led: None }
+    }
+}
+
 impl Asking {
-    fn configuration(&self) -> &Configuration {
+    pub(super) fn configuration(&self) -> &Configuration {
         self.counted.quorum()
     }
 }
@@ -91,6 +115,7 @@ impl Agreement {
             started,
             deadline,
             pending,
+            may_lead: false,
             ahead: None,
             beaten: 0,
             took: Duration::ZERO,
@@ -103,12 +128,21 @@ impl Agreement {
         self.pending.state().proposer.wanted = wanted;
     }
 
+    pub(crate) fn set_id(&self, id: Option<RequestId>) {
+        self.pending.state().proposer.id = id;
+    }
+
+    /// Whether a replica may have accepted the request, from this node or from another.
+    pub(crate) fn may_have_applied(&self) -> bool {
+        self.pending.may_have_applied()
+    }
+
     /// Marks a failure as unknown if any proposal may have been accepted.
     pub(crate) fn failed(&self, failure: Error) -> Error {
         failure.unknown_if(self.pending.may_have_applied())
     }
 
-    fn timeout(&self) -> Duration {
+    pub(super) fn timeout(&self) -> Duration {
         self.deadline.saturating_since(self.started)
     }
 
@@ -129,15 +163,10 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Runs a linearizable request in the current epoch. Pass the second result, if any, to
     /// [`Coordinator::await_late`].
     pub(crate) async fn agree(&self, agreement: &mut Agreement) -> (Tried<Ended>, Option<LateWrite>) {
-        let asking = match self.asking(agreement) {
-            Ok(asking) => asking,
-            Err(failure) => return (Tried::refused(agreement.failed(failure)), None),
+        let (asking, mut report) = match self.begin_agreement(agreement) {
+            Ok(begun) => begun,
+            Err(tried) => return (*tried, None),
         };
-        let mut report = self.report_of(agreement, &asking);
-        if let Some(failure) = in_vain(&mut report, &asking.counted, Asked::Write, &self.gone.load()) {
-            return (Tried::given_up(agreement.failed(failure), report), None);
-        }
-        agreement.silence = agreement.silence.max(self.retransmission_timeout(agreement.timeout()));
         // Behind a busy queue, a look would rarely find the replicas in agreement.
         let is_busy =
             || self.queues.find(self.placement.keyspace(), &agreement.key).is_some_and(|queue| queue.is_busy());
@@ -149,13 +178,44 @@ impl<W: ClusterWorld> Coordinator<W> {
             Some(round) => round,
             None => self.queue_up(agreement, &asking, &mut report).await,
         };
+        self.conclude(agreement, round, report)
+    }
+
+    /// Reads a key without ever proposing. The result is `None` if the replicas do not agree.
+    pub(crate) async fn look_only(&self, agreement: &mut Agreement) -> Tried<Option<Ended>> {
+        let Tried { completed, newer_epoch } = match self.begin_agreement(agreement) {
+            Ok((asking, mut report)) => match self.look(agreement, &asking, &mut report).await {
+                Some(round) => self.conclude(agreement, round, report).0,
+                None => return Tried { completed: Reported { result: Ok(None), report: None }, newer_epoch: None },
+            },
+            Err(tried) => *tried,
+        };
+        Tried { completed: completed.and_then(|ended| Ok(Some(ended))), newer_epoch }
+    }
+
+    fn begin_agreement(&self, agreement: &mut Agreement) -> Result<(Asking, ConsistencyReport), Box<Tried<Ended>>> {
+        let asking = self.asking(agreement).map_err(|failure| Tried::refused(agreement.failed(failure)))?;
+        let mut report = self.report_of(agreement, &asking);
+        if let Some(failure) = in_vain(&mut report, &asking.counted, Asked::Write, &self.gone.load()) {
+            return Err(Box::new(Tried::given_up(agreement.failed(failure), report)));
+        }
+        agreement.silence = agreement.silence.max(self.retransmission_timeout(agreement.timeout()));
+        Ok((asking, report))
+    }
+
+    fn conclude(
+        &self,
+        agreement: &Agreement,
+        round: Round,
+        mut report: ConsistencyReport,
+    ) -> (Tried<Ended>, Option<LateWrite>) {
         let (result, newer_epoch, late) = match round {
             Round::Ended(Some(ended), late) => (Ok(ended), None, late.map(|late| *late)),
             Round::Ended(None, late) => {
                 probe("paxos: later writes hide an outcome");
                 (Err(hidden_by_other_writes()), None, late.map(|late| *late))
             }
-            Round::Failed(failure) => (Err(agreement.failed(failure)), None, None),
+            Round::Failed(failure) | Round::Refused(failure, _) => (Err(agreement.failed(failure)), None, None),
             Round::NewerEpoch(epoch) => {
                 probe("paxos: a proposer meets a newer epoch");
                 let reason = format!("the coordinator has not received epoch {epoch} yet; try again");
@@ -167,11 +227,16 @@ impl<W: ClusterWorld> Coordinator<W> {
         (Tried { completed: Reported { result, report: Some(report) }, newer_epoch }, late)
     }
 
-    /// The node that should propose for a key instead of this one, while other nodes compete for it: the first of its replicas that has
+    /// Whether other nodes have recently proposed for a key.
+    pub(crate) fn is_contended(&self, key: &Bytes) -> bool {
+        let queue = self.queues.find(self.placement.keyspace(), key);
+        queue.is_some_and(|queue| queue.is_contended(self.world.clock().now()))
+    }
+
+    /// Before cluster version 4, the node that should propose for a contended key instead of this one: the first of its replicas that has
     /// replied recently. All of them were asked in the ballot that revealed the competition.
     pub(crate) fn preferred_proposer(&self, key: &Bytes) -> Option<NodeId> {
-        let now = self.world.clock().now();
-        self.queues.find(self.placement.keyspace(), key).filter(|queue| queue.is_contended(now))?;
+        let now = self.is_contended(key).then(|| self.world.clock().now())?;
         let is_live = |node: &NodeId| *node == self.node || self.last_replies.is_recent(*node, now);
         let replicas = self.placement.replicas(self.placement.partition_of(key));
         replicas.iter().copied().find(is_live).filter(|node| *node != self.node)
@@ -187,12 +252,10 @@ impl<W: ClusterWorld> Coordinator<W> {
         self.last_replies.note(node, self.world.clock().now() + self.vote_latency.proposer_timeout());
     }
 
-    /// Prolongs or ends the time in which a key has a [preferred proposer](Self::preferred_proposer).
+    /// Prolongs or ends the time in which a key counts as contended.
     pub(crate) fn set_contended(&self, key: &Bytes, is_contended: bool) {
-        if let Some(queue) = self.queues.find(self.placement.keyspace(), key) {
-            queue
-                .set_contended(is_contended.then(|| self.world.clock().now() + self.vote_latency.contention_timeout()));
-        }
+        let until = is_contended.then(|| self.world.clock().now() + self.vote_latency.contention_timeout());
+        self.queues.of(self.placement.keyspace(), key).set_contended(until);
     }
 
     /// Waits until another request's ballot has settled this one, or until it may run ballots itself.
@@ -244,7 +307,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    fn report_of(&self, agreement: &Agreement, asking: &Asking) -> ConsistencyReport {
+    pub(super) fn report_of(&self, agreement: &Agreement, asking: &Asking) -> ConsistencyReport {
         ConsistencyReport::new(self.node, agreement.level, asking.required, &asking.nodes)
     }
 
@@ -265,8 +328,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         let epoch = self.placement.epoch();
         let clock = self.world.clock();
         let counted = (asking.configuration(), asking.required);
-        let look = ReplicaVote { key: agreement.key.clone(), ..Default::default() };
-        let mut votes = Votes::ask(self, asking, look.clone());
+        let look = ReplicaRequest::Vote(ReplicaVote { key: agreement.key.clone(), ..Default::default() });
+        let mut votes = Votes::ask(self, (asking, asking.required), &look, agreement.timeout());
         let mut patience = None;
         let mut silence = clock.now() + agreement.silence;
         loop {
@@ -280,7 +343,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Ok(false) if patience.is_some() || votes.held.values().any(Option::is_none) => return None,
                 Ok(false) => {
                     probe("paxos: a read asks silent acceptors again");
-                    votes.ask_again(self, asking, look.clone());
+                    votes.ask_again(self, asking, &look);
                     agreement.silence *= 2;
                     silence = clock.now() + agreement.silence;
                     continue;
@@ -299,6 +362,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 }
                 Some((row, true)) => {
                     row.iter().for_each(|row| self.replica.check_returned(&agreement.key, row, agreement.level));
+                    votes.trim(report);
                     let seen = agreement.pending.state().proposer.seen(row.as_ref());
                     return seen.map(|ended| Round::Ended(Some(ended), None));
                 }
@@ -337,17 +401,9 @@ impl<W: ClusterWorld> Coordinator<W> {
             return Round::Failed(not_its_turn());
         }
         let waiting = place.batch();
-        let promised = turn.take(self.placement.epoch(), began).filter(|_| agreement.beaten == 0);
-        let prepared = match promised {
-            // The cached row has not been reconfirmed, so it does not count as chosen.
-            Some((row, ballot)) => {
-                probe("paxos: a promised ballot skips the prepare phase");
-                Ok((ballot, Some(row), false))
-            }
-            None => self.prepare(agreement, asking, report).await,
-        };
+        let prepared = self.prepare(agreement, asking, report, turn).await;
         agreement.took = self.world.clock().now().saturating_since(began);
-        let (ballot, newest, is_chosen) = match prepared {
+        let Prepared { ballot, newest, is_chosen, led } = match prepared {
             Ok(prepared) => prepared,
             Err(round) => return round,
         };
@@ -360,145 +416,72 @@ impl<W: ClusterWorld> Coordinator<W> {
             return Round::Ended(answer(&batch, results, report), None);
         };
         let at = self.world.clock().now();
-        // Leave space for the versions of the next batch.
-        let above_versions = Stamp { time: ballot.stamp.time.saturating_add(BATCH_MAX.get() as u64), ..ballot.stamp };
-        let next = turn.expects_another(&row, at).then(|| self.ballot_above(Some(above_versions)));
+        let expects_another = turn.expects_another(&row, at);
+        let next = (expects_another && led.is_none()).then(|| self.ballot_above(Some(above_batch(ballot.stamp))));
         let key = agreement.key.clone();
-        let new = Some(row.stored.clone());
-        let accept = ReplicaVote { key: key.clone(), ballot: next.map(Into::into), row: new };
-        match self.gather_votes(accept, agreement, (asking, asking.required), report).await {
+        led.iter().for_each(|led| led.leadership().note_proposed(&key, ballot.stamp));
+        let accept = ReplicaVote { key: key.clone(), ballot: next.map(Into::into), row: Some(row.stored.clone()) };
+        match self.gather_votes(ReplicaRequest::Vote(accept), agreement, (asking, asking.required), report).await {
             Ok(Votes { exchange, held, .. }) => {
                 self.replica.check_written(&key, || Some(row.clone()), agreement.level);
                 let has_it = |node: &NodeId| held.get(node).is_some_and(Option::is_some);
+                if let Some(led) = led.as_ref().filter(|_| has_it(&self.node)) {
+                    led.leadership().note_stored(&key, ballot.stamp);
+                }
                 let missed: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !has_it(node)).collect();
                 let awaited = missed.iter().copied().filter(|node| !held.contains_key(node)).collect();
-                let late = LateWrite::missed((missed, awaited), exchange, (key, &row), agreement.deadline);
-                turn.note(row, next, at);
+                let late = LateWrite::missed((missed, awaited), exchange, (key, &row), (agreement.deadline, led));
+                turn.note(expects_another.then_some((row, next)), at);
                 Round::Ended(answer(&batch, results, report), late.map(Box::new))
             }
-            Err(round) => round,
+            Err(round) => {
+                if matches!(round, Round::Refused(_, true)) {
+                    probe("paxos: every acceptor refuses a proposal");
+                    batch.iter().for_each(|pending| pending.state().proposer.retract(ballot.stamp));
+                }
+                match led {
+                    // The refusals may concern the partition's promise alone, so the key gets a ballot of its own.
+                    Some(led) if matches!(round, Round::Beaten | Round::Refused(..)) => {
+                        led.note_bypass();
+                        Round::Beaten
+                    }
+                    _ => round,
+                }
+            }
         }
     }
 
-    /// Runs the prepare phase. Returns the ballot, the newest row, and whether that row is chosen.
+    /// Finds a ballot that a majority has promised, and the row that it builds on. The prepare phase is the last resort.
     async fn prepare(
         &self,
         agreement: &mut Agreement,
         asking: &Asking,
         report: &mut ConsistencyReport,
-    ) -> Result<(Ballot, Option<ReadRow>, bool), Round> {
+        turn: &mut Turn,
+    ) -> Result<Prepared, Round> {
+        let epoch = self.placement.epoch();
+        let last = turn.take(epoch, self.world.clock().now()).filter(|_| agreement.beaten == 0);
+        let last_row = last.as_ref().map(|(row, _)| row);
+        if let Some(prepared) = self.prepare_as_leader(agreement, asking, report, last_row).await? {
+            return Ok(prepared);
+        }
+        // The cached row has not been reconfirmed, so it does not count as chosen.
+        if let Some((row, Some(next))) = last {
+            probe("paxos: a promised ballot skips the prepare phase");
+            return Ok(Prepared { ballot: Ballot::new(epoch, next), newest: Some(row), is_chosen: false, led: None });
+        }
         let stamp = self.ballot(agreement.ahead, agreement.deadline).await;
-        let key = agreement.key.clone();
-        let ballot = Ballot { epoch: self.placement.epoch(), stamp };
+        let prepare = ReplicaVote { key: agreement.key.clone(), ballot: Some(stamp.into()), row: None };
         // A majority is enough to learn the current value at any level.
         let majority = majority(asking.configuration().size());
-        let prepare = ReplicaVote { key, ballot: Some(stamp.into()), row: None };
-        let prepared = self.gather_votes(prepare, agreement, (asking, majority), report).await?;
-        let counted = (asking.configuration(), asking.required);
-        // The remaining replicas might show that the row is chosen, but re-proposing it is harmless.
-        let (newest, is_chosen) = Proposer::look(&prepared.held, counted, ballot.epoch)
-            .unwrap_or_else(|| (Proposer::newest(&prepared.held).cloned(), false));
-        Ok((ballot, newest, is_chosen))
+        let votes = self.gather_votes(ReplicaRequest::Vote(prepare), agreement, (asking, majority), report).await?;
+        Ok(Prepared::of(Ballot::new(epoch, stamp), &votes, asking))
     }
+}
 
-    /// Sends a request to all replicas and waits for `required` votes in each replica set.
-    async fn gather_votes(
-        &self,
-        ask: ReplicaVote,
-        agreement: &mut Agreement,
-        (asking, required): (&Asking, usize),
-        report: &mut ConsistencyReport,
-    ) -> Result<Votes, Round> {
-        *report = self.report_of(agreement, asking);
-        let clock = self.world.clock();
-        let mut votes = Votes::ask(self, asking, ask.clone());
-        let asked = clock.now();
-        let mut sent = asked;
-        let mut silence = asked + agreement.silence;
-        loop {
-            if !self.next_vote(&mut votes, agreement, report, silence.min(agreement.deadline)).await? {
-                match &ask.row {
-                    _ if clock.now() >= agreement.deadline => break,
-                    // No ballot is promised twice.
-                    None => {
-                        probe("paxos: a prepare times out and is retried");
-                        return Err(Round::Silence);
-                    }
-                    // The silent replicas may be down, leaving no quorum without those that promised a higher ballot.
-                    Some(_) if votes.is_beaten => return Err(Round::Beaten),
-                    Some(_) => {
-                        probe("paxos: an accept is sent again");
-                        votes.ask_again(self, asking, ask.clone())
-                    }
-                }
-                agreement.silence *= 2;
-                sent = clock.now();
-                silence = sent + agreement.silence;
-                continue;
-            }
-            match votes.tally((asking.configuration(), required)).standing() {
-                Standing::Enough => {
-                    self.vote_latency.note(clock.now().saturating_since(sent));
-                    return Ok(votes);
-                }
-                Standing::InVain if votes.is_beaten => return Err(Round::Beaten),
-                Standing::InVain if report.silent().is_empty() => {
-                    probe("paxos: too many acceptors refuse");
-                    return Err(Round::Failed(refused(report)));
-                }
-                // The rest may be down while the other proposer advances, so wait only as long again.
-                Standing::Open if votes.is_beaten => {
-                    let now = clock.now();
-                    silence = silence.min(now + now.saturating_since(asked).max(MOMENT));
-                }
-                // Further replies may report a newer epoch or a higher ballot.
-                Standing::InVain | Standing::Open => {}
-            }
-        }
-        probe("paxos: a ballot reaches its deadline");
-        self.vote_latency.note_timeout(agreement.timeout());
-        let failure = timed_out(report);
-        // A promise alone changes nothing.
-        let proposer = &agreement.pending.state().proposer;
-        let unknown = matches!(proposer.wanted, Wanted::Read) || proposer.may_have_applied();
-        Err(Round::Failed(Error::not_applied(failure.code, failure.message).unknown_if(unknown)))
-    }
-
-    /// Handles the next reply; `false` on timeout.
-    async fn next_vote(
-        &self,
-        votes: &mut Votes,
-        agreement: &mut Agreement,
-        report: &mut ConsistencyReport,
-        until: Instant,
-    ) -> Result<bool, Round> {
-        let clock = self.world.clock();
-        let (from, reply) = tokio::select! {
-            biased;
-            reply = votes.reply() => reply,
-            () = clock.sleep_until(until) => return Ok(false),
-        };
-        // After a process pause, the reply may be stale.
-        if clock.now() > agreement.deadline {
-            return Ok(false);
-        }
-        self.watch_clock(from, &reply, agreement.started);
-        if reply.newer_epoch > self.placement.epoch() {
-            return Err(Round::NewerEpoch(reply.newer_epoch));
-        }
-        let (said, vote) = match read_vote(reply) {
-            Answer::Given(vote, said) => (said, Some(vote)),
-            Answer::Beaten(ahead) => {
-                agreement.ahead = agreement.ahead.max(Some(ahead));
-                votes.is_beaten = true;
-                (Said::Refused(format!("preempted by the higher ballot {ahead}")), None)
-            }
-            Answer::Refused(said) => (said, None),
-        };
-        report.note(from, said, self.micros_since(agreement.started));
-        votes.held.entry(from).or_insert(vote);
-        Ok(true)
-    }
+/// A stamp that leaves space above `stamp` for the versions of a batch.
+pub(super) fn above_batch(stamp: Stamp) -> Stamp {
+    Stamp { time: stamp.time.saturating_add(BATCH_MAX.get() as u64), ..stamp }
 }
 
 /// Decides for those of the `waiting` requests that are still there and fit the ballot, and returns them. The first always does.
@@ -521,73 +504,4 @@ fn answer(batch: &[&Pending], results: Vec<Option<Ended>>, report: &ConsistencyR
     let (_, own) = results.next().expect("a batch includes the request that proposes it");
     results.for_each(|(pending, ended)| pending.answer(ended, report));
     own
-}
-
-/// A request to all replicas of a key and their votes. A refusal is recorded as `None`.
-struct Votes {
-    exchange: Exchange,
-    /// The exchange before the first retransmission, whose replies may only be slow.
-    first: Option<Exchange>,
-    held: BTreeMap<NodeId, Option<Vote>>,
-    /// Whether a replica reported a higher ballot.
-    is_beaten: bool,
-}
-
-impl Votes {
-    fn ask<W: ClusterWorld>(coordinator: &Coordinator<W>, asking: &Asking, ask: ReplicaVote) -> Self {
-        let exchange = coordinator.exchanges.open();
-        coordinator.ask(&exchange, &asking.nodes, &ReplicaRequest::Vote(ask));
-        Self { exchange, first: None, held: BTreeMap::new(), is_beaten: false }
-    }
-
-    /// Resends the request to the replicas that have not responded.
-    fn ask_again<W: ClusterWorld>(&mut self, coordinator: &Coordinator<W>, asking: &Asking, ask: ReplicaVote) {
-        let silent: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !self.held.contains_key(node)).collect();
-        // Replicas drop a repeated request id.
-        self.first.get_or_insert(std::mem::replace(&mut self.exchange, coordinator.exchanges.open()));
-        coordinator.ask(&self.exchange, &silent, &ReplicaRequest::Vote(ask));
-    }
-
-    async fn reply(&mut self) -> (NodeId, ReplicaReply) {
-        let Some(first) = &mut self.first else { return self.exchange.reply().await };
-        tokio::select! {
-            biased;
-            reply = first.reply() => reply,
-            reply = self.exchange.reply() => reply,
-        }
-    }
-
-    fn tally<'c>(&self, (configuration, required): (&'c Configuration, usize)) -> Tally<'c> {
-        let mut tally = Tally::new(configuration, required);
-        self.held.iter().for_each(|(node, vote)| tally.note(*node, vote.is_some()));
-        tally
-    }
-}
-
-enum Answer {
-    Given(Vote, Said),
-    Beaten(Stamp),
-    Refused(Said),
-}
-
-fn read_vote(reply: ReplicaReply) -> Answer {
-    let makes_no_sense =
-        || Answer::Refused(Said::Refused("malformed response; check that all nodes run the same version".to_string()));
-    let ReplicaReply { refused, row, version, voted, .. } = reply;
-    if let Some(refused) = refused {
-        return Answer::Refused(Said::refusal(&refused));
-    }
-    let Some(ReplicaVoted { is_refused, ahead, is_vote }) = voted.map(|voted| *voted) else { return makes_no_sense() };
-    let (Ok(ahead), Ok(row)) = (ahead.map(Stamp::try_from).transpose(), row.map(ReadRow::decode).transpose()) else {
-        return makes_no_sense();
-    };
-    match (is_refused, ahead) {
-        (true, Some(ahead)) => Answer::Beaten(ahead),
-        (true, None) => makes_no_sense(),
-        (false, _) => {
-            let holds = Said::Holds(row.as_ref().map(ReadRow::version));
-            let said = if version.is_some() { Said::Applied } else { holds };
-            Answer::Given(Vote { row, is_vote }, said)
-        }
-    }
 }

@@ -1,12 +1,16 @@
-//! Drives the read and write state machines: sends their requests and feeds them each reply or the deadline. Each operation uses one
+//! Drives the read and write state machines: feeds them each reply or the deadline. Each operation uses one
 //! biased `select!`, so the polling order is deterministic.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::{Clock, Instant, probe};
 
+use super::direct::Direct;
 use super::fail_fast::{Wanted, in_vain};
+use super::hedging::Hedge;
+use super::leaderships::Led;
 use super::read::{ReadOperation, ReadStep};
 use super::write::{WriteAnswer, WriteOperation};
 use super::{ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
@@ -26,8 +30,15 @@ const LATE: Duration = Duration::from_secs(1);
 pub(crate) struct LateAnswers {
     operation: ReadOperation,
     exchange: Exchange,
+    hedge: Hedge,
     key: Bytes,
     deadline: Instant,
+}
+
+impl LateAnswers {
+    fn awaits_answers(&self) -> bool {
+        self.operation.awaited().any(|node| self.hedge.is_asked(node))
+    }
 }
 
 /// A write that is stored on some replicas but not known to be on all.
@@ -43,6 +54,8 @@ pub(crate) struct LateWrite {
     pub(crate) is_acknowledged: bool,
     stamp: Stamp,
     deadline: Instant,
+    /// The partition promise that waits for the own replica's confirmation.
+    led: Option<Arc<Led>>,
 }
 
 /// The background work that remains after replying to the client.
@@ -78,7 +91,7 @@ impl LateWrite {
         let key = key.clone();
         let row = row.clone();
         let deadline = *started + *timeout;
-        Some(Self { exchange, missed, awaited, key, row, is_acknowledged, stamp: *stamp, deadline })
+        Some(Self { exchange, missed, awaited, key, row, is_acknowledged, stamp: *stamp, deadline, led: None })
     }
 
     /// The remaining work of a CASPaxos write, given the replicas that missed it and those yet to respond.
@@ -86,12 +99,22 @@ impl LateWrite {
         (missed, awaited): (Vec<NodeId>, Vec<NodeId>),
         exchange: Exchange,
         (key, row): (Bytes, &ReadRow),
-        deadline: Instant,
+        (deadline, led): (Instant, Option<Arc<Led>>),
     ) -> Option<Self> {
         let stamp = row.row.stamp;
         let row = row.stored.clone();
         let is_acknowledged = true;
-        (!missed.is_empty()).then_some(Self { exchange, missed, awaited, key, row, is_acknowledged, stamp, deadline })
+        (!missed.is_empty()).then_some(Self {
+            exchange,
+            missed,
+            awaited,
+            key,
+            row,
+            is_acknowledged,
+            stamp,
+            deadline,
+            led,
+        })
     }
 }
 
@@ -103,9 +126,6 @@ impl<W: ClusterWorld> Coordinator<W> {
         write: &NewWrite,
     ) -> Result<(), Error> {
         let NewWrite { stamp, started, timeout, .. } = *write;
-        let asked: Vec<NodeId> = operation.report.answers.keys().copied().collect();
-        let put = ReplicaPut { key: write.key.clone(), row: write.row.clone(), origin: Origin::New.to_wire() };
-        self.ask(exchange, &asked, &ReplicaRequest::Put(put));
         let deadline = self.world.clock().sleep_until(started + timeout);
         tokio::pin!(deadline);
         loop {
@@ -154,6 +174,10 @@ impl<W: ClusterWorld> Coordinator<W> {
         token: Option<Stamp>,
     ) -> (Tried<Option<ReadRow>>, Option<LateAnswers>) {
         let started = self.world.clock().now();
+        let direct = match self.get_directly(&key, level, (started, started + timeout)).await {
+            Direct::Done(tried) => return (tried, None),
+            direct => direct,
+        };
         let (mut replicas, required, counted) = match self.plan(&key, level) {
             Ok(plan) => plan,
             Err(failure) => return (Tried::refused(failure), None),
@@ -166,23 +190,30 @@ impl<W: ClusterWorld> Coordinator<W> {
         if let Some(failure) = in_vain(&mut report, &counted, Wanted::Read, &self.gone.load()) {
             return (Tried::given_up(failure, report), None);
         }
+        let hedge = self.hedge(&replicas, (&counted, required), timeout);
         let operation = ReadOperation::new(report, counted).after(token);
         let exchange = self.exchanges.open();
-        self.ask(&exchange, &replicas, &ReplicaRequest::Get(ReplicaGet { key: key.clone() }));
-        let mut late = LateAnswers { operation, exchange, key, deadline: started + timeout };
+        self.ask_unless_asked(direct, &exchange, hedge.first(), &ReplicaRequest::Get(ReplicaGet { key: key.clone() }));
+        let mut late = LateAnswers { operation, exchange, hedge, key, deadline: started + timeout };
         let result = self.drive_read(&mut late, started).await;
         result.iter().flatten().for_each(|row| self.replica.check_returned(&late.key, row, level));
-        late.operation.report.took_micros = self.micros_since(started);
-        let completed = Reported { result, report: Some(late.operation.report.clone()) };
-        let unfinished =
-            completed.result.is_ok() && (late.operation.awaits_answers() || !late.operation.stale().is_empty());
+        let mut report = late.operation.report.clone();
+        report.took_micros = self.micros_since(started);
+        late.hedge.trim(&mut report);
+        let completed = Reported { result, report: Some(report) };
+        let unfinished = completed.result.is_ok() && (late.awaits_answers() || !late.operation.stale().is_empty());
         let tried = Tried { completed, newer_epoch: late.operation.newer_epoch };
         (tried, unfinished.then_some(late))
     }
 
+    fn ask_the_rest(&self, read: &mut LateAnswers) {
+        let rest = self.widen(&mut read.hedge);
+        self.ask(&read.exchange, &rest, &ReplicaRequest::Get(ReplicaGet { key: read.key.clone() }));
+    }
+
     async fn drive_read(&self, read: &mut LateAnswers, started: Instant) -> Result<Option<ReadRow>, Error> {
-        let deadline = self.world.clock().sleep_until(read.deadline);
-        tokio::pin!(deadline);
+        let clock = self.world.clock();
+        let mut timer = std::pin::pin!(clock.sleep_until(read.hedge.due().unwrap_or(read.deadline)));
         let mut write_back: Option<(Exchange, Stamp)> = None;
         loop {
             let step = tokio::select! {
@@ -193,7 +224,13 @@ impl<W: ClusterWorld> Coordinator<W> {
                         probe("coordinator: a read meets a newer epoch");
                         return Err(read.operation.on_newer_epoch(reply.newer_epoch));
                     }
-                    read.operation.on_answer(from, read_answer(reply), self.micros_since(started))
+                    self.note_answer(&mut read.hedge, from);
+                    let is_refusal = reply.refused.is_some();
+                    let step = read.operation.on_answer(from, read_answer(reply), self.micros_since(started));
+                    if step.is_none() && (is_refusal || read.hedge.is_exhausted()) {
+                        self.ask_the_rest(read);
+                    }
+                    step
                 }
                 (from, stored, newer_epoch) = stored(&mut write_back) => {
                     if newer_epoch > self.placement.epoch() {
@@ -202,7 +239,14 @@ impl<W: ClusterWorld> Coordinator<W> {
                     }
                     if stored { read.operation.on_stored(from) } else { read.operation.on_not_stored(from) }
                 }
-                () = &mut deadline => return Err(read.operation.on_deadline()),
+                () = &mut timer => {
+                    if clock.now() >= read.deadline {
+                        return Err(read.operation.on_deadline());
+                    }
+                    self.ask_the_rest(read);
+                    timer.set(clock.sleep_until(read.deadline));
+                    None
+                }
             };
             // After a process pause, both may be ready. The reply may be stale: its value may since have been deleted and purged.
             if self.world.clock().now() > read.deadline {
@@ -239,7 +283,11 @@ impl<W: ClusterWorld> Coordinator<W> {
                 () = &mut deadline => return,
             };
             late.awaited.retain(|node| *node != from);
-            if write_answer(reply, late.stamp).is_stored() {
+            let answer = write_answer(reply, late.stamp);
+            if let Some(led) = late.led.as_ref().filter(|_| from == self.node && answer.said == Said::Applied) {
+                led.leadership().note_stored(&late.key, late.stamp);
+            }
+            if answer.is_stored() {
                 late.missed.retain(|node| *node != from);
             }
         }
@@ -252,12 +300,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let deadline = self.world.clock().sleep_until(read.deadline.min(self.world.clock().now() + LATE));
         tokio::pin!(deadline);
-        while read.operation.awaits_answers() {
+        while read.awaits_answers() {
             let (from, reply) = tokio::select! {
                 biased;
                 reply = read.exchange.reply() => reply,
                 () = &mut deadline => return,
             };
+            self.note_answer(&mut read.hedge, from);
             read.operation.on_answer(from, read_answer(reply), 0);
             self.repair_one(&read, from);
         }

@@ -32,6 +32,11 @@ impl LastReplies {
         now.as_micros() < self.slot(node).load(Ordering::Relaxed)
     }
 
+    /// A number that changes with each reply.
+    pub(super) fn mark(&self, node: NodeId) -> u64 {
+        self.slot(node).load(Ordering::Relaxed)
+    }
+
     /// Makes a node count as silent until its next reply.
     pub(super) fn forget(&self, node: NodeId) {
         self.slot(node).store(0, Ordering::Relaxed);

@@ -3,28 +3,36 @@
 //!
 //! ```text
 //!   put   stamp ──▶ ReplicaPut to all N ──▶ W stored ─────────────────────────────▶ ok
-//!   get   ReplicaGet to all N ──▶ R answered ──▶ newest ──▶ written back, if need be ──▶ value
+//!   get   ReplicaGet to R, then to the rest ──▶ R answered ──▶ newest ──▶ written back, if need be ──▶ value
 //! ```
 //!
-//! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. Reads request full rows from
-//! all replicas instead of digests from some, so a slow replica adds no latency, at the cost of R - 1 extra rows of traffic.
+//! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. Reads request full rows instead
+//! of digests, so a disagreement costs no second read.
 
 mod availability;
 mod caspaxos;
 mod clocks;
+mod direct;
 mod drive;
 mod fail_fast;
 mod health;
+mod hedging;
 mod last_replies;
+mod leaderships;
+mod outbox;
+mod partition_proposer;
 mod proposal_queue;
+mod proposers;
 pub(crate) mod quorum;
 mod read;
 mod repair;
+mod request_numbers;
 mod scan;
 mod scan_quorum;
 mod siblings;
 pub(crate) mod vote_failures;
 mod vote_latency;
+mod votes;
 mod write;
 
 use std::borrow::Cow;
@@ -35,32 +43,35 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Tasks, WallTime, linger};
+use engine::world::{Clock, Instant, WallTime};
 
 use crate::data_model::DataModel;
 use crate::limits;
-use crate::message::{Header, Message, ReplicaReply, ReplicaRequest};
+use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::replica::{Replica, is_point_read, serve_replica};
+use crate::replica::{Origin, Replica};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
 use crate::swim::DownNodes;
 use crate::versioning::ReadRow;
 use crate::versioning::{ClockWatch, Expires, HybridClock, Row, Stamp};
-use crate::wire::{self};
-use crate::world::{ClusterWorld, Network, NodeId, Peer};
+use crate::wire::{self, ReplicaPut};
+use crate::world::{ClusterWorld, NodeId};
 
 pub use availability::{Demand, Shortfall};
 pub(crate) use caspaxos::Agreement;
+use direct::Direct;
 pub(crate) use drive::{Late, LateWrite};
 use fail_fast::{Wanted, in_vain};
 pub(crate) use health::Obstacles;
+use outbox::Outbox;
 use quorum::Counted;
 pub(crate) use quorum::wanted;
 pub(crate) use read::ReadOperation;
 pub(crate) use repair::{Comparison, Stopped};
-pub(crate) use scan::{Listed, Listing, ScanOrder};
+pub(crate) use request_numbers::Numbered;
+pub(crate) use scan::{Listed, Listing, RegisterRead, Registers, ScanOrder};
 pub(crate) use scan_quorum::Through;
 pub(crate) use siblings::NotBegun;
 pub(crate) use write::join;
@@ -124,6 +135,8 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     placement: Arc<Placement>,
     replica: Replica<W>,
     exchanges: Exchanges,
+    outbox: Arc<Outbox<W>>,
+    read_latencies: Arc<hedging::ReadLatencies>,
     clock: Arc<Mutex<HybridClock>>,
     watch: Arc<Mutex<ClockWatch>>,
     /// Held while probing the other nodes' clocks.
@@ -134,6 +147,11 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     queues: Arc<proposal_queue::Queues>,
     last_replies: Arc<last_replies::LastReplies>,
     vote_latency: Arc<vote_latency::VoteLatency>,
+    /// Of this epoch only.
+    leaderships: Arc<leaderships::Leaderships>,
+    proposers: Arc<proposers::Proposers>,
+    request_numbers: Arc<request_numbers::RequestNumbers>,
+    max_clock_offset: Duration,
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
@@ -149,7 +167,10 @@ impl<W: ClusterWorld> Coordinator<W> {
         let clock = Arc::new(Mutex::new(HybridClock::new(node, max_clock_offset)));
         let watch = ClockWatch::new(placement.members().len().saturating_sub(1), max_clock_offset);
         let watch = Arc::new(Mutex::new(watch));
+        let request_numbers = Arc::new(request_numbers::RequestNumbers::new(world.rng("request origin").next_u64()));
         Self {
+            outbox: Outbox::new(node, replica.clone(), exchanges.clone()),
+            read_latencies: Arc::default(),
             world,
             node,
             placement,
@@ -163,6 +184,10 @@ impl<W: ClusterWorld> Coordinator<W> {
             queues: Arc::default(),
             last_replies: Arc::default(),
             vote_latency: Arc::default(),
+            leaderships: Arc::default(),
+            proposers: Arc::default(),
+            request_numbers,
+            max_clock_offset,
         }
     }
 
@@ -176,6 +201,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         next.replica = self.replica.placed_by(placement.clone());
         next.replica.epochs().hear(placement.epoch());
+        next.leaderships = Arc::default();
+        next.outbox = Outbox::new(self.node, next.replica.clone(), self.exchanges.clone());
         next.placement = placement;
         next
     }
@@ -188,7 +215,9 @@ impl<W: ClusterWorld> Coordinator<W> {
     ) -> Result<Self, PlacementError> {
         let placement =
             Arc::new(self.placement.of_keyspace(keyspace, replication)?.partitioned_by(model.clone().partitioner()));
-        Ok(Self { replica: self.replica.placed_by(placement.clone()).with_model(model), placement, ..self.clone() })
+        let replica = self.replica.placed_by(placement.clone()).with_model(model);
+        let outbox = Outbox::new(self.node, replica.clone(), self.exchanges.clone());
+        Ok(Self { replica, placement, outbox, ..self.clone() })
     }
 
     pub(crate) fn world(&self) -> &W {
@@ -261,6 +290,10 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Stores a write at its consistency level and returns its version. Pass the second result, if any, to
     /// [`Coordinator::await_late`].
     pub(crate) async fn store(&self, write: &NewWrite) -> (Tried<Stamp>, Option<LateWrite>) {
+        let direct = match self.store_directly(write).await {
+            Direct::Done(tried) => return (tried, None),
+            direct => direct,
+        };
         let (replicas, required, counted) = match self.plan(&write.key, write.level) {
             Ok(plan) => plan,
             Err(failure) => return (Tried::refused(failure), None),
@@ -274,6 +307,8 @@ impl<W: ClusterWorld> Coordinator<W> {
             return (Tried::given_up(failure, report), None);
         }
         let (mut operation, mut exchange) = (write::WriteOperation::new(report, counted), self.exchanges.open());
+        let put = ReplicaPut { key: write.key.clone(), row: write.row.clone(), origin: Origin::New.to_wire() };
+        self.ask_unless_asked(direct, &exchange, &replicas, &ReplicaRequest::Put(put));
         let result = self.drive_write(&mut operation, &mut exchange, write).await;
         if result.is_ok() {
             self.replica.check_written(&write.key, || ReadRow::decode(write.row.clone()).ok(), write.level);
@@ -308,19 +343,21 @@ impl<W: ClusterWorld> Coordinator<W> {
         if !replicas.contains(&self.node) {
             return None;
         }
-        let mut read = pin!(self.replica.get(key));
-        let mut known = poll_fn(|context| Poll::Ready(read.as_mut().poll(context))).await;
-        if known.is_pending() {
-            // The local disk may be stalled while the others could accept the write. A synchronized clock is sufficient.
-            let clock = self.world.clock();
-            known = tokio::select! {
-                biased;
-                known = read => Poll::Ready(known),
-                () = clock.sleep_until(clock.now() + LOCAL_READ_TIMEOUT) => Poll::Pending,
-            };
+        self.without_stalling(self.replica.get(key)).await?.ok()?.map(|read| read.row.stamp)
+    }
+
+    /// Runs a read of the own replica; `None` if the disk stalls. It needs no timer if the read is cached.
+    async fn without_stalling<T>(&self, read: impl Future<Output = T>) -> Option<T> {
+        let mut read = pin!(read);
+        if let Poll::Ready(found) = poll_fn(|context| Poll::Ready(read.as_mut().poll(context))).await {
+            return Some(found);
         }
-        let Poll::Ready(Ok(row)) = known else { return None };
-        row.map(|read| read.row.stamp)
+        let clock = self.world.clock();
+        tokio::select! {
+            biased;
+            found = read => Some(found),
+            () = clock.sleep_until(clock.now() + LOCAL_READ_TIMEOUT) => None,
+        }
     }
 
     /// The lower bound for a new stamp if one tombstone can cover many keys. It must exceed the local tombstones that cover the key. A new
@@ -353,40 +390,15 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Sends `request` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.
     pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], request: &ReplicaRequest) {
-        let lineage = self.replica.epochs().lineage();
-        // The others would accept this node's hints and repairs as soon as they reach the same epoch number.
-        if lineage.divergence().is_some() {
-            return;
-        }
-        let header = Header::to_replica(exchange.number(), &self.placement).with_sender(lineage.sender_state());
-        let mark = if request.is_write() { self.replica.mark() } else { None };
-        let frame = Message::Replica(request.clone()).encode(Header { mark, ..header });
-        let buggify = self.world.buggify();
-        let first = if buggify.fires("replicas are asked in another order") { to.len() / 2 } else { 0 };
-        for node in to[first..].iter().chain(&to[..first]) {
-            if *node == self.node {
-                let replica = self.replica.clone();
-                let exchanges = self.exchanges.clone();
-                let node = self.node;
-                let number = exchange.number();
-                let is_brief = is_point_read(request);
-                let request = request.clone();
-                let own_part = async move {
-                    let world = replica.world();
-                    linger(world, "a node does its own part late").await;
-                    let reply = serve_replica(&replica, request).await;
-                    exchanges.deliver(number, node, reply);
-                };
-                match is_brief {
-                    true => self.world.tasks().spawn_eager("own replica", own_part),
-                    false => drop(self.world.tasks().spawn("own replica", own_part)),
-                }
-            } else {
-                self.world.network().send(Peer::Node(*node), frame.clone());
-                if buggify.fires("a replica is asked twice") {
-                    self.world.network().send(Peer::Node(*node), frame.clone());
-                }
-            }
+        self.outbox.send(exchange.number(), to, request);
+    }
+
+    /// Like `ask`, after the direct path.
+    fn ask_unless_asked<T>(&self, direct: Direct<T>, exchange: &Exchange, to: &[NodeId], request: &ReplicaRequest) {
+        match direct {
+            Direct::Asked(Some(reply)) => _ = self.exchanges.deliver(exchange.number(), self.node, reply),
+            Direct::Asked(None) | Direct::Done(_) => {}
+            Direct::NotAsked => self.ask(exchange, to, request),
         }
     }
 

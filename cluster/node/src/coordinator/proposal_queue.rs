@@ -21,10 +21,10 @@ use engine::world::{Clock, Instant, Limit, probe};
 use tokio::sync::{Notify, OwnedMutexGuard};
 
 use super::{ConsistencyReport, Level};
-use crate::register::{BATCH_MAX, Ballot, Ended, Proposer};
+use crate::register::{BATCH_MAX, Ended, Proposer};
 use crate::versioning::{ReadRow, Stamp};
 
-/// At `KEYS_MAX` cached keys, all idle ones are evicted. Rows above `ROW_BYTES_MAX` get no piggybacked promise.
+/// At `KEYS_MAX` cached keys, all idle ones are evicted. Rows above `ROW_BYTES_MAX` are not cached.
 const KEYS_MAX: Limit<usize> = Limit::new("proposal queues kept", 1_024, 1);
 const ROW_BYTES_MAX: Limit<usize> = Limit::new("bytes in a row kept for the next ballot", 4 << 10, 32);
 
@@ -52,10 +52,13 @@ pub(super) struct Queue {
 #[derive(Debug, Default)]
 pub(super) struct Last {
     at: Option<Instant>,
-    promised: Option<(ReadRow, Stamp)>,
+    accepted: Option<Accepted>,
     /// The newest epoch that a replica has reported. The waiting requests of older ones need not find that out one by one.
     pub(super) newer_epoch: u64,
 }
+
+/// A row that a majority has accepted, and the next ballot if the same majority promised one.
+pub(super) type Accepted = (ReadRow, Option<Stamp>);
 
 /// The right to propose.
 pub(super) type Turn = OwnedMutexGuard<Last>;
@@ -97,15 +100,19 @@ impl Queues {
         lock(&self.0).get(&(keyspace, key.clone())).cloned()
     }
 
-    /// Appends a request to a key's queue; `None` if that is full.
-    pub(super) fn join(&self, keyspace: u32, key: &[u8], pending: &Arc<Pending>, terms: Terms) -> Option<Place> {
+    /// The queue of a key, which is created if need be.
+    pub(super) fn of(&self, keyspace: u32, key: &[u8]) -> Arc<Queue> {
         let mut queues = lock(&self.0);
         if queues.len() >= KEYS_MAX.get() {
             probe("paxos: idle proposal queues are evicted");
             queues.retain(|_, queue| Arc::strong_count(queue) > 1);
         }
-        let queue = queues.entry((keyspace, Bytes::copy_from_slice(key))).or_default().clone();
-        drop(queues);
+        queues.entry((keyspace, Bytes::copy_from_slice(key))).or_default().clone()
+    }
+
+    /// Appends a request to a key's queue; `None` if that is full.
+    pub(super) fn join(&self, keyspace: u32, key: &[u8], pending: &Arc<Pending>, terms: Terms) -> Option<Place> {
+        let queue = self.of(keyspace, key);
         pending.state().terms = Some(terms);
         let place = Place { queue, pending: pending.clone() };
         let mut waiting = lock(&place.queue.waiting);
@@ -220,20 +227,19 @@ impl Pending {
 }
 
 impl Last {
-    /// Takes the last accepted row and the ballot that the same majority promised, if they are still valid.
-    pub(super) fn take(&mut self, epoch: u64, now: Instant) -> Option<(ReadRow, Ballot)> {
-        let (row, stamp) = self.promised.take()?;
-        (row.epoch() == epoch && self.is_soon(now)).then_some((row, Ballot { epoch, stamp }))
+    /// Takes the last accepted row and its promise, if they are still valid.
+    pub(super) fn take(&mut self, epoch: u64, now: Instant) -> Option<Accepted> {
+        self.accepted.take().filter(|(row, _)| row.epoch() == epoch && self.is_soon(now))
     }
 
-    /// Whether to request a promise for the next proposal.
+    /// Whether to keep a row, and request a promise, for the next proposal.
     pub(super) fn expects_another(&self, row: &ReadRow, now: Instant) -> bool {
         row.stored.len() <= ROW_BYTES_MAX.get() && self.is_soon(now)
     }
 
-    /// Records an accepted row and the promise for the next ballot, if any, requested at time `at`.
-    pub(super) fn note(&mut self, row: ReadRow, next: Option<Stamp>, at: Instant) {
-        (self.at, self.promised) = (Some(at), next.map(|next| (row.detached(), next)));
+    /// Records that a proposal sent at time `at` was accepted.
+    pub(super) fn note(&mut self, accepted: Option<Accepted>, at: Instant) {
+        (self.at, self.accepted) = (Some(at), accepted.map(|(row, next)| (row.detached(), next)));
     }
 
     fn is_soon(&self, now: Instant) -> bool {

@@ -1,7 +1,7 @@
 //! The read state machine: which version to return, and which replicas must hold it first.
 //!
 //! ```text
-//!   ask all ──R responses──▶ newest of them ──held by max(majority, N - R + 1)?──▶ yes: return it
+//!   ask     ──R responses──▶ newest of them ──held by max(majority, N - R + 1)?──▶ yes: return it
 //!                                              no: write it back to every replica not known to hold it,
 //!                                                  wait until that many do, then return it
 //! ```
@@ -333,8 +333,14 @@ impl ReadOperation {
     }
 
     /// Whether some replica has neither answered nor refused.
-    pub(super) fn awaits_answers(&self) -> bool {
+    fn awaits_answers(&self) -> bool {
         self.held.len() + self.refused.len() < self.report.answers.len()
+    }
+
+    /// The replicas that have neither answered nor refused.
+    pub(super) fn awaited(&self) -> impl Iterator<Item = NodeId> {
+        let has_spoken = |node: &NodeId| self.held.contains_key(node) || self.refused.contains_key(node);
+        self.report.answers.keys().copied().filter(move |node| !has_spoken(node))
     }
 
     /// The row to repair `from` with, when it answered with something older than what the read returned.

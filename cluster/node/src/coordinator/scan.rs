@@ -13,6 +13,7 @@
 //! its newest version, or dropped if that no longer matches.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,12 +23,12 @@ use engine::world::{Clock, Instant, Limit, probe};
 use super::quorum::wanted;
 use super::read::ReadOperation;
 use super::scan_quorum::Through;
-use super::{Agreement, Coordinator, Level, Tried, majority};
+use super::{Coordinator, Level, Tried, majority};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::message::{IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::order::Order;
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::register::{Ended, Wanted};
+use crate::register::Current;
 use crate::replica::PAGE_BYTES;
 use crate::rpc::together;
 use crate::versioning::{self, ReadRow, Siblings, Stamp, Tagged};
@@ -50,6 +51,13 @@ pub(crate) trait ScanOrder: std::fmt::Debug + Send + Sync {
     /// The index and the range of entries that replicas read.
     fn range(&self) -> IndexRange;
 }
+
+/// Reads the keys of a linearizable keyspace on which the replicas disagree. Their proposer must do that, or it would be preempted.
+pub(crate) trait Registers: Sync {
+    fn read(&self, key: Bytes, terms: (Level, Duration)) -> RegisterRead<'_>;
+}
+
+pub(crate) type RegisterRead<'a> = Pin<Box<dyn Future<Output = Result<Current, Error>> + Send + 'a>>;
 
 /// The parameters of a scan.
 #[derive(Debug, Clone, Default)]
@@ -130,19 +138,33 @@ enum Merged {
 
 impl<W: ClusterWorld> Coordinator<W> {
     /// Reads one page.
-    pub(crate) async fn scan(&self, listing: &Listing, level: Level, timeout: Duration) -> Tried<Listed> {
+    pub(crate) async fn scan(
+        &self,
+        listing: &Listing,
+        (level, timeout): (Level, Duration),
+        registers: &dyn Registers,
+    ) -> Tried<Listed> {
         let mut newer_epoch = None;
         let halfway = self.world.clock().now() + timeout / 2;
-        let result = match self.scan_in_epoch(listing, listing.limit, (level, timeout), &mut newer_epoch).await {
-            Ok(page) if page.rows.is_empty() => Ok(Box::pin(self.skip_dead_rows(listing, page, level, halfway)).await),
-            result => result,
-        };
+        let result =
+            match self.scan_in_epoch((listing, registers), listing.limit, (level, timeout), &mut newer_epoch).await {
+                Ok(page) if page.rows.is_empty() => {
+                    Ok(Box::pin(self.skip_dead_rows((listing, registers), page, level, halfway)).await)
+                }
+                result => result,
+            };
         Tried { completed: Reported { result, report: None }, newer_epoch }
     }
 
     /// Continues an empty page until it has a row. Tombstones and expired rows count towards a replica's limit, so a client with a small
     /// limit would otherwise need a request for every few of them. After a failure or the deadline, the page ends where it has got to.
-    async fn skip_dead_rows(&self, listing: &Listing, mut page: Listed, level: Level, deadline: Instant) -> Listed {
+    async fn skip_dead_rows(
+        &self,
+        (listing, registers): (&Listing, &dyn Registers),
+        mut page: Listed,
+        level: Level,
+        deadline: Instant,
+    ) -> Listed {
         let mut wider = listing.clone();
         while let Some(next) = page.next.clone().filter(|_| page.rows.is_empty()) {
             let timeout = deadline.saturating_since(self.world.clock().now());
@@ -152,7 +174,10 @@ impl<W: ClusterWorld> Coordinator<W> {
             probe("scan: a page of dead rows is skipped");
             (wider.from, wider.until) = listing.order.beyond((wider.from, wider.until), next);
             wider.limit = (wider.limit * PAGE_GROWTH).min(MAX_SCAN_ROWS);
-            let Ok(more) = self.scan_in_epoch(&wider, listing.limit, (level, timeout), &mut None).await else { break };
+            let Ok(more) = self.scan_in_epoch((&wider, registers), listing.limit, (level, timeout), &mut None).await
+            else {
+                break;
+            };
             page = Listed { sent: page.sent + more.sent, read_again: page.read_again + more.read_again, ..more };
         }
         page
@@ -161,7 +186,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Examines up to `listing.limit` keys, and returns up to `limit` rows.
     async fn scan_in_epoch(
         &self,
-        listing: &Listing,
+        (listing, registers): (&Listing, &dyn Registers),
         limit: usize,
         (level, timeout): (Level, Duration),
         newer_epoch: &mut Option<u64>,
@@ -192,7 +217,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 let (replicas, _) =
                     through.wanted(self.placement.replicas(self.placement.partition_of(&listing.key(at))));
                 let newest =
-                    replicas.iter().filter_map(|node| pages.get(node)?.rows.get(at)).max_by_key(|row| row.row.stamp);
+                    replicas.iter().filter_map(|node| pages.get(node)?.rows.get(at)).max_by_key(|row| row.rank());
                 newest.into_iter().for_each(|row| self.replica.check_returned(&listing.key(at), row, level));
             }
             match row {
@@ -206,7 +231,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         for keys in Vec::from_iter(differing).chunks(CONCURRENT_READS.get()) {
             probe("scan: rows that differ are read again");
-            let values = self.read_all_again(listing, keys, (level, started + timeout), newer_epoch).await?;
+            let registers = listing.is_agreed.then_some(registers);
+            let values = self.read_all_again(registers, keys, (level, started + timeout), newer_epoch).await?;
             for (key, value) in keys.iter().zip(values) {
                 // A concurrently updated row may have moved in the index. Return it only at its new position.
                 let at = value.as_ref().and_then(|(value, _)| listing.place(key, &value.value));
@@ -229,13 +255,13 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Re-reads keys on which replicas disagree, and returns their values in order.
     async fn read_all_again(
         &self,
-        listing: &Listing,
+        registers: Option<&dyn Registers>,
         keys: &[Bytes],
         (level, deadline): (Level, Instant),
         newer_epoch: &mut Option<u64>,
     ) -> Result<Vec<Option<Versioned>>, Error> {
         let terms = || (level, deadline.saturating_since(self.world.clock().now()));
-        let read = |key| Box::pin(async move { self.read_again(listing, key, terms(), &mut None).await });
+        let read = |key| Box::pin(async move { self.read_again(registers, key, terms(), &mut None).await });
         let reads = together(keys.iter().map(read).collect()).await;
         let mut values = Vec::with_capacity(keys.len());
         for (key, read) in keys.iter().zip(reads) {
@@ -244,7 +270,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 // Alone this time, because a busy replica may have refused the burst.
                 Err(_) => {
                     probe("scan: a failed read of a row is retried");
-                    self.read_again(listing, key, terms(), newer_epoch).await?
+                    self.read_again(registers, key, terms(), newer_epoch).await?
                 }
             });
         }
@@ -254,21 +280,15 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Re-reads a key on which replicas disagree.
     async fn read_again(
         &self,
-        listing: &Listing,
+        registers: Option<&dyn Registers>,
         key: &Bytes,
         (level, timeout): (Level, Duration),
         newer_epoch: &mut Option<u64>,
     ) -> Result<Option<Versioned>, Error> {
         let key = key.clone();
-        Ok(if listing.is_agreed {
-            let mut reading = Agreement::new(key, Wanted::Read, level, (self.world.clock().now(), timeout));
-            let (read, late) = Box::pin(self.agree(&mut reading)).await;
-            drop(late);
-            *newer_epoch = read.newer_epoch;
-            match read.completed.result? {
-                Ended::Holds(current) => current.value.zip(current.version),
-                other => unreachable!("a read ended with {other:?}"),
-            }
+        Ok(if let Some(registers) = registers {
+            let current = registers.read(key, (level, timeout)).await?;
+            current.value.zip(current.version)
         } else {
             let (read, late) = self.get(key.clone(), level, timeout, None).await;
             drop(late);
@@ -397,7 +417,7 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
         let (replicas, required) = through.wanted(placement.replicas(partition));
         let held: Vec<Option<&ReadRow>> =
             replicas.iter().filter_map(|node| pages.get(node)).map(|page| page.rows.get(key)).collect();
-        let newest = held.iter().copied().flatten().max_by_key(|row| row.row.stamp);
+        let newest = held.iter().copied().flatten().max_by_key(|row| row.rank());
         let holders = held.iter().filter(|row| row.map(version) == newest.map(version)).count();
         let is_undecided = pages.values().any(|page| page.undecided.contains(key));
         merged.push(match newest {
@@ -416,8 +436,8 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
 }
 
 /// What tells two rows of a key apart. Replicas with the same newest write may differ in its siblings.
-fn version(row: &ReadRow) -> (Stamp, Option<&Siblings>) {
-    (row.row.stamp, row.siblings.as_deref())
+fn version(row: &ReadRow) -> ((u64, Stamp, Stamp), Option<&Siblings>) {
+    (row.rank(), row.siblings.as_deref())
 }
 
 /// Whether no replica has a write that is concurrent with those of `newest`.

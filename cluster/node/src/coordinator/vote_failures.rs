@@ -4,6 +4,7 @@
 use super::write::join;
 use super::{ConsistencyReport, refusal_by};
 use crate::outcome::{Error, ErrorCode};
+use crate::versioning::Stamp;
 use crate::world::NodeId;
 
 pub(crate) fn not_its_turn() -> Error {
@@ -13,6 +14,16 @@ pub(crate) fn not_its_turn() -> Error {
 
 pub(crate) fn hidden_by_other_writes() -> Error {
     let reason = "concurrent writes hide whether this write was applied; read the key to find out";
+    Error::unknown(ErrorCode::Unavailable, reason)
+}
+
+pub(crate) fn outlived_by_ballots() -> Error {
+    let reason = "the key's timestamps have passed the deadline of this write; synchronize the clocks";
+    Error::not_applied(ErrorCode::ClockSkew, reason)
+}
+
+pub(crate) fn result_not_kept(version: Stamp) -> Error {
+    let reason = format!("the write was applied as version {version}, but concurrent writes have replaced its result");
     Error::unknown(ErrorCode::Unavailable, reason)
 }
 

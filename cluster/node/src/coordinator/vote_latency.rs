@@ -29,6 +29,10 @@ impl VoteLatency {
         self.peak_micros.store((peak - peak / DECAY).max(took.as_micros() as u64), Ordering::Relaxed);
     }
 
+    pub(super) fn has_samples(&self) -> bool {
+        self.peak_micros.load(Ordering::Relaxed) > 0
+    }
+
     /// Records a request that timed out. The next one waits as long as it may, or replicas that are always too slow would yield no sample.
     pub(super) fn note_timeout(&self, request_timeout: Duration) {
         self.note(request_timeout / 4);

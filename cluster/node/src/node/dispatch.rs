@@ -15,11 +15,12 @@ use crate::workers::{
     AntiEntropy, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, HintReplay, HintWriter,
     MarkExchange, MarkWriter, PrincipalCheck, Streaming, TimeWriter, WorkerStatus, spawn,
 };
+use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Peer};
 
 pub(super) trait Dispatch: Send + Sync {
     /// Handles a frame from the network.
-    fn receive(&self, from: Peer, frame: Bytes);
+    fn receive(&self, from: Peer, frame: Bytes, held: Reservation);
     /// Handles a request from this process.
     fn submit(&self, number: (ClientId, u64), origin: &Origin, incoming: Incoming, reply_to: ReplyTo);
     /// Spawns the background jobs.
@@ -27,8 +28,8 @@ pub(super) trait Dispatch: Send + Sync {
 }
 
 impl<W: ClusterWorld> Dispatch for Parts<W> {
-    fn receive(&self, from: Peer, frame: Bytes) {
-        self.inbox.receive(from, frame);
+    fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
+        self.inbox.receive(from, frame, held);
     }
 
     fn submit(&self, number: (ClientId, u64), origin: &Origin, incoming: Incoming, reply_to: ReplyTo) {

@@ -13,13 +13,14 @@ use engine::world::{Clock, Tasks};
 use crate::access::Credential;
 use crate::api::Encoding;
 use crate::context::NodeContext;
-use crate::message::{Header, Message};
+use crate::message::{Header, Message, ReplicaReply};
 use crate::metadata::Group;
 use crate::metrics::Metrics;
 use crate::rpc::{Duplicates, RecentRequests};
 use crate::service::{Incoming, ReplicaService, ReplyTo, Service};
 use crate::wire::MetadataAsk;
 use crate::workers::GossipInbox;
+use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 pub(super) struct Inbox<W: ClusterWorld> {
@@ -33,10 +34,11 @@ pub(super) struct Inbox<W: ClusterWorld> {
 }
 
 impl<W: ClusterWorld> Inbox<W> {
-    pub(super) fn receive(&self, from: Peer, frame: Bytes) {
+    /// `held` is the frame's share of the receive budget. A client's request or a replica request keeps it until it is answered.
+    pub(super) fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
         match (from, Message::decode(frame)) {
-            (Peer::Client(client), Ok((header, message))) => self.receive_from_client(client, header, message),
-            (Peer::Node(node), Ok((header, message))) => self.receive_from_node(node, header, message),
+            (Peer::Client(client), Ok((header, message))) => self.receive_from_client(client, header, message, held),
+            (Peer::Node(node), Ok((header, message))) => self.receive_from_node(node, header, message, held),
             (_, Err(_)) => self.count_malformed(),
         }
     }
@@ -55,7 +57,7 @@ impl<W: ClusterWorld> Inbox<W> {
         self.forwarded.lock().unwrap_or_else(PoisonError::into_inner).is_first(node, request)
     }
 
-    fn receive_from_client(&self, client: ClientId, header: Header, message: Message) {
+    fn receive_from_client(&self, client: ClientId, header: Header, message: Message, held: Reservation) {
         let mut duplicates = self.client_requests.lock().unwrap_or_else(PoisonError::into_inner);
         let is_first = duplicates.is_first(client, header.request);
         drop(duplicates);
@@ -67,10 +69,10 @@ impl<W: ClusterWorld> Inbox<W> {
             _ => (Encoding::Released, Incoming::NotARequest),
         };
         let origin = self.context.access.origin(client);
-        self.service.submit((client, header.request), &origin, incoming, ReplyTo::Client(encoding));
+        self.service.submit((client, header.request), &origin, incoming, ReplyTo::Client(encoding, held));
     }
 
-    fn receive_from_node(&self, node: NodeId, header: Header, message: Message) {
+    fn receive_from_node(&self, node: NodeId, header: Header, message: Message, held: Reservation) {
         let context = &self.context;
         let cluster = if let Message::Raft(raft, _) = &message { raft.cluster } else { header.cluster };
         if context.group.as_ref().is_some_and(|group| group.lineage().contradicts(cluster, header.sender)) {
@@ -83,16 +85,10 @@ impl<W: ClusterWorld> Inbox<W> {
         header.mark.into_iter().for_each(|mark| context.witness.marks().note(node, mark));
         let is_ours = || context.observe_epoch(node, header.cluster, header.epoch);
         match (message, &context.group) {
-            (Message::Replica(request), _) => self.replicas.submit(node, header, request),
-            (Message::ReplicaReply(reply), _) => {
-                // From a node of another cluster, accept only refusals.
-                if !is_ours() && reply.refused.is_none() {
-                    return self.count_malformed();
-                }
-                let coordinator = context.coordinator();
-                coordinator.note_reply(node);
-                self.count_if_late(coordinator.exchanges().deliver(header.request, node, reply));
-            }
+            (Message::Replica(request), _) => self.replicas.submit(node, header, request, held),
+            (Message::ReplicaBatch(writes), _) => self.replicas.submit_batch(node, header, writes, held),
+            (Message::ReplicaReply(reply), _) => self.deliver_replies(node, is_ours(), [(header.request, reply)]),
+            (Message::ReplicaReplies(replies), _) => self.deliver_replies(node, is_ours(), replies),
             (Message::Gossip(gossip), _) => {
                 if is_ours() {
                     self.gossip.deliver(gossip);
@@ -105,6 +101,8 @@ impl<W: ClusterWorld> Inbox<W> {
                 if !self.is_first_from(node, header.request) {
                     return Metrics::add(&context.metrics.client_duplicates, 1);
                 }
+                // It waits for other nodes, whose replies need the same budget. The sender's budget for clients covers it.
+                drop(held);
                 let number = (ClientId(u64::from(node.0)), header.request);
                 let reply_to = ReplyTo::Node(node, request.encoding());
                 self.service.submit(number, &Credential::Node.into(), Incoming::Encoded(request), reply_to);
@@ -125,6 +123,21 @@ impl<W: ClusterWorld> Inbox<W> {
             ) => {
                 self.count_malformed();
             }
+        }
+    }
+
+    fn deliver_replies(&self, node: NodeId, is_ours: bool, replies: impl IntoIterator<Item = (u64, ReplicaReply)>) {
+        let coordinator = self.context.coordinator();
+        let mut is_noted = false;
+        for (request, reply) in replies {
+            // From a node of another cluster, accept only refusals.
+            if !is_ours && reply.refused.is_none() {
+                return self.count_malformed();
+            }
+            if !std::mem::replace(&mut is_noted, true) {
+                coordinator.note_reply(node);
+            }
+            self.count_if_late(coordinator.exchanges().deliver(request, node, reply));
         }
     }
 

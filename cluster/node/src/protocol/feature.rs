@@ -94,6 +94,10 @@ features! {
     KeptExpiry = 4, "keeping a TTL";
     /// Nodes send each other requests that name their type.
     TypedRequests = 4, "this request between nodes";
+    /// Each partition of a linearizable keyspace has one proposer, and rows have its promise and receipts.
+    PartitionProposers = 4, "one proposer for each partition";
+    /// Concurrent writes to a replica share a frame.
+    ReplicaBatches = 4, "batches between nodes";
 }
 
 impl Feature {

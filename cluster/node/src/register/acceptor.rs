@@ -6,12 +6,15 @@
 //!
 //!   holds 4, 5@n3, promised 4, 9@n1, then repair delivers 4, 7@n2: stored, but not a vote, because n1 was sent 5@n3
 //! ```
+//!
+//! A promise for the partition counts as if each of its keys had been prepared with it. It is written down for a key only when repair
+//! replaces that key's row, because `told` can no longer be derived afterwards.
 
 use super::Ballot;
 use crate::versioning::Stamp;
 
 /// A promise to accept nothing below a ballot.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Promise {
     pub(crate) ballot: Ballot,
     /// The ballot of the row returned to the proposer; the lowest one if several proposers are outstanding.
@@ -32,6 +35,34 @@ pub(crate) struct Acceptor {
 pub(crate) struct Refused(pub(crate) Stamp);
 
 impl Acceptor {
+    /// The state that results from also honouring the partition's promise.
+    pub(crate) fn under(self, partition: Option<Ballot>) -> Self {
+        let highest = self.promised.map(|promise| promise.ballot).max(self.held);
+        match partition.filter(|ballot| Some(*ballot) > highest) {
+            Some(ballot) => Self { promised: Some(Promise { ballot, told: self.told(ballot.epoch) }), ..self },
+            None => self,
+        }
+    }
+
+    /// Checks that the partition may be promised to `ballot`, and that this key has nothing higher. Returns `false` if it already is.
+    /// The proposer's first request must find a lower promise, or a restarted node could use one twice.
+    pub(crate) fn claim(self, partition: Option<Ballot>, ballot: Ballot, is_first: bool) -> Result<bool, Refused> {
+        if let Some(promised) = partition.filter(|promised| *promised > ballot || (is_first && *promised == ballot)) {
+            return Err(Refused(promised.stamp));
+        }
+        let highest = self.promised.map(|promise| promise.ballot).max(self.held);
+        match highest.filter(|ahead| (ahead.epoch, ahead.promise) > (ballot.epoch, ballot.promise)) {
+            Some(ahead) => Err(Refused(ahead.stamp)),
+            None => Ok(partition != Some(ballot)),
+        }
+    }
+
+    /// The promise to store for this key when repair replaces its row with one at `ballot`, if any.
+    pub(crate) fn before_repair(self, partition: Option<Ballot>, ballot: Ballot) -> Option<Promise> {
+        let partition = partition.filter(|promised| promised.epoch == ballot.epoch && *promised > ballot);
+        self.under(partition).promised.filter(|promise| Some(*promise) != self.promised)
+    }
+
     /// Promises to accept nothing below `ballot`. No ballot is promised twice, because a node whose clock stepped back might reuse it for
     /// another value.
     pub(crate) fn prepare(self, ballot: Ballot) -> Result<Promise, Refused> {
@@ -41,8 +72,7 @@ impl Acceptor {
         if let Some(ahead) = promised.map(|promised| promised.stamp).max(held) {
             return Err(Refused(ahead));
         }
-        let told = self.outstanding(ballot.epoch).map_or(self.held, |promise| promise.told.min(self.held));
-        Ok(Promise { ballot, told })
+        Ok(Promise { ballot, told: self.told(ballot.epoch) })
     }
 
     /// Checks that a row may be accepted at `ballot`, with a promise of `next` to the same proposer. Returns `false` if already done.
@@ -60,6 +90,11 @@ impl Acceptor {
         self.outstanding(epoch).is_none_or(|promise| promise.told == self.held)
     }
 
+    /// The lowest row that a new proposer, or an outstanding one, builds on.
+    fn told(self, epoch: u64) -> Option<Ballot> {
+        self.outstanding(epoch).map_or(self.held, |promise| promise.told.min(self.held))
+    }
+
     /// The promise of this epoch, if it is above the stored row's ballot.
     fn outstanding(self, epoch: u64) -> Option<Promise> {
         self.promised.filter(|promise| promise.ballot.epoch == epoch && Some(promise.ballot) > self.held)
@@ -72,7 +107,7 @@ mod tests {
     use crate::world::NodeId;
 
     fn ballot(epoch: u64, time: u64) -> Ballot {
-        Ballot { epoch, stamp: Stamp { time, node: NodeId(1) } }
+        Ballot::new(epoch, Stamp { time, node: NodeId(1) })
     }
 
     fn acceptor(promised: Option<(Ballot, Option<Ballot>)>, held: Option<Ballot>) -> Acceptor {

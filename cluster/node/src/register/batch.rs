@@ -5,14 +5,18 @@
 //!                      899@n1     6         differs: 6            900@n1
 //! ```
 //!
-//! Each write gets its own version, counting down from the ballot. Only the last one enters the row's history, so a request that may have
-//! been accepted remembers the ballot of its batch, together with its own result.
+//! Each write gets its own version, counting down from the ballot, and its own receipt. Only the last one enters the row's history, so a
+//! request without an id remembers the ballot of its batch, together with its own result.
 
-use engine::world::Limit;
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use engine::world::{Limit, probe};
 
 use super::{Ballot, Current, Effect, Ended, Proposer, Rejection, Wanted, Written};
 use crate::documents::DocumentError;
-use crate::versioning::{Agreed, ReadRow, Row, Stamp};
+use crate::outcome::{Error, ErrorCode};
+use crate::versioning::{Agreed, Applied, Expires, ReadRow, Receipts, Row, Stamp, Status, Tagged};
 
 /// The most requests in one ballot.
 pub(crate) const BATCH_MAX: Limit<usize> = Limit::new("requests in a ballot", 256, 1);
@@ -41,15 +45,18 @@ pub(crate) struct Newest<'r> {
 
 /// A result whose version is not known yet.
 enum Step {
+    /// By an earlier ballot or attempt.
     Settled(Option<Ended>),
     Write(Written),
     Read,
     Differs,
+    Reject(Rejection),
 }
 
 /// Decides what to propose under `ballot`.
 pub(crate) fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> Decision {
-    let steps = evaluate(proposers, ballot, newest);
+    let mut receipts = Receipts::of(newest.row);
+    let steps = evaluate(proposers, ballot, newest, &receipts);
     let Newest { row: newest, is_chosen, has_expired } = newest;
     let mut writes_left = steps.iter().filter(|step| matches!(step, Step::Write(_))).count() as u64;
     let (mut state, mut last, mut results) = (Current::of(newest), None, Vec::with_capacity(steps.len()));
@@ -58,47 +65,52 @@ pub(crate) fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, newest: Ne
         (state, last) = (Current { value: None, version: Some(version) }, Some(None));
     }
     for (step, proposer) in steps.into_iter().zip(proposers.iter_mut()) {
+        // An attempt that reports no write must keep the earlier ones from making it later.
+        if let Some(id) = proposer.id.filter(|_| proposer.is_repeated())
+            && matches!(step, Step::Differs | Step::Reject(_))
+        {
+            probe("paxos: a repeated request voids its earlier attempts");
+            receipts.record(&id, None);
+        }
         results.push(match step {
             Step::Settled(ended) => ended,
             Step::Read => Some(Ended::Holds(state.clone())),
             Step::Differs => Some(Ended::Differs(state.clone())),
+            Step::Reject(rejection) => Some(Ended::Rejected(rejection)),
             Step::Write(written) => {
                 writes_left -= 1;
                 let version = Stamp { time: ballot.stamp.time - writes_left, ..ballot.stamp };
                 state = Current { value: written.value.clone(), version: Some(version) };
                 last = Some(written.value.clone());
+                if let (Some(id), Wanted::Change(update)) = (&proposer.id, &proposer.wanted) {
+                    let computed = written.value.clone().filter(|_| update.returns_value);
+                    receipts.record(id, Some(Applied { version, computed, warnings: written.warnings.clone() }));
+                }
                 Some(proposer.send(ballot.stamp, Ended::Made(version, written)))
             }
         });
     }
     // Only a chosen row may be returned, or later reads might miss it. A request that reports no write must also supersede its earlier
     // proposals, which other requests in their batches may have made succeed.
-    let is_final = is_chosen && proposers.iter().zip(&results).all(|(it, ended)| it.is_settled_by(ended.as_ref()));
+    let mut unsettled = proposers.iter().zip(&mut results).filter(|(it, ended)| !it.is_settled_by(ended.as_ref()));
     let row = match (last, newest) {
-        (Some(value), _) => {
-            let agreed = Agreed::after(newest, ballot.epoch, ballot.stamp);
-            let agreed = agreed.with_migration(value.as_ref().map_or(0, |value| value.migration));
-            let expires = value.as_ref().and_then(|value| value.expires);
-            Some(ReadRow::of_agreed(
-                Row { stamp: ballot.stamp, value: value.map(|value| value.value) },
-                agreed,
-                expires,
-            ))
+        (Some(value), _) => Some(written_row(value, newest, ballot, receipts)),
+        (None, Some(row)) => {
+            let is_final = is_chosen && unsettled.next().is_none();
+            (!is_final && results.iter().any(Option::is_some)).then(|| carry(row, ballot, receipts))
         }
-        (None, Some(row)) if !is_final && results.iter().any(Option::is_some) => Some(carry(row, ballot)),
-        (None, Some(_)) => None,
         (None, None) => {
-            // There is no row with which to supersede them.
-            let unsettled = proposers.iter().zip(&mut results).filter(|(it, _)| it.may_have_applied());
-            unsettled.for_each(|(_, ended)| *ended = None);
-            None
+            // Only a tombstone can supersede them. A request without an id may come from a cluster version that writes none.
+            let (with_id, without): (Vec<_>, Vec<_>) = unsettled.partition(|(it, _)| it.id.is_some());
+            without.into_iter().for_each(|(_, ended)| *ended = None);
+            (!with_id.is_empty()).then(|| written_row(None, None, ballot, receipts))
         }
     };
     Decision { row, results }
 }
 
 /// Runs the requests in order, as many as fit.
-fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> Vec<Step> {
+fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>, receipts: &Receipts) -> Vec<Step> {
     let Newest { row: newest, has_expired, .. } = newest;
     // The versions must exceed that of the newest row.
     let versions = ballot.stamp.time.saturating_sub(newest.map_or(0, |row| row.row.stamp.time));
@@ -108,14 +120,20 @@ fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> 
     if has_expired {
         state = Current { value: None, version: Some(ballot.stamp) };
     }
+    let mut numbers = BTreeSet::new();
     for proposer in proposers.iter().take(count) {
-        let step = match (proposer.earlier_result(newest), &proposer.wanted) {
-            (Some(ended), _) => Step::Settled(ended),
+        // A second attempt of a request needs the receipt of the first.
+        if proposer.id.is_some_and(|id| !numbers.insert((id.origin, id.number))) {
+            probe("paxos: two attempts of a request wait for one ballot");
+            break;
+        }
+        let step = match (earlier_step(proposer, ballot, newest, receipts), &proposer.wanted) {
+            (Some(step), _) => step,
             (None, Wanted::Read) => Step::Read,
             (None, Wanted::Change(update)) => match update.effect(&state) {
                 Effect::Write(written) => Step::Write(written),
                 Effect::Differs => Step::Differs,
-                Effect::Reject(rejection) => Step::Settled(Some(Ended::Rejected(rejection))),
+                Effect::Reject(rejection) => Step::Reject(rejection),
             },
         };
         if let Step::Write(written) = &step {
@@ -123,8 +141,7 @@ fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> 
             state = Current { value: written.value.clone(), version: Some(ballot.stamp) };
         }
         // An update that exhausts its limits may have taken a second.
-        let is_costly =
-            matches!(&step, Step::Settled(Some(Ended::Rejected(Rejection::Inapplicable(DocumentError::TooLarge(_))))));
+        let is_costly = matches!(&step, Step::Reject(Rejection::Inapplicable(DocumentError::TooLarge(_))));
         steps.push(step);
         bytes += state.value.as_ref().map_or(0, |value| value.value.len());
         if bytes >= BATCH_BYTES.get() || is_costly {
@@ -134,26 +151,53 @@ fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> 
     steps
 }
 
+/// The step of a request that must not be evaluated on the newest row.
+fn earlier_step(proposer: &Proposer, ballot: Ballot, newest: Option<&ReadRow>, receipts: &Receipts) -> Option<Step> {
+    let Some(id) = &proposer.id else { return proposer.earlier_result(newest).map(Step::Settled) };
+    match receipts.status(id, ballot.stamp.time) {
+        Status::Open => None,
+        Status::Applied(applied) => {
+            probe("paxos: a request finds its receipt");
+            Some(Step::Settled(Some(proposer.result_of(applied))))
+        }
+        Status::Void => {
+            probe("paxos: a request id is no longer valid");
+            Some(Step::Settled(Some(Ended::Void(ballot.stamp.time))))
+        }
+        Status::Full => {
+            let reason = "this key is overloaded with writes that have not been answered; try again later";
+            Some(Step::Reject(Rejection::Invalid(Error::not_applied(ErrorCode::Overloaded, reason))))
+        }
+    }
+}
+
+/// The row of a new write, or of a tombstone.
+fn written_row(value: Option<Tagged>, newest: Option<&ReadRow>, ballot: Ballot, receipts: Receipts) -> ReadRow {
+    let agreed = Agreed::after(newest, ballot.epoch, ballot.stamp);
+    let agreed = agreed.with_migration(value.as_ref().map_or(0, |value| value.migration));
+    let expires = value.as_ref().and_then(|value| value.expires);
+    proposed(value.map(|value| value.value), expires, agreed, (ballot, receipts))
+}
+
 /// Re-proposes the same write under `ballot`.
-fn carry(row: &ReadRow, ballot: Ballot) -> ReadRow {
-    let agreed = match &row.agreed {
-        Some(agreed) => agreed.carried_into(ballot.epoch),
-        None => Agreed::after(None, ballot.epoch, row.row.stamp),
-    };
-    ReadRow::of_agreed(Row { stamp: ballot.stamp, value: row.row.value.clone() }, agreed, row.expires)
+fn carry(row: &ReadRow, ballot: Ballot, receipts: Receipts) -> ReadRow {
+    let agreed = row.agreed.as_deref().cloned().unwrap_or_else(|| Agreed::after(None, ballot.epoch, row.row.stamp));
+    proposed(row.row.value.clone(), row.expires, agreed, (ballot, receipts))
+}
+
+fn proposed(value: Option<Bytes>, expires: Expires, agreed: Agreed, (ballot, receipts): (Ballot, Receipts)) -> ReadRow {
+    let agreed = agreed.under(ballot.epoch, ballot.partition_promise()).with_receipts(receipts, ballot.stamp.time);
+    ReadRow::of_agreed(Row { stamp: ballot.stamp, value }, agreed, expires)
 }
 
 #[cfg(test)]
 mod tests {
-    use bytes::Bytes;
-
     use super::*;
     use crate::register::Update;
-    use crate::versioning::Tagged;
     use crate::world::NodeId;
 
     fn ballot(time: u64) -> Ballot {
-        Ballot { epoch: 1, stamp: Stamp { time, node: NodeId(1) } }
+        Ballot::new(1, Stamp { time, node: NodeId(1) })
     }
 
     fn number(current: &Current) -> u8 {

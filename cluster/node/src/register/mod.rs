@@ -7,8 +7,11 @@
 //!   accept   ballot 4, 9@n1 with the new row ──────────▶ stored, unless a higher ballot was promised since
 //! ```
 //!
-//! A ballot is an epoch plus the stamp of the proposed row. Promises and votes count only within their epoch: a proposer in a newer epoch
+//! A ballot is an epoch, a promise and the stamp of the proposed row. Promises and votes count only within their epoch: a proposer in a newer epoch
 //! has heard from a majority that rejects older ones.
+//!
+//! A promise is for one key, and then equals the stamp, or for a whole partition. A node with a majority's promise for a partition has
+//! prepared every key in it, and needs only the accept phase (`leadership.rs`). An acceptor honours the higher of its two promises.
 //!
 //! Hinted handoff, repair and streaming copy these rows like any others, even below a promise, so replicas converge. Such a row is not a
 //! vote while an outstanding proposer has seen a different one. A value is chosen when a majority votes for it under one ballot of the
@@ -19,6 +22,11 @@
 mod acceptor;
 mod batch;
 mod condition;
+#[cfg(test)]
+mod explore;
+#[cfg(test)]
+mod explore_receipts;
+mod leadership;
 mod proposer;
 #[cfg(test)]
 mod tests;
@@ -29,19 +37,33 @@ use crate::versioning::{ReadRow, Stamp};
 pub(crate) use acceptor::{Acceptor, Promise, Refused};
 pub(crate) use batch::{BATCH_MAX, Decision, Newest, decide};
 pub use condition::Condition;
+pub(crate) use leadership::Leadership;
 pub(crate) use proposer::{Ended, Proposer, Standing, Tally, Vote, Wanted};
 pub(crate) use update::{Current, Effect, Rejection, Update, Written};
 
-/// A CASPaxos ballot, ordered by epoch and then stamp.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// A CASPaxos ballot, ordered by epoch, promise and stamp.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Ballot {
     pub(crate) epoch: u64,
+    /// Never above `stamp`, and of the same node.
+    pub(crate) promise: Stamp,
     pub(crate) stamp: Stamp,
 }
 
 impl Ballot {
+    /// A ballot that is its own promise.
+    pub(crate) fn new(epoch: u64, stamp: Stamp) -> Self {
+        Self { epoch, promise: stamp, stamp }
+    }
+
     /// The ballot under which a row was accepted.
     pub(crate) fn of(row: &ReadRow) -> Self {
-        Self { epoch: row.epoch(), stamp: row.row.stamp }
+        let (epoch, promise, stamp) = row.rank();
+        Self { epoch, promise, stamp }
+    }
+
+    /// The partition promise that it relies on, if any.
+    pub(crate) fn partition_promise(self) -> Option<Stamp> {
+        (self.promise != self.stamp).then_some(self.promise)
     }
 }

@@ -4,8 +4,9 @@
 //!   votes ─▶ Tally: quorum reached, or impossible?     newest row, chosen or not ─▶ batch::decide ─▶ a row to propose, or the result
 //! ```
 //!
-//! If a replica may have accepted an earlier attempt, the proposer checks the newest row's history before retrying. A write listed there
-//! was applied. An unlisted write never will be, once a higher ballot is accepted. If the history is too short, the outcome is unknown.
+//! Before a write is evaluated, the proposer looks for its receipt in the newest row. A write that has one was applied. An earlier
+//! proposal without one never will be, once a higher ballot is accepted. A write without a request id has only the row's short history
+//! to go by, so later writes can leave its outcome unknown.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,7 @@ use engine::world::probe;
 
 use super::{Ballot, Current, Effect, Rejection, Update, Written};
 use crate::replica_set::Configuration;
-use crate::versioning::{ReadRow, Stamp, covers};
+use crate::versioning::{Applied, ReadRow, RequestId, Stamp, covers};
 use crate::world::NodeId;
 
 /// The requested operation.
@@ -80,6 +81,8 @@ impl<'c> Tally<'c> {
 #[derive(Debug, Clone)]
 pub(crate) struct Proposer {
     pub(crate) wanted: Wanted,
+    /// `None` for a read, a conversion, and before cluster version 4.
+    pub(crate) id: Option<RequestId>,
     /// The stamps of proposed rows that a replica may have accepted, each with the result that it gives this request.
     sent: Vec<(Stamp, Ended)>,
 }
@@ -95,16 +98,37 @@ pub(crate) enum Ended {
     Differs(Current),
     /// The change cannot be made to the current value.
     Rejected(Rejection),
+    /// The request id was no longer valid in a ballot at this hybrid time. This says nothing about earlier proposals.
+    Void(u64),
 }
 
 impl Proposer {
     pub(crate) fn new(wanted: Wanted) -> Self {
-        Self { wanted, sent: Vec::new() }
+        Self { wanted, id: None, sent: Vec::new() }
     }
 
     /// Whether a write may have been made.
     pub(crate) fn may_have_applied(&self) -> bool {
-        !self.sent.is_empty()
+        !self.sent.is_empty() || self.is_repeated()
+    }
+
+    /// Whether another proposer may have the same request.
+    pub(super) fn is_repeated(&self) -> bool {
+        self.id.is_some_and(|id| id.attempt > 0)
+    }
+
+    /// The result that a receipt stands for. If this proposer made it, it still knows a value that was too large to keep.
+    pub(super) fn result_of(&self, Applied { version, computed, warnings }: Applied) -> Ended {
+        let mut own = self.sent.iter().filter(|(_, ended)| matches!(ended, Ended::Made(made, _) if *made == version));
+        match (own.next(), own.next()) {
+            (Some((_, ended)), None) if computed.is_none() => ended.clone(),
+            _ => Ended::Made(version, Written { value: computed, warnings }),
+        }
+    }
+
+    /// Forgets a proposal that every replica has refused.
+    pub(crate) fn retract(&mut self, stamp: Stamp) {
+        self.sent.pop_if(|(sent, _)| *sent == stamp);
     }
 
     /// Whether to read before preparing. Reads and put-if-absent polls should not preempt other proposers.
@@ -174,7 +198,7 @@ impl Proposer {
 
     /// Whether a result stays true whatever becomes of the rows that were sent.
     pub(super) fn is_settled_by(&self, ended: Option<&Ended>) -> bool {
-        self.sent.is_empty() || matches!(ended, Some(Ended::Made(..)) | None)
+        !self.may_have_applied() || matches!(ended, Some(Ended::Made(..) | Ended::Void(_)) | None)
     }
 }
 

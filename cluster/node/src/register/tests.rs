@@ -109,7 +109,7 @@ impl World {
         let step = if proposer.looks_first() {
             Step::Look
         } else {
-            Step::Prepare(Ballot { epoch, stamp: self.stamp(place, None) })
+            Step::Prepare(Ballot::new(epoch, self.stamp(place, None)))
         };
         let mut request = Request { proposer, known, epoch, step, votes: BTreeMap::new(), ahead: None };
         if let Some((row, ballot)) = self.next[place].take().filter(|(_, ballot)| ballot.epoch == epoch) {
@@ -123,7 +123,7 @@ impl World {
     fn again(&mut self, place: usize, request: &mut Request, epoch: u64) {
         request.epoch = request.epoch.max(epoch);
         let stamp = self.stamp(place, request.ahead);
-        (request.step, request.votes) = (Step::Prepare(Ballot { epoch: request.epoch, stamp }), BTreeMap::new());
+        (request.step, request.votes) = (Step::Prepare(Ballot::new(request.epoch, stamp)), BTreeMap::new());
     }
 
     /// Returns whether the request has ended.
@@ -144,7 +144,7 @@ impl World {
         match (row, results.remove(0)) {
             (Some(row), Some(ended)) => {
                 let next = self.rng.chance(1, 2).then(|| self.stamp(place, Some(ballot.stamp)));
-                request.step = Step::Accept(row, next.map(|stamp| Ballot { stamp, ..ballot }), Box::new(ended));
+                request.step = Step::Accept(row, next.map(|stamp| Ballot::new(ballot.epoch, stamp)), Box::new(ended));
                 false
             }
             (None, Some(ended)) => {
@@ -158,7 +158,7 @@ impl World {
     fn end(&mut self, known: usize, ended: Ended) {
         match ended {
             Ended::Made(version, _) => self.known.push(version),
-            Ended::Rejected(rejection) => panic!("{rejection:?}"),
+            Ended::Rejected(_) | Ended::Void(_) => panic!("{ended:?}"),
             Ended::Holds(current) | Ended::Differs(current) => {
                 let row = current.version.map(|version| self.rows[&version].clone());
                 self.reads += 1;

@@ -62,11 +62,13 @@ pub(crate) struct Update {
     effect: Arc<dyn Fn(&Current) -> Effect + Send + Sync>,
     /// Whether clients repeat it while it fails, as they do to acquire a lock.
     pub(crate) is_poll: bool,
+    /// Whether the client is told the new value, which a receipt must then keep.
+    pub(crate) returns_value: bool,
 }
 
 impl Update {
     pub(crate) fn new(effect: impl Fn(&Current) -> Effect + Send + Sync + 'static) -> Self {
-        Self { effect: Arc::new(effect), is_poll: false }
+        Self { effect: Arc::new(effect), is_poll: false, returns_value: false }
     }
 
     pub(crate) fn effect(&self, current: &Current) -> Effect {

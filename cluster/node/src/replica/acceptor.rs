@@ -4,16 +4,18 @@
 //!   ReplicaVote { key }               read                                      ─▶ the row, and whether it is a vote
 //!   ReplicaVote { key, ballot }       store and sync a promise                  ─▶ the same, or the higher ballot
 //!   ReplicaVote { key, row }          put row, drop promise: one atomic batch   ─▶ accepted, or the higher ballot
+//!   Claim { key, promise }            promise the partition, unless it is done  ─▶ the key's row, or the higher ballot
 //! ```
 //!
 //! `register` makes the decisions. Promises and rows are synced regardless of the node's durability setting, because an acceptor that
-//! loses state breaks consensus.
+//! loses state breaks consensus. Every write of a linearizable row requires that the partition's promise is still the one that it read,
+//! so a proposer that reads under a new promise sees all that was stored under the old one.
 
 use bytes::Bytes;
 use engine::world::{Clock, World, probe};
 use engine::{Batch, Entry, Expected, Snapshot};
 
-use super::promises::{promise_key, read, write};
+use super::promises::{partition_promise_key, promise_key, read, write};
 use super::{Refusal, Replica};
 use crate::register::{Acceptor, Ballot, Promise, Refused, Vote};
 use crate::replica_set::Request;
@@ -22,10 +24,44 @@ use crate::versioning::{ReadRow, Stamp};
 /// A key's stored row and promise.
 struct Found {
     row: Option<ReadRow>,
-    acceptor: Acceptor,
+    /// Without the partition's promise.
+    of_key: Acceptor,
+    of_partition: Option<Ballot>,
     /// Preconditions for a subsequent write.
     row_at: Expected,
     promise_at: Expected,
+    partition_at: Expected,
+}
+
+/// The engine keys of a key's row and promise, and of its partition's promise.
+struct Keys {
+    row: Bytes,
+    promise: Bytes,
+    partition: Bytes,
+}
+
+/// What a partition's proposer needs from its own replica.
+pub(crate) struct OwnState {
+    pub(crate) row: Option<ReadRow>,
+    /// The highest ballot that was promised or accepted for the key alone.
+    pub(crate) of_key: Option<Ballot>,
+    pub(crate) of_partition: Option<Ballot>,
+}
+
+impl Found {
+    fn acceptor(&self) -> Acceptor {
+        self.of_key.under(self.of_partition)
+    }
+
+    /// Makes a batch depend on all that was read.
+    fn guard(&self, batch: Batch, keys: &Keys) -> Batch {
+        let batch = batch.require(&keys.row, self.row_at).require(&keys.promise, self.promise_at);
+        batch.require(&keys.partition, self.partition_at)
+    }
+}
+
+fn at(entry: Option<&Entry>) -> Expected {
+    entry.map_or(Expected::Absent, |entry| Expected::At(entry.sequence))
 }
 
 impl<W: World> Replica<W> {
@@ -37,24 +73,61 @@ impl<W: World> Replica<W> {
         Ok(self.vote(found))
     }
 
-    /// Promises to accept nothing below a ballot of the present epoch.
-    pub(crate) async fn promise(&self, key: &[u8], stamp: Stamp) -> Result<Result<Vote, Refused>, Refusal> {
-        let (row_key, promise_key) = self.keys_of_vote(key, Request::Confirm)?;
+    /// Reads a key for this node's own proposer. It is no vote, and need not be durable.
+    pub(crate) async fn own_state(&self, key: &[u8]) -> Result<OwnState, Refusal> {
+        let Found { row, of_key, of_partition, .. } = self.find(&self.keys_of_vote(key, Request::Read)?).await?;
+        Ok(OwnState { row, of_key: of_key.promised.map(|promise| promise.ballot).max(of_key.held), of_partition })
+    }
+
+    /// Promises a key's whole partition to a proposer of the present epoch, and then reads the key.
+    pub(crate) async fn claim(
+        &self,
+        key: &[u8],
+        stamp: Stamp,
+        mut is_first: bool,
+    ) -> Result<Result<Vote, Refused>, Refusal> {
+        let keys = self.keys_of_vote(key, Request::Confirm)?;
         self.judge_proposal(key, stamp)?;
-        let taken = self.load.take_prepare(&promise_key, stamp, self.world.clock().now())?;
-        let ballot = Ballot { epoch: self.placement.epoch(), stamp };
-        let keys = (row_key, promise_key);
+        let ballot = Ballot::new(self.placement.epoch(), stamp);
         loop {
             let found = self.find(&keys).await?;
-            let promise = match found.acceptor.prepare(ballot) {
+            match found.of_key.claim(found.of_partition, ballot, is_first) {
+                Ok(true) => {}
+                Ok(false) => {
+                    self.sync_relaxed_writes().await?;
+                    return Ok(Ok(self.vote(found)));
+                }
+                Err(refused) => {
+                    probe("paxos: an acceptor refuses a partition promise");
+                    return Ok(Err(refused));
+                }
+            }
+            // Every key of the partition would inherit a stamp from the future.
+            self.judge(stamp)?;
+            let batch = Batch::new().put(&keys.partition, write(Promise { ballot, told: None }));
+            if self.write_vote(batch.require(&keys.partition, found.partition_at)).await? {
+                probe("paxos: an acceptor promises a partition");
+                is_first = false;
+            }
+        }
+    }
+
+    /// Promises to accept nothing below a ballot of the present epoch.
+    pub(crate) async fn promise(&self, key: &[u8], stamp: Stamp) -> Result<Result<Vote, Refused>, Refusal> {
+        let keys = self.keys_of_vote(key, Request::Confirm)?;
+        self.judge_proposal(key, stamp)?;
+        let taken = self.load.take_prepare(&keys.promise, stamp, self.world.clock().now())?;
+        let ballot = Ballot::new(self.placement.epoch(), stamp);
+        loop {
+            let found = self.find(&keys).await?;
+            let promise = match found.acceptor().prepare(ballot) {
                 Ok(promise) => promise,
                 Err(refused) => {
                     probe("paxos: an acceptor refuses a prepare");
                     return Ok(Err(refused));
                 }
             };
-            let batch = Batch::new().put(&keys.1, write(promise));
-            let batch = batch.require(&keys.0, found.row_at).require(&keys.1, found.promise_at);
+            let batch = found.guard(Batch::new().put(&keys.promise, write(promise)), &keys);
             if self.write_vote(batch).await? {
                 probe("paxos: an acceptor promises a ballot");
                 taken.done(self.world.clock().now());
@@ -80,11 +153,14 @@ impl<W: World> Replica<W> {
             )));
         }
         let keys = self.keys_of_vote(key, Request::Write)?;
-        self.judge_proposal(key, ballot.stamp)?;
-        let next = next.filter(|next| *next > ballot.stamp).map(|stamp| Ballot { stamp, ..ballot });
+        self.judge_proposal(key, ballot.promise)?;
+        let next = next.filter(|next| *next > ballot.stamp).map(|stamp| Ballot::new(ballot.epoch, stamp));
+        // Any other proposal was admitted with its prepare.
+        let take = |_| self.load.take(ballot.stamp, self.world.clock().now());
+        let taken = ballot.partition_promise().map(take).transpose()?;
         loop {
             let found = self.find(&keys).await?;
-            match found.acceptor.accept(ballot, next) {
+            match found.acceptor().accept(ballot, next) {
                 Ok(true) => {}
                 Ok(false) => {
                     probe("paxos: an acceptor sees a duplicate accept");
@@ -96,31 +172,63 @@ impl<W: World> Replica<W> {
                     return Ok(Err(refused));
                 }
             }
-            let batch = Batch::new().put(&keys.0, &new.stored);
+            let batch = Batch::new().put(&keys.row, &new.stored);
             let batch = match next {
                 Some(next) => {
                     probe("paxos: an accept promises the next ballot");
-                    batch.put(&keys.1, write(Promise { ballot: next, told: Some(ballot) }))
+                    batch.put(&keys.promise, write(Promise { ballot: next, told: Some(ballot) }))
                 }
-                None if found.acceptor.promised.is_some() => batch.delete(&keys.1),
+                None if found.of_key.promised.is_some() => batch.delete(&keys.promise),
                 None => batch,
             };
-            let batch = batch.require(&keys.0, found.row_at).require(&keys.1, found.promise_at);
-            let batch = self.with_entries(batch, key, found.row.as_ref(), Some(&new)).await?;
+            let batch = self.with_entries(found.guard(batch, &keys), key, found.row.as_ref(), Some(&new)).await?;
             let batch = if new.row.value.is_none() { batch.as_deletion() } else { batch };
             if self.write_vote(batch).await? {
+                taken.into_iter().for_each(|taken| taken.done(self.world.clock().now()));
                 return Ok(Ok(ballot.stamp));
             }
         }
     }
 
-    fn keys_of_vote(&self, key: &[u8], request: Request) -> Result<(Bytes, Bytes), Refusal> {
-        let row = self.own_key(key, request)?;
-        let partition = self.placement.partition_of(key);
-        Ok((row, promise_key(self.placement.keyspace(), partition, key)))
+    /// Extends a batch that replaces `held` with `new` without a vote, so that a row below the partition's promise does not count as one.
+    pub(super) async fn with_promise(
+        &self,
+        batch: Batch,
+        key: &[u8],
+        held: Option<&ReadRow>,
+        new: &ReadRow,
+    ) -> Result<Batch, Refusal> {
+        if new.agreed.is_none() {
+            return Ok(batch);
+        }
+        let (keyspace, partition) = (self.placement.keyspace(), self.placement.partition_of(key));
+        let (of_key, of_partition) =
+            (promise_key(keyspace, partition, key), partition_promise_key(keyspace, partition));
+        let snapshot = self.db.snapshot();
+        let (promised, promise_at) = self.read_promise(&of_key, &snapshot).await?;
+        let (partition, partition_at) = self.read_promise(&of_partition, &snapshot).await?;
+        let batch = batch.require(&of_key, promise_at).require(of_partition, partition_at);
+        let acceptor = Acceptor { promised, held: held.map(Ballot::of) };
+        Ok(match acceptor.before_repair(partition.map(|promise| promise.ballot), Ballot::of(new)) {
+            Some(promise) => {
+                probe("paxos: repair stores a row below a partition promise");
+                batch.put(of_key, write(promise))
+            }
+            None => batch,
+        })
     }
 
-    /// Rejects a proposal below the GC watermark: the key's tombstone may have been purged.
+    fn keys_of_vote(&self, key: &[u8], request: Request) -> Result<Keys, Refusal> {
+        let row = self.own_key(key, request)?;
+        let (keyspace, partition) = (self.placement.keyspace(), self.placement.partition_of(key));
+        Ok(Keys {
+            row,
+            promise: promise_key(keyspace, partition, key),
+            partition: partition_promise_key(keyspace, partition),
+        })
+    }
+
+    /// Rejects a promise below the GC watermark: the key's tombstone, or a higher promise, may have been purged.
     fn judge_proposal(&self, key: &[u8], stamp: Stamp) -> Result<(), Refusal> {
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
         match self.watermarks.above(of, stamp.time) {
@@ -135,18 +243,28 @@ impl<W: World> Replica<W> {
         }
     }
 
-    /// Reads the row and the promise from one snapshot.
-    async fn find(&self, (row_key, promise_key): &(Bytes, Bytes)) -> Result<Found, Refusal> {
+    /// Reads the row and the promises from one snapshot.
+    async fn find(&self, keys: &Keys) -> Result<Found, Refusal> {
         let snapshot = self.db.snapshot();
-        let promise = self.db.get_at(promise_key, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
-        let row = self.db.get_at(row_key, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
-        let at = |entry: &Option<Entry>| entry.as_ref().map_or(Expected::Absent, |entry| Expected::At(entry.sequence));
-        let row_at = at(&row);
-        let promise_at = at(&promise);
+        let (promised, promise_at) = self.read_promise(&keys.promise, &snapshot).await?;
+        let (partition, partition_at) = self.read_promise(&keys.partition, &snapshot).await?;
+        let row = self.db.get_at(&keys.row, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
+        let row_at = at(row.as_ref());
         let row = row.map(|entry| self.decode(entry.value)).transpose()?;
-        let promised = promise.as_ref().map(read).transpose()?;
-        let acceptor = Acceptor { promised, held: row.as_ref().map(Ballot::of) };
-        Ok(Found { row, acceptor, row_at, promise_at })
+        let of_key = Acceptor { promised, held: row.as_ref().map(Ballot::of) };
+        Ok(Found {
+            row,
+            of_key,
+            of_partition: partition.map(|promise| promise.ballot),
+            row_at,
+            promise_at,
+            partition_at,
+        })
+    }
+
+    async fn read_promise(&self, key: &[u8], snapshot: &Snapshot) -> Result<(Option<Promise>, Expected), Refusal> {
+        let entry = self.db.get_at(key, snapshot).await.map_err(|error| Refusal::of_read(&error))?;
+        Ok((entry.as_ref().map(read).transpose()?, at(entry.as_ref())))
     }
 
     /// Whether a row counted as this replica's vote at `snapshot`. A non-linearizable row always does. A row from an older epoch never
@@ -159,13 +277,13 @@ impl<W: World> Replica<W> {
             return Ok(false);
         }
         let promise_key = promise_key(self.placement.keyspace(), self.placement.partition_of(key), key);
-        let promise = self.db.get_at(&promise_key, snapshot).await.map_err(|error| Refusal::of_read(&error))?;
-        let promised = promise.as_ref().map(read).transpose()?;
+        // The partition's promise changes no vote until it has been written down for the key.
+        let (promised, _) = self.read_promise(&promise_key, snapshot).await?;
         Ok(Acceptor { promised, held: Some(Ballot::of(row)) }.votes(self.placement.epoch()))
     }
 
     fn vote(&self, found: Found) -> Vote {
-        Vote { row: found.row, is_vote: found.acceptor.votes(self.placement.epoch()) }
+        Vote { is_vote: found.acceptor().votes(self.placement.epoch()), row: found.row }
     }
 
     /// Writes and syncs the batch. Returns `false` if the row or promise changed concurrently.

@@ -49,12 +49,13 @@ use crate::outcome::ErrorCode;
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
 use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, merge};
-use crate::wire::Mark;
+use crate::wire::{Mark, ReplicaPut};
 use crate::world::NodeId;
 use acknowledged::Acknowledged;
 use admission::Load;
 use failures::Failures;
 
+pub(crate) use acceptor::OwnState;
 pub(crate) use compare::Compared;
 pub(crate) use epochs::Epochs;
 pub(crate) use fitness::{HUNG_AFTER, disk_fault};
@@ -65,7 +66,7 @@ pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};
 pub(crate) use owner::{OF_GROUP, is_of_group, store_system_record, system_key};
 pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
-pub(crate) use serve::{is_point_read, outdated, serve_replica};
+pub(crate) use serve::{is_point_read, outdated, serve_batch, serve_replica};
 pub(crate) use time::NodeTime;
 pub(crate) use watermarks::{GcWatermarks, LoadError};
 
@@ -104,16 +105,16 @@ impl Origin {
     /// Converts to the wire format.
     pub(crate) fn to_wire(self) -> u32 {
         match self {
-            Self::New => 1,
-            Self::Repair => 2,
+            Self::New => ReplicaPut::ORIGIN_NEW,
+            Self::Repair => ReplicaPut::ORIGIN_REPAIR,
         }
     }
 
     /// Converts from the wire format. An unknown origin is rejected, since guessing could skip or misapply the stamp check.
     pub(crate) fn from_wire(number: u32) -> Result<Self, Refusal> {
         match number {
-            1 => Ok(Self::New),
-            2 => Ok(Self::Repair),
+            ReplicaPut::ORIGIN_NEW => Ok(Self::New),
+            ReplicaPut::ORIGIN_REPAIR => Ok(Self::Repair),
             _ => Err(Refusal::definite(format!(
                 "unknown write origin {number}; check that all nodes run the same version"
             ))),
@@ -276,6 +277,10 @@ impl<W: World> Replica<W> {
     /// The mark for a frame to another node.
     pub(crate) fn mark(&self) -> Option<Mark> {
         self.acknowledged.mark().filter(|_| self.placement.supports(Feature::Witnesses))
+    }
+
+    pub(crate) fn syncs_every_write(&self) -> bool {
+        self.life == 0
     }
 
     /// Call after a write. Without syncs for every write, [`Self::sync_relaxed_writes`] advances the mark instead.

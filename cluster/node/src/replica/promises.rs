@@ -1,13 +1,14 @@
 //! Storage of CASPaxos promises. They are kept apart from the rows, so scans and repair do not see them.
 //!
 //! ```text
-//!   engine key   keyspace + 2^31 (4) │ partition (2) │ user key
+//!   engine key   keyspace + 2^31 (4) │ partition (2) │ user key, or nothing for the partition's promise
 //!   value        epoch (8) │ time (8) │ node (2)   of the ballot, then of the row returned to the proposer, if there was one
+//!                time (8)                          of that row's partition promise, if it had one (from cluster version 4 on)
 //! ```
 //!
 //! A promise is deleted when its row is accepted. The next repair of the partition deletes abandoned promises: those from older epochs,
-//! those that the row has reached by another path, and those below the GC watermark (`watermarks.rs`). Below the watermark, proposals are
-//! rejected and all accepted rows are on all replicas.
+//! those that the row has reached by another path, and those below the GC watermark (`watermarks.rs`). Proposals under a promise below the
+//! watermark are rejected, and all rows accepted below it are on all replicas.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -36,6 +37,11 @@ pub(super) fn promise_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> 
     engine_key(keyspace | BESIDE, partition, key)
 }
 
+/// The engine key of a partition's promise. No user key is empty.
+pub(super) fn partition_promise_key(keyspace: u32, partition: PartitionId) -> Bytes {
+    promise_key(keyspace, partition, &[])
+}
+
 /// Deletes a partition's promises, in the batch that deletes its rows.
 pub(crate) fn forget_promises(keyspace: u32, partition: PartitionId, batch: Batch) -> Batch {
     match keys_of(keyspace | BESIDE, partition, &[], &[]) {
@@ -52,19 +58,30 @@ pub(crate) fn forget_promises_of_keyspace(keyspace: u32, batch: Batch) -> Batch 
 
 pub(super) fn write(promise: Promise) -> Vec<u8> {
     let ballots = [Some(promise.ballot), promise.told].into_iter().flatten();
-    let bytes = ballots.flat_map(|Ballot { epoch, stamp }| {
+    let bytes = ballots.flat_map(|Ballot { epoch, stamp, .. }| {
         [&epoch.to_be_bytes()[..], &stamp.time.to_be_bytes(), &stamp.node.0.to_be_bytes()].concat()
     });
-    bytes.collect()
+    let told_under = promise.told.and_then(Ballot::partition_promise);
+    bytes.chain(told_under.into_iter().flat_map(|promise| promise.time.to_be_bytes())).collect()
 }
 
 pub(super) fn read(entry: &Entry) -> Result<Promise, Refusal> {
-    let ballots: Option<Vec<Ballot>> = entry.value.chunks(BALLOT_BYTES).map(ballot_in).collect();
-    match ballots.as_deref() {
-        Some([ballot]) => Ok(Promise { ballot: *ballot, told: None }),
-        Some([ballot, told]) => Ok(Promise { ballot: *ballot, told: Some(*told) }),
-        _ => Err(Refusal { is_damage: true, ..Refusal::definite("a stored Paxos promise is corrupt") }),
-    }
+    let corrupt = || Refusal { is_damage: true, ..Refusal::definite("a stored Paxos promise is corrupt") };
+    promise_in(&entry.value).ok_or_else(corrupt)
+}
+
+fn promise_in(bytes: &[u8]) -> Option<Promise> {
+    let ballot = ballot_in(bytes)?;
+    let told = match &bytes[BALLOT_BYTES..] {
+        [] => None,
+        rest if rest.len() == BALLOT_BYTES => Some(ballot_in(rest)?),
+        rest => {
+            let told = ballot_in(rest)?;
+            let time = u64::from_be_bytes(rest[BALLOT_BYTES..].try_into().ok()?);
+            Some(Ballot { promise: Stamp { time, ..told.stamp }, ..told })
+        }
+    };
+    Some(Promise { ballot, told })
 }
 
 /// The first ballot of a stored promise.
@@ -72,7 +89,7 @@ pub(super) fn ballot_in(bytes: &[u8]) -> Option<Ballot> {
     let (epoch, rest) = bytes.split_first_chunk::<8>()?;
     let (time, node) = rest.split_first_chunk::<8>()?;
     let stamp = Stamp { time: u64::from_be_bytes(*time), node: NodeId(u16::from_be_bytes(*node.first_chunk()?)) };
-    Some(Ballot { epoch: u64::from_be_bytes(*epoch), stamp })
+    Some(Ballot::new(u64::from_be_bytes(*epoch), stamp))
 }
 
 pub(super) fn is_promise_keyspace(keyspace: u32) -> bool {
@@ -119,6 +136,23 @@ impl<W: World> Replica<W> {
             }
             let Some(next) = found.next else { return Ok(left) };
             from = next.slice(PREFIX_BYTES..);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_promise_is_read_as_it_was_written_and_no_prefix_is_another_size() {
+        let stamp = |time| Stamp { time, node: NodeId(2) };
+        let under_partition = Ballot { epoch: 4, promise: stamp(3), stamp: stamp(50) };
+        for (told, bytes) in [(None, 18), (Some(Ballot::new(4, stamp(5))), 36), (Some(under_partition), 44)] {
+            let promise = Promise { ballot: Ballot::new(4, stamp(9)), told };
+            let written = write(promise);
+            assert_eq!((written.len(), promise_in(&written)), (bytes, Some(promise)));
+            assert_eq!(promise_in(&written[..bytes - 1]), None);
         }
     }
 }

@@ -2,12 +2,15 @@
 //!
 //! The epoch is checked before and after the work; see `epochs.rs`.
 
+use std::future::poll_fn;
+use std::task::Poll;
+
 use bytes::Bytes;
 use engine::world::{Clock, World};
 
 use super::admission::DEFERRAL;
 use super::{Origin, Refusal, Replica, ReplicaPage};
-use crate::message::{ReplicaReply, ReplicaRequest};
+use crate::message::{Claim, ReplicaReply, ReplicaRequest};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Refused, Vote};
 use crate::repair::Missing;
@@ -71,6 +74,35 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: Repli
     ReplicaReply { wall_micros: guarded.micros, unguarded_micros: is_probe.then_some(wall.micros), ..reply }
 }
 
+/// Serves concurrent writes in one task and one group commit. `reply` gets those that have finished together.
+///
+/// Each remains an atomic batch of its own in the engine. In a shared one, a conflict on a hot key would cost all others a second sync.
+pub(crate) async fn serve_batch<W: World>(
+    replica: &Replica<W>,
+    writes: Vec<(u64, ReplicaRequest)>,
+    mut reply: impl FnMut(Vec<(u64, ReplicaReply)>),
+) {
+    let serve = |(number, write)| (number, Box::pin(serve_replica(replica, write)));
+    let mut pending: Vec<_> = writes.into_iter().map(serve).collect();
+    poll_fn(|context| {
+        let mut replies = Vec::new();
+        replica.db().in_one_commit(|| {
+            pending.retain_mut(|(number, serving)| match serving.as_mut().poll(context) {
+                Poll::Ready(served) => {
+                    replies.push((*number, served));
+                    false
+                }
+                Poll::Pending => true,
+            });
+        });
+        if !replies.is_empty() {
+            reply(replies);
+        }
+        if pending.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+}
+
 /// Repeats a write for as long as admission control defers it. A deferred write has changed nothing, and all its checks run again.
 async fn answer_once_admitted<W: World>(
     replica: &Replica<W>,
@@ -119,6 +151,10 @@ async fn answer_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest)
             Ok(ReplicaReply { row: Some(row), ..Default::default() })
         }
         ReplicaRequest::Vote(vote) => Box::pin(answer_vote(replica, vote)).await,
+        ReplicaRequest::Claim(Claim { key, promise, is_first }) => {
+            let promise = promise.and_then(|promise| Stamp::try_from(promise).ok()).ok_or_else(no_ballot)?;
+            Ok(Box::pin(replica.claim(&key, promise, is_first)).await?.map_or_else(preempted, holds))
+        }
         ReplicaRequest::Probe => {
             replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| ReplicaReply::default())
         }
@@ -154,11 +190,6 @@ fn page_reply(page: ReplicaPage) -> ReplicaReply {
 
 /// Handles a vote request on a replica.
 async fn answer_vote<W: World>(replica: &Replica<W>, vote: ReplicaVote) -> Result<ReplicaReply, Refusal> {
-    let no_ballot = || Refusal::definite("malformed ballot");
-    let holds = |vote: Vote| {
-        let voted = ReplicaVoted { is_vote: vote.is_vote, ..Default::default() };
-        ReplicaReply { row: vote.row.map(|row| row.stored), voted: Some(Box::new(voted)), ..Default::default() }
-    };
     let answered = match vote {
         ReplicaVote { key, ballot: None, row: None } => Ok(holds(replica.look(&key).await?)),
         ReplicaVote { key, ballot: Some(ballot), row: None } => {
@@ -173,10 +204,21 @@ async fn answer_vote<W: World>(replica: &Replica<W>, vote: ReplicaVote) -> Resul
             })
         }
     };
-    Ok(answered.unwrap_or_else(|Refused(ahead)| {
-        let voted = ReplicaVoted { is_refused: true, ahead: Some(ahead.into()), is_vote: false };
-        ReplicaReply { voted: Some(Box::new(voted)), ..Default::default() }
-    }))
+    Ok(answered.unwrap_or_else(preempted))
+}
+
+fn no_ballot() -> Refusal {
+    Refusal::definite("malformed ballot")
+}
+
+fn holds(vote: Vote) -> ReplicaReply {
+    let voted = ReplicaVoted { is_vote: vote.is_vote, ..Default::default() };
+    ReplicaReply { row: vote.row.map(|row| row.stored), voted: Some(Box::new(voted)), ..Default::default() }
+}
+
+fn preempted(Refused(ahead): Refused) -> ReplicaReply {
+    let voted = ReplicaVoted { is_refused: true, ahead: Some(ahead.into()), is_vote: false };
+    ReplicaReply { voted: Some(Box::new(voted)), ..Default::default() }
 }
 
 /// Handles a repair or hint request on a replica.

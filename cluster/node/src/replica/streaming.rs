@@ -181,6 +181,7 @@ impl<W: World> Replica<W> {
                     }
                 };
                 batch = batch.put(engine_key.clone(), &new.stored).require(engine_key, expected);
+                batch = self.with_promise(batch, key, before.as_ref(), &new).await?;
                 batch = self.with_entries(batch, key, before.as_ref(), Some(&new)).await?;
                 count += 1;
             }

@@ -1,4 +1,4 @@
-//! Forwards the requests for a contended linearizable key to its first live replica, which batches them.
+//! At cluster version 3, forwards the requests for a contended linearizable key to its first live replica, which batches them.
 //!
 //! ```text
 //!   n2 is preempted on a key ─▶ its next requests go to n1 ─▶ each reply prolongs that ─▶ no recent reply: n2 proposes again

@@ -11,6 +11,7 @@
 mod forwarding;
 mod last_write_wins;
 mod linearizable;
+mod routing;
 mod siblings;
 
 use std::time::Duration;
@@ -19,11 +20,11 @@ use bytes::Bytes;
 
 use self::last_write_wins::LastWriteWins;
 use self::linearizable::Linearizable;
-pub(crate) use self::linearizable::{execute, execute_here, propose};
+pub(crate) use self::linearizable::{execute, execute_forwarded, propose};
 use self::siblings::Siblings;
-use crate::api::{GetReply, WriteOptions, WriteReply};
+use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply, WriteOptions, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
-use crate::coordinator::{Coordinator, Late, Listed, Listing, Tried};
+use crate::coordinator::{Coordinator, Late, Listed, Listing, RegisterRead, Registers, Tried};
 use crate::metadata::Conflict;
 use crate::outcome::Level;
 use crate::versioning::{ReadRow, Stamp, context_of_key};
@@ -96,8 +97,22 @@ fn get_reply(row: Option<ReadRow>, keyspace: &str, key: &[u8]) -> GetReply {
     GetReply { value: row.row.value, version, siblings, revision: 0, expires: row.expires }
 }
 
-/// A scan reads one page in every conflict mode.
-impl<W: ClusterWorld> Operation<W> for &Listing {
+/// Reads one page, in any conflict mode.
+pub(crate) async fn scan<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    target: &Target<W>,
+    listing: &Listing,
+) -> Outcome<Listed, W> {
+    context.across_epochs(target, Scan { context, target, listing }).await
+}
+
+struct Scan<'a, W: ClusterWorld> {
+    context: &'a NodeContext<W>,
+    target: &'a Target<W>,
+    listing: &'a Listing,
+}
+
+impl<W: ClusterWorld> Operation<W> for Scan<'_, W> {
     type Output = Listed;
 
     async fn attempt(
@@ -106,6 +121,20 @@ impl<W: ClusterWorld> Operation<W> for &Listing {
         level: Level,
         timeout: Duration,
     ) -> (Tried<Listed>, Option<Late>) {
-        (coordinator.scan(self, level, timeout).await, None)
+        (coordinator.scan(self.listing, (level, timeout), self).await, None)
+    }
+}
+
+impl<W: ClusterWorld> Registers for Scan<'_, W> {
+    fn read(&self, key: Bytes, (level, timeout): (Level, Duration)) -> RegisterRead<'_> {
+        let mut target = self.target.clone();
+        (target.level, target.timeout) = (level, timeout);
+        Box::pin(async move {
+            let command = RegisterCommand { is_for_scan: true, ..RegisterCommand::new(key, RegisterOperation::Read) };
+            match execute(self.context, &target, command).await.completed.result? {
+                RegisterReply::Stored(current) => Ok(current),
+                _ => Err(linearizable::unexpected()),
+            }
+        })
     }
 }

@@ -115,7 +115,11 @@ impl<W: ClusterWorld> DataService<W> {
         command.feature().map_or(Ok(()), |feature| require(&target, feature))?;
         command.options = self.settle_options(&target, command.options).await?;
         if call.is_forwarded {
-            return Ok(replication::execute_here(&self.context, &target, command).await);
+            return Ok(replication::execute_forwarded(&self.context, &target, command).await);
+        }
+        // With an id, a client could void the writes of a coordinator.
+        if command.id.is_some() || command.is_for_scan {
+            return Err(Error::invalid_request("only a node may send this request"));
         }
         self.statistics.record_access(&target, &command.key, access);
         Ok(replication::execute(&self.context, &target, command).await)
@@ -202,7 +206,7 @@ impl<W: ClusterWorld> Handler<ReadPage, W> for DataService<W> {
             Listing { from, until, limit: limit as usize, by, is_agreed, order: Order::descending_if(is_descending) };
         let members = target.coordinator.placement().members().len();
         let _memory = self.reserve(&mut target, &self.pages, members).await?;
-        Ok(self.context.across_epochs(&target, &listing).await.map(|page| {
+        Ok(replication::scan(&self.context, &target, &listing).await.map(|page| {
             let rules = target.rules(&self.context);
             let cost = index.map(|index| index.cost(&page));
             let serve = |(key, (value, version)): (Bytes, (Tagged, Stamp))| {

@@ -26,7 +26,6 @@ mod catalog_tables;
 mod data;
 mod follow_up;
 mod monitor;
-mod operation;
 mod replicas;
 mod router;
 mod statistics;
@@ -51,6 +50,7 @@ use crate::message::{EncodedRequest, Header, Message};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, Reported};
 use crate::workers::WorkerStatus;
+use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 /// A request as it arrives.
@@ -64,7 +64,8 @@ pub(crate) enum Incoming {
 
 /// Where a reply goes.
 pub(crate) enum ReplyTo {
-    Client(Encoding),
+    /// With the request's share of the receive budget, which the reply releases.
+    Client(Encoding, Reservation),
     Node(NodeId, Encoding),
     InProcess(oneshot::Sender<Reported<Reply>>),
 }
@@ -175,7 +176,7 @@ impl<W: ClusterWorld> Service<W> {
         let (peer, encoding) = match reply_to {
             // The receiver is gone if the caller timed out.
             ReplyTo::InProcess(sender) => return drop(sender.send(reply)),
-            ReplyTo::Client(encoding) => (Peer::Client(client), encoding),
+            ReplyTo::Client(encoding, _held) => (Peer::Client(client), encoding),
             ReplyTo::Node(node, encoding) => (Peer::Node(node), encoding),
         };
         let sender = if matches!(peer, Peer::Node(_)) { self.context.sender_state() } else { None };

@@ -14,15 +14,16 @@ use engine::world::{Clock, Tasks, linger};
 
 use super::Admission;
 use crate::context::NodeContext;
+use crate::coordinator::Coordinator;
 use crate::message::{Header, Message, ReplicaReply, ReplicaRequest};
 use crate::metadata::Group;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
-use crate::replica::{is_point_read, outdated, serve_replica};
+use crate::replica::{is_point_read, outdated, serve_batch, serve_replica};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
-use crate::rpc::RecentRequests;
-use crate::wire::Mark;
+use crate::rpc::{RecentRequests, Slot};
 use crate::workers::Repairs;
+use crate::world::network::Reservation;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// How long a request waits for this node to learn of the cluster, the keyspace or the epoch that it names.
@@ -42,41 +43,112 @@ impl<W: ClusterWorld> ReplicaService<W> {
     }
 
     /// Starts a request in its own task, or rejects it at once. A duplicate of a write gets no reply.
-    pub(crate) fn submit(self: &Arc<Self>, from: NodeId, header: Header, request: ReplicaRequest) {
-        let context = &self.context;
-        Metrics::add(&context.metrics.replica_requests, 1);
-        if matches!(request, ReplicaRequest::Put(_) | ReplicaRequest::Update(_) | ReplicaRequest::Vote(_)) {
-            let mut recent = self.recent_writes.lock().unwrap_or_else(PoisonError::into_inner);
-            if !recent.is_first(from, header.request) {
-                return Metrics::add(&context.metrics.replica_duplicates, 1);
-            }
+    pub(crate) fn submit(self: &Arc<Self>, from: NodeId, header: Header, request: ReplicaRequest, held: Reservation) {
+        use ReplicaRequest::{Claim, Put, Update, Vote};
+        Metrics::add(&self.context.metrics.replica_requests, 1);
+        if matches!(request, Put(_) | Update(_) | Vote(_) | Claim(_)) && !self.is_first(from, &header) {
+            return;
         }
-        let refuses = context.world.buggify().fires_one_in(50, "a replica refuses although it has room");
-        let slot = match self.admission.admit_replica(refuses, &context.metrics) {
+        let slot = match self.admit() {
             Ok(slot) => slot,
-            Err(failure) => return self.reply(from, header.request, self.refusal(failure), None),
+            Err(failure) => return self.reply(from, vec![(header.request, self.refusal(failure))], false),
         };
         let service = self.clone();
         let is_brief = is_point_read(&request);
         let is_write = request.is_write();
         let serving = async move {
-            let reply = service.serve(from, header, request).await.unwrap_or_else(|failure| service.refusal(failure));
-            let mark = if is_write { service.context.coordinator().replica().mark() } else { None };
-            service.reply(from, header.request, reply, mark);
-            drop(slot);
+            let reply = match service.coordinator(from, &header, &request).await {
+                Ok(coordinator) => {
+                    let reply = serve_replica(coordinator.replica(), request).await;
+                    linger(&service.context.world, "a replica answers late").await;
+                    reply
+                }
+                Err(refusal) => *refusal,
+            };
+            service.reply(from, vec![(header.request, reply)], is_write);
+            drop((slot, held));
         };
         match is_brief {
-            true => context.world.tasks().spawn_eager("replica", serving),
-            false => drop(context.world.tasks().spawn("replica", serving)),
+            true => self.context.world.tasks().spawn_eager("replica", serving),
+            false => drop(self.context.world.tasks().spawn("replica", serving)),
         }
     }
 
-    async fn serve(&self, from: NodeId, header: Header, request: ReplicaRequest) -> Result<ReplicaReply, Error> {
+    /// Like `submit`, for a batch of writes. It takes one task and one slot.
+    pub(crate) fn submit_batch(
+        self: &Arc<Self>,
+        from: NodeId,
+        header: Header,
+        writes: Vec<(u64, ReplicaRequest)>,
+        held: Reservation,
+    ) {
+        Metrics::add(&self.context.metrics.replica_requests, writes.len() as u64);
+        if !self.is_first(from, &header) {
+            return;
+        }
+        let slot = match self.admit() {
+            Ok(slot) => slot,
+            Err(failure) => return self.refuse_all(from, &writes, &self.refusal(failure)),
+        };
+        let service = self.clone();
+        let serving = async move {
+            match service.coordinator(from, &header, &writes[0].1).await {
+                Ok(coordinator) => {
+                    serve_batch(coordinator.replica(), writes, |replies| service.reply(from, replies, true)).await
+                }
+                Err(refusal) => service.refuse_all(from, &writes, &refusal),
+            }
+            drop((slot, held));
+        };
+        drop(self.context.world.tasks().spawn("replica", serving));
+    }
+
+    fn is_first(&self, from: NodeId, header: &Header) -> bool {
+        let is_first = self.recent_writes.lock().unwrap_or_else(PoisonError::into_inner).is_first(from, header.request);
+        if !is_first {
+            Metrics::add(&self.context.metrics.replica_duplicates, 1);
+        }
+        is_first
+    }
+
+    fn admit(&self) -> Result<Slot, Error> {
+        let refuses = self.context.world.buggify().fires_one_in(50, "a replica refuses although it has room");
+        self.admission.admit_replica(refuses, &self.context.metrics)
+    }
+
+    fn refuse_all(&self, to: NodeId, writes: &[(u64, ReplicaRequest)], refusal: &ReplicaReply) {
+        self.reply(to, writes.iter().map(|(number, _)| (*number, refusal.clone())).collect(), false);
+    }
+
+    /// The coordinator whose replica serves the header's keyspace and epoch, or the reply if there is none.
+    async fn coordinator(
+        &self,
+        from: NodeId,
+        header: &Header,
+        request: &ReplicaRequest,
+    ) -> Result<Arc<Coordinator<W>>, Box<ReplicaReply>> {
+        let coordinator = self.resolve(from, header, request).await.map_err(|failure| self.refusal(failure))?;
+        // Compare with the coordinator that serves: another thread may have advanced the epoch just now.
+        let own_epoch = coordinator.placement().epoch();
+        if header.epoch != own_epoch {
+            Metrics::add(&self.context.metrics.replica_epoch_refused, 1);
+            let wall_micros = coordinator.replica().guarded_time().micros;
+            return Err(Box::new(ReplicaReply { wall_micros, ..outdated(header.epoch, own_epoch) }));
+        }
+        Ok(coordinator)
+    }
+
+    async fn resolve(
+        &self,
+        from: NodeId,
+        header: &Header,
+        request: &ReplicaRequest,
+    ) -> Result<Arc<Coordinator<W>>, Error> {
         let context = &self.context;
         context.check_not_diverged()?;
-        if let Some(group) = context.group.as_ref().filter(|group| is_behind(group, &header)) {
+        if let Some(group) = context.group.as_ref().filter(|group| is_behind(group, header)) {
             // Boxed to keep the future of every other request small.
-            Box::pin(self.catch_up(group, from, &header)).await;
+            Box::pin(self.catch_up(group, from, header)).await;
         }
         let coordinator = context.coordinator();
         let own_cluster = coordinator.placement().cluster();
@@ -87,7 +159,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
             let reason = format!("the request is from cluster {:016x}, but this node belongs to {own}", header.cluster);
             return Err(Error::not_applied(ErrorCode::Unavailable, reason));
         }
-        if let ReplicaRequest::Hints(hints) = &request
+        if let ReplicaRequest::Hints(hints) = request
             && !hints.beyond.is_empty()
         {
             let keyspace = header.keyspace.map_or(DATA_KEYSPACE, |(keyspace, _)| keyspace);
@@ -97,22 +169,11 @@ impl<W: ClusterWorld> ReplicaService<W> {
             Some((keyspace, count)) if header.epoch == own_epoch => context.coordinator_of(keyspace, count)?,
             _ => coordinator,
         };
-        if header.epoch == own_epoch && applies_retention(&request) {
+        if header.epoch == own_epoch && applies_retention(request) {
             let deadline = context.world.clock().now() + METADATA_TIMEOUT;
             coordinator = Box::pin(context.with_current_retention(&coordinator, deadline)).await?;
         }
-        // Compare with the coordinator that serves: another thread may have advanced the epoch just now.
-        let own_epoch = coordinator.placement().epoch();
-        if header.epoch != own_epoch {
-            Metrics::add(&context.metrics.replica_epoch_refused, 1);
-            return Ok(ReplicaReply {
-                wall_micros: coordinator.replica().guarded_time().micros,
-                ..outdated(header.epoch, own_epoch)
-            });
-        }
-        let reply = serve_replica(coordinator.replica(), request).await;
-        linger(&context.world, "a replica answers late").await;
-        Ok(reply)
+        Ok(coordinator)
     }
 
     /// Waits briefly for the metadata that the sender has. The request is answered either way.
@@ -137,15 +198,20 @@ impl<W: ClusterWorld> ReplicaService<W> {
         ReplicaReply { refused: Some(failure), wall_micros, ..Default::default() }
     }
 
-    fn reply(&self, to: NodeId, request: u64, reply: ReplicaReply, mark: Option<Mark>) {
+    fn reply(&self, to: NodeId, mut replies: Vec<(u64, ReplicaReply)>, is_write: bool) {
         let (cluster, epoch) = self.context.cluster_and_epoch();
         // Advertise a newer epoch, so that the coordinator fetches its placement and retries.
-        let header = Header { mark, ..Header::new(request, (cluster, epoch.max(reply.newer_epoch))) };
-        let sender = self.context.sender_state();
+        let epoch = replies.iter().map(|(_, reply)| reply.newer_epoch).fold(epoch, u64::max);
+        let mark = if is_write { self.context.coordinator().replica().mark() } else { None };
+        let header = Header { mark, ..Header::new(replies[0].0, (cluster, epoch)) };
+        let message = match replies.len() {
+            1 => Message::ReplicaReply(replies.remove(0).1),
+            _ => Message::ReplicaReplies(replies),
+        };
         self.context
             .world
             .network()
-            .send(Peer::Node(to), Message::ReplicaReply(reply).encode(header.with_sender(sender)));
+            .send(Peer::Node(to), message.encode(header.with_sender(self.context.sender_state())));
     }
 }
 

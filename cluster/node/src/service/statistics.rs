@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
-use super::operation::Operation;
+use crate::api::Operation;
 use crate::api::Request;
 use crate::context::{Access, NodeContext, Target};
 use crate::hot::{COUNTED_ONE_IN, Count, Hot, Hottest};

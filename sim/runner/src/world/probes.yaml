@@ -81,11 +81,13 @@
 "coordinator: a read reply arrives after the deadline": 9
 "coordinator: a read writes the newest row back": 2932
 "coordinator: a refused write may have been applied": 1353
+"coordinator: a slow read is hedged": 500
 "coordinator: a write loses to a suspect clock": 41
 "coordinator: a write meets a newer epoch": 565
 "coordinator: a write times out": 3612
 "coordinator: a write-back meets a newer epoch": 75
 "coordinator: an operation restarts in a newer epoch": 1873
+"coordinator: writes share a frame": 500
 "disk check: a new address is reported": 161
 "disk check: a rolled-back disk is replaced": 40
 "disk check: a witness contradicts the disk": 33
@@ -100,6 +102,8 @@
 "flush: durably deleted ranges are left out": 105
 "flush: the manifest names the new tables": 8204
 "forwarding: a failed request is proposed locally": 734
+"forwarding: a request goes to the next proposer": 500
+"forwarding: a request is sent again": 500
 "forwarding: the proposer does not answer": 860
 "healing: a block whose reads differ is kept": 30
 "healing: a lost row is rebuilt": 152
@@ -149,31 +153,48 @@
 "metadata: the log is discarded for a new disk id": 40
 "paxos: a ballot is preempted": 1725
 "paxos: a ballot reaches its deadline": 2272
+"paxos: a claim for a partition fails": 500
+"paxos: a key bypasses the partition promise": 500
+"paxos: a node becomes the proposer of a partition": 500
+"paxos: a partition promise is due for renewal": 500
 "paxos: a prepare times out and is retried": 1979
 "paxos: a promised ballot skips the prepare phase": 1901
+"paxos: a proposal builds on the own replica's row": 500
 "paxos: a proposal is below the GC watermark": 16
 "paxos: a proposer meets a newer epoch": 1222
 "paxos: a read asks silent acceptors again": 996
 "paxos: a read finds a row that is not chosen": 2389
 "paxos: a read finds an expired row": 656
+"paxos: a repeated request voids its earlier attempts": 500
+"paxos: a request finds its receipt": 500
+"paxos: a request id is no longer valid": 500
 "paxos: a request is answered by another's batch": 1506
 "paxos: a request times out in the queue": 1453
 "paxos: a retry finds its earlier write applied": 1205
 "paxos: a vote cannot be stored": 704
 "paxos: a vote races with another write": 2337
+"paxos: a write is numbered again for ballots ahead of the clock": 500
 "paxos: an accept is sent again": 1488
 "paxos: an accept promises the next ballot": 2196
 "paxos: an acceptor promises a ballot": 2989
+"paxos: an acceptor promises a partition": 500
+"paxos: an acceptor refuses a partition promise": 500
 "paxos: an acceptor refuses a prepare": 2233
 "paxos: an acceptor refuses an accept": 1909
 "paxos: an acceptor sees a duplicate accept": 604
 "paxos: an obsolete promise is removed": 2216
+"paxos: another node has claimed the partition": 500
+"paxos: every acceptor refuses a proposal": 500
 "paxos: idle proposal queues are evicted": 706
 "paxos: later writes hide an outcome": 12
+"paxos: repair stores a row below a partition promise": 500
+"paxos: the last proposal for a key is on no majority": 500
 "paxos: too many acceptors refuse": 793
+"paxos: two attempts of a request wait for one ballot": 500
 "placement: a node enters an epoch": 6753
 "placement: storing an epoch is retried": 150
 "placement: the stored record is deleted": 436
+"pool: a request fails over": 500
 "raft: a candidate becomes the leader": 6753
 "raft: a candidate loses an election": 262
 "raft: a candidate starts a term": 6753
@@ -292,12 +313,14 @@
 "wal: a leftover temporary file is removed": 1194
 "wal: a new segment finds no space": 242
 "wal: a segment cannot be removed": 295
+"wal: a segment ends in preallocated space": 500
 "wal: a segment with a torn header is set aside": 532
 "wal: a torn tail is truncated": 1625
 "wal: an append starts a new segment": 4721
 "wal: an append without space is undone": 2107
 "wal: an obsolete segment is removed": 8207
 "wal: no space is left to copy the last segment": 163
+"wal: preallocated space is truncated": 500
 "wal: recovery finds a corrupt segment": 90
 "wal: the last segment is replaced by its copy": 7489
 "wal: two reads of a segment differ": "A misdirected read must strike the recovery of a segment that also has a torn tail. A campaign of 10,000 seeds hits it up to five times, or not at all."

@@ -3,7 +3,7 @@
 //! A put of a repair or of a read is a `write_back`. A typed request is a `client_metadata`, and its reply a `client_reply`.
 
 use bytes::Bytes;
-use cluster::wire::{self, Body, Said};
+use cluster::wire::{self, Body, Said, Unreleased};
 use stormglass_runtime::{MessageKind, Protocol};
 
 /// The `origin` of a repair write (see `cluster::wire::ReplicaPut`).
@@ -16,7 +16,7 @@ pub(crate) fn protocol() -> Protocol {
     let mut protocol = Protocol::default();
     (protocol.kind, protocol.newer_suffix) = (kind_of, &NEWER);
     protocol.name =
-        |frame| wire::decode(frame.clone()).map_or_else(|_| unreleased(frame), |message| name(&message.body));
+        |frame| wire::decode(frame.clone()).map_or_else(|_| unreleased(frame).1, |message| name(&message.body));
     protocol
 }
 
@@ -24,7 +24,7 @@ pub(crate) fn protocol() -> Protocol {
 fn kind_of(frame: &Bytes) -> Option<MessageKind> {
     let message = match wire::decode(frame.clone()) {
         Ok(message) => message,
-        Err(_) => return wire::is_typed_reply(frame).then_some(MessageKind::ClientReply),
+        Err(_) => return unreleased(frame).0,
     };
     Some(match message.body {
         Body::ClientGet(_) => MessageKind::ClientGet,
@@ -61,8 +61,16 @@ fn kind_of(frame: &Bytes) -> Option<MessageKind> {
     })
 }
 
-fn unreleased(frame: &Bytes) -> &'static str {
-    if wire::is_typed_reply(frame) { "other message" } else { "not a message" }
+fn unreleased(frame: &Bytes) -> (Option<MessageKind>, &'static str) {
+    let (kind, name) = match Unreleased::of(frame) {
+        Some(Unreleased::TypedReply) => (MessageKind::ClientReply, "other message"),
+        Some(Unreleased::Claim) => (MessageKind::ReplicaPut, "prepare partition"),
+        Some(Unreleased::ReadUnderClaim) => (MessageKind::ReplicaGet, "replica get"),
+        Some(Unreleased::Batch) => (MessageKind::ReplicaPut, "replica batch"),
+        Some(Unreleased::BatchReplies) => (MessageKind::ReplicaReply, "replica reply"),
+        _ => return (None, "not a message"),
+    };
+    (Some(kind), name)
 }
 
 fn name(body: &Body) -> &'static str {

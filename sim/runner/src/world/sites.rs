@@ -28,6 +28,7 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "a page of cells ends when little was found",
     "a page that is compared ends after a few rows",
     "a precondition does not try to read without waiting",
+    "a read asks all replicas",
     "a read leaves late repairs to the next",
     "a replica answers late",
     "a replica is asked twice",
@@ -51,6 +52,8 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "bytes of readahead in a compaction",
     "bytes of recent writes kept for range preconditions",
     "bytes of requests awaiting late replies",
+    "bytes of results in the receipts of a row",
+    "bytes of unconfirmed proposals in a partition",
     "bytes salvaged in a batch of a range rebuild",
     "bytes worth reclaiming",
     "candidate tables of a cleanup compaction",
@@ -101,4 +104,5 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "tombstones in a page of cells",
     "versions skipped before a seek",
     "what was recovered is flushed at once",
+    "writes wait to share a frame",
 ];

@@ -25,7 +25,7 @@ use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::metadata::{Group, Keyspaces};
 use crate::outcome::Error;
 use crate::register::{Effect, Update, Wanted, Written};
-use crate::replication::propose;
+use crate::replication::{propose, scan};
 use crate::rpc::together;
 use crate::wire::MigrationState;
 use crate::workers::{Next, Worker};
@@ -221,8 +221,7 @@ impl<W: ClusterWorld> Backfill<W> {
         let is_small = self.context.world.buggify().fires_one_in(2, "a migration looks at a few documents at a time");
         let limit = if is_small { 2 } else { PAGE };
         let listing = Listing { from, limit, is_agreed: true, ..Listing::default() };
-        let Listed { rows, next, .. } =
-            self.context.across_epochs(&resolve().await?, &listing).await.completed.result?;
+        let Listed { rows, next, .. } = scan(&self.context, &resolve().await?, &listing).await.completed.result?;
         progress.seen += rows.len() as u64;
         let versions = SchemaVersions::of(Definition { name, catalog: keyspaces });
         let mut old = Vec::new();

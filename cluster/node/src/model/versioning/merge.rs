@@ -5,7 +5,7 @@
 //!   merge(7@n2 "b", 7@n2 "c") = 7@n2 "c"        equal stamps (possible after a clock steps back): the greater bytes win
 //! ```
 //!
-//! Rows with siblings merge into a new row (`siblings.rs`). Rows of linearizable registers are ordered by epoch first (`register.rs`).
+//! Rows with siblings merge into a new row (`siblings.rs`). Rows of linearizable registers are ordered by epoch and promise first (`register.rs`).
 //!
 //! Rows are forwarded and stored as their original bytes, which preserves fields added by newer versions.
 
@@ -15,7 +15,7 @@ use super::ReadRow;
 pub(crate) fn covers(row: &ReadRow, other: &ReadRow) -> bool {
     match (&row.siblings, &other.siblings) {
         (Some(_), Some(_)) => matches!(merge(Some(row), other, 0), Merged::Held),
-        _ => (row.epoch(), row.row.stamp, &row.stored) >= (other.epoch(), other.row.stamp, &other.stored),
+        _ => (row.rank(), &row.stored) >= (other.rank(), &other.stored),
     }
 }
 

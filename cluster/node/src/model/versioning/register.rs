@@ -1,5 +1,5 @@
-//! CASPaxos metadata in the row of a linearizable register (`register`): the ballot's epoch, the version of the write, and the versions
-//! of its recent predecessors.
+//! CASPaxos metadata in the row of a linearizable register (`register`): the ballot's epoch and promise, the version of the write, the
+//! versions of its recent predecessors, and receipts (`receipts.rs`).
 //!
 //! ```text
 //!   put "a"                    ballot 4, 7@n1      version 7@n1
@@ -7,13 +7,13 @@
 //!   put "b"                    ballot 5, 12@n1     version 12@n1, after 7@n1
 //! ```
 //!
-//! The row's stamp is that of its ballot. Ballots are ordered by epoch first, so a late proposal from an older epoch loses regardless of
-//! its stamp. An interrupted proposer checks `earlier` to learn whether later writes built on its own.
+//! The row's stamp is that of its ballot. Ballots are ordered by epoch and promise first, so a late proposal of a replaced proposer
+//! loses regardless of its stamp. An interrupted write without a request id checks `earlier` to learn whether later ones built on it.
 
 use bytes::Bytes;
 use prost::Message;
 
-use super::{Expires, MalformedRow, ReadRow, Stamp};
+use super::{Expires, MalformedRow, ReadRow, Receipts, Stamp};
 use crate::world::NodeId;
 
 /// Limits on the predecessors that a row records: their number, and their age in hybrid time (ten seconds).
@@ -32,6 +32,12 @@ pub(crate) struct Agreed {
     since: u64,
     /// See [`Tagged::migration`].
     pub(super) migration: u64,
+    /// The time of the partition promise under which the row was proposed; 0 if it had a promise of its own. The node is the stamp's.
+    pub(super) promise: u64,
+    /// Encoded [`Receipts`]. Only a proposer reads them.
+    pub(super) receipts: Bytes,
+    /// The latest deadline of the receipts.
+    pub(super) receipts_until: u64,
 }
 
 /// A value with its schema version and expiry.
@@ -65,6 +71,13 @@ pub(super) struct StoredAgreed {
     since: u64,
     #[prost(uint64, tag = "7")]
     migration: u64,
+    /// This and the following fields are written only from cluster version 4 on.
+    #[prost(fixed64, tag = "8")]
+    promise: u64,
+    #[prost(bytes = "bytes", tag = "9")]
+    receipts: Bytes,
+    #[prost(fixed64, tag = "10")]
+    receipts_until: u64,
 }
 
 impl Agreed {
@@ -79,16 +92,22 @@ impl Agreed {
             earlier.truncate(EARLIER_MAX);
             since = earlier[EARLIER_MAX - 1].time;
         }
-        Self { epoch, version, earlier, since, migration: 0 }
+        Self { epoch, version, earlier, since, migration: 0, promise: 0, receipts: Bytes::new(), receipts_until: 0 }
     }
 
     pub(crate) fn with_migration(self, migration: u64) -> Self {
         Self { migration, ..self }
     }
 
-    /// The same write, re-proposed in `epoch`.
-    pub(crate) fn carried_into(&self, epoch: u64) -> Self {
-        Self { epoch, ..self.clone() }
+    /// With the receipts that a ballot at this hybrid time must keep.
+    pub(crate) fn with_receipts(self, receipts: Receipts, time: u64) -> Self {
+        let (receipts, receipts_until) = receipts.store(self.version, time);
+        Self { receipts, receipts_until, ..self }
+    }
+
+    /// The same write, proposed in `epoch`, and under a partition promise if there is one.
+    pub(crate) fn under(self, epoch: u64, promise: Option<Stamp>) -> Self {
+        Self { epoch, promise: promise.map_or(0, |promise| promise.time), ..self }
     }
 
     /// Whether `version` is this write or a predecessor; `None` if it is older than the recorded history.
@@ -106,6 +125,9 @@ impl Agreed {
             earlier_nodes: self.earlier.iter().map(|stamp| u32::from(stamp.node.0)).collect(),
             since: self.since,
             migration: self.migration,
+            promise: self.promise,
+            receipts: self.receipts.clone(),
+            receipts_until: self.receipts_until,
         }
     }
 
@@ -117,7 +139,9 @@ impl Agreed {
         let earlier = stored.earlier_times.iter().zip(&stored.earlier_nodes);
         let earlier = earlier.map(|(time, node)| stamp(*time, *node)).collect::<Result<_, MalformedRow>>()?;
         let version = stamp(stored.time, stored.node)?;
-        Ok(Self { epoch: stored.epoch, version, earlier, since: stored.since, migration: stored.migration })
+        let StoredAgreed { epoch, since, migration, promise, receipts_until, .. } = *stored;
+        let receipts = stored.receipts.clone();
+        Ok(Self { epoch, version, earlier, since, migration, promise, receipts, receipts_until })
     }
 }
 

@@ -122,21 +122,38 @@ impl ReadRow {
         Ok(Self { row, stored, siblings, agreed, expires })
     }
 
+    /// This row, for a cache. Its value may be a slice of a much larger request, which would stay in memory with it.
+    pub(crate) fn detached(self) -> Self {
+        Self::decode(self.stored.clone()).unwrap_or(self)
+    }
+
     /// A row whose stamp is that of a ballot.
     pub(crate) fn of_agreed(row: Row, agreed: Agreed, expires: Expires) -> Self {
         let stored = StoredRow { agreed: Some(agreed.store()), ..row.store(expires) }.encode_to_vec().into();
         Self { stored, row, siblings: None, agreed: Some(Box::new(agreed)), expires }
     }
 
-    /// A copy that shares no buffer with the message that the row came from.
-    pub(crate) fn detached(self) -> Self {
-        Self::decode(Bytes::copy_from_slice(&self.stored)).unwrap_or(self)
-    }
-
-    /// The hybrid time from which the row is a tombstone: its stamp, or its expiry if that is later. `None` if it never is.
+    /// The hybrid time from which the row is only a tombstone: the latest of its stamp, its expiry and the deadlines of its receipts.
+    /// `None` if it never is.
     pub(crate) fn deleted_at(&self) -> Option<u64> {
         let expires = self.expires.map(|micros| Stamp::time_of_wall(micros.get()));
-        self.row.value.as_ref().map_or(Some(0), |_| expires).map(|time| time.max(self.row.stamp.time))
+        let receipts_until = self.agreed.as_ref().map_or(0, |agreed| agreed.receipts_until);
+        self.row
+            .value
+            .as_ref()
+            .map_or(Some(0), |_| expires)
+            .map(|time| time.max(self.row.stamp.time).max(receipts_until))
+    }
+
+    /// The promise under which the row was proposed: that of its partition, or else its own stamp.
+    pub(crate) fn promise(&self) -> Stamp {
+        let time = self.agreed.as_ref().map(|agreed| agreed.promise).filter(|time| *time > 0);
+        time.map_or(self.row.stamp, |time| Stamp { time, ..self.row.stamp })
+    }
+
+    /// What orders the rows of a key without siblings.
+    pub(crate) fn rank(&self) -> (u64, Stamp, Stamp) {
+        (self.epoch(), self.promise(), self.row.stamp)
     }
 
     /// The epoch of the row's ballot; 0 outside linearizable keyspaces.

@@ -21,6 +21,16 @@ pub(crate) enum EncodedReply {
     Released(ClientReply),
 }
 
+impl EncodedRequest {
+    /// Its size on the wire, without the header.
+    pub(crate) fn encoded_len(&self) -> usize {
+        match self {
+            Self::Typed(call) => prost::Message::encoded_len(&**call),
+            Self::Released(body) => body.encoded_len(),
+        }
+    }
+}
+
 /// A typed request.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Call {

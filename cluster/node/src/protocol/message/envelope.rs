@@ -1,7 +1,7 @@
 //! The layout of a frame, as protobuf. Tags are never reused, and every build ignores those that it does not know.
 //!
 //! ```text
-//!   1..7 header │ 10..46 a released body │ 47, 48 a typed request or reply │ 100.. what accompanies some messages
+//!   1..7 header │ 10..46 a released body │ 47, 48 a typed request or reply │ 49.. newer bodies │ 100.. what accompanies some messages
 //! ```
 
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use prost::Message as _;
 
-use super::{Call, EncodedReply, EncodedRequest, Header, Message, ReplicaRequest, Return, SenderState};
+use super::{Call, Claim, EncodedReply, EncodedRequest, Header, Message, ReplicaRequest, Return, SenderState, batch};
 use crate::compat::frames;
 use crate::order::Order;
 use crate::wire::{
@@ -44,6 +44,12 @@ struct Envelope {
     call: Option<Box<Call>>,
     #[prost(message, optional, boxed, tag = "48")]
     returned: Option<Box<Return>>,
+    #[prost(message, optional, boxed, tag = "49")]
+    claim: Option<Box<Claim>>,
+    #[prost(message, repeated, tag = "50")]
+    writes: Vec<batch::Write>,
+    #[prost(message, repeated, tag = "51")]
+    replies: Vec<batch::Reply>,
     #[prost(fixed64, tag = "100")]
     responds_to_disk: u64,
     #[prost(string, tag = "101")]
@@ -96,6 +102,9 @@ impl Message {
                 envelope.call = Some(call);
             }
             Self::Reply(EncodedReply::Typed(returned)) => envelope.returned = Some(returned),
+            Self::Replica(ReplicaRequest::Claim(claim)) => envelope.claim = Some(Box::new(claim)),
+            Self::ReplicaBatch(writes) => envelope.writes = batch::encode_writes(writes),
+            Self::ReplicaReplies(replies) => envelope.replies = batch::encode_replies(replies),
             Self::Raft(message, acknowledgements) => {
                 envelope.released = Some(Body::Group(message));
                 if !acknowledgements.is_empty() {
@@ -136,7 +145,9 @@ impl Message {
             (Some(call), ..) => Self::Request(EncodedRequest::Typed(call)),
             (_, Some(returned), _) => Self::Reply(EncodedReply::Typed(returned)),
             (.., Some(body)) => frames::from_body(body),
-            _ => return Err(MalformedMessage::UnknownBody),
+            _ if !envelope.writes.is_empty() => Self::ReplicaBatch(batch::decode_writes(envelope.writes)?),
+            _ if !envelope.replies.is_empty() => Self::ReplicaReplies(batch::decode_replies(envelope.replies)),
+            _ => Self::Replica(ReplicaRequest::Claim(*envelope.claim.ok_or(MalformedMessage::UnknownBody)?)),
         };
         match &mut message {
             Self::Raft(_, acknowledgements) => {

@@ -8,14 +8,16 @@
 //! A new exchange between nodes is usually a request in `api`, which needs no change here. Decoding treats input as untrusted: a
 //! malformed frame, one that needs a newer version or one without a message is an error, never a panic.
 
+mod batch;
 mod call;
 mod envelope;
 mod replica;
 
 use bytes::Bytes;
 
+pub(crate) use self::batch::BATCH_WRITES_MAX;
 pub(crate) use self::call::{Call, EncodedReply, EncodedRequest, Return};
-pub(crate) use self::replica::{IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
+pub(crate) use self::replica::{Claim, IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::ring::{DATA_KEYSPACE, Placement};
 use crate::wire::{
     Acknowledgements, GroupMessage, IdentityReply, Mark, MetadataAsk, MetadataReply, Responder, StateHash,
@@ -29,6 +31,10 @@ pub(crate) enum Message {
     Reply(EncodedReply),
     Replica(ReplicaRequest),
     ReplicaReply(ReplicaReply),
+    /// Concurrent writes to one replica, each with its request number. The header has that of the first.
+    ReplicaBatch(Vec<(u64, ReplicaRequest)>),
+    /// The replies to some writes of a batch.
+    ReplicaReplies(Vec<(u64, ReplicaReply)>),
     /// Between members of the metadata group.
     Raft(Box<GroupMessage>, Acknowledgements),
     /// The response to a Raft message that was meant for another cluster or disk.

@@ -21,6 +21,8 @@ pub(crate) enum ReplicaRequest {
     Update(ReplicaUpdate),
     /// `voted`, with `row` or `version`.
     Vote(ReplicaVote),
+    /// `voted` and `row`.
+    Claim(Claim),
     /// `rows`, `complete_until` and `undecided`.
     Scan(ScanRequest),
     /// `rows`, `complete_until` and `cells_cost`.
@@ -47,9 +49,22 @@ impl ReplicaRequest {
         match self {
             Self::Put(_) | Self::Update(_) | Self::Heal(_) | Self::Settle(_) | Self::Hints(_) => true,
             Self::Vote(vote) => vote.ballot.is_some() || vote.row.is_some(),
+            Self::Claim(_) => true,
             _ => false,
         }
     }
+}
+
+/// Asks an acceptor to promise a key's whole partition, and for that key's row.
+#[derive(Clone, PartialEq, prost::Message)]
+pub(crate) struct Claim {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub(crate) key: Bytes,
+    #[prost(message, optional, tag = "2")]
+    pub(crate) promise: Option<Version>,
+    /// False once a majority has promised. The request then writes nothing, except on a replica that missed the first.
+    #[prost(bool, tag = "3")]
+    pub(crate) is_first: bool,
 }
 
 /// Reads a page of rows from all partitions that the replica holds, including tombstones.

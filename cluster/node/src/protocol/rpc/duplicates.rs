@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use crate::world::ClientId;
 
-const WINDOW: u64 = 128;
+pub(crate) const WINDOW: u64 = 128;
 const CLIENTS_MAX: usize = 100_000;
 
 #[derive(Debug, Clone, Copy)]

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::task::{Poll, Waker};
+use std::task::{Context, Poll, Waker};
 
 use crate::message::ReplicaReply;
 use crate::world::NodeId;
@@ -77,6 +77,10 @@ impl<R> Exchanges<R> {
         true
     }
 
+    pub(crate) fn open_count(&self) -> usize {
+        self.lock().replies_to.len()
+    }
+
     fn lock(&self) -> MutexGuard<'_, Open<R>> {
         // Nothing panics while holding the lock, so the map is consistent even if the mutex is poisoned.
         self.open.lock().unwrap_or_else(PoisonError::into_inner)
@@ -91,19 +95,19 @@ impl<R> Exchange<R> {
 
     /// Waits for the next reply. It has no timeout, so pair it with a deadline. Cancel-safe.
     pub(crate) async fn reply(&mut self) -> (NodeId, R) {
-        poll_fn(|context| {
-            let mut open = self.exchanges.lock();
-            let replies =
-                open.replies_to.get_mut(&self.number).expect("an exchange is in the table until it is dropped");
-            if let Some(reply) = replies.arrived.pop_front() {
-                return Poll::Ready(reply);
-            }
-            let outdated = replies.waiting.replace(context.waker().clone());
-            drop(open);
-            drop(outdated);
-            Poll::Pending
-        })
-        .await
+        poll_fn(|context| self.poll_reply(context)).await
+    }
+
+    pub(crate) fn poll_reply(&mut self, context: &mut Context<'_>) -> Poll<(NodeId, R)> {
+        let mut open = self.exchanges.lock();
+        let replies = open.replies_to.get_mut(&self.number).expect("an exchange is in the table until it is dropped");
+        if let Some(reply) = replies.arrived.pop_front() {
+            return Poll::Ready(reply);
+        }
+        let outdated = replies.waiting.replace(context.waker().clone());
+        drop(open);
+        drop(outdated);
+        Poll::Pending
     }
 }
 

@@ -20,7 +20,7 @@ mod memory_budget;
 mod recent;
 mod slots;
 
-pub(crate) use duplicates::Duplicates;
+pub(crate) use duplicates::{Duplicates, WINDOW as DUPLICATES_WINDOW};
 pub(crate) use exchange::{Exchange, Exchanges};
 pub(crate) use history::HISTORY_LENGTH;
 pub(crate) use join::together;

@@ -40,9 +40,31 @@ pub enum MalformedMessage {
     UnknownBody,
 }
 
-/// Whether a frame is the reply to a typed request, which [`decode`] does not know.
+/// A message that [`decode`] does not know, because no release has it.
 #[doc(hidden)]
-pub fn is_typed_reply(frame: &bytes::Bytes) -> bool {
-    use crate::message::{EncodedReply, Message};
-    matches!(Message::decode(frame.clone()), Ok((_, Message::Reply(EncodedReply::Typed(_)))))
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Unreleased {
+    TypedReply,
+    /// Asks for a new promise for a partition.
+    Claim,
+    /// Reads a key under such a promise.
+    ReadUnderClaim,
+    Batch,
+    BatchReplies,
+}
+
+impl Unreleased {
+    /// `None` for any other frame.
+    pub fn of(frame: &bytes::Bytes) -> Option<Self> {
+        use crate::message::{EncodedReply, Message, ReplicaRequest};
+        Some(match Message::decode(frame.clone()).ok()?.1 {
+            Message::Reply(EncodedReply::Typed(_)) => Self::TypedReply,
+            Message::Replica(ReplicaRequest::Claim(claim)) if claim.is_first => Self::Claim,
+            Message::Replica(ReplicaRequest::Claim(_)) => Self::ReadUnderClaim,
+            Message::ReplicaBatch(_) => Self::Batch,
+            Message::ReplicaReplies(_) => Self::BatchReplies,
+            _ => return None,
+        })
+    }
 }

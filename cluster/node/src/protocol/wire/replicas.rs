@@ -33,6 +33,11 @@ pub struct ReplicaPut {
     pub origin: u32,
 }
 
+impl ReplicaPut {
+    pub(crate) const ORIGIN_NEW: u32 = 1;
+    pub(crate) const ORIGIN_REPAIR: u32 = 2;
+}
+
 /// Replaces the siblings covered by the client's causal context. The reply has the new row, which the coordinator then sends to all
 /// replicas.
 #[derive(Clone, PartialEq, prost::Message)]

@@ -7,7 +7,7 @@ use engine::Sequence;
 use engine::db::Shadow;
 use engine::world::{World, invariant};
 
-use crate::message::{ReplicaReply, ReplicaRequest};
+use crate::message::{Claim, ReplicaReply, ReplicaRequest};
 use crate::replica::keys::{PREFIX_BYTES, engine_key, readable_key};
 use crate::replica::{Replica, promises};
 use crate::ring::PartitionId;
@@ -63,14 +63,23 @@ impl<W: World> Check<'_, W> {
             ReplicaRequest::Get(get) => self.held(&get.key, reply.row.as_ref(), Promise::Stored),
             ReplicaRequest::Update(update) => self.held(&update.key, reply.row.as_ref(), Promise::Stored),
             ReplicaRequest::Put(put) => self.covered(&put.key, &put.row, Promise::Stored),
-            ReplicaRequest::Vote(_) if reply.voted.as_ref().is_none_or(|voted| voted.is_refused) => Ok(()),
+            ReplicaRequest::Vote(_) | ReplicaRequest::Claim(_)
+                if reply.voted.as_ref().is_none_or(|voted| voted.is_refused) =>
+            {
+                Ok(())
+            }
+            ReplicaRequest::Claim(Claim { key, promise, .. }) => {
+                self.held(key, reply.row.as_ref(), Promise::Durable)?;
+                let stamp = promise.and_then(|promise| Stamp::try_from(promise).ok());
+                stamp.map_or(Ok(()), |stamp| self.promised((key, &[]), stamp, reply.row.as_ref()))
+            }
             ReplicaRequest::Vote(ReplicaVote { key, row: Some(row), .. }) => {
                 self.held(key, Some(row), Promise::Durable)
             }
             ReplicaRequest::Vote(ReplicaVote { key, ballot, .. }) => {
                 self.held(key, reply.row.as_ref(), Promise::Durable)?;
                 let stamp = ballot.and_then(|ballot| Stamp::try_from(ballot).ok());
-                stamp.map_or(Ok(()), |stamp| self.promised(key, stamp, reply.row.as_ref()))
+                stamp.map_or(Ok(()), |stamp| self.promised((key, key), stamp, reply.row.as_ref()))
             }
             ReplicaRequest::Heal(ReplicaHeal { rows }) => {
                 rows.iter().try_for_each(|row| self.covered(&row.key, &row.row, Promise::Durable))
@@ -130,10 +139,10 @@ impl<W: World> Check<'_, W> {
         })
     }
 
-    /// The promise is durable, and `row` was not replaced before it was made.
-    fn promised(&self, key: &[u8], stamp: Stamp, row: Option<&Bytes>) -> Result<(), String> {
+    /// The promise for `scope`, which is the key or empty for its partition, is durable, and `row` was not replaced before it was made.
+    fn promised(&self, (key, scope): (&[u8], &[u8]), stamp: Stamp, row: Option<&Bytes>) -> Result<(), String> {
         let placement = &self.replica.placement;
-        let promise_key = promises::promise_key(placement.keyspace(), placement.partition_of(key), key);
+        let promise_key = promises::promise_key(placement.keyspace(), placement.partition_of(key), scope);
         let is_promise = |value: &Bytes| promises::ballot_in(value).is_some_and(|ballot| ballot.stamp == stamp);
         self.had(&promise_key, Promise::Durable, "the promise", |value| value.is_some_and(is_promise))?;
         let Some(began) = self.shadow.first_write(&promise_key, self.began, is_promise) else { return Ok(()) };

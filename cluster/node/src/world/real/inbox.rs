@@ -6,8 +6,8 @@
 //!   loopback     ──offer, never waits────┴──▶ [ (from, frame) ... ] ──▶ recv
 //! ```
 //!
-//! On a node, a frame's bytes are released when its last slice is dropped. State that outlives a request must therefore copy what it keeps:
-//! a cached key would hold the budget of its whole frame. A client releases them on receipt, because its caller may keep any number of replies.
+//! A frame counts against the budget while it is queued, and then for as long as the receiver keeps its reservation, which a node does
+//! until it has answered the request. Small frames that are passed on directly do not count: the limits on requests bound them.
 //!
 //! Clients and nodes have separate byte budgets, so that requests waiting on other nodes cannot block those nodes' replies. Slow
 //! processing applies backpressure to the sender.
@@ -19,21 +19,19 @@ use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
 
+use crate::world::network::Reservation;
 use crate::world::{MAX_FRAME_BYTES, Peer};
 
-/// A frame that releases its budget when its last slice is dropped.
+/// The size up to which a frame is passed to a receiver without a reservation.
+const SMALL_BYTES_MAX: usize = 2 << 10;
+
+/// A queued frame.
 struct Held {
     frame: Bytes,
-    _room: OwnedSemaphorePermit,
+    room: OwnedSemaphorePermit,
 }
 
-impl AsRef<[u8]> for Held {
-    fn as_ref(&self) -> &[u8] {
-        &self.frame
-    }
-}
-
-type Receiver = Box<dyn Fn(Peer, Bytes) + Send + Sync>;
+type Receiver = Box<dyn Fn(Peer, Bytes, Reservation) + Send + Sync>;
 
 /// Removes the receiver when it is dropped.
 struct Installed<'a>(&'a ArcSwapOption<Receiver>);
@@ -93,30 +91,28 @@ impl InboxSender {
 
     /// Adds a frame, waiting for space. Drops it if the receiver is gone.
     pub(super) async fn put(&self, from: Peer, frame: Bytes) {
-        let Ok(room) = self.room(from).acquire_many_owned(frame.len() as u32).await else { return };
-        let frame = Held { frame, _room: room };
-        if let Some(receiver) = &*self.receiver.load() {
-            return pass(receiver, from, Bytes::from_owner(frame));
+        if frame.len() <= SMALL_BYTES_MAX
+            && let Some(receiver) = &*self.receiver.load()
+        {
+            return pass(receiver, from, frame, Reservation::default());
         }
-        let _ = self.frames.send((from, frame)).await;
+        let Ok(room) = self.room(from).acquire_many_owned(frame.len() as u32).await else { return };
+        if let Some(receiver) = &*self.receiver.load() {
+            return pass(receiver, from, frame, Reservation::new(room));
+        }
+        let _ = self.frames.send((from, Held { frame, room })).await;
     }
 
     /// Adds a frame if there is space now, and returns whether it did.
     pub(super) fn offer(&self, from: Peer, frame: Bytes) -> bool {
         let room = self.room(from).try_acquire_many_owned(frame.len() as u32);
-        room.is_ok_and(|room| self.frames.try_send((from, Held { frame, _room: room })).is_ok())
+        room.is_ok_and(|room| self.frames.try_send((from, Held { frame, room })).is_ok())
     }
 }
 
 impl Inbox {
-    /// The next frame. Cancel safe.
+    /// The next frame, which no longer counts against the budget. Cancel safe.
     pub(super) async fn recv(&self) -> (Peer, Bytes) {
-        let (from, held) = self.next().await;
-        (from, Bytes::from_owner(held))
-    }
-
-    /// Like `recv`, but the frame no longer counts against the budget.
-    pub(super) async fn recv_released(&self) -> (Peer, Bytes) {
         let (from, held) = self.next().await;
         (from, held.frame)
     }
@@ -134,15 +130,15 @@ impl Inbox {
         let (receiver, _installed) = (Arc::new(receiver), Installed(&self.receiver));
         self.receiver.store(Some(Arc::clone(&receiver)));
         loop {
-            let (from, frame) = self.recv().await;
-            pass(&receiver, from, frame);
+            let (from, Held { frame, room }) = self.next().await;
+            pass(&receiver, from, frame, Reservation::new(room));
         }
     }
 }
 
 /// A panic loses the frame, but not the connection: nothing would restart a link's task.
-fn pass(receiver: &Receiver, from: Peer, frame: Bytes) {
-    let _ = catch_unwind(AssertUnwindSafe(|| receiver(from, frame)));
+fn pass(receiver: &Receiver, from: Peer, frame: Bytes, held: Reservation) {
+    let _ = catch_unwind(AssertUnwindSafe(|| receiver(from, frame, held)));
 }
 
 #[cfg(test)]
@@ -176,7 +172,7 @@ mod tests {
     async fn a_receiver_gets_earlier_frames_and_survives_a_panic_until_it_is_removed() {
         let ((sender, inbox), (received, mut frames)) = (inbox(10, 0), mpsc::unbounded_channel());
         sender.put(FROM, Bytes::from_static(b"earlier")).await;
-        let mut delivering = Box::pin(inbox.deliver_to(Box::new(move |_, frame| {
+        let mut delivering = Box::pin(inbox.deliver_to(Box::new(move |_, frame, _| {
             assert_ne!(frame, "fatal");
             let _ = received.send(frame);
         })));
@@ -188,6 +184,20 @@ mod tests {
         assert_eq!([frames.recv().await, frames.recv().await], [Some("earlier".into()), Some("direct".into())]);
         assert_eq!(frames.recv().await, None);
         assert_eq!(inbox.recv().await.1, "later");
+    }
+
+    #[tokio::test]
+    async fn a_frame_counts_until_its_reservation_is_dropped_and_small_ones_pass_meanwhile() {
+        let ((sender, inbox), (received, mut frames)) = (inbox(10, 0), mpsc::unbounded_channel());
+        let mut delivering =
+            Box::pin(inbox.deliver_to(Box::new(move |_, frame, held| _ = received.send((frame, held)))));
+        assert!(poll_fn(|context| Poll::Ready(delivering.as_mut().poll(context))).await.is_pending());
+        sender.put(FROM, Bytes::from(vec![0; MAX_FRAME_BYTES])).await;
+        sender.put(FROM, Bytes::from_static(b"small")).await;
+        let (_frame, held) = frames.recv().await.unwrap();
+        assert!(!sender.offer(FROM, Bytes::from_static(b"queued")));
+        drop(held);
+        assert!(sender.offer(FROM, Bytes::from_static(b"queued")), "the frame's bytes are still in use");
     }
 
     #[tokio::test]

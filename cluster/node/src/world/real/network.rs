@@ -33,6 +33,7 @@ use super::inbox::{Inbox, InboxSender, inbox};
 use super::link::{Link, LinkStatistics, dial};
 use super::listener::{ClientRoute, accept};
 use super::queue::{QueueLimits, QueueStatistics, locked};
+use crate::world::network::Reservation;
 use crate::world::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
 
 /// The settings of a [`TcpNetwork`]. [`TcpSettings::new`] returns the defaults.
@@ -348,13 +349,14 @@ impl Network for TcpNetwork {
     }
 
     async fn recv(&self) -> (Peer, Bytes) {
-        match self.identity() {
-            Peer::Node(_) => self.end.inbox.recv().await,
-            Peer::Client(_) => self.end.inbox.recv_released().await,
-        }
+        self.end.inbox.recv().await
     }
 
     async fn deliver_to(&self, receiver: impl Fn(Peer, Bytes) + Send + Sync + 'static) {
+        self.deliver_reserved(move |from, frame, _| receiver(from, frame)).await;
+    }
+
+    async fn deliver_reserved(&self, receiver: impl Fn(Peer, Bytes, Reservation) + Send + Sync + 'static) {
         self.end.inbox.deliver_to(Box::new(receiver)).await;
     }
 }

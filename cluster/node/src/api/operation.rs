@@ -1,24 +1,24 @@
-//! How a request appears in the statistics: the name of its operation, its keyspace, and whether it reads or writes data.
+//! What a request is about, for statistics and routing: the name of its operation, its keyspace, and whether it reads or writes data.
 //! A request that is not listed here is counted under the name of its type.
 
 use bytes::Bytes;
 
-use crate::api::{RegisterOperation, Request};
+use super::{RegisterOperation, Request};
 use crate::context::Access;
 use crate::documents::Modification;
 
 /// See the module.
-pub(super) struct Operation<'r> {
-    pub(super) name: &'static str,
+pub(crate) struct Operation<'r> {
+    pub(crate) name: &'static str,
     /// Empty for the default keyspace, and for a request that concerns none.
-    pub(super) keyspace: &'r str,
+    pub(crate) keyspace: &'r str,
     /// `None` if it does not touch rows. A batch has none, because each of its items is recorded too.
-    pub(super) access: Option<Access>,
-    pub(super) key: Option<&'r Bytes>,
+    pub(crate) access: Option<Access>,
+    pub(crate) key: Option<&'r Bytes>,
 }
 
 impl Request {
-    pub(super) fn operation(&self) -> Operation<'_> {
+    pub(crate) fn operation(&self) -> Operation<'_> {
         let read = |name, keyspace, key| Operation { name, keyspace, access: Some(Access::Read), key };
         let write = |name, keyspace, key| Operation { name, keyspace, access: Some(Access::Write), key: Some(key) };
         let other = |name, keyspace| Operation { name, keyspace, access: None, key: None };

@@ -1,0 +1,91 @@
+//! The direct path: a node that is a key's only replica serves it in the request's own task.
+//!
+//! It needs no exchange and no quorum, and a cached read needs no timer. Any reply but a plain success goes to the general path, which
+//! knows what to make of it.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+
+use super::{Answer, ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
+use crate::message::{ReplicaReply, ReplicaRequest};
+use crate::outcome::Reported;
+use crate::replica::{Origin, serve_replica};
+use crate::versioning::{ReadRow, Stamp};
+use crate::wire::{ReplicaGet, ReplicaPut};
+use crate::world::ClusterWorld;
+
+/// How far the direct path has taken a request.
+pub(super) enum Direct<T> {
+    Done(Tried<T>),
+    /// The own replica has this reply, or none by the deadline. It must not be asked again.
+    Asked(Option<ReplicaReply>),
+    NotAsked,
+}
+
+impl<W: ClusterWorld> Coordinator<W> {
+    pub(super) async fn get_directly(
+        &self,
+        key: &Bytes,
+        level: Level,
+        (started, deadline): (Instant, Instant),
+    ) -> Direct<Option<ReadRow>> {
+        if !self.is_sole_replica(key, level) {
+            return Direct::NotAsked;
+        }
+        let reply = self.serve_until(ReplicaRequest::Get(ReplicaGet { key: key.clone() }), deadline).await;
+        let found = reply.as_ref().filter(|reply| reply.refused.is_none()).map(|reply| reply.row.clone());
+        match found.map(|row| row.map(ReadRow::decode).transpose()) {
+            Some(Ok(row)) if self.world.clock().now() <= deadline => {
+                row.iter().for_each(|row| self.replica.check_returned(key, row, level));
+                let said = Said::Holds(row.as_ref().map(|row| row.row.stamp));
+                Direct::Done(self.answered_alone(row, said, level, started))
+            }
+            _ => Direct::Asked(reply),
+        }
+    }
+
+    pub(super) async fn store_directly(&self, write: &NewWrite) -> Direct<Stamp> {
+        // A write without a sync runs on its caller's thread, which a hung disk would keep from noticing the deadline.
+        if !self.replica.syncs_every_write() || !self.is_sole_replica(&write.key, write.level) {
+            return Direct::NotAsked;
+        }
+        let put = ReplicaPut { key: write.key.clone(), row: write.row.clone(), origin: Origin::New.to_wire() };
+        match self.serve_until(ReplicaRequest::Put(put), write.started + write.timeout).await {
+            Some(reply) if reply.refused.is_none() && reply.version == Some(write.stamp.into()) => {
+                self.replica.check_written(&write.key, || ReadRow::decode(write.row.clone()).ok(), write.level);
+                Direct::Done(self.answered_alone(write.stamp, Said::Applied, write.level, write.started))
+            }
+            reply => Direct::Asked(reply),
+        }
+    }
+
+    /// Whether the own replica alone is a quorum for a valid request, in every respect.
+    fn is_sole_replica(&self, key: &[u8], level: Level) -> bool {
+        let placement = &self.placement;
+        if placement.replication() > 1 || placement.is_moving() || !placement.new_disks().is_empty() {
+            return false;
+        }
+        let partition = placement.partition_of(key);
+        placement.replicas(partition) == [self.node]
+            && !placement.has_backlog(partition)
+            && self.replicas(key, level).is_ok()
+            && self.replica.epochs().lineage().divergence().is_none()
+    }
+
+    async fn serve_until(&self, request: ReplicaRequest, deadline: Instant) -> Option<ReplicaReply> {
+        tokio::select! {
+            biased;
+            reply = serve_replica(&self.replica, request) => Some(reply),
+            () = self.world.clock().sleep_until(deadline) => None,
+        }
+    }
+
+    fn answered_alone<T>(&self, result: T, said: Said, level: Level, started: Instant) -> Tried<T> {
+        let took_micros = self.micros_since(started);
+        let answers = BTreeMap::from([(self.node, Answer { said, after_micros: Some(took_micros), repaired: false })]);
+        let report = ConsistencyReport { level, required: 1, coordinator: self.node, answers, took_micros };
+        Tried { completed: Reported { result: Ok(result), report: Some(report) }, newer_epoch: None }
+    }
+}

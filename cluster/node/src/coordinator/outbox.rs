@@ -1,0 +1,139 @@
+//! Sends a coordinator's requests to replicas. Concurrent writes to one replica share a frame, a task, a group commit and a reply.
+//!
+//! ```text
+//!   write ─▶ waiting ─▶ a task that runs behind those already runnable ─▶ one frame for each replica ─▶ it then serves the own replica
+//! ```
+//!
+//! No timer is involved: a lone write leaves as soon as its coordinator waits, in the frame that older nodes know.
+
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::Poll;
+
+use bytes::Bytes;
+use engine::world::{Tasks, linger, probe};
+
+use crate::Feature;
+use crate::message::{BATCH_WRITES_MAX, Header, Message, ReplicaRequest};
+use crate::replica::{Replica, is_point_read, serve_batch, serve_replica};
+use crate::rpc::Exchanges;
+use crate::world::{ClusterWorld, Network, NodeId, Peer};
+
+/// With fewer open exchanges than this, no other write is likely to be about to start.
+const BUSY_EXCHANGES: usize = 6;
+
+/// For one keyspace in one epoch.
+pub(super) struct Outbox<W: ClusterWorld> {
+    node: NodeId,
+    replica: Replica<W>,
+    exchanges: Exchanges,
+    /// By replica. A task has been started for them unless there are none.
+    waiting: Mutex<BTreeMap<NodeId, Vec<(u64, ReplicaRequest)>>>,
+}
+
+impl<W: ClusterWorld> Outbox<W> {
+    pub(super) fn new(node: NodeId, replica: Replica<W>, exchanges: Exchanges) -> Arc<Self> {
+        Arc::new(Self { node, replica, exchanges, waiting: Mutex::default() })
+    }
+
+    /// The replies arrive in the exchange with this number.
+    pub(super) fn send(self: &Arc<Self>, number: u64, to: &[NodeId], request: &ReplicaRequest) {
+        // The others would accept this node's hints and repairs as soon as they reach the same epoch number.
+        if to.is_empty() || self.replica.epochs().lineage().divergence().is_some() {
+            return;
+        }
+        if request.is_batchable() && self.replica.placement().supports(Feature::ReplicaBatches) {
+            return self.enqueue(number, to, request);
+        }
+        let mut frame = None;
+        let is_reordered = self.replica.world().buggify().fires("replicas are asked in another order");
+        let first = if is_reordered { to.len() / 2 } else { 0 };
+        for node in to[first..].iter().chain(&to[..first]) {
+            if *node == self.node {
+                self.start_own_part(number, request.clone());
+            } else {
+                let encode = || Message::Replica(request.clone()).encode(self.header(number, request.is_write()));
+                self.transmit(*node, frame.get_or_insert_with(encode));
+            }
+        }
+    }
+
+    fn header(&self, number: u64, is_write: bool) -> Header {
+        let header = Header::to_replica(number, self.replica.placement());
+        let mark = if is_write { self.replica.mark() } else { None };
+        Header { mark, ..header.with_sender(self.replica.epochs().lineage().sender_state()) }
+    }
+
+    fn transmit(&self, node: NodeId, frame: &Bytes) {
+        let world = self.replica.world();
+        world.network().send(Peer::Node(node), frame.clone());
+        if world.buggify().fires("a replica is asked twice") {
+            world.network().send(Peer::Node(node), frame.clone());
+        }
+    }
+
+    fn start_own_part(self: &Arc<Self>, number: u64, request: ReplicaRequest) {
+        let is_brief = is_point_read(&request);
+        let outbox = self.clone();
+        let own_part = async move {
+            linger(outbox.replica.world(), "a node does its own part late").await;
+            let reply = serve_replica(&outbox.replica, request).await;
+            outbox.exchanges.deliver(number, outbox.node, reply);
+        };
+        let tasks = self.replica.world().tasks();
+        if is_brief { tasks.spawn_eager("own replica", own_part) } else { drop(tasks.spawn("own replica", own_part)) }
+    }
+
+    fn enqueue(self: &Arc<Self>, number: u64, to: &[NodeId], request: &ReplicaRequest) {
+        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_first = waiting.is_empty();
+        to.iter().for_each(|node| waiting.entry(*node).or_default().push((number, request.clone())));
+        drop(waiting);
+        if is_first {
+            drop(self.replica.world().tasks().spawn("replica writes", self.clone().flush()));
+        }
+    }
+
+    async fn flush(self: Arc<Self>) {
+        let world = self.replica.world();
+        if self.exchanges.open_count() >= BUSY_EXCHANGES {
+            yield_now().await;
+        }
+        linger(world, "writes wait to share a frame").await;
+        let mut waiting = std::mem::take(&mut *self.waiting.lock().unwrap_or_else(PoisonError::into_inner));
+        let own = waiting.remove(&self.node);
+        for (node, mut writes) in waiting {
+            while !writes.is_empty() {
+                let rest = writes.split_off(writes.len().min(BATCH_WRITES_MAX));
+                self.transmit(node, &self.frame(std::mem::replace(&mut writes, rest)));
+            }
+        }
+        let Some(own) = own else { return };
+        linger(world, "a node does its own part late").await;
+        let deliver = |(number, reply)| _ = self.exchanges.deliver(number, self.node, reply);
+        serve_batch(&self.replica, own, |replies| replies.into_iter().for_each(deliver)).await;
+    }
+
+    fn frame(&self, mut writes: Vec<(u64, ReplicaRequest)>) -> Bytes {
+        let header = self.header(writes[0].0, true);
+        if writes.len() == 1 {
+            return Message::Replica(writes.remove(0).1).encode(header);
+        }
+        probe("coordinator: writes share a frame");
+        Message::ReplicaBatch(writes).encode(header)
+    }
+}
+
+/// Lets the tasks that are runnable go first.
+async fn yield_now() {
+    let mut has_yielded = false;
+    poll_fn(|context| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
+}

@@ -1,0 +1,114 @@
+//! Which node proposes for a partition: its first serving replica that is neither down nor suspected.
+//!
+//! The ring spreads first replicas evenly. A coordinator suspects a proposer that leaves a request and a probe unanswered, long before
+//! the failure detector reports it. Nodes need not agree on the proposer; if they do not, writes take more round trips.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use engine::world::Clock;
+
+use super::request_numbers::Numbered;
+use super::vote_latency::VoteLatency;
+use super::{Coordinator, Instant};
+use crate::message::ReplicaRequest;
+use crate::versioning::Stamp;
+use crate::world::{ClusterWorld, NodeId};
+
+/// A suspicion lasts at least this long, and then until the node replies to anything, but no longer than the second limit.
+const SUSPICION_MIN: Duration = Duration::from_secs(1);
+const SUSPICION_MAX: Duration = Duration::from_secs(6);
+
+const STUCK_AFTER: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Default)]
+pub(super) struct Proposers {
+    /// Since when, and the node's last reply at that time.
+    suspected: Mutex<BTreeMap<NodeId, (Instant, u64)>>,
+    /// Since when each node has been sent requests and completed none.
+    awaited: Mutex<BTreeMap<NodeId, Instant>>,
+    /// Of forwarded requests.
+    latency: VoteLatency,
+}
+
+impl Proposers {
+    fn awaited(&self) -> MutexGuard<'_, BTreeMap<NodeId, Instant>> {
+        self.awaited.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl<W: ClusterWorld> Coordinator<W> {
+    /// The node that should propose for a key, apart from those in `failed`. `None` if that is this node, or if no replica is left.
+    pub(crate) fn remote_proposer(&self, key: &[u8], failed: &[NodeId]) -> Option<NodeId> {
+        let is_candidate = |node: &NodeId| {
+            let is_rebuilt = self.placement.is_filling(*node, self.placement.disk(*node).number);
+            let is_avoided = || failed.contains(node) || self.gone.has(*node) || self.is_suspected(*node);
+            !is_rebuilt && (*node == self.node || !is_avoided())
+        };
+        let replicas = self.placement.replicas(self.placement.partition_of(key));
+        replicas.iter().copied().find(is_candidate).filter(|node| *node != self.node)
+    }
+
+    pub(crate) fn suspect(&self, node: NodeId) {
+        self.proposers.awaited().remove(&node);
+        let suspicion = (self.world.clock().now(), self.last_reply_of(node));
+        self.proposers.suspected.lock().unwrap_or_else(PoisonError::into_inner).insert(node, suspicion);
+    }
+
+    fn is_suspected(&self, node: NodeId) -> bool {
+        let mut suspected = self.proposers.suspected.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some((since, last_reply)) = suspected.get(&node).copied() else { return false };
+        let age = self.world.clock().now().saturating_since(since);
+        let lasts = age < if self.last_reply_of(node) == last_reply { SUSPICION_MAX } else { SUSPICION_MIN };
+        if !lasts {
+            suspected.remove(&node);
+        }
+        lasts
+    }
+
+    /// A number that changes whenever the node replies to this one.
+    pub(crate) fn last_reply_of(&self, node: NodeId) -> u64 {
+        self.last_replies.mark(node)
+    }
+
+    /// Asks a node for any reply.
+    pub(crate) fn ping(&self, node: NodeId) {
+        self.ask(&self.exchanges.open(), &[node], &ReplicaRequest::Probe);
+    }
+
+    /// How long a forwarded request with this timeout usually takes at most.
+    pub(crate) fn forwarding_timeout(&self, request_timeout: Duration) -> Duration {
+        self.proposers.latency.retransmission_timeout(request_timeout).max(self.retransmission_timeout(request_timeout))
+    }
+
+    /// Whether this node has any idea of how long another takes to reply.
+    pub(crate) fn knows_latency(&self) -> bool {
+        self.proposers.latency.has_samples() || self.vote_latency.has_samples()
+    }
+
+    /// Records that a request was sent to a proposer.
+    pub(crate) fn note_forwarding(&self, node: NodeId) {
+        self.proposers.awaited().entry(node).or_insert(self.world.clock().now());
+    }
+
+    /// Records a completed request, with its proposer if that is known.
+    pub(crate) fn note_forwarded(&self, proposer: Option<NodeId>, took: Duration) {
+        self.proposers.latency.note(took);
+        proposer.into_iter().for_each(|node| _ = self.proposers.awaited().remove(&node));
+    }
+
+    /// Whether a proposer has completed nothing for so long that it is probably cut off from the other replicas. One that is only slow
+    /// must be left alone, because a competitor would make it slower.
+    pub(crate) fn is_stuck(&self, node: NodeId) -> bool {
+        let since = self.proposers.awaited().get(&node).copied();
+        since.is_some_and(|since| self.world.clock().now().saturating_since(since) >= STUCK_AFTER)
+    }
+
+    /// Numbers a write that may take `timeout`. `ballot_time` is the hybrid time of the key's ballots, if they are known to be ahead.
+    pub(crate) fn number_write(&self, key: &[u8], timeout: Duration, ballot_time: u64) -> Numbered {
+        // The proposer's clock may be ahead of this one.
+        let lifetime = Stamp::time_of_wall((timeout + self.max_clock_offset).as_micros() as u64);
+        self.request_numbers.next(key, self.ballot_above(None).time.max(ballot_time).saturating_add(lifetime))
+    }
+}

@@ -1,0 +1,207 @@
+//! Takes a linearizable request to the proposer of its partition, and to the next one if that fails (from cluster version 4 on).
+//!
+//! ```text
+//!   attempt 0 ─▶ n1 ─▶ no reply, but n1 answers a probe ─▶ attempt 1 ─▶ n1
+//!                      no reply, nor to the probe ───────▶ attempt 1 ─▶ n2, which claims the partition ─▶ ... ─▶ this node
+//! ```
+//!
+//! Receipts make a write apply once, however many attempts are under way (`versioning/receipts.rs`). Any attempt may report that it was
+//! applied. Only the latest may report that it was not, because only that one has voided all others.
+//!
+//! A read first asks the replicas itself, and goes to the proposer only if they disagree.
+
+use std::future::poll_fn;
+use std::task::Poll;
+use std::time::Duration;
+
+use engine::world::{Clock, Instant, probe};
+
+use super::linearizable::{Role, execute_as, look};
+use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Sent};
+use crate::context::{NodeContext, Outcome, Target};
+use crate::coordinator::Numbered;
+use crate::outcome::{Error, ErrorCode, Reported};
+use crate::versioning::RequestId;
+use crate::world::{ClusterWorld, NodeId};
+
+/// The longest interval between checks for a sign of life. A dead proposer is given up after two or three.
+const CHECK_INTERVAL_MAX: Duration = Duration::from_millis(300);
+
+/// How long after the deadline to wait for the proposer's own timeout, which names the replicas and may know that nothing was applied.
+const GRACE_MAX: Duration = Duration::from_millis(50);
+
+/// A request with its attempts on other nodes.
+struct Routed<'a, W: ClusterWorld> {
+    context: &'a NodeContext<W>,
+    target: &'a Target<W>,
+    command: RegisterCommand,
+    started: Instant,
+    /// `None` for a read.
+    numbered: Option<Numbered>,
+    /// The attempts that may have been applied, with the time at which each was sent. The last is the latest.
+    attempts: Vec<(Option<Sent<Box<RegisterRequest>>>, Instant)>,
+}
+
+/// What to do after trying one proposer.
+enum Next {
+    Reply(Reported<RegisterReply>),
+    OtherProposer,
+    /// The proposer works, but cannot take this request.
+    Here,
+}
+
+/// Runs a command that a client sent to this node.
+pub(super) async fn route<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    target: &Target<W>,
+    command: RegisterCommand,
+) -> Outcome<RegisterReply, W> {
+    let coordinator = &target.coordinator;
+    let started = context.world.clock().now();
+    let is_read = matches!(command.operation, RegisterOperation::Read);
+    let mut proposer = coordinator.remote_proposer(&command.key, &[]);
+    // A scan has just seen the replicas disagree.
+    if is_read && proposer.is_some() && !command.is_for_scan && !coordinator.is_contended(&command.key) {
+        if let Some(outcome) = look(context, target, &command).await {
+            return outcome;
+        }
+        coordinator.set_contended(&command.key, true);
+    }
+    let numbered = (!is_read).then(|| coordinator.number_write(&command.key, target.timeout, 0));
+    let mut routed = Routed { context, target, command, started, numbered, attempts: Vec::new() };
+    let mut failed = Vec::new();
+    while let Some(node) = proposer {
+        match routed.try_proposer(node).await {
+            Next::Reply(completed) => return routed.outcome(completed),
+            Next::Here => break,
+            Next::OtherProposer => {
+                probe("forwarding: a request goes to the next proposer");
+                coordinator.suspect(node);
+                failed.push(node);
+                proposer = coordinator.remote_proposer(&routed.command.key, &failed);
+            }
+        }
+    }
+    let command = routed.next_attempt();
+    let mut target = target.clone();
+    target.spend(context.world.clock().now().saturating_since(started));
+    execute_as(context, &target, command, Role { may_lead: proposer.is_none(), is_coordinator: true }).await
+}
+
+impl<W: ClusterWorld> Routed<'_, W> {
+    fn next_attempt(&self) -> RegisterCommand {
+        let attempt = self.attempts.len() as u32;
+        let id = self.numbered.as_ref().map(|numbered| RequestId { attempt, ..numbered.id });
+        RegisterCommand { id, ..self.command.clone() }
+    }
+
+    fn send(&mut self, node: NodeId, now: Instant) {
+        let Target { keyspace, level, timeout, .. } = self.target;
+        let request =
+            RegisterRequest { keyspace: keyspace.clone(), level: level.to_wire(), command: self.next_attempt() };
+        let left = (self.started + *timeout).saturating_since(now);
+        self.attempts.push((Some(self.context.send_to_node(node, Box::new(request), left)), now));
+    }
+
+    async fn try_proposer(&mut self, node: NodeId) -> Next {
+        let (clock, coordinator) = (self.context.world.clock(), &self.target.coordinator);
+        let (began, timeout) = (clock.now(), self.target.timeout);
+        let deadline = self.started + timeout + (timeout / 32).min(GRACE_MAX);
+        let mut patience = coordinator.forwarding_timeout(timeout);
+        let interval = if coordinator.knows_latency() { patience.min(CHECK_INTERVAL_MAX) } else { CHECK_INTERVAL_MAX };
+        let (mut sent, mut check, mut is_probed) = (began, began + interval, false);
+        let mut last_reply = coordinator.last_reply_of(node);
+        coordinator.note_forwarding(node);
+        self.send(node, began);
+        loop {
+            tokio::select! {
+                biased;
+                (attempt, completed) = first_reply(&mut self.attempts) => match self.on_reply(node, attempt, completed) {
+                    Some(next) => return next,
+                    None => continue,
+                },
+                () = clock.sleep_until(check.min(deadline)) => {}
+            }
+            let now = clock.now();
+            if now >= deadline {
+                let reason = format!("timed out waiting for {node}, which proposes for this key");
+                return Next::Reply(Reported { result: Err(Error::unknown(ErrorCode::Timeout, reason)), report: None });
+            }
+            if now >= self.started + timeout {
+                check = deadline;
+                continue;
+            }
+            let is_silent = std::mem::replace(&mut last_reply, coordinator.last_reply_of(node)) == last_reply;
+            let is_stuck = now.saturating_since(began) >= timeout / 2 && coordinator.is_stuck(node);
+            if (is_silent && is_probed) || is_stuck {
+                return Next::OtherProposer;
+            }
+            if is_silent {
+                coordinator.ping(node);
+            } else if now.saturating_since(sent) >= 2 * patience {
+                probe("forwarding: a request is sent again");
+                self.send(node, now);
+                (sent, patience) = (now, 2 * patience);
+            }
+            (check, is_probed) = (now + interval, is_silent);
+        }
+    }
+
+    /// `None` to keep waiting.
+    fn on_reply(&mut self, node: NodeId, attempt: usize, completed: Reported<RegisterReply>) -> Option<Next> {
+        let is_latest = attempt + 1 == self.attempts.len();
+        let is_read = self.numbered.is_none();
+        let failure = match &completed.result {
+            Ok(reply) if is_latest || is_read || matches!(reply, RegisterReply::Applied(..)) => {
+                let took = self.context.world.clock().now().saturating_since(self.attempts[attempt].1);
+                self.target.coordinator.note_forwarded(is_latest.then_some(node), took);
+                return Some(Next::Reply(completed));
+            }
+            Err(failure) if is_latest => failure.clone(),
+            _ => return None,
+        };
+        // An error may have been raised before the proposal, and then voids no other attempt.
+        let may_have_applied = !is_read && (failure.is_unknown() || self.attempts.len() > 1);
+        if !failure.is_unknown() && self.attempts.len() == 1 {
+            self.attempts.clear();
+        }
+        Some(match failure.code {
+            ErrorCode::Timeout => {
+                Next::Reply(Reported { result: Err(failure.unknown_if(may_have_applied)), ..completed })
+            }
+            code if code.is_caller_error() || code == ErrorCode::Overloaded => match may_have_applied {
+                true => Next::Here,
+                false => Next::Reply(completed),
+            },
+            ErrorCode::ClockSkew => Next::Here,
+            _ => Next::OtherProposer,
+        })
+    }
+
+    fn outcome(&self, mut completed: Reported<RegisterReply>) -> Outcome<RegisterReply, W> {
+        if let Some(report) = &mut completed.report {
+            // This node's clock does not count the time for which its machine was suspended.
+            let took = self.context.world.clock().now().saturating_since(self.started);
+            let took = took.max(Duration::from_micros(report.took_micros));
+            report.took_micros = (self.target.waited + took).as_micros() as u64;
+            report.coordinator = self.target.coordinator.node();
+        }
+        Outcome { completed, follow_up: None }
+    }
+}
+
+/// The next reply to any attempt. Each has at most one.
+async fn first_reply(
+    attempts: &mut [(Option<Sent<Box<RegisterRequest>>>, Instant)],
+) -> (usize, Reported<RegisterReply>) {
+    poll_fn(|context| {
+        for (attempt, (sent, _)) in attempts.iter_mut().enumerate() {
+            if let Some(Poll::Ready(completed)) = sent.as_mut().map(|sent| sent.poll_reply(context)) {
+                *sent = None;
+                return Poll::Ready((attempt, completed));
+            }
+        }
+        Poll::Pending
+    })
+    .await
+}
