@@ -4,7 +4,7 @@
 //!   request 41 ──▶ node        reply 41 ──▶ Ok | NotApplied | Unknown        timeout ──▶ Unknown
 //! ```
 //!
-//! The client never retries: repeating a write with an unknown outcome may apply it twice, and only the caller knows whether that is
+//! A client of one node never retries, and one of a [`Pool`] only when that is safe: repeating a write with an unknown outcome may apply it twice, and only the caller knows whether that is
 //! safe. Late replies to timed-out requests are dropped. A request without a consistency level uses the keyspace's default.
 
 mod backups;
@@ -13,6 +13,7 @@ mod cells;
 mod changes;
 mod documents;
 mod maintenance;
+mod pool;
 mod queries;
 mod reads;
 mod search;
@@ -46,6 +47,7 @@ pub use batch::{BatchPut, Written};
 pub use cells::{Cell, CellPage};
 pub use changes::{Changed, Condition};
 pub use documents::Patched;
+pub use pool::Pool;
 pub use queries::{Found, Wanted};
 pub use reads::Entry;
 pub use search::{Row, Rows, Search};
@@ -96,6 +98,8 @@ pub struct Client<W: ClusterWorld> {
     node: NodeId,
     /// The in-process node and the client id and credential to use with it, if the network is bypassed.
     within: Option<(Node<W>, ClientId, Origin)>,
+    /// The pool that chooses the node, if any.
+    pool: Option<Pool<W>>,
     last_request: u64,
     /// Empty for the default keyspace.
     keyspace: String,
@@ -119,6 +123,7 @@ impl<W: ClusterWorld> Client<W> {
             world,
             node,
             within: None,
+            pool: None,
             last_request: 0,
             keyspace: String::new(),
             session: Some(Session::default()),
@@ -359,17 +364,28 @@ impl<W: ClusterWorld> Client<W> {
         let clock = self.world.clock();
         let deadline = clock.sleep_until(clock.now() + timeout + self.patience);
         tokio::pin!(deadline);
+        let mut asked = self.node;
         tokio::select! {
             biased;
-            reply = self.reply(kind, request, micros(timeout)) => reply,
-            () = &mut deadline => {
-                let error = Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {}", self.node));
-                Reported { result: Err(error), report: None }
-            }
+            reply = self.reply(kind, request, micros(timeout), &mut asked) => return reply,
+            () = &mut deadline => {}
+        }
+        Reported {
+            result: Err(Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {asked}"))),
+            report: None,
         }
     }
 
-    async fn reply(&self, kind: api::Kind, request: api::Request, timeout_micros: u64) -> Reported<api::Reply> {
+    async fn reply(
+        &self,
+        kind: api::Kind,
+        request: api::Request,
+        timeout_micros: u64,
+        asked: &mut NodeId,
+    ) -> Reported<api::Reply> {
+        if let Some(pool) = &self.pool {
+            return pool.execute(kind, request, timeout_micros, asked).await;
+        }
         let number = self.last_request;
         if let Some((node, identity, origin)) = &self.within {
             return node.execute((*identity, number), origin, request, timeout_micros).await;

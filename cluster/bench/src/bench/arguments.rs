@@ -16,7 +16,8 @@ use super::Workload;
     stormglass bench --node 127.0.0.1:7101 --operations 10000 --acked acked.tsv\n  \
     stormglass bench --node 127.0.0.1:7101 --verify acked.tsv\n  \
     stormglass bench --time 30s --keys 1000 --reads 90\n  \
-    stormglass bench --keyspace people --time 30s\n\n\
+    stormglass bench --keyspace people --time 30s\n  \
+    stormglass bench --time 30s --pool --clients 256 --rate 5000\n\n\
     Rate and latency include failed operations. The exit code is 1 if none succeeded, or if --verify finds a violation.\n\n\
     On a directory, without a server:\n  \
     stormglass bench --data ./b --workload fill-random --keys 1000000\n  \
@@ -43,6 +44,14 @@ pub(crate) struct Bench {
     /// Number of clients, each with one operation in flight.
     #[arg(long, value_name = "N", default_value_t = 16)]
     pub(crate) clients: u64,
+    /// Start this many operations per second, in total, instead of as many as possible. Latency then counts from when an operation
+    /// was due, so it includes waiting for a free client.
+    #[arg(long, value_name = "N", conflicts_with_all = ["data", "verify"], value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
+    pub(crate) rate: Option<u64>,
+    /// Let all clients share one pipelined connection to each node, send each request to a replica of its key, and avoid nodes that
+    /// do not answer.
+    #[arg(long, conflicts_with_all = ["data", "verify", "history"])]
+    pub(crate) pool: bool,
     /// Number of distinct keys. Against nodes, 0 gives every write a new key; with --data, 0 means 100,000.
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) keys: u64,

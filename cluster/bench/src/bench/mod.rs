@@ -23,7 +23,9 @@ use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
+use engine::world::real::{RealClock, RealWorld};
 use engine::world::{Clock, Instant, Rng, World};
 use hdrhistogram::Histogram;
 use ledger::Ledger;
@@ -31,10 +33,12 @@ use recorder::{Event, Kind, Recorder};
 use serde_json::json;
 use store::Store;
 use stormglass_commands::arguments::usual_node;
+use stormglass_commands::connection::dial;
 use stormglass_commands::error::Failed;
 use stormglass_commands::output::print;
-use stormglass_node::client::Client;
+use stormglass_node::client::{Client, Pool};
 use stormglass_node::world::real::RealClusterWorld;
+use stormglass_node::world::{ClusterWorld, NodeId};
 
 use self::arguments::Bench;
 
@@ -58,6 +62,8 @@ struct BenchPlan {
     operations: u64,
     /// No operation starts after this time.
     until: Option<Instant>,
+    /// Operations per second; `None` for as many as possible.
+    rate: Option<u64>,
     keys: u64,
     reads_percent: u64,
     value_bytes: usize,
@@ -96,13 +102,10 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
     if bench.acked.is_some() && bench.acked == bench.history {
         return Err(Failed::usage("--acked and --history need different files"));
     }
-    let mut clients = Vec::new();
     let nodes = nodes(bench);
-    for number in 0..bench.clients {
-        clients.push(stormglass_commands::connection::dial(&nodes[number as usize % nodes.len()]).await?);
-    }
+    let clients = connect(bench, &nodes).await?;
     let store = Store::look_up(bench, &nodes[0]).await?;
-    let clock = *clients[0].0.clock();
+    let clock = RealClock;
     let operations = match (bench.operations, bench.time) {
         (Some(operations), _) => operations,
         (None, Some(_)) => u64::MAX,
@@ -113,6 +116,7 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
             run: clock.wall().micros,
             operations,
             until: bench.time.map(|time| clock.now() + time),
+            rate: bench.rate,
             keys: bench.keys,
             reads_percent: u64::from(bench.reads),
             value_bytes: bench.value_bytes,
@@ -126,9 +130,9 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
     let started = clock.now();
     let tasks: Vec<_> = (0..)
         .zip(clients)
-        .map(|(session, (world, node))| {
+        .map(|(session, connected)| {
             let shared = shared.clone();
-            tokio::spawn(async move { run_client(session, world, node, &shared, started).await })
+            tokio::spawn(async move { run_client(session, connected, &shared, started).await })
         })
         .collect();
     let mut total = Tally::new();
@@ -141,24 +145,50 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
     Ok(if total.ok > 0 { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
+/// The clients, each with the node that it was given.
+async fn connect(bench: &Bench, nodes: &[String]) -> Result<Vec<(Client<RealClusterWorld>, NodeId)>, Failed> {
+    let mut clients = Vec::new();
+    if bench.pool {
+        let (world, seed) = dial(&nodes.join(",")).await?;
+        let mut others = Vec::new();
+        for address in nodes.iter().flat_map(|list| list.split(',')) {
+            // One node that answers is enough.
+            others.extend(world.network().dial(address.trim()).await.ok().filter(|node| *node != seed));
+        }
+        let pool = Pool::new(world, seed, &others);
+        clients.extend((0..bench.clients).map(|_| (pool.client(), seed)));
+        return Ok(clients);
+    }
+    for number in 0..bench.clients {
+        let (world, node) = dial(&nodes[number as usize % nodes.len()]).await?;
+        clients.push((Client::new(world, node), node));
+    }
+    Ok(clients)
+}
+
 async fn run_client(
     session: u64,
-    world: RealClusterWorld,
-    node: stormglass_node::world::NodeId,
+    (client, node): (Client<RealClusterWorld>, NodeId),
     shared: &Shared,
     started: Instant,
 ) -> Result<Tally, Failed> {
     let plan = &shared.arguments;
-    let mut random = world.rng("bench").fork(&format!("client {session}"));
-    let clock = *world.clock();
-    let mut client = Client::new(world, node).in_keyspace(&plan.store.keyspace);
+    let mut random = RealWorld::new().rng("bench").fork(&format!("client {session}"));
+    let clock = RealClock;
+    let mut client = client.in_keyspace(&plan.store.keyspace);
     let mut tally = Tally::new();
     // A Jepsen process is closed after an unknown outcome: the next operation belongs to a new one.
     let mut process = session;
     loop {
         let number = shared.next.fetch_add(1, Ordering::Relaxed);
-        if number >= plan.operations || plan.until.is_some_and(|until| clock.now() >= until) {
+        let due = plan.rate.map(|rate| started + Duration::from_secs_f64(number as f64 / rate as f64));
+        if number >= plan.operations || plan.until.is_some_and(|until| due.max(Some(clock.now())) >= Some(until)) {
             return Ok(tally);
+        }
+        // A timer may end a millisecond late, which is no latency of the node.
+        let overdue = due.filter(|due| *due <= clock.now());
+        if let Some(due) = due {
+            clock.sleep_until(due).await;
         }
         let read = plan.reads_percent > 0 && random.chance(plan.reads_percent, 100);
         let key = match plan.keys {
@@ -206,7 +236,7 @@ async fn run_client(
             }
             Err(_) => tally.not_applied += 1,
         }
-        let micros = u64::try_from(ended.saturating_since(begun).as_micros()).unwrap_or(u64::MAX);
+        let micros = u64::try_from(ended.saturating_since(overdue.unwrap_or(begun)).as_micros()).unwrap_or(u64::MAX);
         tally.latency_micros.saturating_record(micros.max(1));
         shared.progress.inc(1);
     }

@@ -1,0 +1,310 @@
+//! A pipelined connection to a whole cluster, which many clients share.
+//!
+//! ```text
+//!   Client ─┐                         ┌─▶ n1   any number of requests in flight on one connection
+//!   Client ─┼─▶ Pool ─▶ routes.rs ────┼─▶ n2   a node that is down or refuses: the next one
+//!   Client ─┘           links.rs      └─▶ n3
+//! ```
+//!
+//! A request goes to another node only if that is safe: it is a read, or the node has said that it was not applied.
+
+mod links;
+mod routes;
+
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use bytes::Bytes;
+use engine::world::{Clock, TaskHandle, Tasks, probe};
+use tokio::sync::Notify;
+
+use self::links::Link;
+use self::routes::Routes;
+use super::Client;
+use crate::api::{self, Encoding};
+use crate::context::Access;
+use crate::message::{EncodedReply, EncodedRequest, Header, Message};
+use crate::metadata::command;
+use crate::outcome::{Error, ErrorCode, Reported};
+use crate::world::{ClusterWorld, Network, NodeId, Peer};
+
+/// A node is down after three of these without a frame, and so after 300 to 450 ms.
+const CHECK_INTERVAL: Duration = Duration::from_millis(150);
+
+/// The placement is read at most this often, and each page of it within the same time.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The most nodes that a request is sent to.
+const ATTEMPTS_MAX: usize = 3;
+
+/// No frame up to this size is overtaken by a later one.
+const SMALL_BYTES_MAX: usize = 8 << 10;
+
+/// Connections to the nodes of a cluster. Clones share them.
+///
+/// Each [`Client`] of a pool is a cheap session with one request in flight. The pool sends it to a replica of its key, and avoids nodes
+/// that do not answer. `cluster/docs/rust-client.md` is a guide.
+///
+/// ```no_run
+/// # use stormglass_node as cluster;
+/// use std::time::Duration;
+///
+/// use cluster::client::Pool;
+/// use cluster::world::real::RealClusterWorld;
+///
+/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+/// let (world, node) = RealClusterWorld::connect("127.0.0.1:7101").await?;
+/// let pool = Pool::new(world, node, &[]);
+/// let mut client = pool.client().in_keyspace("people");
+/// client.put("ada".into(), "{}".into(), None, Duration::from_secs(5)).await.result?;
+/// # Ok(())
+/// # }
+/// ```
+pub struct Pool<W: ClusterWorld>(Arc<Shared<W>>);
+
+struct Shared<W: ClusterWorld> {
+    world: W,
+    seeds: Vec<NodeId>,
+    routes: ArcSwap<Routes>,
+    links: Mutex<BTreeMap<NodeId, Link>>,
+    /// Changed only while `links` is locked. The metadata group tells a client's commands apart by number, whichever node sent them.
+    last_number: AtomicU64,
+    /// The metadata group takes one change at a time from a client.
+    changing_metadata: tokio::sync::Mutex<()>,
+    /// Rung when a link may have space again.
+    space: Notify,
+    /// Spreads the requests that have no key.
+    turn: AtomicUsize,
+    /// The newest epoch that a reply has named.
+    epoch: AtomicU64,
+    is_outdated: AtomicBool,
+    task: Mutex<Option<<W::Tasks as Tasks>::Handle<()>>>,
+}
+
+/// Takes a request out of its link, also when the caller gives up.
+struct Sent<'a, W: ClusterWorld>(&'a Shared<W>, NodeId, u64);
+
+impl<W: ClusterWorld> Clone for Pool<W> {
+    fn clone(&self) -> Self {
+        Self(self.0.clone())
+    }
+}
+
+impl<W: ClusterWorld> Pool<W> {
+    /// A pool that starts with `seed` and `other_seeds`, which the world's network must know, and then finds the other nodes of their data
+    /// centres. It receives all frames of that network, so no other client may use it.
+    pub fn new(world: W, seed: NodeId, other_seeds: &[NodeId]) -> Self {
+        let seeds = [&[seed], other_seeds].concat();
+        let shared = Arc::new(Shared {
+            world: world.clone(),
+            routes: ArcSwap::from_pointee(Routes::of_seeds(&seeds)),
+            links: Mutex::new(seeds.iter().map(|seed| (*seed, Link::of_seed())).collect()),
+            seeds,
+            last_number: AtomicU64::new(0),
+            changing_metadata: tokio::sync::Mutex::default(),
+            space: Notify::new(),
+            turn: AtomicUsize::new(0),
+            epoch: AtomicU64::new(0),
+            is_outdated: AtomicBool::new(true),
+            task: Mutex::default(),
+        });
+        let task = world.tasks().spawn("pool", maintain(world.clone(), Arc::downgrade(&shared)));
+        *shared.task.lock().unwrap_or_else(PoisonError::into_inner) = Some(task);
+        Self(shared)
+    }
+
+    /// A new session. [`Client::ask_node`] has no effect on it, and requests about one node, such as its status, go to any.
+    pub fn client(&self) -> Client<W> {
+        Client { pool: Some(self.clone()), ..Client::new(self.0.world.clone(), self.0.seeds[0]) }
+    }
+
+    /// Waits for the reply without a timeout. `asked` is kept at the node that has the request.
+    pub(super) async fn execute(
+        &self,
+        kind: api::Kind,
+        request: api::Request,
+        timeout_micros: u64,
+        asked: &mut NodeId,
+    ) -> Reported<api::Reply> {
+        let shared = &*self.0;
+        let operation = request.operation();
+        let is_read = operation.access == Some(Access::Read);
+        let keyspace = operation.keyspace.to_string();
+        let key = operation.key.cloned();
+        let _changing = match &request {
+            api::Request::Metadata(request) if matches!(**request, command::Request::Change(_)) => {
+                Some(shared.changing_metadata.lock().await)
+            }
+            _ => None,
+        };
+        let request = request.encode(Encoding::Released, timeout_micros);
+        let mut tried = Vec::new();
+        let mut completed = Reported { result: Err(unreachable()), report: None };
+        while let Some(node) = shared.choose(&keyspace, key.as_deref(), &tried) {
+            *asked = node;
+            let reply = shared.call(node, &request, is_read && tried.len() + 1 < ATTEMPTS_MAX).await;
+            if let Some(reply) = reply {
+                completed = Reported::decode(kind, request.encoding(), reply);
+                if !completed.result.as_ref().is_err_and(|error| may_fail_over(error, is_read)) {
+                    break;
+                }
+            }
+            probe("pool: a request fails over");
+            tried.push(node);
+        }
+        completed
+    }
+}
+
+/// Whether the same request is safe on another node, and may fare better there.
+fn may_fail_over(error: &Error, is_read: bool) -> bool {
+    matches!(error.code, ErrorCode::Unavailable | ErrorCode::NoCluster | ErrorCode::ClockSkew)
+        && (is_read || !error.is_unknown())
+}
+
+fn unreachable() -> Error {
+    Error::not_applied(ErrorCode::Unavailable, "no node of the cluster answers; check the nodes and the network")
+}
+
+impl<W: ClusterWorld> Shared<W> {
+    fn links(&self) -> MutexGuard<'_, BTreeMap<NodeId, Link>> {
+        self.links.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The first attempt goes to some node even if all seem down, because one may have just returned.
+    fn choose(&self, keyspace: &str, key: Option<&[u8]>, tried: &[NodeId]) -> Option<NodeId> {
+        let routes = self.routes.load();
+        if !routes.knows(keyspace) {
+            self.is_outdated.store(true, Ordering::Relaxed);
+        }
+        let turn = self.turn.fetch_add(1, Ordering::Relaxed);
+        let links = self.links();
+        let is_usable = |node: &NodeId| !tried.contains(node) && links.get(node).is_some_and(|link| link.is_up);
+        let usable = routes.candidates(keyspace, key, turn).find(is_usable).filter(|_| tried.len() < ATTEMPTS_MAX);
+        usable.or(tried.is_empty().then(|| self.seeds[turn % self.seeds.len()]))
+    }
+
+    /// `None` if the request is repeatable and the node has gone down.
+    async fn call(&self, node: NodeId, request: &EncodedRequest, is_repeatable: bool) -> Option<EncodedReply> {
+        let is_large = request.encoded_len() > SMALL_BYTES_MAX;
+        let (_sent, reply) = loop {
+            let space = pin!(self.space.notified());
+            // Frames must leave in the order of their numbers, so the lock is held.
+            if let Some(link) = self.links().get_mut(&node)
+                && let Some(number) = self.next_number(link)
+            {
+                let reply = link.begin(number, is_repeatable, is_large);
+                self.send(node, number, request.clone());
+                break (Sent(self, node, number), reply);
+            }
+            space.await;
+        };
+        reply.await.ok()
+    }
+
+    fn next_number(&self, link: &Link) -> Option<u64> {
+        let number = self.last_number.load(Ordering::Relaxed) + 1;
+        link.has_space(number).then(|| self.last_number.store(number, Ordering::Relaxed)).map(|()| number)
+    }
+
+    fn send(&self, node: NodeId, number: u64, request: EncodedRequest) {
+        self.world.network().send(Peer::Node(node), Message::Request(request).encode(Header::new(number, (0, 0))));
+    }
+
+    fn receive(&self, from: Peer, frame: Bytes) {
+        let (Peer::Node(node), Ok((header, Message::Reply(reply)))) = (from, Message::decode(frame)) else { return };
+        if header.epoch > self.epoch.load(Ordering::Relaxed) {
+            self.epoch.store(header.epoch, Ordering::Relaxed);
+            self.is_outdated.store(true, Ordering::Relaxed);
+        }
+        let waiting = self.links().get_mut(&node).and_then(|link| link.hear(header.request));
+        // The receiver is gone if the caller has just timed out.
+        waiting.into_iter().zip([reply]).for_each(|(waiting, reply)| drop(waiting.send(reply)));
+    }
+
+    /// Any reply to a probe will do. This request needs no grant and no other node.
+    fn check_links(&self) {
+        let routes = self.routes.load();
+        for (node, link) in self.links().iter_mut() {
+            if (link.is_up || routes.nodes.contains(node))
+                && link.check()
+                && let Some(number) = self.next_number(link)
+            {
+                let status = api::Request::from(Box::new(command::Request::Status));
+                self.send(*node, number, status.encode(Encoding::Released, 0));
+            }
+        }
+    }
+
+    /// Reads the placement. Without the grant for it, requests keep going to the seeds in turn.
+    async fn refresh(self: Arc<Self>) -> bool {
+        let metadata = match Box::pin(Pool(self.clone()).client().topology(REFRESH_INTERVAL, true)).await {
+            Ok(metadata) => metadata,
+            Err(failure) => {
+                self.is_outdated.fetch_or(!failure.code().is_caller_error(), Ordering::Relaxed);
+                return failure.code() != ErrorCode::PermissionDenied;
+            }
+        };
+        let routes = Routes::of(&metadata, &self.seeds);
+        for (node, member) in metadata.members().into_iter().filter(|(node, _)| routes.nodes.contains(node)) {
+            if !self.seeds.contains(&node) {
+                self.world.network().know(node, &member.address);
+            }
+            self.links().entry(node).or_default();
+        }
+        self.routes.store(Arc::new(routes));
+        self.check_links();
+        true
+    }
+}
+
+/// Receives replies, watches the nodes and keeps the routes current, until the pool is dropped.
+async fn maintain<W: ClusterWorld>(world: W, pool: Weak<Shared<W>>) {
+    let (clock, receiver) = (world.clock(), pool.clone());
+    let receiving = world.network().deliver_to(move |from, frame| {
+        receiver.upgrade().into_iter().zip([frame]).for_each(|(pool, frame)| pool.receive(from, frame));
+    });
+    let checking = async {
+        loop {
+            clock.sleep_until(clock.now() + CHECK_INTERVAL).await;
+            pool.upgrade().into_iter().for_each(|pool| pool.check_links());
+        }
+    };
+    let refreshing = async {
+        loop {
+            let outdated = pool.upgrade().filter(|pool| pool.is_outdated.swap(false, Ordering::Relaxed));
+            if let Some(pool) = outdated
+                && !pool.refresh().await
+            {
+                return std::future::pending().await;
+            }
+            clock.sleep_until(clock.now() + REFRESH_INTERVAL).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = receiving => {}
+        () = checking => {}
+        () = refreshing => {}
+    }
+}
+
+impl<W: ClusterWorld> Drop for Sent<'_, W> {
+    fn drop(&mut self) {
+        let Self(pool, node, number) = self;
+        let has_made_space = pool.links().get_mut(node).is_some_and(|link| link.end(*number));
+        if has_made_space {
+            pool.space.notify_waiters();
+        }
+    }
+}
+
+impl<W: ClusterWorld> Drop for Shared<W> {
+    fn drop(&mut self) {
+        self.task.get_mut().unwrap_or_else(PoisonError::into_inner).iter().for_each(TaskHandle::cancel);
+    }
+}
