@@ -29,6 +29,7 @@ mod migrations;
 mod offline;
 mod online_restore;
 mod operator;
+mod proposers;
 mod queries;
 mod recipes;
 mod released_api;

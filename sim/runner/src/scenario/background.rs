@@ -19,12 +19,13 @@ pub enum DataModel {
     Keys,
     Documents,
     Cells,
+    Counters,
 }
 
 impl DataModel {
     /// With their names in scenario files.
-    pub const ALL: [(&'static str, Self); 3] =
-        [("keys", Self::Keys), ("documents", Self::Documents), ("cells", Self::Cells)];
+    pub const ALL: [(&'static str, Self); 4] =
+        [("keys", Self::Keys), ("documents", Self::Documents), ("cells", Self::Cells), ("counters", Self::Counters)];
 
     pub fn name(self) -> &'static str {
         Self::ALL[self as usize].0

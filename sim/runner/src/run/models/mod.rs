@@ -4,12 +4,14 @@
 //! |---|---|---|
 //! | `keys`, `documents` | `documents.rs`, `lifecycle.rs`, `migrations.rs`, `queries.rs` | `records.rs` (states and TTLs), `structure.rs` (JSON) |
 //! | `cells` | `cells.rs` | `columns.rs` (versions, deletes and retention) |
+//! | `counters` | `counters.rs` | each client's own count |
 //!
-//! One client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
+//! Except for `counters`, one client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
 //! with the database.
 
 mod cells;
 mod columns;
+mod counters;
 mod documents;
 mod lifecycle;
 mod migrations;
@@ -18,11 +20,12 @@ mod records;
 mod session;
 mod structure;
 
-use cluster::metadata::{Command, Keyspace};
+use cluster::metadata::{Command, Conflict, Keyspace, Kind};
 use engine::world::{Rng, TaskHandle as _};
 use reports::facts::{ExpectationFact, Held};
 
 use self::cells::Cells;
+use self::counters::Counters;
 use self::documents::Documents;
 use self::session::Session;
 use super::nodes::Cluster;
@@ -44,6 +47,7 @@ pub(super) struct Findings {
 enum Driver {
     Documents(Box<Documents>),
     Cells(Box<Cells>),
+    Counters(Box<Counters>),
 }
 
 pub(super) fn keyspace_name(model: DataModel) -> String {
@@ -56,6 +60,7 @@ impl Driver {
         let rng: Rng = simulator.rng(&keyspace_name(model));
         match model {
             DataModel::Cells => Self::Cells(Box::new(Cells::draw(rng, plan))),
+            DataModel::Counters => Self::Counters(Box::new(Counters::draw(rng, plan))),
             _ => Self::Documents(Box::new(Documents::draw(rng, model == DataModel::Documents))),
         }
     }
@@ -66,6 +71,7 @@ pub(super) fn create_keyspaces(simulator: &Simulator, plan: &Scenario) -> Vec<Co
         let (kind, conflict) = match Driver::draw(simulator, plan, model) {
             Driver::Documents(documents) => documents.keyspace(),
             Driver::Cells(cells) => cells.keyspace(),
+            Driver::Counters(_) => (Kind::Document, Conflict::Linearizable),
         };
         let keyspace = Keyspace { replication: plan.model_replication().into(), conflict, ..Keyspace::default() };
         Command::CreateKeyspaceOfKind { name: keyspace_name(model), keyspace, kind }
@@ -86,6 +92,7 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, z
                 match &mut driver {
                     Driver::Documents(documents) => Box::pin(documents.step(&mut session)).await,
                     Driver::Cells(cells) => Box::pin(cells.step(&mut session)).await,
+                    Driver::Counters(counters) => Box::pin(counters.step(&mut session)).await,
                 }
             }
             (driver, session)
@@ -104,6 +111,7 @@ impl Drivers {
                 _ if !is_healthy => {}
                 Driver::Documents(mut documents) => Box::pin(documents.finish(&mut session)).await,
                 Driver::Cells(mut cells) => Box::pin(cells.finish(&mut session)).await,
+                Driver::Counters(mut counters) => Box::pin(counters.finish(&mut session)).await,
             }
             all.compared += session.findings.compared;
             all.has_closed_migration |= session.findings.has_closed_migration;

@@ -26,6 +26,7 @@ use bytes::Bytes;
 use cluster::client::{Client, Values};
 use cluster::coordinator::{ConsistencyReport, Failure, Level, Said};
 use cluster::metadata::{Command, Conflict, Keyspace, Kind};
+use cluster::outcome::{Error, ErrorCode};
 use cluster::ring::{PartitionId, Placement};
 use cluster::world::{ClusterWorld, NodeId};
 use engine::world::Rng;
@@ -321,4 +322,9 @@ async fn read_versions<W: ClusterWorld>(
         _ => None,
     });
     Ok((contents(&read.result?), versions.collect()))
+}
+
+/// The outcome of a write that the database has considered and declined, which is an answer and no outage.
+fn declined(message: impl Into<String>) -> Outcome {
+    outcome(Error::not_applied(ErrorCode::ConditionFailed, message).into())
 }
