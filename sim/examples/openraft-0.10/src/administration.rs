@@ -72,12 +72,14 @@ async fn add_and_remove(
         3 => ChangeMembers::RemoveNodes(others),
         _ => ChangeMembers::ReplaceAllVoters(chosen),
     };
+    // Removing learners leaves a joint configuration as it is.
+    let keeps_voters = matches!(change, ChangeMembers::RemoveNodes(_));
     let last_membership_log_id = *raft.metrics().borrow_watched().membership_config.log_id();
     let precondition = rng.chance(1, 2).then_some(Precondition::LastMembershipLogId { last_membership_log_id });
     let response = raft.change_membership_if(change, rng.chance(1, 2), precondition).await?;
     always(
         "a change ends with one set of voters",
-        response.membership.is_some_and(|it| it.get_joint_config().len() == 1),
+        keeps_voters || response.membership.is_some_and(|it| it.get_joint_config().len() == 1),
     );
     Ok(())
 }

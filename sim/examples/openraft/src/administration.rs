@@ -46,10 +46,12 @@ async fn add_and_remove(host: &Host, raft: &Raft<Types>, chosen: BTreeSet<u64>, 
         3 => ChangeMembers::RemoveNodes(others),
         _ => ChangeMembers::ReplaceAllVoters(chosen),
     };
+    // Removing learners leaves a joint configuration as it is.
+    let keeps_voters = matches!(change, ChangeMembers::RemoveNodes(_));
     let response = raft.change_membership(change, rng.chance(1, 2)).await?;
     always(
         "a change ends with one set of voters",
-        response.membership.is_some_and(|it| it.get_joint_config().len() == 1),
+        keeps_voters || response.membership.is_some_and(|it| it.get_joint_config().len() == 1),
     );
     Ok(())
 }

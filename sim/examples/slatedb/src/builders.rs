@@ -49,6 +49,7 @@ macro_rules! with_layout {
     };
 }
 
+#[derive(Clone)]
 pub struct Builders {
     pub main: Arc<Connection>,
     /// The same as `main`, unless the setting `wal_store` is on.

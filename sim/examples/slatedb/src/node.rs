@@ -47,8 +47,26 @@ fn check_error(name: &'static str, result: Result<(), slatedb::Error>) {
     invariant(name, || result.err().filter(|error| !is_expected(error)).map_or(Ok(()), |error| Err(error.to_string())));
 }
 
+/// Runs a compactor or a worker outside the writer, and restarts it as a supervisor would.
+async fn compact(builders: Builders) {
+    while !is("compactor", "embedded") && !matches!(builders.admin(PATH).read_manifest(None).await, Ok(Some(_))) {
+        sleep(Duration::from_millis(50)).await;
+    }
+    while !is("compactor", "embedded") {
+        let ended = if is("compactor", "separate") {
+            builders.compactor(PATH).build().run().await
+        } else {
+            async { builders.worker().build().await?.run().await }.await
+        };
+        check_error("only a fenced compactor ends", ended);
+        sleep(Duration::from_secs(1)).await;
+    }
+}
+
 impl Node {
     pub async fn open(builders: Builders, ledger: Arc<Ledger>) -> Result<Arc<Self>, Error> {
+        // A writer that replays its WAL may wait for a compaction.
+        spawn(compact(builders.clone()));
         let db = loop {
             match builders.writer(PATH, None).await {
                 Err(error) if gives_up() && is_expected(&error) => {}
@@ -65,7 +83,6 @@ impl Node {
             checkpoint: Mutex::default(),
         });
         spawn(node.clone().keep_ledger());
-        spawn(node.clone().compact());
         spawn(node.clone().reopen());
         Ok(node)
     }
@@ -112,19 +129,6 @@ impl Node {
         for _ in 0..setting::<u32>("ledger_changes") {
             sleep(Duration::from_millis(rng.below(200))).await;
             check_error("only a closed writer fails", self.ledger.advance(&self.db(), &mut rng).await);
-        }
-    }
-
-    /// Runs a compactor or a worker outside the writer, and restarts it as a supervisor would.
-    async fn compact(self: Arc<Self>) {
-        while !is("compactor", "embedded") {
-            let ended = if is("compactor", "separate") {
-                self.builders.compactor(PATH).build().run().await
-            } else {
-                async { self.builders.worker().build().await?.run().await }.await
-            };
-            check_error("only a fenced compactor ends", ended);
-            sleep(Duration::from_secs(1)).await;
         }
     }
 
