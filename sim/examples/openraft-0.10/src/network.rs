@@ -13,13 +13,12 @@ use openraft10::raft::{
     AppendEntriesRequest, AppendError, AppendResult, ConflictHint, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use openraft10::{AnyError, EmptyNode, Raft, RaftNetworkFactory, RaftNetworkV2};
+use openraft10::{AnyError, EmptyNode, LinearizerOption, Raft, RaftNetworkFactory, RaftNetworkV2, ReadPolicy};
 use raft_parts::{Registers, Requests};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use stormglass_harness::setting;
 
-use crate::operations::read_option;
 use crate::store::Store;
 use crate::types::{LogId, Snapshot, Types, Vote};
 
@@ -179,4 +178,11 @@ impl RaftNetworkV2<Types> for Connection {
     ) -> Replied<TransferLeaderResponse<Types>> {
         self.call(TRANSFER, request, &option).await
     }
+}
+
+/// How a leader confirms a read, its own or a follower's. `variant` is any number.
+pub fn read_option(variant: usize) -> LinearizerOption {
+    let uses_lease = variant.is_multiple_of(2) && setting("lease_reads");
+    let policy = if uses_lease { ReadPolicy::LeaseRead } else { ReadPolicy::ReadIndex };
+    LinearizerOption::from(policy).with_relaxed(setting("relaxed_reads"))
 }

@@ -3,23 +3,18 @@
 //! A write that openraft says it refused counts as not applied, so the history check tests that promise too.
 
 use futures::StreamExt as _;
+use openraft10::Raft;
 use openraft10::errors::ClientWriteError;
 use openraft10::impls::ProgressResponder;
 use openraft10::raft::WriteOption;
 use openraft10::raft::linearizable_read::Linearizer;
-use openraft10::{LinearizerOption, Raft, ReadPolicy};
 use raft_parts::Change;
 use stormglass_harness::{Error, Reply, always, probe, setting};
 
+use crate::network::read_option;
 use crate::store::Store;
 use crate::types::{LogId, Types};
 use crate::{Node, network};
-
-pub fn read_option(variant: usize) -> LinearizerOption {
-    let uses_lease = variant.is_multiple_of(2) && setting("lease_reads");
-    let policy = if uses_lease { ReadPolicy::LeaseRead } else { ReadPolicy::ReadIndex };
-    LinearizerOption::from(policy).with_relaxed(setting("relaxed_reads"))
-}
 
 pub async fn confirm_leadership(raft: &Raft<Types, Store>, variant: usize) -> Result<(), Error> {
     if variant.is_multiple_of(3) {

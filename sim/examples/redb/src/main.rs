@@ -4,6 +4,7 @@
 //! further `handles`.
 
 mod backend;
+mod contents;
 mod handles;
 #[cfg(five)]
 mod locks;

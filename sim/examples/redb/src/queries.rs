@@ -8,7 +8,7 @@ use redb::{
 };
 use stormglass_harness::{Error, Rng, always};
 
-use crate::tables::{Contents, ITEMS, TAGS, draw_key};
+use crate::contents::{Contents, ITEMS, TAGS, draw_key};
 
 pub fn check(transaction: &ReadTransaction, contents: &Contents, rng: &mut Rng) -> Result<(), Error> {
     check_items(transaction, contents, rng)?;

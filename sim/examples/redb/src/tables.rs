@@ -2,7 +2,7 @@
 //!
 //! Each transaction also stores the number of its reference, so any snapshot, savepoint or recovered state can be compared.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use redb::{
     MultimapTableDefinition, ReadTransaction, ReadableMultimapTable as _, ReadableTable as _,
@@ -10,20 +10,12 @@ use redb::{
 };
 use stormglass_harness::{Error, Rng, always, setting};
 
+use crate::contents::{Contents, ITEMS, TAGS, draw_key};
 use crate::queries;
 
 const NUMBER: TableDefinition<(), u64> = TableDefinition::new("number");
-pub const ITEMS: TableDefinition<&str, &[u8]> = TableDefinition::new("items");
 const RENAMED: TableDefinition<&str, &[u8]> = TableDefinition::new("renamed");
-pub const TAGS: MultimapTableDefinition<u64, u64> = MultimapTableDefinition::new("tags");
 const RENAMED_TAGS: MultimapTableDefinition<u64, u64> = MultimapTableDefinition::new("renamed tags");
-
-#[derive(Clone, Default)]
-pub struct Contents {
-    /// Each value is one byte, repeated.
-    pub items: BTreeMap<String, (u8, usize)>,
-    pub tags: BTreeSet<(u64, u64)>,
-}
 
 /// The contents that each transaction would commit, from number 1.
 #[derive(Default)]
@@ -79,10 +71,6 @@ impl References {
         }
         Ok(())
     }
-}
-
-pub fn draw_key(rng: &mut Rng) -> String {
-    format!("{:0width$}", rng.below(200), width = setting("key_bytes"))
 }
 
 fn change_one(

@@ -40,7 +40,7 @@ impl System for Servers {
     const SOMETIMES: &[&str] = &["no_token", "unknown_service"];
 
     async fn start(&self, host: Host) -> Result<Self::Node, Error> {
-        let mut server = settings::server()?.layer(InterceptorLayer::new(metadata::admit));
+        let mut server = settings::server(tls::server())?.layer(InterceptorLayer::new(metadata::admit));
         let router = server.add_routes(Routes::new(self.0.clone()));
         let incoming = TcpIncoming::from(net::TcpListener::bind("0.0.0.0:80").await?);
         let shutdown = Arc::<Shutdown>::default();

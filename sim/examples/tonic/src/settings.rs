@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use stormglass_harness::{Error, NodeId, Setting, setting};
 use tonic::codec::CompressionEncoding;
-use tonic::transport::{ClientTlsConfig, Endpoint, Server};
-
-use crate::tls;
+use tonic::transport::{ClientTlsConfig, Endpoint, Server, ServerTlsConfig};
 
 pub const AGENT: &str = "guest";
 pub const ORIGIN: &str = "registers.test";
@@ -91,7 +89,7 @@ fn with<B, T>(builder: B, value: Option<T>, method: impl FnMut(B, T) -> B) -> B 
     value.into_iter().fold(builder, method)
 }
 
-pub fn server() -> Result<Server, Error> {
+pub fn server(tls: ServerTlsConfig) -> Result<Server, Error> {
     let mut server = Server::builder()
         .initial_stream_window_size(optional("stream_window_bytes"))
         .initial_connection_window_size(optional("connection_window_bytes"))
@@ -113,7 +111,7 @@ pub fn server() -> Result<Server, Error> {
         server =
             with(server, optional_count("reset_streams_max").map(Some), Server::http2_max_local_error_reset_streams);
     }
-    Ok(if is("tls", "off") { server } else { server.tls_config(tls::server())? })
+    Ok(if is("tls", "off") { server } else { server.tls_config(tls)? })
 }
 
 pub fn endpoint(node: NodeId, tls: Option<ClientTlsConfig>) -> Result<Endpoint, Error> {
