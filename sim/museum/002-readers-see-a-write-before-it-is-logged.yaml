@@ -21,7 +21,7 @@ edits:
           }
       }
       match self.append
-  - item: Committer::succeed
+  - item: Committer::publish
     replace: |-
       user_bytes += insert(&self.memtable, published, &operation);
     with: |-

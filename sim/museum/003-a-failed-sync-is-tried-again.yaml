@@ -12,6 +12,6 @@ edits:
     with: |-
       if self.file.sync().await.is_err() {
           let path = self.directory.join(segment_name(self.number));
-          self.file = self.disk.open(&path, crate::world::Access::Append).await?;
+          self.file = Arc::new(self.disk.open(&path, crate::world::Access::Append).await?);
           self.file.sync().await?;
       }

@@ -102,10 +102,13 @@ impl<W: World> Changes<W> {
     ///
     /// # Errors
     ///
-    /// `ChangesGone`: the WAL no longer contains this position. `Corrupt`, `Disk`, `Closed`. An error does not move the position.
+    /// `ChangesGone`: the WAL no longer contains this position. `Corrupt`, `Disk`, `Poisoned`, `Closed`. An error does not move the position.
     pub async fn next(&mut self, most: usize) -> Result<Vec<Change>, Error> {
         self.core.check_open()?;
         let published = self.core.published();
+        if self.next <= published {
+            self.core.until_sealed().await?;
+        }
         self.is_fresh = false;
         let mut changes = Vec::new();
         while self.next <= published && changes.len() < most {
@@ -196,7 +199,7 @@ impl<W: World> Changes<W> {
                 }
                 // The segment may have grown since this reader was opened.
                 Step::End | Step::Unreadable(_) if !self.is_fresh => self.reading = Some((*number, None, *position)),
-                // The segment is unsealed after an unclean shutdown. The WAL continues in a later one.
+                // A segment has no seal after an unclean shutdown or a background rotation. The WAL continues in a later one.
                 Step::End => {
                     let ended = *number;
                     let unreadable = self.find().await?;

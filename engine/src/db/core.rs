@@ -36,7 +36,7 @@ use crate::merge::Fragments;
 use crate::shape::{Edit, apply};
 use crate::table::OpenFiles;
 use crate::version::{ManifestState, OpenTable, TableShape};
-use crate::wal::{LogStart, Recovery};
+use crate::wal::{LogStart, Recovery, Sealing};
 use crate::world::{Clock, Disk, DiskError, DiskErrorKind, Instant, World};
 
 /// The file type of a `World`'s disk.
@@ -149,6 +149,8 @@ pub(super) struct Core<W: World> {
     pub(super) pressure: Pressure,
     pub(super) watchdog: Watchdog,
     pub(super) queue: Mutex<Queue<W>>,
+    /// Until it has finished, the WAL lacks the name of its newest segment.
+    pub(super) sealing: Sealing,
     pub(super) queue_room: Arc<Semaphore>,
     /// The number of writers with range preconditions that are waiting for the committer.
     pub(super) range_watchers: AtomicUsize,
@@ -341,6 +343,11 @@ impl<W: World> Core<W> {
         let cause = Arc::clone(trouble.poisoned.get_or_insert_with(|| Arc::new(cause)));
         self.is_troubled.store(true, Ordering::Release);
         cause
+    }
+
+    /// Waits until every published write is in a segment that has its final name and a durable start.
+    pub(super) async fn until_sealed(&self) -> Result<(), Error> {
+        self.sealing.finished().await.map_err(|cause| Error::Poisoned { cause: self.poison(cause) })
     }
 
     /// Sets or clears the lack of space for tables.

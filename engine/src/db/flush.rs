@@ -167,6 +167,7 @@ async fn install<W: World>(
         last_sequence: Some(frozen.last),
         ..VersionEdit::default()
     };
+    core.until_sealed().await?;
     let mut manifest = core.manifest.lock().await;
     core.commit_edit(&mut manifest, &edit).await?;
     core.install(|view| {

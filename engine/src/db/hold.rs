@@ -27,13 +27,6 @@ impl<W: World> Db<W> {
 
 impl<W: World> Drop for Hold<'_, W> {
     fn drop(&mut self) {
-        let Some(committer) = self.committer.take() else { return };
-        let mut queue = self.core.queue();
-        if queue.requests.is_empty() {
-            queue.committer = Some(committer);
-        } else {
-            drop(queue);
-            commit::start(self.core, committer);
-        }
+        self.committer.take().into_iter().for_each(|committer| commit::release(self.core, committer));
     }
 }

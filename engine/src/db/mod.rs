@@ -11,7 +11,7 @@
 //!   group        precondition checks, sequencing      commit       group commit: one append, one sync
 //!   read         point reads                          iterate      range scans
 //!   snapshot     snapshot registry                    pressure     write throttling
-//!   space        disk-full handling, reserve file
+//!   space        disk-full handling, reserve file     request      what the committer is asked
 //!   flush        memtable flushes                     compact      compaction scheduling
 //!   set_aside    backoff after failed compactions
 //!   reclaim      frees deleted ranges                 scrub        corrupt blocks and their key ranges
@@ -47,6 +47,7 @@ mod read;
 mod recent;
 mod reclaim;
 mod relink;
+mod request;
 mod scrub;
 mod set_aside;
 mod shadow;
@@ -76,7 +77,6 @@ use crate::world::{Clock, TaskHandle, Tasks, WallTime, World};
 pub use batch::{Batch, Expected};
 pub use changes::{Change, ChangeKind, Changes};
 pub(crate) use checkpoint::{Held, seal};
-use commit::{Request, WriteRequest};
 pub use compact::JobReport;
 pub(crate) use directory::check as check_directory;
 pub use explain::{ExplainStep, Explanation};
@@ -92,6 +92,7 @@ pub use pressure::{Backlog, BacklogPart};
 use read::Lookup;
 pub use reclaim::Reclaimer;
 pub use relink::relink;
+use request::Request;
 pub use scrub::{LiveTable, QuarantinedBlock};
 pub use set_aside::TableSetAside;
 #[doc(hidden)]
@@ -99,9 +100,6 @@ pub use shadow::{Delayer, Races, Shadow, WriteWatcher, check_recovery};
 pub use snapshot::Snapshot;
 pub use statistics::{LevelStatistics, MergeStatistics, Statistics};
 pub use transaction::{Isolation, Transaction};
-
-/// Queue capacity charged per write, in addition to its encoded size.
-const REQUEST_BYTES: usize = 256;
 
 /// A value and its sequence number.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -281,13 +279,7 @@ impl<W: World> Db<W> {
             true => Some(Box::pin(recent::look_at_ranges(&self.core, &mut batch)).await?),
             false => None,
         };
-        let weight = u32::try_from(encoded_bytes + REQUEST_BYTES)
-            .expect("a batch within the size limit is far below 2^32 bytes");
-        let room = Arc::clone(&self.core.queue_room);
-        let permit = room.acquire_many_owned(weight).await.map_err(|_| Error::Closed)?;
-        let (reply, answer) = oneshot::channel();
-        commit::send(&self.core, Request::Write(WriteRequest { batch, encoded_bytes, reply, _permit: permit }));
-        let written = answer.await.unwrap_or_else(|_| Err(self.core.lost_answer()));
+        let written = commit::write(&self.core, batch, encoded_bytes).await;
         if let Some(began) = began {
             self.core.write_latency.record(self.now().saturating_since(began));
         }

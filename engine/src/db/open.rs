@@ -25,6 +25,7 @@ use super::counters::Counters;
 use super::latency::Latency;
 use super::options::Options;
 use super::pressure::Pressure;
+use super::request::Request;
 use super::shadow::Shadowed;
 use super::snapshot::Registry;
 use super::watchdog::Watchdog;
@@ -42,7 +43,7 @@ use crate::version::{
     placing_all,
 };
 use crate::wal::{self, LogStart, Recovery, Writer};
-use crate::world::{Directory, Disk, DiskErrorKind, Limit, World, linger, probe};
+use crate::world::{Access, Directory, Disk, DiskErrorKind, Limit, World, linger, probe};
 
 /// Pinned filters may take 1/N of the memory that the memtable leaves.
 const FILTER_SHARE: usize = 8;
@@ -92,7 +93,9 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
                 probe("recovery: the disk is still full");
                 return Err(Error::OutOfSpace { cause: Arc::new(cause) });
             }
-            begun => break (found, begun?),
+            Ok(Some(begun)) => break (found, begun),
+            Ok(None) => {}
+            Err(error) => return Err(error),
         }
     };
     let reserve_bytes = if full_disk.is_none() { space::reserve_bytes(&found.entries) } else { 0 };
@@ -115,7 +118,7 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
     if is_uncopied {
         probe("recovery: an uncopied segment forces a flush");
         // A table makes its contents durable also on a disk that cannot overwrite.
-        commit::send(&core, commit::Request::Freeze(tokio::sync::oneshot::channel().0));
+        commit::send(&core, Request::Freeze(tokio::sync::oneshot::channel().0));
     }
     *core.manifest.lock().await = Some(manifest);
     core.next_table.store(next_table, std::sync::atomic::Ordering::Relaxed);
@@ -134,16 +137,20 @@ struct Begun<W: World> {
     manifest: ManifestState<W::Disk>,
 }
 
-/// Repairs the WAL and starts a new segment and manifest.
+/// Repairs the WAL and starts a new segment and manifest. `None` if the WAL has gained a segment, and must be read again.
 async fn begin<W: World>(
     world: &W,
     directory: &Path,
     options: &Options,
     found: &Found<W>,
     is_full: bool,
-) -> Result<Begun<W>, Error> {
+) -> Result<Option<Begun<W>>, Error> {
     let disk = world.disk();
     let repaired = wal::repair(disk, directory, &found.log, is_full).await?;
+    if let Some((provisional, _)) = found.log.continuation() {
+        wal::adopt(disk, directory, provisional.number).await?;
+        return Ok(None);
+    }
     let mut writer = Writer::begin(disk.clone(), directory.to_path_buf(), options.segment_bytes, &found.log).await?;
     if options.durability == super::options::Durability::Always && !is_full {
         writer.preallocate(options.memtable_bytes as u64);
@@ -153,7 +160,7 @@ async fn begin<W: World>(
     let manifest = begin_manifest::<W>(world, directory, found, writer.began(), options).await?;
     remove_orphans(disk, directory, &found.entries, &manifest.state).await?;
     directory::finish(disk, directory).await?;
-    Ok(Begun { repaired, writer, manifest })
+    Ok(Some(Begun { repaired, writer, manifest }))
 }
 
 /// Opens a data directory read-only, even if another engine has it open. Modifies nothing.
@@ -169,7 +176,7 @@ pub(super) async fn open_read_only<W: World>(
     directory::check(world.disk(), directory).await?;
     let mut tries = 1;
     let found = loop {
-        match look::<W>(&world, directory, &options).await {
+        match look_beside_writer::<W>(&world, directory, &options).await {
             // A running engine may have replaced files during the attempt. The next attempt sees the replacements.
             Err(error) if tries < READ_ONLY_TRIES && may_be_at_work(&error) => tries += 1,
             looked => break looked?,
@@ -204,6 +211,20 @@ fn may_be_at_work(error: &Error) -> bool {
 async fn look<W: World>(world: &W, directory: &Path, options: &Options) -> Result<Found<W>, Error> {
     let disk = world.disk();
     let entries = disk.list(directory).await?;
+    let content = version::read_current(disk, directory).await?;
+    look_through(world, directory, options, entries, content).await
+}
+
+/// Like [`look`], while an engine may be renaming its newest segment. A listing can then miss both of its names.
+async fn look_beside_writer<W: World>(world: &W, directory: &Path, options: &Options) -> Result<Found<W>, Error> {
+    let disk = world.disk();
+    let mut entries = disk.list(directory).await?;
+    let next = entries.iter().filter_map(|entry| wal::segment_number(&entry.name)?.checked_add(1)).max();
+    if let Some(next) = next
+        && disk.open(&directory.join(wal::segment_name(next)), Access::Read).await.is_ok()
+    {
+        entries = disk.list(directory).await?;
+    }
     let content = version::read_current(disk, directory).await?;
     look_through(world, directory, options, entries, content).await
 }
@@ -419,6 +440,7 @@ fn assemble<W: World>(
     let shadowed = committer.as_ref().and_then(|_| Shadowed::after_recovery(directory, &options, published));
     let core = Arc::new(Core {
         shadowed,
+        sealing: committer.as_ref().map(Committer::sealing).unwrap_or_default(),
         directory: directory.to_path_buf(),
         registry: Arc::new(Registry::new(options.snapshot_age_max)),
         options,

@@ -23,9 +23,10 @@ use tokio::sync::oneshot;
 
 use super::Db;
 use super::batch::Batch;
-use super::commit::{self, Request};
+use super::commit;
 use super::core::Core;
 use super::flush::RETRY_AFTER;
+use super::request::Request;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::operation::OperationRef;

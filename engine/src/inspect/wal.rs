@@ -23,7 +23,10 @@ use crate::format::record::Body;
 use crate::format::segment::is_segment;
 use crate::format::{Fault, Sequence};
 use crate::version::{VersionState, manifest_name, read_current};
-use crate::wal::{ADVICE, Chain, Damage, Ending, LogStart, Reader, Record, Source, segment_name, segment_number, walk};
+use crate::wal::{
+    ADVICE, Chain, Damage, Ending, LogStart, Reader, Record, Source, Standing, provisional_name, read_provisional,
+    segment_name, segment_number, walk,
+};
 use crate::world::{Disk, DiskErrorKind, File};
 
 const TORN_ADVICE: &str = "no action needed: opening saves a copy of these bytes and truncates them (if the \
@@ -182,6 +185,20 @@ pub async fn wal<D: Disk>(
         let file = path.join(Source::of(disk, path, &entries, *number).await?.name(*number));
         let reader = Reader::open_file(disk, file.clone(), *number).await?;
         dump.segment(reader, &file, index + 1 < numbers.len()).await?;
+    }
+    let whole = (!dump.summary.torn_tail).then_some(dump.chain);
+    for provisional in read_provisional(disk, path, &entries, whole, &mut drop).await? {
+        let file = path.join(provisional_name(provisional.number));
+        match provisional.standing {
+            Standing::Renamed => {}
+            Standing::Detached { fault, .. } => {
+                dump.summary.torn_tail = true;
+                dump.damage(file, (0, provisional.bytes), &fault, Verdict::TornTail);
+            }
+            Standing::Continues { .. } | Standing::Corrupt(_) => {
+                dump.segment(Reader::open_file(disk, file.clone(), provisional.number).await?, &file, false).await?;
+            }
+        }
     }
     Ok(dump.summary)
 }

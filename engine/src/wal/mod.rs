@@ -9,10 +9,12 @@
 //!
 //!   names      file names, and segment numbers that are never reused
 //!   writer     appends records, syncs, rotates
+//!   sealing    finishes a rotation in the background
 //!   reader     reads records in bounded memory, and diagnoses the first unreadable one
 //!   classify   classifies unreadable bytes as a torn tail or as corruption; pure
 //!   walk       validates one segment against the preceding log; shared by recovery and `inspect`
 //!   source     chooses between a segment and the copy that an interrupted recovery left
+//!   provisional  decides whether the segment of an unfinished rotation continues the log
 //!   recovery   reads the whole log, and only then sets the torn tail aside
 //! ```
 //!
@@ -21,17 +23,21 @@
 
 mod classify;
 mod names;
+mod provisional;
 mod reader;
 mod recovery;
+mod sealing;
 mod source;
 mod walk;
 mod writer;
 
 pub(crate) use classify::{ADVICE, Damage, Ending};
-pub(crate) use names::{segment_name, segment_number};
+pub(crate) use names::{provisional_name, segment_name, segment_number};
+pub(crate) use provisional::{Standing, adopt, read_all as read_provisional};
 pub(crate) use reader::{Reader, Record, Step};
 pub(crate) use recovery::{Log, LogStart, Repaired, read_log, repair, replace_last};
 pub use recovery::{Recovery, TornTail};
+pub(crate) use sealing::Sealing;
 pub(crate) use source::Source;
 pub(crate) use walk::{Chain, walk};
 pub(crate) use writer::{Append, Counters, Writer, begin_empty};

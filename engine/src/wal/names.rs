@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   wal-00000000000000000042.log               a segment
+//!   wal-00000000000000000042.log.next          a segment whose predecessor is still being synced
 //!   wal-00000000000000000042.log.copy          a copy written by recovery, until it replaces the segment
 //!   wal-00000000000000000042.log.tail-1337     the tail that recovery truncated from segment 42 at offset 1337
 //!   wal-00000000000000000042.log.copy.tmp      an incomplete copy (likewise for a tail)
@@ -17,6 +18,7 @@ use crate::world::DirectoryEntry;
 
 const TEMPORARY: &str = ".tmp";
 const COPY: &str = ".copy";
+const PROVISIONAL: &str = ".next";
 const NUMBERS: RangeInclusive<u64> = 1..=u32::MAX as u64;
 
 /// The name of segment `number`.
@@ -27,6 +29,16 @@ pub(crate) fn segment_name(number: u32) -> String {
 /// The name under which the tail of segment `number`, cut off at `offset`, is kept.
 pub(crate) fn tail_name(number: u32, offset: u64) -> String {
     format!("{}.tail-{offset}", segment_name(number))
+}
+
+/// The name of segment `number` until its predecessor is synced.
+pub(crate) fn provisional_name(number: u32) -> String {
+    format!("{}{PROVISIONAL}", segment_name(number))
+}
+
+/// The number of the segment that has the provisional name `name`, if it is one.
+pub(crate) fn provisional_number(name: &str) -> Option<u32> {
+    split(name).filter(|(_, rest)| *rest == PROVISIONAL).map(|(number, _)| number)
 }
 
 /// The name of a copy of segment `number`.
@@ -53,7 +65,9 @@ pub(crate) fn segment_number(name: &str) -> Option<u32> {
 
 /// Whether `name` is any kind of WAL file.
 pub(crate) fn is_ours(name: &str) -> bool {
-    split(name).is_some_and(|(_, rest)| rest.is_empty() || rest.starts_with(COPY) || rest.starts_with(".tail-"))
+    split(name).is_some_and(|(_, rest)| {
+        rest.is_empty() || rest == PROVISIONAL || rest.starts_with(COPY) || rest.starts_with(".tail-")
+    })
 }
 
 /// Whether `name` is a file that was being copied when the process ended.

@@ -27,8 +27,10 @@ use bytes::Bytes;
 
 use super::classify::{ADVICE, Damage, Ending};
 use super::names::{
-    copied_number, copy_name, is_temporary, next_number, segment_name, segment_number, tail_name, temporary_path,
+    copied_number, copy_name, is_temporary, next_number, provisional_name, segment_name, segment_number, tail_name,
+    temporary_path,
 };
+use super::provisional::{self, Provisional, Standing};
 use super::reader::{Reader, Record};
 use super::source::{Source, is_whole};
 use super::walk::{Chain, walk};
@@ -108,6 +110,7 @@ pub(crate) struct Log {
     last_begun: Option<u32>,
     temporaries: Vec<String>,
     copies: Vec<Leftover>,
+    provisional: Vec<Provisional>,
 }
 
 /// A copy that an interrupted recovery left.
@@ -168,6 +171,14 @@ pub(crate) async fn read_log<D: Disk>(
         };
         last = Some((*number, ending));
     }
+    let whole = matches!(last, Some((_, Ending::Whole { .. }))).then_some(chain);
+    let provisional = provisional::read_all(disk, directory, entries, whole, &mut visit_record).await?;
+    for file in &provisional {
+        if let Standing::Corrupt(Damage { offset, length, fault, .. }) = &file.standing {
+            let (file, fault) = (directory.join(provisional_name(file.number)), fault.clone());
+            return Err(Error::Corrupt { file, offset: *offset, length: *length, fault, advice: ADVICE });
+        }
+    }
     let never_began = matches!(last, Some((_, Ending::Torn { offset: 0, .. })));
     let began = if never_began { &numbers[..numbers.len() - 1] } else { &numbers[..] };
     let start = match last {
@@ -186,6 +197,7 @@ pub(crate) async fn read_log<D: Disk>(
         bytes_read,
         last,
         last_begun: began.last().copied(),
+        provisional,
         copies: entries
             .iter()
             .filter_map(|entry| copied_number(&entry.name))
@@ -224,6 +236,9 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
         settle(disk, directory, leftover).await?;
     }
     let mut torn_tail = None;
+    for file in &log.provisional {
+        torn_tail = set_aside_provisional(disk, directory, file, log.next_sequence).await?.or(torn_tail);
+    }
     match &log.last {
         None => {}
         Some((_, Ending::Corrupt(damage))) => return Err(corrupt(directory, damage.clone())),
@@ -331,15 +346,45 @@ async fn replace<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(),
 }
 
 impl Log {
+    /// The provisional segment that continues the log, and the sequence after its writes. No other field counts it.
+    pub(crate) fn continuation(&self) -> Option<(&Provisional, Sequence)> {
+        self.provisional.iter().find_map(|file| match file.standing {
+            Standing::Continues { next_sequence } => Some((file, next_sequence)),
+            _ => None,
+        })
+    }
+
     /// The recovery report before any repair.
     pub(crate) fn recovery(&self) -> Recovery {
+        let continuation = self.continuation();
         Recovery {
-            sequence: Sequence(self.next_sequence.0 - 1),
-            segments: self.segments_read,
-            log_bytes: self.bytes_read,
+            sequence: Sequence(continuation.map_or(self.next_sequence, |(_, next)| next).0 - 1),
+            segments: self.segments_read + u64::from(continuation.is_some()),
+            log_bytes: self.bytes_read + continuation.map_or(0, |(file, _)| file.bytes),
             tables: 0,
             closed_cleanly: matches!(&self.last, None | Some((_, Ending::Whole { sealed: true }))),
             torn_tail: None,
+        }
+    }
+}
+
+/// Clears away a provisional file that does not continue the log.
+async fn set_aside_provisional<D: Disk>(
+    disk: &D,
+    directory: &Path,
+    provisional: &Provisional,
+    missing_from: Sequence,
+) -> Result<Option<TornTail>, DiskError> {
+    let file = directory.join(provisional_name(provisional.number));
+    match &provisional.standing {
+        Standing::Continues { .. } | Standing::Corrupt(_) => Ok(None),
+        Standing::Renamed => disk.remove(&file).await.map(|()| None),
+        Standing::Detached { fault, zeros } => {
+            probe("wal: a provisional segment is set aside");
+            let kept_in = (!zeros).then(|| directory.join(tail_name(provisional.number, 0)));
+            set_aside_whole(disk, &file, kept_in.as_deref()).await?;
+            let (length, fault) = (provisional.bytes, fault.clone());
+            Ok(Some(TornTail { file, offset: 0, length, fault, kept_in, missing_from }))
         }
     }
 }

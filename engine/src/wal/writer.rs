@@ -1,9 +1,10 @@
 //! The WAL writer. The committer owns it (`db::commit`), and only a crash cancels its operations.
 //!
 //! ```text
-//!   append(group)   [rotate if the group does not fit]  encode all batches into one buffer ─▶ one append
+//!   append(group)   encode all batches into one buffer ─▶ one append
 //!   sync            makes the appended records durable; the next record carries the new synced offset
 //!   rotate          sync ─▶ drop the preallocated rest ─▶ seal ─▶ sync ─▶ create the next segment, recording this one's length ─▶ sync ─▶ sync_dir
+//!   rotate_early    create the next segment under a provisional name, and leave the syncs to `sealing`
 //! ```
 //!
 //! After an error the writer must not be used: the state on disk is unknown, and a later sync could report success for lost data.
@@ -12,13 +13,16 @@
 //! The exception is an append that runs out of space. The writer durably truncates the partial append, and
 //! [`Writer::is_intact`] reports that the log is unchanged. A sync that runs out of space is fatal.
 
+use std::future::Future;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-use super::names::segment_name;
+use super::names::{provisional_name, segment_name};
 use super::recovery::{Log, LogStart};
+use super::sealing::{Rotation, Sealing};
 use crate::format::Sequence;
 use crate::format::operation;
 use crate::format::record::{self, HEADER_BYTES, Kind, Place};
@@ -64,7 +68,8 @@ pub(crate) struct Writer<D: Disk> {
     directory: PathBuf,
     segment_bytes: u64,
     number: u32,
-    file: D::File,
+    file: Arc<D::File>,
+    sealing: Sealing,
     length: u64,
     synced: u64,
     /// How far to preallocate at a time; 0 for not at all.
@@ -99,7 +104,8 @@ impl<D: Disk> Writer<D> {
             directory,
             segment_bytes,
             number,
-            file,
+            file: Arc::new(file),
+            sealing: Sealing::default(),
             length,
             synced,
             preallocation_bytes,
@@ -116,15 +122,20 @@ impl<D: Disk> Writer<D> {
         self.preallocation_bytes = (expected_bytes.min(self.segment_bytes) / 8).clamp(1, PREALLOCATION_BYTES_MAX);
     }
 
-    /// Appends a group of batches, each as one record. None of them is durable before [`Writer::sync`].
-    pub(crate) async fn append(&mut self, group: &[Append<'_>]) -> Result<(), DiskError> {
-        let Some(first) = group.first() else { return Ok(()) };
+    /// Whether `group` needs a new segment.
+    pub(crate) fn is_full_for(&self, group: &[Append<'_>]) -> bool {
         let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
         let is_full = self.length > BEGINNING_BYTES && self.length + group_bytes as u64 > self.segment_bytes;
-        if is_full || self.is_sealed {
-            probe("wal: an append starts a new segment");
-            Box::pin(self.rotate(first.first_sequence)).await?;
+        !group.is_empty() && (is_full || self.is_sealed)
+    }
+
+    /// Appends a group of batches, each as one record. None of them is durable before [`Writer::sync`].
+    pub(crate) async fn append(&mut self, group: &[Append<'_>]) -> Result<(), DiskError> {
+        if group.is_empty() {
+            return Ok(());
         }
+        assert!(!self.is_sealed, "a sealed segment must be rotated");
+        let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
         let end = self.length + group_bytes as u64;
         if self.preallocation_bytes > 0 && end > self.allocated {
             self.allocated = (end + self.preallocation_bytes).next_multiple_of(PREALLOCATION_UNIT_BYTES);
@@ -151,6 +162,7 @@ impl<D: Disk> Writer<D> {
         }
         let length = self.length;
         self.is_intact = false;
+        self.sealing.finished().await?;
         self.file.sync().await?;
         self.is_intact = true;
         self.synced = length;
@@ -201,17 +213,55 @@ impl<D: Disk> Writer<D> {
         self.directory.join(segment_name(self.number))
     }
 
+    /// Tells when the latest background rotation has finished.
+    pub(crate) fn sealing(&self) -> Sealing {
+        self.sealing.clone()
+    }
+
+    /// Whether the segment has a seal, so that [`Writer::rotate_early`] must not follow.
+    pub(crate) fn is_sealed(&self) -> bool {
+        self.is_sealed
+    }
+
     /// Seals the segment and starts the next, which receives the caller's next write.
     pub(crate) async fn rotate(&mut self, next_sequence: Sequence) -> Result<(), DiskError> {
         self.seal(next_sequence).await?;
+        self.switch(segment_name, next_sequence).await?;
+        settle_segment(&self.disk, &self.directory, &self.file).await?;
+        (self.is_intact, self.synced) = (true, self.length);
+        self.counters.syncs += 1;
+        Ok(())
+    }
+
+    /// Starts the next segment without a sync, and returns the rest of the rotation, which the caller must spawn.
+    pub(crate) async fn rotate_early(
+        &mut self,
+        next_sequence: Sequence,
+    ) -> Result<impl Future<Output = Result<(), DiskError>> + Send + use<D>, DiskError> {
+        assert!(!self.is_sealed && self.allocated == 0, "the segment must end with its last write");
+        self.is_intact = false;
+        self.sealing.finished().await?;
+        let old = self.switch(provisional_name, next_sequence).await?;
+        self.is_intact = true;
+        self.counters.syncs += 2;
+        let (disk, directory) = (self.disk.clone(), self.directory.clone());
+        Ok(self
+            .sealing
+            .begin(Rotation { disk, directory, old, new: Arc::clone(&self.file), number: self.number })
+            .await)
+    }
+
+    /// Continues in a new file, of which nothing is durable yet. Returns the old one.
+    async fn switch(&mut self, name: fn(u32) -> String, next_sequence: Sequence) -> Result<Arc<D::File>, DiskError> {
         let number = self.number.checked_add(1).ok_or_else(|| self.error("create", "log numbers are exhausted"))?;
         let start = Start { previous_number: self.number, previous_bytes: self.length };
+        let path = self.directory.join(name(number));
         self.is_intact = false;
-        let (file, length) = match begin_segment(&self.disk, &self.directory, number, start, next_sequence).await {
+        let (file, length) = match begin_segment(&self.disk, &path, number, start, next_sequence).await {
             Err(error) if error.kind == DiskErrorKind::NoSpace => {
                 probe("wal: a new segment finds no space");
                 // Nothing references the new segment yet, and a retry needs its name.
-                self.is_intact = match self.disk.remove(&self.directory.join(segment_name(number))).await {
+                self.is_intact = match self.disk.remove(&path).await {
                     Ok(()) => true,
                     Err(error) => error.kind == DiskErrorKind::NotFound,
                 };
@@ -219,15 +269,12 @@ impl<D: Disk> Writer<D> {
             }
             begun => begun?,
         };
-        settle_segment(&self.disk, &self.directory, &file).await?;
-        (self.is_intact, self.is_sealed) = (true, false);
-        (self.number, self.file, self.length, self.synced) = (number, file, length, length);
+        (self.number, self.length, self.synced, self.is_sealed) = (number, length, 0, false);
         self.began = LogStart { number, previous: start, next_sequence };
         self.counters.segments += 1;
         self.counters.bytes += length;
         self.counters.bytes_written += length;
-        self.counters.syncs += 1;
-        Ok(())
+        Ok(std::mem::replace(&mut self.file, Arc::new(file)))
     }
 
     async fn append_bytes(&mut self, bytes: Bytes) -> Result<(), DiskError> {
@@ -258,10 +305,11 @@ impl<D: Disk> Writer<D> {
     /// Truncates a partial append after running out of space, because recovery would replay any complete records in it.
     /// The old file handle is poisoned, so the writer continues with a new one.
     async fn take_back(&mut self) -> Result<(), DiskError> {
+        self.sealing.finished().await?;
         let file = self.disk.open(&self.path(), Access::Append).await?;
         file.truncate(self.length).await?;
         file.sync().await?;
-        (self.file, self.synced, self.allocated) = (file, self.length, 0);
+        (self.file, self.synced, self.allocated) = (Arc::new(file), self.length, 0);
         self.counters.syncs += 1;
         Ok(())
     }
@@ -303,7 +351,8 @@ async fn create_segment<D: Disk>(
     start: Start,
     next_sequence: Sequence,
 ) -> Result<(D::File, u64), DiskError> {
-    let (file, length) = begin_segment(disk, directory, number, start, next_sequence).await?;
+    let (file, length) =
+        begin_segment(disk, &directory.join(segment_name(number)), number, start, next_sequence).await?;
     settle_segment(disk, directory, &file).await?;
     Ok((file, length))
 }
@@ -311,14 +360,14 @@ async fn create_segment<D: Disk>(
 /// Creates a segment and writes its start record, without syncing.
 async fn begin_segment<D: Disk>(
     disk: &D,
-    directory: &Path,
+    path: &Path,
     number: u32,
     start: Start,
     next_sequence: Sequence,
 ) -> Result<(D::File, u64), DiskError> {
     let beginning = segment::encode_beginning(number, start, next_sequence);
     let length = beginning.len() as u64;
-    let file = disk.create(&directory.join(segment_name(number))).await?;
+    let file = disk.create(path).await?;
     file.append(vec![beginning]).await?;
     Ok((file, length))
 }

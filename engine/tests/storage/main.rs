@@ -10,6 +10,7 @@
 //!   snapshots   snapshot reads during flushes and compactions
 //!   torn        logs cut at every length, bytes flipped one by one, records inside values
 //!   crash       power lost or a call failed at every single disk call, also while recovering
+//!   rotation    the same while a WAL segment is synced in the background
 //!   inspect     the dump of a log
 //!   damage      tables and manifests flipped, missing, swapped; orphans
 //!   faults      disk failures during flushes and compactions
@@ -40,6 +41,7 @@ mod operator;
 mod panics;
 mod real;
 mod reclaim;
+mod rotation;
 mod snapshots;
 mod space;
 mod support;

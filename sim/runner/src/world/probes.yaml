@@ -59,6 +59,7 @@
 "commit: a group finds no space for its append": 389
 "commit: a group is refused before its append": 3379
 "commit: a group is retried on the reserve": 2035
+"commit: a lone write finds no space, and is queued": 500
 "commit: a memtable is frozen": 8211
 "commit: a memtable switch fails": 1338
 "commit: a memtable switch is retried on the reserve": 225
@@ -306,14 +307,18 @@
 "table: a file is closed at the open-file limit": 3086
 "table: a quarantined block is released": 40
 "table: an open is retried with fewer files": 715
+"wal: a background rotation fails": 500
 "wal: a damaged copy is removed": "A power loss must tear the copy that the recovery from an earlier one is writing. A campaign of 10,000 seeds may miss it; seed 802255 hits it."
 "wal: a damaged copy is written again": "It needs damage to one file that exists only during an interrupted recovery. `engine/tests/storage/torn.rs` does that."
 "wal: a directory sync fails between removals": 152
 "wal: a leftover copy replaces its segment": 474
 "wal: a leftover temporary file is removed": 1194
 "wal: a new segment finds no space": 242
+"wal: a provisional segment is set aside": 500
+"wal: a provisional segment joins the log": 500
 "wal: a segment cannot be removed": 295
 "wal: a segment ends in preallocated space": 500
+"wal: a segment is synced in the background": 500
 "wal: a segment with a torn header is set aside": 532
 "wal: a torn tail is truncated": 1625
 "wal: an append starts a new segment": 4721

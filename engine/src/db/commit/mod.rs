@@ -8,12 +8,15 @@
 //!
 //! There is one committer, started by the writer that finds it idle. It runs as a task that only a crash can cancel, because a dropped
 //! write would poison its file. Without syncs, the first poll on the writer's own thread usually completes it, because an append only
-//! reaches the page cache. Its future is allocated for every such write, so the rare paths in it are boxed.
+//! reaches the page cache. Its future is allocated for every such write, so the rare paths in it are boxed. `lone` is shorter still.
 //!
 //! Writes are published after the sync, so with `Always` a reader never sees a write that a power loss could undo. A failed append
 //! or sync returns `CommitFailed` to its group and poisons the engine: later writes fail with the cause, nothing is retried, and
 //! reads continue. Precondition failures are reported only once the group they were evaluated against is committed, and need no
 //! sync of their own. If a commit panics, the committer is lost and all queued and later requests are rejected (`watch`).
+
+mod lone;
+mod preconditions;
 
 use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
@@ -22,15 +25,16 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, Waker};
 
-use tokio::sync::{OwnedSemaphorePermit, oneshot};
+use tokio::sync::oneshot;
 
-use super::batch::{Batch, Looked, Requirement};
+use self::preconditions::look_up;
+use super::batch::Batch;
 use super::core::{Core, Frozen};
 use super::group::{Admission, StateBefore, admit};
 use super::keyspace::user_key;
 use super::options::Durability;
-use super::read;
 use super::recent::Recent;
+use super::request::{self, Request, Work, WriteRequest};
 use super::space::puts_something;
 use super::watch::watched;
 use crate::error::Error;
@@ -41,31 +45,11 @@ use crate::memtable::Memtable;
 use crate::wal::{self, Append, Writer};
 use crate::world::{Clock, DiskError, DiskErrorKind, Tasks, World, linger, probe};
 
+/// Queue capacity charged per write, in addition to its encoded size.
+const REQUEST_BYTES: usize = 256;
+
 /// The smallest memtable size at which allocated memory is a good measure of the contents.
 const COARSE_BYTES: usize = 4 * 1024 * 1024;
-
-/// A request to the committer.
-pub(super) enum Request {
-    /// Commit a batch.
-    Write(WriteRequest),
-    /// Make everything durable.
-    Sync(oneshot::Sender<Result<(), Error>>),
-    /// The interval of `Durability::Interval` has passed.
-    SyncDue,
-    /// Freeze the active memtable so that it is flushed.
-    Freeze(oneshot::Sender<Result<(), Error>>),
-    /// Seal the WAL and stop.
-    Close(oneshot::Sender<Result<(), Error>>),
-}
-
-/// A queued batch that has passed the size checks.
-pub(super) struct WriteRequest {
-    pub(super) batch: Batch,
-    pub(super) encoded_bytes: usize,
-    pub(super) reply: oneshot::Sender<Result<Sequence, Error>>,
-    /// Its share of the queue capacity, released with the reply.
-    pub(super) _permit: OwnedSemaphorePermit,
-}
 
 /// Pending requests, and the committer while it is idle.
 pub(super) struct Queue<W: World> {
@@ -80,33 +64,6 @@ impl<W: World> Queue<W> {
     pub(super) fn new(committer: Option<Committer<W>>) -> Self {
         Self { requests: VecDeque::new(), committer: committer.map(Box::new), is_abandoned: false }
     }
-
-    /// Takes the next unit of work: consecutive writes up to the group size limit, or one other request.
-    fn take(&mut self, group_bytes_max: usize) -> Option<Work> {
-        if !matches!(self.requests.front()?, Request::Write(_)) {
-            return self.requests.pop_front().map(Work::Other);
-        }
-        let (mut group, mut bytes) = (Vec::with_capacity(1), 0);
-        while bytes < group_bytes_max {
-            match self.requests.pop_front() {
-                Some(Request::Write(request)) => {
-                    bytes += request.encoded_bytes;
-                    group.push(request);
-                }
-                Some(other) => {
-                    self.requests.push_front(other);
-                    break;
-                }
-                None => break,
-            }
-        }
-        Some(Work::Group(group))
-    }
-}
-
-enum Work {
-    Group(Vec<WriteRequest>),
-    Other(Request),
 }
 
 /// The only writer to the WAL and the active memtable.
@@ -119,6 +76,23 @@ pub(super) struct Committer<W: World> {
     /// The WAL writer's counters as last added to the engine's.
     reported: wal::Counters,
     recent: Recent,
+}
+
+/// Commits a batch that has passed the size checks.
+pub(super) async fn write<W: World>(
+    core: &Arc<Core<W>>,
+    batch: Batch,
+    encoded_bytes: usize,
+) -> Result<Sequence, Error> {
+    if let Some(committer) = lone::claim(core, &batch) {
+        return lone::write(core, committer, batch).await;
+    }
+    let weight =
+        u32::try_from(encoded_bytes + REQUEST_BYTES).expect("a batch within the size limit is far below 2^32 bytes");
+    let permit = Arc::clone(&core.queue_room).acquire_many_owned(weight).await.map_err(|_| Error::Closed)?;
+    let (reply, answer) = oneshot::channel();
+    send(core, Request::Write(WriteRequest { batch, encoded_bytes, reply, _permit: Some(permit) }));
+    answer.await.unwrap_or_else(|_| Err(core.lost_answer()))
 }
 
 /// Queues a request, and drives the committer if it is idle.
@@ -136,7 +110,18 @@ pub(super) fn send<W: World>(core: &Arc<Core<W>>, request: Request) {
     committer.into_iter().for_each(|committer| start(core, committer));
 }
 
-pub(super) fn start<W: World>(core: &Arc<Core<W>>, committer: Box<Committer<W>>) {
+/// Gives back a committer that was taken while idle, and drives it if requests have arrived since.
+pub(super) fn release<W: World>(core: &Arc<Core<W>>, committer: Box<Committer<W>>) {
+    let mut queue = core.queue();
+    if queue.requests.is_empty() {
+        queue.committer = Some(committer);
+    } else {
+        drop(queue);
+        start(core, committer);
+    }
+}
+
+fn start<W: World>(core: &Arc<Core<W>>, committer: Box<Committer<W>>) {
     let driven = Arc::clone(core);
     let mut driving = Box::pin(async move {
         if !watched(&driven, "commit", drive(&driven, committer)).await {
@@ -158,7 +143,7 @@ async fn drive<W: World>(core: &Arc<Core<W>>, mut committer: Box<Committer<W>>) 
         let work = {
             let alone = core.world.buggify().fires("a commit takes one write though more may wait");
             let mut queue = core.queue();
-            match queue.take(if alone { 1 } else { core.options.group_bytes_max }) {
+            match request::take(&mut queue.requests, if alone { 1 } else { core.options.group_bytes_max }) {
                 Some(work) => work,
                 None => {
                     queue.committer = Some(committer);
@@ -220,6 +205,10 @@ impl<W: World> Committer<W> {
     pub(super) fn new(writer: Writer<W::Disk>, memtable: Arc<Memtable>, published: Sequence) -> Self {
         let (reported, recent) = (writer.counters(), Recent::new(published));
         Self { writer, memtable, is_sync_due: false, closed: false, reported, recent }
+    }
+
+    pub(super) fn sealing(&self) -> wal::Sealing {
+        self.writer.sealing()
     }
 
     async fn serve(&mut self, core: &Arc<Core<W>>, request: Request) {
@@ -351,8 +340,7 @@ impl<W: World> Committer<W> {
             return Ok(());
         }
         let last = core.published();
-        self.writer.rotate(last.plus(1)).await?;
-        self.is_sync_due = false;
+        self.rotate(core).await?;
         self.report(core);
         probe("commit: a memtable is frozen");
         let full = mem::replace(&mut self.memtable, Arc::new(Memtable::new(core.options.memtable_bytes)));
@@ -367,6 +355,29 @@ impl<W: World> Committer<W> {
         Ok(())
     }
 
+    /// Starts a new WAL segment. Unless writes wait for syncs anyway, the old one is synced in the background.
+    async fn rotate(&mut self, core: &Arc<Core<W>>) -> Result<(), DiskError> {
+        let next_sequence = core.published().plus(1);
+        if core.options.durability == Durability::Always || self.writer.is_sealed() {
+            return self.writer.rotate(next_sequence).await;
+        }
+        let rest = self.writer.rotate_early(next_sequence).await?;
+        probe("wal: a segment is synced in the background");
+        let (working, owner) = (core.working(), Arc::clone(core));
+        core.world.tasks().spawn("seal", async move {
+            let _working = working;
+            let sealing = async {
+                linger(&owner.world, "a rotation waits before its syncs").await;
+                if let Err(cause) = rest.await {
+                    probe("wal: a background rotation fails");
+                    owner.poison(cause);
+                }
+            };
+            watched(&owner, "seal", sealing).await;
+        });
+        Ok(())
+    }
+
     /// Appends the admitted batches and syncs as the durability level requires.
     async fn append(
         &mut self,
@@ -374,9 +385,6 @@ impl<W: World> Committer<W> {
         group: &[WriteRequest],
         admissions: &[Admission],
     ) -> Result<(), DiskError> {
-        if core.world.buggify().fires("the log goes on in a new segment early") {
-            Box::pin(self.writer.rotate(core.published().plus(1))).await?;
-        }
         let appends: Vec<Append<'_>> = group
             .iter()
             .zip(admissions)
@@ -388,30 +396,40 @@ impl<W: World> Committer<W> {
                 _ => None,
             })
             .collect();
+        if core.world.buggify().fires("the log goes on in a new segment early") || self.writer.is_full_for(&appends) {
+            probe("wal: an append starts a new segment");
+            Box::pin(self.rotate(core)).await?;
+        }
         self.writer.append(&appends).await?;
         linger(&core.world, "a commit waits between its append and its sync").await;
         match core.options.durability {
             Durability::Always => self.writer.sync().await,
-            Durability::Interval(interval) => {
-                if !self.writer.is_synced() && !self.is_sync_due {
-                    self.is_sync_due = true;
-                    sync_later(core, interval);
-                }
+            Durability::Interval(_) | Durability::None => {
+                self.schedule_sync(core);
                 Ok(())
             }
-            Durability::None => Ok(()),
         }
     }
 
-    /// Inserts and publishes the admitted batches, then replies to the whole group.
-    fn succeed(&mut self, core: &Core<W>, group: Vec<WriteRequest>, admissions: Vec<Admission>) {
+    /// Starts the timer of `Durability::Interval`, unless it runs or nothing needs a sync.
+    fn schedule_sync(&mut self, core: &Arc<Core<W>>) {
+        if let Durability::Interval(interval) = core.options.durability
+            && !self.writer.is_synced()
+            && !self.is_sync_due
+        {
+            self.is_sync_due = true;
+            sync_later(core, interval);
+        }
+    }
+
+    /// Inserts and publishes logged batches, each with its first sequence. Returns the last sequence.
+    fn publish<'b>(&mut self, core: &Core<W>, admitted: impl Iterator<Item = (&'b Batch, Sequence)>) -> Sequence {
         let before = core.published();
         let (mut published, mut user_bytes, mut committed) = (before, 0, 0);
         let is_watched = core.range_watchers.load(Ordering::Acquire) > 0;
-        for (request, admission) in group.iter().zip(&admissions) {
-            let Admission::Admitted(first_sequence) = admission else { continue };
-            committed += u64::from(!request.batch.is_empty());
-            for (index, operation) in request.batch.operations().enumerate() {
+        for (batch, first_sequence) in admitted {
+            committed += u64::from(!batch.is_empty());
+            for (index, operation) in batch.operations().enumerate() {
                 published = first_sequence.plus(index as u64);
                 user_bytes += insert(&self.memtable, published, &operation);
                 if is_watched {
@@ -431,6 +449,16 @@ impl<W: World> Committer<W> {
         core.counters.operations_committed.fetch_add(published.0 - before.0, Ordering::Relaxed);
         core.counters.user_bytes.fetch_add(user_bytes, Ordering::Relaxed);
         self.report(core);
+        published
+    }
+
+    /// Publishes the admitted batches, then replies to the whole group.
+    fn succeed(&mut self, core: &Core<W>, group: Vec<WriteRequest>, admissions: Vec<Admission>) {
+        let admitted = group.iter().zip(&admissions).filter_map(|(request, admission)| match admission {
+            Admission::Admitted(first_sequence) => Some((&request.batch, *first_sequence)),
+            Admission::Refused(_) => None,
+        });
+        self.publish(core, admitted);
         for (request, admission) in group.into_iter().zip(admissions) {
             let answer = match admission {
                 Admission::Admitted(first) => Ok(Sequence(first.plus(u64::from(request.batch.count())).0 - 1)),
@@ -529,43 +557,6 @@ fn sync_later<W: World>(core: &Arc<Core<W>>, interval: std::time::Duration) {
             send(&core, Request::SyncDue);
         }
     });
-}
-
-/// Reads the state that the group's preconditions refer to. A request whose lookup fails gets the error at once and leaves
-/// the group.
-async fn look_up<W: World>(
-    core: &Core<W>,
-    recent: &Recent,
-    group: Vec<WriteRequest>,
-) -> (StateBefore, Vec<WriteRequest>) {
-    let mut before = StateBefore::default();
-    let mut readable = Vec::with_capacity(group.len());
-    'next: for request in group {
-        for requirement in &request.batch.requirements {
-            let looked_up = match requirement {
-                Requirement::Key { key, .. } if before.keys.contains_key(key) => Ok(()),
-                Requirement::Key { key, .. } => read::key_state(core, key).await.map(|state| {
-                    before.keys.insert(key.clone(), state);
-                }),
-                Requirement::RangeUnchanged { start, end, looked: Looked { change, at }, .. } => {
-                    let change = match change.map(Some).or_else(|| recent.change(start, end, *at)) {
-                        Some(change) => Ok(change),
-                        None => read::change_since(core, start, end, *at).await.map(|(change, _)| change),
-                    };
-                    change.map(|change| before.note_range(start, end, change))
-                }
-            };
-            if let Err(error) = looked_up {
-                probe("commit: a precondition cannot be read");
-                let _ = request.reply.send(Err(error));
-                continue 'next;
-            }
-        }
-        readable.push(request);
-    }
-    // Read after the last view was used, so the bound covers every compaction that those views reflect.
-    before.remembered_from = core.remembered_from();
-    (before, readable)
 }
 
 /// Fails requests that were not written.

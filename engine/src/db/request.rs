@@ -1,0 +1,62 @@
+//! What the committer is asked to do, and how queued requests form units of work.
+//!
+//! Consecutive writes form a group. Any other request is served alone, and keeps its place in the order.
+
+use std::collections::VecDeque;
+
+use tokio::sync::{OwnedSemaphorePermit, oneshot};
+
+use super::batch::Batch;
+use crate::error::Error;
+use crate::format::Sequence;
+
+/// A request to the committer.
+pub(super) enum Request {
+    /// Commit a batch.
+    Write(WriteRequest),
+    /// Make everything durable.
+    Sync(oneshot::Sender<Result<(), Error>>),
+    /// The interval of `Durability::Interval` has passed.
+    SyncDue,
+    /// Freeze the active memtable so that it is flushed.
+    Freeze(oneshot::Sender<Result<(), Error>>),
+    /// Seal the WAL and stop.
+    Close(oneshot::Sender<Result<(), Error>>),
+}
+
+/// A queued batch that has passed the size checks.
+pub(super) struct WriteRequest {
+    pub(super) batch: Batch,
+    pub(super) encoded_bytes: usize,
+    pub(super) reply: oneshot::Sender<Result<Sequence, Error>>,
+    /// Its share of the queue capacity, released with the reply. A lone write has none.
+    pub(super) _permit: Option<OwnedSemaphorePermit>,
+}
+
+/// What the committer does next.
+pub(super) enum Work {
+    Group(Vec<WriteRequest>),
+    Other(Request),
+}
+
+/// Takes the next unit of work: consecutive writes up to the group size limit, or one other request.
+pub(super) fn take(requests: &mut VecDeque<Request>, group_bytes_max: usize) -> Option<Work> {
+    if !matches!(requests.front()?, Request::Write(_)) {
+        return requests.pop_front().map(Work::Other);
+    }
+    let (mut group, mut bytes) = (Vec::with_capacity(1), 0);
+    while bytes < group_bytes_max {
+        match requests.pop_front() {
+            Some(Request::Write(request)) => {
+                bytes += request.encoded_bytes;
+                group.push(request);
+            }
+            Some(other) => {
+                requests.push_front(other);
+                break;
+            }
+            None => break,
+        }
+    }
+    Some(Work::Group(group))
+}

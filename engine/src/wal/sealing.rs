@@ -1,0 +1,64 @@
+//! Ends a segment in the background, so that writes which need no sync do not wait for those of a rotation.
+//!
+//! ```text
+//!   writer       create wal-8.log.next, recording the length of wal-7.log ─▶ append ─▶ append ─▶ append ...
+//!   background   sync wal-7.log ─▶ rename to wal-8.log ─▶ sync it ─▶ sync the directory
+//! ```
+//!
+//! A segment's name proves that its predecessor was synced, so the successor has a provisional name until then (see `provisional`).
+//! The old segment gets no seal record: a power loss could keep that and lose the successor, which would pass for a clean shutdown.
+
+use std::future::Future;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use tokio::sync::Mutex;
+
+use super::names::{provisional_name, segment_name};
+use crate::world::{Disk, DiskError, DiskErrorKind, File};
+
+/// The result of a writer's latest background rotation. It is locked while one is in progress.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Sealing(Arc<Mutex<Option<DiskError>>>);
+
+/// What is left of a rotation.
+pub(super) struct Rotation<D: Disk> {
+    pub(super) disk: D,
+    pub(super) directory: PathBuf,
+    pub(super) old: Arc<D::File>,
+    pub(super) new: Arc<D::File>,
+    /// The number of the new segment.
+    pub(super) number: u32,
+}
+
+impl Sealing {
+    /// Waits until the current segment is durably part of the log, and all earlier ones are synced.
+    pub(crate) async fn finished(&self) -> Result<(), DiskError> {
+        self.0.lock().await.clone().map_or(Ok(()), Err)
+    }
+
+    /// Returns the work to spawn. If that is dropped, the rotation has failed.
+    pub(super) async fn begin<D: Disk>(
+        &self,
+        rotation: Rotation<D>,
+    ) -> impl Future<Output = Result<(), DiskError>> + Send + use<D> {
+        let mut failure = Arc::clone(&self.0).lock_owned().await;
+        assert!(failure.is_none(), "no segment follows a failed rotation");
+        *failure = Some(DiskError::new(DiskErrorKind::Poisoned, "sync", &rotation.directory));
+        async move {
+            let finished = rotation.finish().await;
+            *failure = finished.clone().err();
+            finished
+        }
+    }
+}
+
+impl<D: Disk> Rotation<D> {
+    async fn finish(self) -> Result<(), DiskError> {
+        let Self { disk, directory, old, new, number } = self;
+        old.sync().await?;
+        disk.rename(&directory.join(provisional_name(number)), &directory.join(segment_name(number))).await?;
+        new.sync().await?;
+        disk.sync_dir(&directory).await
+    }
+}
