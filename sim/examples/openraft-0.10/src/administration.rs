@@ -124,7 +124,8 @@ async fn inspect(Node { raft, .. }: &Node) -> Result<(), Error> {
     let (snapshot, vote) = (raft.watch_snapshot_progress().get(), raft.watch_vote_progress().get());
     let has_log = raft.data_metrics().borrow_watched().last_log.is_some();
     let (later_vote, last) = raft.with_raft_state(|state| (*state.vote_ref(), state.log_ids.last().copied())).await?;
-    always("a vote never moves back", vote.is_none_or(|vote| later_vote >= vote));
+    // A restarted leader marks its vote as uncommitted in memory, so only the term and the node are compared.
+    always("a vote never moves back", vote.is_none_or(|vote| later_vote.leader_id >= vote.leader_id));
     always("a committed entry is in the log", committed <= last);
     always("a node with a log is initialized", raft.is_initialized().await? || !has_log);
     let in_machine = raft.with_state_machine(|store| Box::pin(async { store.applied() })).await?;

@@ -1,4 +1,6 @@
 //! A table, a multimap table, and the reference copy of their contents.
+//!
+//! Both the changes (`tables`) and the reads (`queries`) draw their keys here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
