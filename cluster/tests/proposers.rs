@@ -80,3 +80,19 @@ fn a_pooled_bench_keeps_to_its_rate() {
     assert_eq!(facts["ok"], 101, "{printed:?}");
     assert!(facts["seconds"].as_f64().unwrap() >= 1.0, "{printed:?}");
 }
+
+#[test]
+fn a_pool_of_one_node_waits_out_its_pause() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = ClusterFiles::new(folder.path(), 1, "");
+    let server = cluster.serve(1);
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let (world, seed) = runtime.block_on(RealClusterWorld::connect(&cluster.address(1))).unwrap();
+    let mut client = runtime.block_on(async { Pool::new(world, seed, &[]).client() });
+    runtime.block_on(client.put("storm".into(), "glass".into(), None, TIMEOUT)).result.unwrap();
+    server.signal("STOP");
+    let reading = runtime.spawn(async move { client.get("storm".into(), None, TIMEOUT).await.result });
+    std::thread::sleep(Duration::from_secs(1));
+    server.signal("CONT");
+    assert_eq!(runtime.block_on(reading).unwrap().unwrap().value.unwrap(), "glass");
+}

@@ -34,6 +34,8 @@ pub(crate) struct RegisterCommand {
     pub(crate) revision: Option<u64>,
     /// Set by the coordinator of a write, from cluster version 4 on.
     pub(crate) id: Option<RequestId>,
+    /// The id that the keyspace had for the write's coordinator. After a truncation its name has another, without the receipts.
+    pub(crate) keyspace_id: Option<u32>,
     /// Makes a read return the value as it is stored, for another node's scan.
     pub(crate) is_for_scan: bool,
 }
@@ -47,6 +49,7 @@ impl RegisterCommand {
             options: WriteOptions::default(),
             revision: None,
             id: None,
+            keyspace_id: None,
             is_for_scan: false,
         }
     }
@@ -114,6 +117,8 @@ struct Encoded {
     id: Option<RequestId>,
     #[prost(bool, tag = "18")]
     is_for_scan: bool,
+    #[prost(uint32, optional, tag = "19")]
+    keyspace_id: Option<u32>,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -137,7 +142,7 @@ enum EncodedOperation {
 impl Payload for Box<RegisterRequest> {
     fn into_bytes(self) -> Bytes {
         let RegisterRequest { keyspace, level, command } = *self;
-        let RegisterCommand { key, operation, condition, options, revision, id, is_for_scan } = command;
+        let RegisterCommand { key, operation, condition, options, revision, id, keyspace_id, is_for_scan } = command;
         let WriteOptions { schema_version, expiry, keeps_expiry } = options;
         let expiry = expiry.map(Into::into);
         let mut path = String::new();
@@ -168,6 +173,7 @@ impl Payload for Box<RegisterRequest> {
             keeps_expiry,
             id,
             is_for_scan,
+            keyspace_id,
         }
         .into_bytes()
     }
@@ -186,6 +192,7 @@ impl Payload for Box<RegisterRequest> {
             keeps_expiry,
             id,
             is_for_scan,
+            keyspace_id,
         } = Encoded::from_bytes(bytes)?;
         let options = WriteOptions { schema_version, expiry: expiry.map(Into::into), keeps_expiry };
         let increment = |by| RegisterOperation::Modify(Modification::Increment { path, by });
@@ -203,7 +210,7 @@ impl Payload for Box<RegisterRequest> {
             Some(condition) => Some(Condition::from_wire(condition)?),
             None => None,
         };
-        let command = RegisterCommand { key, operation, condition, options, revision, id, is_for_scan };
+        let command = RegisterCommand { key, operation, condition, options, revision, id, keyspace_id, is_for_scan };
         Some(Box::new(RegisterRequest { keyspace, level, command }))
     }
 }

@@ -109,10 +109,18 @@ impl<W: ClusterWorld> Outbox<W> {
                 self.transmit(node, &self.frame(std::mem::replace(&mut writes, rest)));
             }
         }
-        let Some(own) = own else { return };
+        let Some(mut own) = own else { return };
         linger(world, "a node does its own part late").await;
+        while own.len() > BATCH_WRITES_MAX {
+            let rest = own.split_off(BATCH_WRITES_MAX);
+            drop(world.tasks().spawn("own replica", self.clone().serve_own(std::mem::replace(&mut own, rest))));
+        }
+        self.clone().serve_own(own).await;
+    }
+
+    async fn serve_own(self: Arc<Self>, writes: Vec<(u64, ReplicaRequest)>) {
         let deliver = |(number, reply)| _ = self.exchanges.deliver(number, self.node, reply);
-        serve_batch(&self.replica, own, |replies| replies.into_iter().for_each(deliver)).await;
+        serve_batch(&self.replica, writes, |replies| replies.into_iter().for_each(deliver)).await;
     }
 
     fn frame(&self, mut writes: Vec<(u64, ReplicaRequest)>) -> Bytes {

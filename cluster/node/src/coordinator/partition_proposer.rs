@@ -22,9 +22,6 @@ use crate::replica::OwnState;
 use crate::versioning::ReadRow;
 use crate::world::ClusterWorld;
 
-/// A promise is renewed after this part of the GC grace period, well before the GC watermark can reach it.
-const LIFETIME_DIVISOR: u32 = 8;
-
 impl<W: ClusterWorld> Coordinator<W> {
     /// `None` if the key needs a ballot of its own. `last` is the row of this node's previous proposal for the key.
     pub(super) async fn prepare_as_leader(
@@ -44,7 +41,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let clock = self.world.clock();
         let seat = self.leaderships.seat(self.placement.keyspace(), self.placement.partition_of(&agreement.key));
-        let current = || seat.current(clock.now(), self.replica.watermarks().kept() / LIFETIME_DIVISOR);
+        let current = || seat.current(clock.now(), self.replica.watermarks().promise_lifetime());
         let mut led = current();
         if led.is_none() && agreement.may_lead && seat.may_claim(clock.now()) {
             let _claiming = tokio::select! {

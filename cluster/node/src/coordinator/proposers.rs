@@ -92,10 +92,14 @@ impl<W: ClusterWorld> Coordinator<W> {
         self.proposers.awaited().entry(node).or_insert(self.world.clock().now());
     }
 
-    /// Records a completed request, with its proposer if that is known.
-    pub(crate) fn note_forwarded(&self, proposer: Option<NodeId>, took: Duration) {
+    /// Records how long a forwarded request took.
+    pub(crate) fn note_forwarded(&self, took: Duration) {
         self.proposers.latency.note(took);
-        proposer.into_iter().for_each(|node| _ = self.proposers.awaited().remove(&node));
+    }
+
+    /// Records that a proposer has completed a request, or refused it for a reason of its own.
+    pub(crate) fn note_answered(&self, node: NodeId) {
+        self.proposers.awaited().remove(&node);
     }
 
     /// Whether a proposer has completed nothing for so long that it is probably cut off from the other replicas. One that is only slow

@@ -132,6 +132,9 @@ impl<W: World> Replica<W> {
         let now_micros = Stamp { time: range.before, node: self.node }.wall_micros();
         let floor = self.watermarks.of((self.placement.keyspace(), partition));
         let purged = self.watermarks.purged(floor, self.world.clock().now());
+        // A replaced proposer may have given a row a stamp this much later than that of the tombstone which outranks it. An old disk
+        // could bring that row back, unless the watermark has passed it too.
+        let overlap = Stamp::time_of_wall(self.watermarks.promise_lifetime().as_micros() as u64);
         let old = Stamp::time_of_wall(
             self.guarded_time().micros.saturating_sub(self.watermarks.kept().as_micros() as u64 / 2),
         );
@@ -147,11 +150,14 @@ impl<W: World> Replica<W> {
             }
             let deleted_at = read.deleted_at();
             let is_deleted_before = |time: u64| deleted_at.is_some_and(|deleted_at| deleted_at < time);
+            let is_covered = read.agreed.is_none() || is_deleted_before(floor.closed.saturating_sub(overlap));
             let ReadRow { row, stored, siblings, .. } = read;
             // A recently written row may hold an old sibling, which the watermark must not pass before all replicas have it.
             let has_old_sibling =
                 siblings.is_some_and(|siblings| siblings.has_value_within(range.closed..floor.promised));
-            if is_deleted_before(purged) {
+            if !is_covered && is_deleted_before(range.closed) {
+                old_deletions += 1;
+            } else if is_covered && is_deleted_before(purged) {
                 if !has_cells {
                     self.check_purge(partition, &key, &stored);
                 }

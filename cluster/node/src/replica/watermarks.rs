@@ -200,6 +200,11 @@ impl GcWatermarks {
         self.kept_micros.store(u64::try_from(kept.as_micros()).unwrap_or(u64::MAX), Ordering::Release);
     }
 
+    /// How long a proposer uses a partition promise. It is renewed well before the GC watermark can reach it.
+    pub(crate) fn promise_lifetime(&self) -> Duration {
+        self.kept() / 8
+    }
+
     /// The hybrid time below which a partition's tombstones may be purged now.
     pub(crate) fn purged(&self, floor: Watermark, now: Instant) -> u64 {
         floor.due(self.kept(), now)

@@ -76,7 +76,6 @@ pub(super) async fn route<W: ClusterWorld>(
             Next::Here => break,
             Next::OtherProposer => {
                 probe("forwarding: a request goes to the next proposer");
-                coordinator.suspect(node);
                 failed.push(node);
                 proposer = coordinator.remote_proposer(&routed.command.key, &failed);
             }
@@ -92,7 +91,8 @@ impl<W: ClusterWorld> Routed<'_, W> {
     fn next_attempt(&self) -> RegisterCommand {
         let attempt = self.attempts.len() as u32;
         let id = self.numbered.as_ref().map(|numbered| RequestId { attempt, ..numbered.id });
-        RegisterCommand { id, ..self.command.clone() }
+        let keyspace_id = id.as_ref().map(|_| self.target.coordinator.placement().keyspace());
+        RegisterCommand { id, keyspace_id, ..self.command.clone() }
     }
 
     fn send(&mut self, node: NodeId, now: Instant) {
@@ -134,6 +134,8 @@ impl<W: ClusterWorld> Routed<'_, W> {
             let is_silent = std::mem::replace(&mut last_reply, coordinator.last_reply_of(node)) == last_reply;
             let is_stuck = now.saturating_since(began) >= timeout / 2 && coordinator.is_stuck(node);
             if (is_silent && is_probed) || is_stuck {
+                // An error, in contrast, may concern only this request, and is no reason to displace the proposer.
+                coordinator.suspect(node);
                 return Next::OtherProposer;
             }
             if is_silent {
@@ -154,7 +156,10 @@ impl<W: ClusterWorld> Routed<'_, W> {
         let failure = match &completed.result {
             Ok(reply) if is_latest || is_read || matches!(reply, RegisterReply::Applied(..)) => {
                 let took = self.context.world.clock().now().saturating_since(self.attempts[attempt].1);
-                self.target.coordinator.note_forwarded(is_latest.then_some(node), took);
+                self.target.coordinator.note_forwarded(took);
+                if is_latest {
+                    self.target.coordinator.note_answered(node);
+                }
                 return Some(Next::Reply(completed));
             }
             Err(failure) if is_latest => failure.clone(),
@@ -169,10 +174,10 @@ impl<W: ClusterWorld> Routed<'_, W> {
             ErrorCode::Timeout => {
                 Next::Reply(Reported { result: Err(failure.unknown_if(may_have_applied)), ..completed })
             }
-            code if code.is_caller_error() || code == ErrorCode::Overloaded => match may_have_applied {
-                true => Next::Here,
-                false => Next::Reply(completed),
-            },
+            code if code.is_caller_error() || code == ErrorCode::Overloaded => {
+                self.target.coordinator.note_answered(node);
+                if may_have_applied { Next::Here } else { Next::Reply(completed) }
+            }
             ErrorCode::ClockSkew => Next::Here,
             _ => Next::OtherProposer,
         })

@@ -114,6 +114,10 @@ impl<W: ClusterWorld> DataService<W> {
         }
         command.feature().map_or(Ok(()), |feature| require(&target, feature))?;
         command.options = self.settle_options(&target, command.options).await?;
+        if command.keyspace_id.is_some_and(|id| id != target.coordinator.placement().keyspace()) {
+            let reason = "the keyspace was truncated or created again while the write was under way";
+            return Err(Error::not_applied(ErrorCode::Unavailable, reason));
+        }
         if call.is_forwarded {
             return Ok(replication::execute_forwarded(&self.context, &target, command).await);
         }

@@ -75,7 +75,7 @@ struct Shared<W: ClusterWorld> {
     last_number: AtomicU64,
     /// The metadata group takes one change at a time from a client.
     changing_metadata: tokio::sync::Mutex<()>,
-    /// Rung when a link may have space again.
+    /// Rung when a link may have space again, or may have gone down.
     space: Notify,
     /// Spreads the requests that have no key.
     turn: AtomicUsize,
@@ -144,9 +144,15 @@ impl<W: ClusterWorld> Pool<W> {
         let request = request.encode(Encoding::Released, timeout_micros);
         let mut tried = Vec::new();
         let mut completed = Reported { result: Err(unreachable()), report: None };
-        while let Some(node) = shared.choose(&keyspace, key.as_deref(), &tried) {
+        // The last node that was left without a reply. If there is no other, the request waits for it after all.
+        let mut silent = None;
+        loop {
+            let chosen = shared.choose(&keyspace, key.as_deref(), &tried);
+            let Some(node) = chosen.or_else(|| silent.take()) else { break };
             *asked = node;
-            let reply = shared.call(node, &request, is_read && tried.len() + 1 < ATTEMPTS_MAX).await;
+            let may_leave = chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
+            let reply = shared.call(node, &request, may_leave, is_read).await;
+            silent = reply.is_none().then_some(node);
             if let Some(reply) = reply {
                 completed = Reported::decode(kind, request.encoding(), reply);
                 if !completed.result.as_ref().is_err_and(|error| may_fail_over(error, is_read)) {
@@ -188,18 +194,27 @@ impl<W: ClusterWorld> Shared<W> {
         usable.or(tried.is_empty().then(|| self.seeds[turn % self.seeds.len()]))
     }
 
-    /// `None` if the request is repeatable and the node has gone down.
-    async fn call(&self, node: NodeId, request: &EncodedRequest, is_repeatable: bool) -> Option<EncodedReply> {
+    /// With `may_leave`, returns `None` if the node goes down, and the request is a read or has not been sent.
+    async fn call(
+        &self,
+        node: NodeId,
+        request: &EncodedRequest,
+        may_leave: bool,
+        is_read: bool,
+    ) -> Option<EncodedReply> {
         let is_large = request.encoded_len() > SMALL_BYTES_MAX;
         let (_sent, reply) = loop {
             let space = pin!(self.space.notified());
             // Frames must leave in the order of their numbers, so the lock is held.
-            if let Some(link) = self.links().get_mut(&node)
-                && let Some(number) = self.next_number(link)
-            {
-                let reply = link.begin(number, is_repeatable, is_large);
-                self.send(node, number, request.clone());
-                break (Sent(self, node, number), reply);
+            if let Some(link) = self.links().get_mut(&node) {
+                if let Some(number) = self.next_number(link) {
+                    let reply = link.begin(number, may_leave && is_read, is_large);
+                    self.send(node, number, request.clone());
+                    break (Sent(self, node, number), reply);
+                }
+                if may_leave && !link.is_up {
+                    return None;
+                }
             }
             space.await;
         };
@@ -238,6 +253,7 @@ impl<W: ClusterWorld> Shared<W> {
                 self.send(*node, number, status.encode(Encoding::Released, 0));
             }
         }
+        self.space.notify_waiters();
     }
 
     /// Reads the placement. Without the grant for it, requests keep going to the seeds in turn.
