@@ -30,16 +30,17 @@ expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 
 #[test]
 fn every_site_fires_in_some_run_and_every_run_holds() {
-    // Some sites are reached only with documents, cells or wiped disks.
+    // Some sites are reached only with documents, cells, wiped disks or writes without a sync.
     let documents = SCENARIO.replace("clients: 8,", "clients: 8, target: documents,");
     let cells = SCENARIO.replace("clients: 8,", "clients: 8, target: cells,").replace("linearizable: true, ", "");
     let cells = cells.replace("faults: [", "faults: [{ at: 1s, wipe: { node: any, down: 100ms } }, ");
-    let texts = [SCENARIO.to_string(), documents, cells];
+    let unsynced = SCENARIO.replace("nodes: 3,", "nodes: 3, durability: none,").replace("power: lost", "power: kept");
+    let texts = [SCENARIO.to_string(), documents, cells, unsynced];
     // A limit does not fire, and this scenario does not reach them all.
     let mut silent = &sites() - &names(limits_in);
     assert!(silent.len() >= 15, "only {silent:?} were found");
     for seed in 0..SEEDS_MAX {
-        let mut text = texts[seed as usize % 3].clone();
+        let mut text = texts[seed as usize % texts.len()].clone();
         if seed >= quick_or_thorough(SEEDS_DRAWN, SEEDS_MAX) {
             text += &format!("buggify_sites: {:?}\n", Vec::from_iter(&silent));
         }

@@ -177,6 +177,11 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
+        if thread::panicking() {
+            let log = self.log();
+            let last = Vec::from_iter(log.lines().rev().take(20));
+            eprintln!("{}{}", self.greeting, String::from_iter(last.iter().rev().flat_map(|line| [line, "\n"])));
+        }
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -27,7 +27,7 @@ use stormglass_syscalls::trace;
 
 /// System calls that create directory entries, write, sync or talk to clients. strace skips those that the system lacks.
 const TRACED: &str = "trace=open,openat,creat,mkdir,mkdirat,rename,renameat,renameat2,link,linkat,read,readv,write,writev,pwrite64,\
-                      pwritev,pwritev2,fsync,fdatasync,ftruncate,recvfrom,recvmsg,sendto,sendmsg";
+                      pwritev,pwritev2,fsync,fdatasync,fallocate,ftruncate,recvfrom,recvmsg,sendto,sendmsg";
 
 /// Puts in one run.
 const OPERATIONS: usize = 400;

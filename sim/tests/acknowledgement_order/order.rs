@@ -5,7 +5,7 @@
 //!                                     append had ended has returned
 //!   append of data to a segment       every name that it depends on is durable: its folder was synced after it was made
 //!   creation of a segment             the same: a segment in a folder without a marker has no owner
-//!   cutting a file                    the same: what is cut off must be found under its other name
+//!   cutting a file                    the same: what is cut off must be found under its other name, unless it was preallocated
 //!   renaming or linking a file        its content is synced: a durable name must not lead to bytes that are lost
 //!   end of the trace                  no name is left that was never made durable
 //! ```
@@ -55,6 +55,7 @@ enum Action {
     Link { existing: String, link: String },
     MakeFolder { path: String },
     Cut { file: String },
+    Preallocate { file: String },
 }
 
 /// Checks a node's calls. `existing` lists the files that existed before. Files outside `root` are ignored.
@@ -123,6 +124,7 @@ fn action(call: &Call, root: &str, known: &BTreeSet<String>) -> Option<Action> {
         "rename" | "renameat" | "renameat2" => Some(Action::Rename { from: named(0)?, to: named(1)? }),
         "link" | "linkat" => Some(Action::Link { existing: named(0)?, link: named(1)? }),
         "ftruncate" => Some(Action::Cut { file: ours(descriptor()?)? }),
+        "fallocate" => Some(Action::Preallocate { file: ours(descriptor()?)? }),
         _ => None,
     }
 }
@@ -176,6 +178,8 @@ struct Judge {
     loose: BTreeMap<usize, String>,
     /// What a sync in progress covers: appends and names, by their calls.
     covered: BTreeMap<usize, BTreeSet<usize>>,
+    /// Files whose next cut only removes space that was never written.
+    preallocated: BTreeSet<String>,
     seen: CheckedCalls,
     violations: Vec<Violation>,
 }
@@ -205,6 +209,8 @@ impl Judge {
             Action::Link { existing, link } => {
                 self.content_must_be_durable(line, existing, &format!("linked as {link}"));
             }
+            Action::Preallocate { file } => _ = self.preallocated.insert(file.clone()),
+            Action::Cut { file } if self.preallocated.contains(file) => {}
             Action::Cut { file } => self.names_must_be_durable(line, file, &format!("{file} is cut")),
             Action::Request { .. } | Action::Create { .. } | Action::MakeFolder { .. } => {}
         }
@@ -247,8 +253,8 @@ impl Judge {
                 self.seen.folders_made += 1;
                 self.loose.insert(call, path.clone());
             }
-            Action::Cut { .. } => self.seen.cuts += 1,
-            Action::Reply { .. } => {}
+            Action::Cut { file } => self.seen.cuts += usize::from(!self.preallocated.remove(file)),
+            Action::Reply { .. } | Action::Preallocate { .. } => {}
         }
     }
 

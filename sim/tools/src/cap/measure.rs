@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   fault active     ├──────────────────────────────────────────┤
-//!   counted          ╰─ 100 ms ─ operations invoked here ─ 100 ms ─╯   the margins exclude operations that span an edge
+//!   counted          ╰─ 100 ms ─ operations invoked here ─ 225 ms ─╯   the margins exclude operations that span an edge
 //! ```
 //!
 //! Stale reads and lost writes are found by the standard checkers, over the whole run.
@@ -20,6 +20,9 @@ use crate::scenario::Scenario;
 /// Margin at both ends of the fault, longer than the slowest message plus the slowest sync. Without it, when only responses are
 /// lost, a request that takes 15 ms could be answered successfully after the fault ends.
 const MARGIN_MICROS: u64 = 100_000;
+
+/// Extra end margin for other operations. A read asks its remaining replicas up to an eighth of the timeout after it began.
+const HEDGE_MICROS: u64 = 125_000;
 
 /// Extra end margin for consensus operations. They wait until the client timeout instead of failing, and succeed once the fault heals.
 const PATIENCE_MICROS: u64 = 1_000_000;
@@ -41,7 +44,7 @@ pub(super) fn measure_plan(cell: &Cell, settings: &Settings, seed: u64, plan: &S
 
 fn of_observations(cell: &Cell, settings: &Settings, seed: u64, seen: &Observations, plan: &Scenario) -> CapRun {
     let fault = settings.fault_micros();
-    let waits_micros = if plan.workload.target.uses_consensus() { PATIENCE_MICROS } else { 0 };
+    let waits_micros = if plan.workload.target.uses_consensus() { PATIENCE_MICROS } else { HEDGE_MICROS };
     let (from_micros, until_micros) = (fault.start + MARGIN_MICROS, fault.end - MARGIN_MICROS - waits_micros);
     let window = Phase { name: String::new(), from_micros, until_micros };
     let counted: Vec<&Operation> =
