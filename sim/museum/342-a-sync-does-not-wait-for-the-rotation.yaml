@@ -9,5 +9,4 @@ edits:
   - item: Writer::sync
     replace: |-
       self.sealing.finished().await?;
-    with: |-
-      
+    with: ""

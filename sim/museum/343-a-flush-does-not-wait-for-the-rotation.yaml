@@ -9,5 +9,4 @@ edits:
   - item: install
     replace: |-
       core.until_sealed().await?;
-    with: |-
-      
+    with: ""

@@ -182,7 +182,7 @@ impl<W: World> Changes<W> {
                 continue;
             };
             let step = match reader.step().await {
-                // A preallocated segment shrinks when it is sealed.
+                // A preallocated segment shrinks when the next begins.
                 Err(Error::Disk(_)) if !std::mem::replace(&mut has_failed, true) => {
                     self.reading = Some((*number, None, *position));
                     continue;
@@ -199,7 +199,7 @@ impl<W: World> Changes<W> {
                 }
                 // The segment may have grown since this reader was opened.
                 Step::End | Step::Unreadable(_) if !self.is_fresh => self.reading = Some((*number, None, *position)),
-                // A segment has no seal after an unclean shutdown or a background rotation. The WAL continues in a later one.
+                // Only a clean shutdown leaves a seal. The WAL continues in a later one.
                 Step::End => {
                     let ended = *number;
                     let unreadable = self.find().await?;

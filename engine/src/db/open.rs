@@ -198,7 +198,7 @@ fn may_be_at_work(error: &Error) -> bool {
         Error::Corrupt { file, .. } => {
             file.file_name().and_then(|name| name.to_str()).and_then(version::manifest_number).is_some()
         }
-        // A preallocated segment changes within its length, and shrinks when it is sealed.
+        // A preallocated segment changes within its length, and shrinks when the next begins.
         Error::Disk(error) => {
             let is_segment = error.path.file_name().and_then(|name| wal::segment_number(name.to_str()?)).is_some();
             error.kind == DiskErrorKind::NotFound || (is_segment && error.kind == DiskErrorKind::InputOutput)

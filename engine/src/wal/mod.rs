@@ -1,7 +1,7 @@
 //! The write-ahead log (WAL). Every write is appended here before it is acknowledged.
 //!
 //! ```text
-//!   wal-00000000000000000001.log   start | batch | batch | ... | seal
+//!   wal-00000000000000000001.log   start | batch | batch | ... | a seal, after a clean shutdown
 //!   wal-00000000000000000002.log   start | batch | batch | torn, or preallocated zeros
 //!        │                           │
 //!        │                           └─ records the exact length of file 1

@@ -6,7 +6,6 @@
 //! ```
 //!
 //! A segment's name proves that its predecessor was synced, so the successor has a provisional name until then (see `provisional`).
-//! The old segment gets no seal record: a power loss could keep that and lose the successor, which would pass for a clean shutdown.
 
 use std::future::Future;
 use std::path::PathBuf;

@@ -3,8 +3,9 @@
 //! ```text
 //!   append(group)   encode all batches into one buffer ─▶ one append
 //!   sync            makes the appended records durable; the next record carries the new synced offset
-//!   rotate          sync ─▶ drop the preallocated rest ─▶ seal ─▶ sync ─▶ create the next segment, recording this one's length ─▶ sync ─▶ sync_dir
+//!   rotate          sync ─▶ drop the preallocated rest ─▶ sync ─▶ create the next segment, recording this one's length ─▶ sync ─▶ sync_dir
 //!   rotate_early    create the next segment under a provisional name, and leave the syncs to `sealing`
+//!   seal            marks a clean shutdown. A rotation writes none, because a crash right after it would pass for one
 //! ```
 //!
 //! After an error the writer must not be used: the state on disk is unknown, and a later sync could report success for lost data.
@@ -77,8 +78,6 @@ pub(crate) struct Writer<D: Disk> {
     /// The length to which the segment was preallocated; 0 if it was not.
     allocated: u64,
     began: LogStart,
-    /// The segment is sealed and has no successor yet, for example for lack of space.
-    is_sealed: bool,
     is_intact: bool,
     counters: Counters,
 }
@@ -96,7 +95,6 @@ impl<D: Disk> Writer<D> {
             syncs: 1,
         };
         let began = LogStart { number, previous: log.start, next_sequence: log.next_sequence };
-        let (is_sealed, is_intact) = (false, true);
         let synced = length;
         let (preallocation_bytes, allocated) = (0, 0);
         Ok(Self {
@@ -111,8 +109,7 @@ impl<D: Disk> Writer<D> {
             preallocation_bytes,
             allocated,
             began,
-            is_sealed,
-            is_intact,
+            is_intact: true,
             counters,
         })
     }
@@ -126,7 +123,7 @@ impl<D: Disk> Writer<D> {
     pub(crate) fn is_full_for(&self, group: &[Append<'_>]) -> bool {
         let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
         let is_full = self.length > BEGINNING_BYTES && self.length + group_bytes as u64 > self.segment_bytes;
-        !group.is_empty() && (is_full || self.is_sealed)
+        !group.is_empty() && is_full
     }
 
     /// Appends a group of batches, each as one record. None of them is durable before [`Writer::sync`].
@@ -134,7 +131,6 @@ impl<D: Disk> Writer<D> {
         if group.is_empty() {
             return Ok(());
         }
-        assert!(!self.is_sealed, "a sealed segment must be rotated");
         let group_bytes: usize = group.iter().map(Append::record_bytes).sum();
         let end = self.length + group_bytes as u64;
         if self.preallocation_bytes > 0 && end > self.allocated {
@@ -175,23 +171,26 @@ impl<D: Disk> Writer<D> {
         self.synced == self.length
     }
 
-    /// Syncs the segment and ends it with a durable seal record.
-    pub(crate) async fn seal(&mut self, next_sequence: Sequence) -> Result<(), DiskError> {
-        if self.is_sealed {
-            return Ok(());
-        }
+    /// Makes the segment durable, with exactly the length of its records.
+    async fn finish(&mut self) -> Result<(), DiskError> {
         self.sync().await?;
         if std::mem::take(&mut self.allocated) > 0 {
-            // The sync of the seal makes this durable, before a successor records the length.
             self.is_intact = false;
             self.file.truncate(self.length).await?;
+            self.file.sync().await?;
+            self.is_intact = true;
+            self.counters.syncs += 1;
         }
+        Ok(())
+    }
+
+    /// Ends the log with a durable seal record. Nothing may be appended afterwards.
+    pub(crate) async fn seal(&mut self, next_sequence: Sequence) -> Result<(), DiskError> {
+        self.finish().await?;
         let mut buffer = BytesMut::with_capacity(HEADER_BYTES);
         record::encode(&mut buffer, self.place(0), Kind::Seal, next_sequence, self.synced, |_| {});
         self.append_bytes(buffer.freeze()).await?;
-        self.sync().await?;
-        self.is_sealed = true;
-        Ok(())
+        self.sync().await
     }
 
     /// Whether the writer is still usable after a failed call: it ran out of space and its partial write was rolled back.
@@ -218,14 +217,9 @@ impl<D: Disk> Writer<D> {
         self.sealing.clone()
     }
 
-    /// Whether the segment has a seal, so that [`Writer::rotate_early`] must not follow.
-    pub(crate) fn is_sealed(&self) -> bool {
-        self.is_sealed
-    }
-
-    /// Seals the segment and starts the next, which receives the caller's next write.
+    /// Syncs the segment and starts the next, which receives the caller's next write.
     pub(crate) async fn rotate(&mut self, next_sequence: Sequence) -> Result<(), DiskError> {
-        self.seal(next_sequence).await?;
+        self.finish().await?;
         self.switch(segment_name, next_sequence).await?;
         settle_segment(&self.disk, &self.directory, &self.file).await?;
         (self.is_intact, self.synced) = (true, self.length);
@@ -238,7 +232,7 @@ impl<D: Disk> Writer<D> {
         &mut self,
         next_sequence: Sequence,
     ) -> Result<impl Future<Output = Result<(), DiskError>> + Send + use<D>, DiskError> {
-        assert!(!self.is_sealed && self.allocated == 0, "the segment must end with its last write");
+        assert!(self.allocated == 0, "the segment must end with its last write");
         self.is_intact = false;
         self.sealing.finished().await?;
         let old = self.switch(provisional_name, next_sequence).await?;
@@ -269,7 +263,7 @@ impl<D: Disk> Writer<D> {
             }
             begun => begun?,
         };
-        (self.number, self.length, self.synced, self.is_sealed) = (number, length, 0, false);
+        (self.number, self.length, self.synced) = (number, length, 0);
         self.began = LogStart { number, previous: start, next_sequence };
         self.counters.segments += 1;
         self.counters.bytes += length;

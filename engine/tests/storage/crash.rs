@@ -139,8 +139,8 @@ fn a_tail_is_in_the_segment_or_kept_aside_whenever_power_is_lost_while_recoverin
         let mut log = disk.content(&path).expect("a log");
         let disk = disk.after_kill();
         (2..10).for_each(|number| disk.unplant(&segment(number)));
-        // The last record before the seal is torn, so is the seal.
-        let cut = log.len() - 33;
+        // The last record is torn.
+        let cut = log.len() - 1;
         log.truncate(cut);
         disk.plant(&path, &log);
         let mut interrupted = 0;

@@ -139,3 +139,24 @@ fn a_write_that_rotates_waits_for_no_sync_and_all_readers_see_it() {
         assert_eq!(db.changes(Sequence(1)).next(100).await.expect("changes").len() as u64, written);
     });
 }
+
+#[test]
+fn a_kill_during_a_rotation_of_synced_writes_is_no_clean_shutdown() {
+    run(async {
+        let options = Options { durability: Durability::Always, ..options() };
+        for call in 0.. {
+            let world = MemoryWorld::new();
+            let (db, _) = world.open(options.clone()).await.expect("opening");
+            world.disk.arrange(Trouble::PowerLoss(world.disk.calls().len() as u64 + call));
+            let mut is_killed = false;
+            for index in 1..=WRITES {
+                is_killed |= db.put(key_of(index), value_of(index)).await.is_err();
+            }
+            if !is_killed {
+                return assert!(world.disk.count("create") > 5, "the log did not rotate");
+            }
+            let (_, recovery) = MemoryWorld::on(world.disk.after_kill()).open(options.clone()).await.expect("recovery");
+            assert!(!recovery.closed_cleanly, "killed at {call}");
+        }
+    });
+}

@@ -358,7 +358,7 @@ impl<W: World> Committer<W> {
     /// Starts a new WAL segment. Unless writes wait for syncs anyway, the old one is synced in the background.
     async fn rotate(&mut self, core: &Arc<Core<W>>) -> Result<(), DiskError> {
         let next_sequence = core.published().plus(1);
-        if core.options.durability == Durability::Always || self.writer.is_sealed() {
+        if core.options.durability == Durability::Always {
             return self.writer.rotate(next_sequence).await;
         }
         let rest = self.writer.rotate_early(next_sequence).await?;
