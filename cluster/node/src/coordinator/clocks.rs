@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use engine::world::{Clock, Instant, WallTime};
 
-use super::Coordinator;
+use super::{Coordinator, majority};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::outcome::{Error, ErrorCode};
 use crate::versioning::{ClockWatch, Expires, Readings, Stamp, Standing, has_expired};
@@ -51,6 +51,17 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Whether the majority is known to disagree with this node's time.
     pub(crate) fn is_out_of_step(&self) -> bool {
         self.standing() == Standing::OutOfStep
+    }
+
+    /// Whether a write that needs `required` of `replicas` waits for a clock check. Only cluster-wide quorum writes do: a single replica
+    /// knows its newest versions, and both a minority at `one` and a partitioned data centre must stay available.
+    pub(super) fn needs_known_clock(&self, replicas: &[NodeId], required: usize) -> bool {
+        replicas.len() == self.placement.replication() && required > 1 && required >= majority(replicas.len())
+    }
+
+    /// Waits until this node has compared its clock with the majority at least once, so that it can correct a skew.
+    pub(super) async fn estimate_clock(&self, deadline: Instant) -> Result<(), Error> {
+        if self.with_watch(ClockWatch::has_estimate) { Ok(()) } else { Box::pin(self.probe_clocks(deadline)).await }
     }
 
     /// The guarded time, or that of the majority if it is earlier.

@@ -263,11 +263,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         self.replica.model().check_key(&key, value.is_some())?;
         let started = self.world.clock().now();
         let (replicas, required) = self.replicas(&key, level)?;
-        // Only cluster-wide quorum writes wait for a clock check. A single replica knows its newest versions, and both a minority at `one`
-        // and a partitioned data centre must stay available.
-        let is_of_all = replicas.len() == self.placement.replication();
-        let is_sole_replica = is_of_all && *replicas == [self.node];
-        if is_of_all && required > 1 && required >= majority(replicas.len()) {
+        let is_sole_replica = self.placement.replication() == 1 && *replicas == [self.node];
+        if self.needs_known_clock(&replicas, required) {
             self.know_clock(started + timeout).await?;
         } else {
             self.settle_recent_jump(started + timeout).await;

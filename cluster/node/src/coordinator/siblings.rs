@@ -10,7 +10,7 @@
 //! was certainly not applied, or on the same replica, which recognizes the retry.
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, Instant};
 
 use super::{Coordinator, Level, NewWrite};
 use crate::Feature;
@@ -38,7 +38,10 @@ impl From<Error> for NotBegun {
 impl<W: ClusterWorld> Coordinator<W> {
     /// The hybrid time of a new write. It is kept across epochs, so that a replica recognizes a retry. A fast clock is corrected:
     /// the other replicas would refuse the key's row until its time had come.
-    pub(crate) fn time_of_update(&self) -> Result<u64, Error> {
+    pub(crate) async fn time_of_update(&self, key: &[u8], level: Level, deadline: Instant) -> Result<u64, Error> {
+        if self.replicas(key, level).is_ok_and(|(replicas, required)| self.needs_known_clock(&replicas, required)) {
+            self.estimate_clock(deadline).await?;
+        }
         Ok(self.stamp_at(|| self.time_not_ahead(), None)?.time)
     }
 

@@ -4,6 +4,8 @@
 
 use std::time::Duration;
 
+use engine::world::Clock;
+
 use super::{Read, Replication, Write, get_reply};
 use crate::api::{GetReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
@@ -25,11 +27,17 @@ impl Replication for Siblings {
         target: &Target<W>,
         write: Write,
     ) -> Outcome<WriteReply, W> {
-        let validated = target.rules(context).validate(write.value.as_ref());
-        match validated.and_then(|warnings| Ok((warnings, target.coordinator.time_of_update()?))) {
+        let (clock, mut target) = (context.world.clock(), target.clone());
+        let started = clock.now();
+        let prepared = async {
+            let warnings = target.rules(context).validate(write.value.as_ref())?;
+            Ok((warnings, target.coordinator.time_of_update(&write.key, target.level, started + target.timeout).await?))
+        };
+        match prepared.await {
             Ok((warnings, time)) => {
+                target.spend(clock.now().saturating_since(started));
                 let write = SiblingWrite { write, time, pinned: None, derived: None };
-                context.across_epochs(target, write).await.map(|version| WriteReply { version, warnings })
+                context.across_epochs(&target, write).await.map(|version| WriteReply { version, warnings })
             }
             Err(failure) => Outcome::of(Err(failure)),
         }

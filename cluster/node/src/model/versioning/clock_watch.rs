@@ -136,6 +136,11 @@ impl ClockWatch {
         most
     }
 
+    /// Whether [`Self::as_most_say`] has, or has ever had, enough samples.
+    pub(crate) fn has_estimate(&mut self, now: Instant, wall: WallTime) -> bool {
+        self.most_began_micros.is_some() || self.standing(now, wall) != Standing::Unknown
+    }
+
     fn corrected(&self, now: Instant, wall: WallTime) -> WallTime {
         let fresh = |peer: &NodeId| self.heard.get(peer).is_some_and(|(at, _)| now.saturating_since(*at) <= FRESH);
         let others = self.ahead.iter().filter(|(peer, _)| fresh(peer)).map(|(_, ahead)| *ahead);
