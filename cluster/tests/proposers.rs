@@ -70,7 +70,7 @@ fn increments_through_the_survivors_sum_exactly_and_a_pool_reads_them_without_it
 fn a_pooled_bench_keeps_to_its_rate() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 3, "");
-    let _servers = [cluster.serve(1), cluster.serve(2), cluster.serve(3)];
+    let servers = [cluster.serve(1), cluster.serve(2), cluster.serve(3)];
     create_counters(&cluster);
     let options =
         "bench --pool --clients 40 --rate 100 --operations 101 --keyspace counters --timeout 20s --json --node";
@@ -79,6 +79,7 @@ fn a_pooled_bench_keeps_to_its_rate() {
     let facts: Value = serde_json::from_str(&printed.out).unwrap_or_else(|_| panic!("{printed:?}"));
     assert_eq!(facts["ok"], 101, "{printed:?}");
     assert!(facts["seconds"].as_f64().unwrap() >= 1.0, "{printed:?}");
+    assert!(!servers[1].log().contains("replaced by a newer connection"), "the seed was dialled twice");
 }
 
 #[test]

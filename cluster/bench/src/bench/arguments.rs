@@ -49,7 +49,7 @@ pub(crate) struct Bench {
     #[arg(long, value_name = "N", conflicts_with_all = ["data", "verify"], value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
     pub(crate) rate: Option<u64>,
     /// Let all clients share one pipelined connection to each node, send each request to a replica of its key, and avoid nodes that
-    /// do not answer.
+    /// do not answer. Not with --history, which names each operation's node.
     #[arg(long, conflicts_with_all = ["data", "verify", "history"])]
     pub(crate) pool: bool,
     /// Number of distinct keys. Against nodes, 0 gives every write a new key; with --data, 0 means 100,000.

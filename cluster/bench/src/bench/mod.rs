@@ -38,7 +38,7 @@ use stormglass_commands::error::Failed;
 use stormglass_commands::output::print;
 use stormglass_node::client::{Client, Pool};
 use stormglass_node::world::real::RealClusterWorld;
-use stormglass_node::world::{ClusterWorld, NodeId};
+use stormglass_node::world::{ClusterWorld, Network, NodeId};
 
 use self::arguments::Bench;
 
@@ -139,9 +139,16 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
     for task in tasks {
         total.add(&task.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??);
     }
+    // The last operation's interval belongs to the run.
+    let count = total.ok + total.not_applied + total.unknown;
+    let scheduled = bench.rate.map_or(0.0, |rate| count as f64 / rate as f64);
+    clock.sleep_until(started + Duration::from_secs_f64(scheduled)).await;
     let seconds = clock.now().saturating_since(started).as_secs_f64();
     shared.progress.finish_and_clear();
     total.show(seconds, json);
+    if let Some(rate) = bench.rate.filter(|_| scheduled < 0.9 * seconds) {
+        eprintln!("warning: the rate of {rate} per second was missed; lower it, or add clients");
+    }
     Ok(if total.ok > 0 { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
@@ -152,8 +159,13 @@ async fn connect(bench: &Bench, nodes: &[String]) -> Result<Vec<(Client<RealClus
         let (world, seed) = dial(&nodes.join(",")).await?;
         let mut others = Vec::new();
         for address in nodes.iter().flat_map(|list| list.split(',')) {
-            // One node that answers is enough.
-            others.extend(world.network().dial(address.trim()).await.ok().filter(|node| *node != seed));
+            // One node that answers is enough. Another client asks, because a second connection to the seed would end the first.
+            if let Ok((_, node)) = dial(address.trim()).await
+                && node != seed
+            {
+                world.network().know(node, address.trim());
+                others.push(node);
+            }
         }
         let pool = Pool::new(world, seed, &others);
         clients.extend((0..bench.clients).map(|_| (pool.client(), seed)));

@@ -241,7 +241,7 @@ impl TcpNetwork {
     }
 
     /// Connects to `address` (`host:port`) and returns the node that answers. That node's frames then use this address, unless it
-    /// already has a link.
+    /// already has a link. Dial each node once: the node ends a client's earlier connection, with the requests in flight on it.
     ///
     /// # Errors
     ///
