@@ -27,6 +27,7 @@ pub(crate) fn result_not_kept(version: Stamp) -> Error {
     Error::unknown(ErrorCode::Unavailable, reason)
 }
 
+/// It gives no advice to try again, which could apply an increment twice.
 pub(crate) fn timed_out(report: &ConsistencyReport) -> Error {
     let required = report.required;
     let silent = report.silent();
@@ -42,7 +43,7 @@ pub(crate) fn timed_out(report: &ConsistencyReport) -> Error {
     if !refusing.is_empty() {
         reason += &format!(", refused by {}", join(&refusing));
     }
-    Error::unknown(ErrorCode::Timeout, format!("{reason}; try again"))
+    Error::unknown(ErrorCode::Timeout, reason)
 }
 
 pub(crate) fn refused(report: &ConsistencyReport) -> Error {
@@ -71,9 +72,9 @@ mod tests {
         let empty = || Said::Holds(None);
         assert_eq!(
             message(&[empty(), Said::Refused("the disk is full".to_string())]),
-            "timed out: 1 of 2 replicas responded, no response from n3, refused by n2; try again"
+            "timed out: 1 of 2 replicas responded, no response from n3, refused by n2"
         );
-        assert_eq!(message(&[empty(), empty()]), "timed out before 2 replicas agreed, no response from n3; try again");
-        assert_eq!(message(&[empty(), empty(), empty()]), "timed out before 2 replicas agreed; try again");
+        assert_eq!(message(&[empty(), empty()]), "timed out before 2 replicas agreed, no response from n3");
+        assert_eq!(message(&[empty(), empty(), empty()]), "timed out before 2 replicas agreed");
     }
 }
