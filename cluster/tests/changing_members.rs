@@ -258,8 +258,8 @@ fn copies_of_a_member_displace_nothing_until_it_is_gone() {
     let (cluster, member) = (nodes.document("cluster"), nodes.document("member/n3"));
 
     // A copy of n3 runs beside it, and a backup of n2 is recovered as a cluster of its own.
-    let ports = free_ports(2);
-    let [of_copy, of_drill] = [0, 1].map(|place| format!("127.0.0.1:{}", ports[place]));
+    let ports = free_ports(3);
+    let [of_copy, of_drill, of_snapshot] = [0, 1, 2].map(|place| format!("127.0.0.1:{}", ports[place]));
     let copy = nodes.serve_as(3, "copy", &format!("listen: {of_copy}"));
     let [backups, drill] = ["backups/n2", "drill"].map(|name| folder.path().join(name));
     done(&stormglass(&["restore", backups.to_str().unwrap(), drill.to_str().unwrap()]));
@@ -281,14 +281,14 @@ fn copies_of_a_member_displace_nothing_until_it_is_gone() {
         status["asked"]["held"]["n3"] == status["asked"]["last"]
     });
     servers.pop().unwrap().kill();
-    nodes.ports[2] = ports[0];
-    servers.push(nodes.serve_as(3, "snapshot", &format!("listen: {of_copy}")));
-    let advice = format!("cluster move n3 {of_copy}");
+    nodes.ports[2] = ports[2];
+    servers.push(nodes.serve_as(3, "snapshot", &format!("listen: {of_snapshot}")));
+    let advice = format!("cluster move n3 {of_snapshot}");
     wait_until("the snapshot asks for the address", || servers[2].log().contains(&advice));
     assert_eq!(nodes.document("member/n3"), member);
     done(&nodes.ask(&advice));
     wait_until("n3 is rebuilt", || {
-        let read = stormglass(&["get", "a", "--consistency", "one", "--timeout", "200ms", "--node", &of_copy]);
+        let read = stormglass(&["get", "a", "--consistency", "one", "--timeout", "200ms", "--node", &of_snapshot]);
         assert!(read.code != 0 || read.out == "new", "{read:?}");
         nodes.document("placement-disk/n3")["instead_of"] == 0
     });
