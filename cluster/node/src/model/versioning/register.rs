@@ -63,10 +63,11 @@ pub(super) struct StoredAgreed {
     time: u64,
     #[prost(uint32, tag = "3")]
     node: u32,
-    #[prost(fixed64, repeated, tag = "4")]
-    earlier_times: Vec<u64>,
-    #[prost(uint32, repeated, tag = "5")]
-    earlier_nodes: Vec<u32>,
+    /// A packed `repeated fixed64` and a packed `repeated uint32`. As vectors, they would grow while every read decodes them.
+    #[prost(bytes = "bytes", tag = "4")]
+    earlier_times: Bytes,
+    #[prost(bytes = "bytes", tag = "5")]
+    earlier_nodes: Bytes,
     #[prost(fixed64, tag = "6")]
     since: u64,
     #[prost(uint64, tag = "7")]
@@ -117,12 +118,18 @@ impl Agreed {
     }
 
     pub(super) fn store(&self) -> StoredAgreed {
+        let (mut times, mut nodes) =
+            (Vec::with_capacity(8 * self.earlier.len()), Vec::with_capacity(self.earlier.len()));
+        for stamp in &self.earlier {
+            times.extend_from_slice(&stamp.time.to_le_bytes());
+            prost::encode_length_delimiter(stamp.node.0.into(), &mut nodes).expect("a vector has room for a varint");
+        }
         StoredAgreed {
             epoch: self.epoch,
             time: self.version.time,
             node: u32::from(self.version.node.0),
-            earlier_times: self.earlier.iter().map(|stamp| stamp.time).collect(),
-            earlier_nodes: self.earlier.iter().map(|stamp| u32::from(stamp.node.0)).collect(),
+            earlier_times: times.into(),
+            earlier_nodes: nodes.into(),
             since: self.since,
             migration: self.migration,
             promise: self.promise,
@@ -132,13 +139,18 @@ impl Agreed {
     }
 
     pub(super) fn read(stored: &StoredAgreed) -> Result<Self, MalformedRow> {
-        let stamp = |time: u64, node: u32| {
+        let stamp = |time: u64, node: usize| {
             let node = u16::try_from(node).map_err(|_| MalformedRow(format!("invalid node id {node}")))?;
             Ok(Stamp { time, node: NodeId(node) })
         };
-        let earlier = stored.earlier_times.iter().zip(&stored.earlier_nodes);
-        let earlier = earlier.map(|(time, node)| stamp(*time, *node)).collect::<Result<_, MalformedRow>>()?;
-        let version = stamp(stored.time, stored.node)?;
+        let malformed = || MalformedRow("invalid list of earlier versions".to_string());
+        let (times, []) = stored.earlier_times.as_chunks::<8>() else { return Err(malformed()) };
+        let (mut earlier, mut nodes) = (Vec::with_capacity(times.len()), &stored.earlier_nodes[..]);
+        for time in times {
+            let node = prost::decode_length_delimiter(&mut nodes).map_err(|_| malformed())?;
+            earlier.push(stamp(u64::from_le_bytes(*time), node)?);
+        }
+        let version = stamp(stored.time, stored.node as usize)?;
         let StoredAgreed { epoch, since, migration, promise, receipts_until, .. } = *stored;
         let receipts = stored.receipts.clone();
         Ok(Self { epoch, version, earlier, since, migration, promise, receipts, receipts_until })
@@ -153,6 +165,26 @@ mod tests {
     fn write(before: Option<&ReadRow>, time: u64) -> ReadRow {
         let stamp = Stamp { time, node: NodeId(1) };
         ReadRow::of_agreed(Row { stamp, value: None }, Agreed::after(before, 1, stamp), None)
+    }
+
+    #[test]
+    fn earlier_versions_are_stored_as_packed_lists() {
+        #[derive(Clone, PartialEq, Message)]
+        struct Lists {
+            #[prost(fixed64, repeated, tag = "4")]
+            times: Vec<u64>,
+            #[prost(uint32, repeated, tag = "5")]
+            nodes: Vec<u32>,
+        }
+        let read = |bytes: &[u8]| Agreed::read(&StoredAgreed::decode(bytes).unwrap());
+        let bytes = Lists { times: vec![u64::MAX, 7], nodes: vec![65_535, 0] }.encode_to_vec();
+        let agreed = read(&bytes).unwrap();
+        let expected = [Stamp { time: u64::MAX, node: NodeId(65_535) }, Stamp { time: 7, node: NodeId(0) }];
+        assert_eq!(agreed.earlier, expected);
+        assert_eq!(agreed.store().encode_to_vec(), bytes);
+        for nodes in [vec![], vec![65_536]] {
+            assert!(read(&Lists { times: vec![7], nodes }.encode_to_vec()).is_err());
+        }
     }
 
     #[test]
