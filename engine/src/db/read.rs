@@ -35,16 +35,18 @@ pub(super) struct Lookup<'a> {
     pub(super) key: &'a [u8],
     hash: u64,
     at: Sequence,
+    /// If not, a value may be returned empty.
+    needs_value: bool,
 }
 
 impl<'a> Lookup<'a> {
     pub(super) fn new(key: &'a [u8], at: Sequence) -> Self {
-        Self { key, hash: key_hash(key), at }
+        Self::hashed(key, key_hash(key), at)
     }
 
     /// Like `new`, with a precomputed hash.
     pub(super) fn hashed(key: &'a [u8], hash: u64, at: Sequence) -> Self {
-        Self { key, hash, at }
+        Self { key, hash, at, needs_value: true }
     }
 
     /// In a simulation, compares the result with what was written.
@@ -158,7 +160,9 @@ fn newest_in_memory<W: World>(view: &View<W>, lookup: Lookup<'_>, cost: &mut Rea
 
 /// The newest version of the key in one memtable, including range tombstones.
 pub(super) fn newest_in_memtable(memtable: &Memtable, lookup: Lookup<'_>) -> Option<Version> {
-    first(memtable.covering(lookup.key, lookup.at), memtable.get(lookup.key, lookup.hash, lookup.at))
+    let Lookup { key, hash, at, needs_value } = lookup;
+    let covering = memtable.covering(key, at);
+    first(covering, if needs_value { memtable.get(key, hash, at) } else { memtable.get_without_value(key, hash, at) })
 }
 
 /// The newest version of the key in one table, ignoring range tombstones.
@@ -203,7 +207,7 @@ pub(super) fn value_of(version: Version, wall: impl FnOnce() -> WallTime) -> Opt
 pub(super) async fn key_state<W: World>(core: &Core<W>, key: &[u8]) -> Result<KeyState, Error> {
     let (view, published) = core.read_view();
     let view = Arc::clone(&view);
-    let (lookup, mut cost) = (Lookup::new(key, published), ReadCost::default());
+    let (lookup, mut cost) = (Lookup { needs_value: false, ..Lookup::new(key, published) }, ReadCost::default());
     let found = match core.world.buggify().fires("a precondition does not try to read without waiting") {
         true => newest_waiting(&view, lookup, &mut cost).await?,
         false => newest(&view, lookup, &mut cost).await?,
