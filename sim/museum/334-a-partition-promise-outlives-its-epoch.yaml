@@ -11,3 +11,8 @@ edits:
       next.leaderships = Arc::default();
     with: |-
       next.leaderships = self.leaderships.clone();
+  - item: Coordinator::stamped
+    replace: |-
+      ..led.promised
+    with: |-
+      epoch: self.placement.epoch(), ..led.promised

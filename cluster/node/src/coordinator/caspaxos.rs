@@ -128,6 +128,10 @@ impl Agreement {
         self.pending.state().proposer.wanted = wanted;
     }
 
+    pub(crate) fn id(&self) -> Option<RequestId> {
+        self.pending.state().proposer.id
+    }
+
     pub(crate) fn set_id(&self, id: Option<RequestId>) {
         self.pending.state().proposer.id = id;
     }
@@ -362,6 +366,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 }
                 Some((row, true)) => {
                     row.iter().for_each(|row| self.replica.check_returned(&agreement.key, row, agreement.level));
+                    row.iter().for_each(|row| self.replica.check_chosen(&agreement.key, row));
                     votes.trim(report);
                     let seen = agreement.pending.state().proposer.seen(row.as_ref());
                     return seen.map(|ended| Round::Ended(Some(ended), None));
@@ -419,11 +424,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         let expects_another = turn.expects_another(&row, at);
         let next = (expects_another && led.is_none()).then(|| self.ballot_above(Some(above_batch(ballot.stamp))));
         let key = agreement.key.clone();
+        self.replica.check_proposed(&key, (&row, held), applied(&batch, &results, held));
         led.iter().for_each(|led| led.leadership().note_proposed(&key, ballot.stamp));
         let accept = ReplicaVote { key: key.clone(), ballot: next.map(Into::into), row: Some(row.stored.clone()) };
         match self.gather_votes(ReplicaRequest::Vote(accept), agreement, (asking, asking.required), report).await {
             Ok(Votes { exchange, held, .. }) => {
                 self.replica.check_written(&key, || Some(row.clone()), agreement.level);
+                self.replica.check_chosen(&key, &row);
                 let has_it = |node: &NodeId| held.get(node).is_some_and(Option::is_some);
                 if let Some(led) = led.as_ref().filter(|_| has_it(&self.node)) {
                     led.leadership().note_stored(&key, ballot.stamp);
@@ -496,6 +503,17 @@ fn decide<'w>(
     let decision = register::decide(&mut Vec::from_iter(&mut proposers), ballot, newest);
     batch.iter().zip(proposers).for_each(|(pending, proposer)| pending.give_back(proposer));
     (batch, decision)
+}
+
+/// The requests that a batch applies, as opposed to those that find their receipt in `newest`.
+fn applied(batch: &[&Pending], results: &[Option<Ended>], newest: Option<&ReadRow>) -> impl Iterator<Item = RequestId> {
+    let before = newest.map(|row| row.row.stamp);
+    let is_new = move |ended: &Option<Ended>| matches!(ended, Some(Ended::Made(version, _)) if Some(*version) > before);
+    batch
+        .iter()
+        .zip(results)
+        .filter(move |(_, ended)| is_new(ended))
+        .filter_map(|(pending, _)| pending.state().proposer.id)
 }
 
 /// Returns the result of the batch's first request, and delivers the others.

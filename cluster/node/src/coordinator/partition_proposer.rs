@@ -19,7 +19,7 @@ use crate::Feature;
 use crate::message::{Claim, ReplicaRequest};
 use crate::register::{Ballot, Wanted};
 use crate::replica::OwnState;
-use crate::versioning::ReadRow;
+use crate::versioning::{ReadRow, Stamp};
 use crate::world::ClusterWorld;
 
 impl<W: ClusterWorld> Coordinator<W> {
@@ -72,9 +72,16 @@ impl<W: ClusterWorld> Coordinator<W> {
     ) -> Result<Option<Prepared>, Round> {
         // A predecessor's clock may be a little ahead. A key's stamps may be far ahead, and must not spread to its partition.
         let own = self.without_stalling(self.replica.own_state(&agreement.key)).await.and_then(Result::ok);
+        let last = own.as_ref().and_then(|own| own.of_partition).map(|ballot| ballot.stamp);
         let known = own.into_iter().flat_map(|own| [own.of_partition, own.of_key]).flatten();
         let ahead = known.map(|ballot| ballot.stamp).filter(|stamp| !self.replica.is_too_far_ahead(*stamp)).max();
-        let promised = Ballot::new(self.placement.epoch(), self.ballot(ahead, agreement.deadline).await);
+        // A node that restarts with an earlier clock may do this, if its own replica missed the promise.
+        let repeats = |last: &Stamp| {
+            last.node == self.node
+                && self.world.buggify().fires_one_in(8, "a partition is claimed with its last promise")
+        };
+        let stamp = self.ballot(ahead, agreement.deadline).await;
+        let promised = Ballot::new(self.placement.epoch(), last.filter(repeats).unwrap_or(stamp));
         let claimed = self.read_under(promised, true, agreement, asking, report).await;
         let now = self.world.clock().now();
         let Ok(Some(prepared)) = claimed else {
@@ -83,6 +90,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             return claimed;
         };
         probe("paxos: a node becomes the proposer of a partition");
+        self.replica.check_claimed(&agreement.key, promised);
         Ok(Some(self.stamped(seat.take(promised, now), prepared.newest, prepared.is_chosen)))
     }
 

@@ -60,6 +60,8 @@ pub(crate) use compare::Compared;
 pub(crate) use epochs::Epochs;
 pub(crate) use fitness::{HUNG_AFTER, disk_fault};
 pub(crate) use indexes::{IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace};
+#[doc(hidden)]
+pub use invariants::expect_durable_votes;
 pub(crate) use inventory::range_of;
 pub use keys::readable_key;
 pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};

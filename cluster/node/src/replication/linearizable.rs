@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, probe};
+use engine::world::{Clock, Instant, invariant, probe};
 
 use super::{Read, Replication, Write, forwarding, routing};
 use crate::Feature;
@@ -238,6 +238,12 @@ impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Opera
         loop {
             let (mut tried, late) = coordinator.agree(&mut self.agreement).await;
             if let Ok(Ended::Void(ballot_time)) = tried.completed.result {
+                invariant("a write is valid until it is answered or its deadline passes", || {
+                    match self.agreement.id().filter(|id| self.may_renumber && ballot_time <= id.deadline) {
+                        Some(id) => Err(format!("write {} was refused while its coordinator waited", id.number)),
+                        None => Ok(()),
+                    }
+                });
                 let left = self.deadline.saturating_since(self.context.world.clock().now());
                 if self.may_renumber && !self.agreement.may_have_applied() && !left.is_zero() {
                     probe("paxos: a write is numbered again for ballots ahead of the clock");

@@ -70,6 +70,10 @@ pub(super) async fn route<W: ClusterWorld>(
     let numbered = (!is_read).then(|| coordinator.number_write(&command.key, target.timeout, 0));
     let mut routed = Routed { context, target, command, started, numbered, attempts: Vec::new() };
     let mut failed = Vec::new();
+    if let Some(node) = proposer.filter(|_| context.world.buggify().fires("a request goes to another proposer")) {
+        failed.push(node);
+        proposer = coordinator.remote_proposer(&routed.command.key, &failed);
+    }
     while let Some(node) = proposer {
         match routed.try_proposer(node).await {
             Next::Reply(completed) => return routed.outcome(completed),
@@ -84,7 +88,10 @@ pub(super) async fn route<W: ClusterWorld>(
     let command = routed.next_attempt();
     let mut target = target.clone();
     target.spend(context.world.clock().now().saturating_since(started));
-    execute_as(context, &target, command, Role { may_lead: proposer.is_none(), is_coordinator: true }).await
+    let role = Role { may_lead: proposer.is_none(), is_coordinator: true };
+    let outcome = execute_as(context, &target, command, role).await;
+    routed.check(&outcome.completed.result);
+    outcome
 }
 
 impl<W: ClusterWorld> Routed<'_, W> {
@@ -113,6 +120,9 @@ impl<W: ClusterWorld> Routed<'_, W> {
         let mut last_reply = coordinator.last_reply_of(node);
         coordinator.note_forwarding(node);
         self.send(node, began);
+        if self.context.world.buggify().fires_one_in(2, "a write is forwarded twice at once") {
+            self.send(node, began);
+        }
         loop {
             tokio::select! {
                 biased;
@@ -191,7 +201,19 @@ impl<W: ClusterWorld> Routed<'_, W> {
             report.took_micros = (self.target.waited + took).as_micros() as u64;
             report.coordinator = self.target.coordinator.node();
         }
+        self.check(&completed.result);
         Outcome { completed, follow_up: None }
+    }
+
+    /// In a simulation, holds the cluster to a result that says "not applied".
+    fn check(&self, result: &Result<RegisterReply, Error>) {
+        let is_declined = match result {
+            Ok(reply) => !matches!(reply, RegisterReply::Applied(..)),
+            Err(failure) => !failure.is_unknown(),
+        };
+        if let Some(numbered) = self.numbered.as_ref().filter(|_| is_declined) {
+            self.target.coordinator.replica().check_declined(&self.command.key, &numbered.id);
+        }
     }
 }
 

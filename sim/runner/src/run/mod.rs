@@ -62,6 +62,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use cluster::replica::expect_durable_votes;
 use cluster::world::NodeId;
 use engine::world::TaskHandle as _;
 use reports::{RunDetail, RunFacts};
@@ -89,7 +90,7 @@ use crate::check::linearizable::{Swap, with_what_swaps_saw};
 use crate::check::removals::Rewrites;
 use crate::check::soundness::NodeAtRest;
 use crate::history::History;
-use crate::scenario::{Damage, Occurrence, Recoveries, Scenario};
+use crate::scenario::{Damage, Occurrence, Recoveries, Scenario, damage};
 use crate::world::{CauseLog, ProbeHits, Violated};
 use crate::world::{
     Counters, MessageLog, Recording, Sealed, Simulator, TraceHash, run_sealed_recording, simulator_rng,
@@ -331,6 +332,7 @@ async fn observe(
     (reports, branch): (Option<Reports>, Option<Branch>),
 ) -> Observed {
     audit::begin(&simulator, &plan);
+    expect_durable_votes(plan.faults.iter().all(|fault| damage(&plan, &fault.action).is_none()));
     let plan = Arc::new(plan);
     if reports.is_some() {
         simulator.keep_messages(detail::MESSAGES_KEPT_MAX);
@@ -427,6 +429,7 @@ async fn observe(
         ..Observed::default()
     };
     // These must come last, because they stop all nodes. A scenario has only one of them.
+    expect_durable_votes(false);
     observed.disasters = disasters::run(&simulator, &cluster, &plan, is_whole).await;
     observed.restored = backups::restore(keeping, rests, &observed).await;
     observed

@@ -29,6 +29,7 @@ mod corpus;
 mod expectations;
 mod faults;
 mod medium;
+mod proposers;
 mod setting;
 mod size;
 mod small;

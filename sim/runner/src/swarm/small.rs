@@ -12,7 +12,7 @@ use cluster::world::NodeId;
 use engine::world::Rng;
 use stormglass_harness::aim::log_uniform;
 
-use super::{agreement, background, faults, setting, versions};
+use super::{agreement, background, faults, proposers, setting, versions};
 use crate::fault::Drawn;
 use crate::fault::dice::{Dice, latency, one_of};
 use crate::scenario::{
@@ -39,6 +39,9 @@ pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
     draw_settings(&mut plan, &mut rng.fork("background"));
     draw_activities(&mut plan, &mut rng.fork("activities"));
+    if plan.workload.target == WorkloadKind::Registers && plan.cluster.replication == 3 {
+        proposers::draw(&mut plan, &mut rng.fork("proposers"));
+    }
     versions::draw(&mut plan, &mut rng.fork("versions"));
     plan
 }

@@ -4,10 +4,12 @@
 //!   every write    rows, promises and GC watermarks never go back                          this file
 //!   every reply    the store holds what the reply says, durably where that is promised     replies.rs
 //!   every result   enough nodes have stored the row; a purge leaves no older value         holders.rs
+//!   every ballot   builds on the chosen rows, and applies no write twice                   proposals.rs
 //!   indexes        the entries of a partition equal those recomputed from its rows         ../indexes/check.rs
 //! ```
 
 mod holders;
+mod proposals;
 mod replies;
 
 use std::ops::Bound;
@@ -17,6 +19,7 @@ use engine::world::{World, invariant, observer};
 use engine::{Db, Sequence};
 
 use self::holders::Holders;
+pub use self::proposals::expect_durable_votes;
 use super::keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, keys_of, readable_key};
 use super::{Replica, inventory, promises, watermarks};
 use crate::ring::PartitionId;

@@ -8,6 +8,7 @@ use engine::db::Shadow;
 use engine::world::{World, invariant};
 
 use crate::message::{Claim, ReplicaReply, ReplicaRequest};
+use crate::register::Ballot;
 use crate::replica::keys::{PREFIX_BYTES, engine_key, readable_key};
 use crate::replica::{Replica, promises};
 use crate::ring::PartitionId;
@@ -45,6 +46,7 @@ impl<W: World> Replica<W> {
         let Some((shadow, _)) = self.db.shadow().filter(|_| reply.refused.is_none()) else { return };
         let check = Check { replica: self, shadow, began: serving.began };
         invariant("a replica holds what its reply says", || check.reply(&serving.request, reply));
+        invariant("a row that arrived below a partition promise is no vote", || check.vote(&serving.request, reply));
         let written: Vec<&Bytes> = match &serving.request {
             ReplicaRequest::Put(put) => vec![&put.key],
             ReplicaRequest::Vote(ReplicaVote { key, row: Some(_), .. }) => vec![key],
@@ -100,6 +102,33 @@ impl<W: World> Check<'_, W> {
             ReplicaRequest::Fill(fill) => self.whole_page(fill, reply),
             _ => Ok(()),
         }
+    }
+
+    /// An error if the reply votes for a row that was stored after the partition had been promised to a higher ballot.
+    fn vote(&self, request: &ReplicaRequest, reply: &ReplicaReply) -> Result<(), String> {
+        let Some(voted) = reply.voted.as_ref().filter(|voted| !voted.is_refused) else { return Ok(()) };
+        let (key, stored) = match (request, &reply.row) {
+            (ReplicaRequest::Vote(ReplicaVote { key, row: Some(row), .. }), _) => (key, row),
+            (ReplicaRequest::Vote(ReplicaVote { key, .. }) | ReplicaRequest::Claim(Claim { key, .. }), Some(row))
+                if voted.is_vote =>
+            {
+                (key, row)
+            }
+            _ => return Ok(()),
+        };
+        let placement = &self.replica.placement;
+        let of = (placement.keyspace(), placement.partition_of(key));
+        let broken = || {
+            let row = Ballot::of(&ReadRow::decode(stored.clone()).ok()?);
+            let arrived = self.shadow.first_write(&self.row_key(key), Sequence(0), |value| value == stored)?;
+            let promise = self.shadow.value(&promises::partition_promise_key(of.0, of.1), arrived)??;
+            let promise = promises::ballot_in(&promise)?;
+            // No proposal can use a promise below the GC watermark.
+            let is_usable =
+                promise.epoch == placement.epoch() && promise.stamp.time >= self.replica.watermarks.of(of).promised;
+            (is_usable && row.epoch == promise.epoch && row < promise).then_some((row.stamp, promise.stamp))
+        };
+        broken().map_or(Ok(()), |(row, promise)| Err(format!("{}: {row} is below {promise}", key.escape_ascii())))
     }
 
     fn row_key(&self, key: &[u8]) -> Bytes {
