@@ -147,7 +147,7 @@ impl<W: World> Replica<W> {
         self.check_proposals("a proposal relies on a promise of its own epoch", |keyspace| {
             let promised = Ballot::of(row).partition_promise().map(|stamp| Ballot::new(row.epoch(), stamp));
             match promised.filter(|promised| !keyspace.won.contains(&(self.placement.partition_of(key), *promised))) {
-                Some(promised) => Err(format!("nobody has promised {} in epoch {}", promised.stamp, promised.epoch)),
+                Some(Ballot { stamp, epoch, .. }) => Err(format!("no majority has promised {stamp} in epoch {epoch}")),
                 None => Ok(()),
             }
         });
