@@ -8,8 +8,8 @@ pub const MAX_KEY_BYTES: usize = 65_535;
 /// Maximum length of a range deletion bound in bytes: one more than the longest key, to allow for that key's successor.
 pub const MAX_BOUND_BYTES: usize = MAX_KEY_BYTES + 1;
 
-/// The longest value, in bytes: 8 MiB.
-pub const MAX_VALUE_BYTES: usize = 8 * 1024 * 1024;
+/// The longest value, in bytes: 10 MiB.
+pub const MAX_VALUE_BYTES: usize = 10 * 1024 * 1024;
 
 /// The largest atomic batch, in encoded bytes: 16 MiB.
 pub const MAX_BATCH_BYTES: usize = 16 * 1024 * 1024;

@@ -132,7 +132,8 @@ fn what_is_beyond_the_limits_is_refused_and_what_is_at_them_is_kept() {
         db.write(Batch::new().delete_range(&longest_key, Some(&behind))).await.expect("at the limits");
         db.write(Batch::new().delete_range(&behind, None)).await.expect("at the limits");
         db.put(&longest_key, &largest_value).await.expect("at the limits");
-        let batch = Batch::new().put("a", &largest_value).put("b", &largest_value[..MAX_VALUE_BYTES - 100]);
+        let batch =
+            Batch::new().put("a", &largest_value).put("b", &largest_value[..MAX_BATCH_BYTES - MAX_VALUE_BYTES - 100]);
         assert!(batch.encoded_bytes() > MAX_BATCH_BYTES - 100 && batch.encoded_bytes() <= MAX_BATCH_BYTES);
         db.write(batch).await.expect("at the limits");
         db.close().await.expect("closing");

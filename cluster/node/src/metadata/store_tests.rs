@@ -69,7 +69,7 @@ async fn interrupted(most: usize) -> (usize, Found) {
 #[tokio::test]
 async fn metadata_longer_than_any_value_of_the_engine_comes_back() {
     let large = metadata(200);
-    assert!(large.bytes() > 8 << 20, "the metadata must exceed the engine's value limit");
+    assert!(large.bytes() > engine::limits::MAX_VALUE_BYTES, "the metadata must exceed the engine's value limit");
     let (count, found) = interrupted(usize::MAX).await;
     assert!(count > 3, "{count} steps");
     assert_eq!((found.metadata.hash(), found.applied), (large.hash(), 201));
