@@ -1,6 +1,7 @@
 //! Builds the real `World` of a node.
 //! This is the only place that sets its identity, listen address and connection logging.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -8,8 +9,8 @@ use std::time::{Duration, Instant};
 use engine::world::World;
 use engine::world::real::RealWorld;
 use stormglass_node::config::NodeConfig;
-use stormglass_node::world::Peer;
 use stormglass_node::world::real::{Ending, Guard, NetworkEvent, RealClusterWorld, TcpNetwork, TcpSettings};
+use stormglass_node::world::{NodeId, Peer};
 use stormglass_server::security::NodeSecurity;
 
 use crate::error::Failed;
@@ -79,6 +80,8 @@ pub(crate) async fn listen(
 struct EndingLog {
     /// When a refusal for lack of room was last logged. They come in floods.
     last_refusal: Mutex<Option<Instant>>,
+    /// The same for each node. A link keeps dialling, also if another node has taken the address of a removed one.
+    last_of_node: Mutex<BTreeMap<NodeId, (String, Instant)>>,
 }
 
 impl EndingLog {
@@ -92,7 +95,15 @@ impl EndingLog {
                 tracing::warn!("{event}; this is logged once a minute");
             }
         } else if is_distrusted_node || !matches!(event.ending, Ending::Closed | Ending::InputOutput(_)) {
-            tracing::warn!("{event}");
+            let text = event.to_string();
+            if let Some(Peer::Node(node)) = event.peer {
+                let mut all = self.last_of_node.lock().unwrap_or_else(PoisonError::into_inner);
+                if all.get(&node).is_some_and(|(last, at)| *last == text && at.elapsed() < REFUSAL_LOG_INTERVAL) {
+                    return;
+                }
+                all.insert(node, (text.clone(), Instant::now()));
+            }
+            tracing::warn!("{text}");
         }
     }
 }
