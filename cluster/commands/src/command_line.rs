@@ -28,7 +28,20 @@ pub const GROUPS: [(&str, &[&str]); 9] = [
     ("Run a node", &["serve", "demo"]),
     (
         "Read and write data",
-        &["get", "put", "delete", "increment", "scan", "document", "cell", "batch", "import", "export"],
+        &[
+            "get",
+            "put",
+            "delete",
+            "increment",
+            "transact",
+            "scan",
+            "watch",
+            "document",
+            "cell",
+            "batch",
+            "import",
+            "export",
+        ],
     ),
     ("Administer a cluster", &["cluster", "keyspace", "metadata", "repair"]),
     ("Secure a cluster", &["cert", "access"]),
@@ -148,8 +161,12 @@ pub(crate) enum Command {
     Delete(Delete),
     /// Atomically add to a number.
     Increment(crate::data::increment::Increment),
+    /// Check, read and write several keys atomically.
+    Transact(crate::data::transact::Transact),
     /// List keys in order.
     Scan(Scan),
+    /// Follow a keyspace's change feed.
+    Watch(crate::data::watch::Watch),
     /// Read, write, patch and query JSON documents.
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  \

@@ -20,7 +20,7 @@ const UNKNOWN: u8 = 4;
 /// The exit code of an operation that was not applied.
 fn exit_code_of(code: ErrorCode) -> u8 {
     match code {
-        ErrorCode::ConditionFailed => NEGATIVE,
+        ErrorCode::ConditionFailed | ErrorCode::TransactionCancelled | ErrorCode::UniqueViolation => NEGATIVE,
         code if code.is_caller_error() => INVALID,
         _ => UNAVAILABLE,
     }

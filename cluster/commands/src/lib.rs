@@ -121,6 +121,8 @@ async fn dispatch(command: Command, extension: &Extension, json: bool) -> Result
         },
         Command::Cell(command) => cells::cell(command, json).await,
         Command::Increment(arguments) => data::increment::increment(&arguments, json).await,
+        Command::Transact(arguments) => data::transact::transact(&arguments, json).await,
+        Command::Watch(arguments) => data::watch::watch(&arguments, json).await,
         Command::Document(command) => documents::document(command, json).await,
         Command::Scan(scan) => match scan.target.data.clone() {
             Some(data) => scan::on_directory(&data, &scan, json).await,

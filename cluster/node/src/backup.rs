@@ -29,7 +29,7 @@ use serde::Serialize;
 
 pub use self::coverage::Coverage;
 pub use self::manifest::Manifest;
-pub(crate) use self::protocol::{BackupReply, BackupRequest};
+pub(crate) use self::protocol::{BackupReply, BackupRequest, HoldRequest, HoldStage, HoldState};
 use crate::metadata::{FOLDER, mark_restored};
 use crate::replica::is_of_group;
 

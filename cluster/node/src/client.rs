@@ -4,14 +4,15 @@
 //!   request 41 ──▶ node        reply 41 ──▶ Ok | NotApplied | Unknown        timeout ──▶ Unknown
 //! ```
 //!
-//! A client of one node never retries, and one of a [`Pool`] only when that is safe: repeating a write with an unknown outcome may apply it twice, and only the caller knows whether that is
-//! safe. Late replies to timed-out requests are dropped. A request without a consistency level uses the keyspace's default.
+//! A client of one node never retries. One of a [`Pool`] does when that is safe, which includes every write of one linearizable key.
+//! Late replies to timed-out requests are dropped. A request without a consistency level uses the keyspace's default.
 
 mod backups;
 mod batch;
 mod cells;
 mod changes;
 mod documents;
+mod feed;
 mod maintenance;
 mod pool;
 mod queries;
@@ -20,6 +21,7 @@ mod search;
 mod session;
 mod system;
 mod topology;
+mod transactions;
 
 use std::time::Duration;
 
@@ -41,16 +43,20 @@ use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use session::Session;
 
 pub use crate::api::{MigrationReport, Unconverted};
-pub use crate::versioning::Expiry;
+pub use crate::feed::{Cursor, NotACursor};
+pub use crate::register::Requirement;
+pub use crate::versioning::{Expiry, TransactionId};
 pub use backups::{ClusterBackup, back_up_cluster};
 pub use batch::{BatchPut, Written};
 pub use cells::{Cell, CellPage};
 pub use changes::{Changed, Condition};
 pub use documents::Patched;
+pub use feed::{BuildProgress, Change, Events, Start, Watch};
 pub use pool::Pool;
 pub use queries::{Found, Wanted};
 pub use reads::Entry;
 pub use search::{Row, Rows, Search};
+pub use transactions::{Item, ItemResult, Transacted, Transaction};
 
 /// A value with the version it was read at.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -113,6 +119,8 @@ pub struct Client<W: ClusterWorld> {
     revision: u64,
     /// What writes state.
     options: WriteOptions,
+    /// For the next write.
+    idempotency_key: Option<Bytes>,
     pub(crate) last_expiries: LastExpiries,
 }
 
@@ -131,6 +139,7 @@ impl<W: ClusterWorld> Client<W> {
             warnings: Vec::new(),
             revision: 0,
             options: WriteOptions::default(),
+            idempotency_key: None,
             last_expiries: LastExpiries::default(),
         }
     }
@@ -247,8 +256,12 @@ impl<W: ClusterWorld> Client<W> {
         if let Err(error) = limits::check_key(&key).and_then(|()| limits::check_value(&value)) {
             return Completed { result: Err(error.into()), report: None };
         }
-        if self.options.keeps_expiry {
-            return Box::pin(self.put_keeping_expiry((key, value), &context, level.into(), timeout)).await;
+        let level = level.into();
+        if self.needs_proposal(self.options.keeps_expiry)
+            && let Some(written) =
+                Box::pin(self.write_by_proposal((key.clone(), Some(value.clone())), &context, level, timeout)).await
+        {
+            return written;
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let (token, known) = (self.token(&key), key.clone());
@@ -271,6 +284,12 @@ impl<W: ClusterWorld> Client<W> {
     ) -> Completed<Stamp> {
         if let Err(error) = limits::check_key(&key) {
             return Completed { result: Err(error.into()), report: None };
+        }
+        let level = level.into();
+        if self.needs_proposal(false)
+            && let Some(deleted) = Box::pin(self.write_by_proposal((key.clone(), None), &context, level, timeout)).await
+        {
+            return deleted;
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let (token, known) = (self.token(&key), key.clone());

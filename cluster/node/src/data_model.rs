@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use crate::documents::{DocumentError, Modification, check};
-use crate::metadata::Keyspaces;
+use crate::metadata::{Keyspaces, Tracking};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
 use crate::ring::Partitioner;
@@ -89,6 +89,11 @@ pub(crate) trait DataModel: Any + Send + Sync {
         false
     }
 
+    /// Whether it is a keyspace of `metadata/internal.rs`.
+    fn is_internal(&self) -> bool {
+        false
+    }
+
     /// Whether one tombstone can delete many keys.
     fn has_covering_tombstones(&self) -> bool {
         false
@@ -144,6 +149,21 @@ impl Rules {
 
     fn parts(&self) -> Option<(&dyn DataModel, Definition<'_>)> {
         self.0.as_ref().map(|(model, name, catalog)| (&**model, Definition { name, catalog }))
+    }
+
+    pub(crate) fn is_internal(&self) -> bool {
+        self.parts().is_some_and(|(model, _)| model.is_internal())
+    }
+
+    /// The feed and the unique indexes of the keyspace with this id. After a truncation, those of its name are others.
+    pub(crate) fn tracking(&self, keyspace: u32) -> Option<&Tracking> {
+        self.definition()?.catalog.tracking(keyspace)
+    }
+
+    /// The claims that a value of this keyspace needs: the id of each index's internal keyspace, and the key there.
+    pub(crate) fn claims(&self, keyspace: u32, value: Option<&Tagged>) -> Vec<(u32, Bytes)> {
+        let Some((tracking, value)) = self.tracking(keyspace).zip(value) else { return Vec::new() };
+        tracking.unique.iter().filter_map(|index| Some((index.state.store, index.claim(&value.value)?))).collect()
     }
 
     pub(crate) fn definition(&self) -> Option<Definition<'_>> {

@@ -7,10 +7,10 @@
 //!   requests       service (admission, handlers, replies), api (typed requests)
 //!   data models    kinds (documents, wide columns)
 //!   background     workers (streaming, anti-entropy, hinted handoff, failure detection, scrubbing)
-//!   replication    replication (last-write-wins, siblings, CASPaxos), context (keyspaces, epoch retries),
+//!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model (the trait that kinds implement)
 //!   algorithms     register (CASPaxos), repair (Merkle trees), hints, transfer (streaming plans), healing, swim,
-//!                  witness (rollback detection)
+//!                  witness (rollback detection), transaction (records), feed (shards and cursors)
 //!   metadata       metadata (members, placement, keyspaces), raft (a pure state machine)
 //!   foundations    protocol (messages, errors, features, ring, replica sets), model (versions, documents, cells),
 //!                  access (grants), telemetry, world (the network), config
@@ -38,6 +38,7 @@ mod context;
 pub mod coordinator;
 mod data_model;
 pub mod embedded;
+mod feed;
 mod healing;
 mod hints;
 mod kinds;
@@ -57,13 +58,14 @@ mod startup;
 mod swim;
 mod telemetry;
 pub use stormglass_text as text;
+mod transaction;
 pub mod transfer;
 mod witness;
 mod workers;
 pub mod world;
 
-use model::order;
 pub use model::{cells, documents, limits, versioning};
+use model::{internal_keys, order};
 pub use protocol::{Feature, outcome, replica_set, ring, wire};
 use protocol::{message, rpc};
 use telemetry::{hot, status};

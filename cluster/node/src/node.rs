@@ -238,7 +238,7 @@ impl<W: ClusterWorld> Node<W> {
             metrics.clone(),
         );
         let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
-        let context = Arc::new(NodeContext::new(config, group, coordinator, kinds::model_of));
+        let context = NodeContext::new(config, group, coordinator, kinds::model_of);
         let workers = WorkerStatus::new(&context);
         let migrations = Arc::<Migrations>::default();
         let service = Arc::new(Service::new(context.clone(), admission.clone(), &workers, migrations.clone()));

@@ -5,6 +5,7 @@
 //!   metrics       Prometheus metrics
 //!   diagnostics   the cluster overview, and the explanation of a slow read
 //!   admin         keyspace administration shared with the command line
+//!   follow        polls a change feed, also for the command line
 //!   members       connections to the other nodes
 //!   security      a secured node's connections, tokens and audit log
 //!   tls           certificates: loading, reloading, verifying and issuing
@@ -21,6 +22,7 @@ pub mod admin;
 mod compat;
 pub mod diagnostics;
 mod error;
+pub mod follow;
 pub mod http;
 pub mod members;
 mod metrics;

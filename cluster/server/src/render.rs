@@ -1,6 +1,8 @@
 //! The JSON that HTTP and `--json` share.
 //! Bytes that are not UTF-8 get an escaped field for display and an exact `_base64` field.
 
+mod changes;
+
 use std::time::{Duration, SystemTime};
 
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -19,6 +21,8 @@ use stormglass_node::outcome::Error;
 use stormglass_node::outcome::Failure;
 use stormglass_node::wire::{CellsCost, IndexState, MigrationState, QueryCost};
 use stormglass_node::world::NodeId;
+
+pub use self::changes::{event_json, items_json, transacted_json};
 
 /// The token of the next page. It needs no escaping in a URL.
 pub fn token_text(position: &[u8]) -> String {
@@ -276,8 +280,11 @@ pub fn fields_json(mut fields: Map<String, Value>, as_document: bool) -> String 
 
 /// An object that has fields, and one more whose value is this JSON text.
 pub(crate) fn with_member(fields: Map<String, Value>, name: &str, json: &str) -> String {
-    let fields = Value::Object(fields).to_string();
-    format!("{},\"{name}\":{json}}}", &fields[..fields.len() - 1])
+    append_member(&Value::Object(fields).to_string(), name, json)
+}
+
+fn append_member(object: &str, name: &str, json: &str) -> String {
+    format!("{}{}\"{name}\":{json}}}", &object[..object.len() - 1], if object == "{}" { "" } else { "," })
 }
 
 /// Valid JSON on one line, even if it was written with line breaks.

@@ -76,6 +76,20 @@ impl Ttl {
     }
 }
 
+/// The idempotency key of a write.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct Once {
+    /// For ten minutes, a repeat with this key returns the first result instead of writing again. Needs a linearizable keyspace.
+    #[arg(long, value_name = "KEY")]
+    pub(crate) idempotency_key: Option<String>,
+}
+
+impl Once {
+    pub(crate) fn apply_to(&self, client: &mut Client<RealClusterWorld>) {
+        client.set_idempotency_key(self.idempotency_key.clone().map(Into::into));
+    }
+}
+
 /// The node that a command is sent to.
 #[derive(Debug, Clone, Args)]
 pub struct Asked {

@@ -21,6 +21,7 @@ use stormglass_server::render::{add_bytes, batch_entry_text, batch_write_json, o
 use super::format::{InputArguments, Model, Reader, open_input};
 use super::keyspace::{KeyspaceArguments, WriteArguments};
 use super::progress::notice;
+use crate::arguments::Once;
 use crate::connection::connect;
 use crate::error::{Failed, query_failed};
 use crate::output::{print, say};
@@ -67,6 +68,8 @@ pub(crate) struct DeleteBatch {
     key_base64: bool,
     #[command(flatten)]
     target: KeyspaceArguments,
+    #[command(flatten)]
+    once: Once,
 }
 
 #[derive(Debug, Args)]
@@ -94,6 +97,8 @@ pub(crate) struct PutBatch {
     target: KeyspaceArguments,
     #[command(flatten)]
     write: WriteArguments,
+    #[command(flatten)]
+    once: Once,
     #[command(flatten)]
     input: InputArguments,
 }
@@ -128,6 +133,7 @@ async fn put_items(put: &PutBatch, json: bool) -> Result<ExitCode, Failed> {
     let KeyspaceArguments { keyspace, consistency, asked } = &put.target;
     let mut items = pairs(&put.pairs, put.key_base64)?;
     let mut client = connect(&asked.address).await?.in_keyspace(keyspace);
+    put.once.apply_to(&mut client);
     let mut model = Model::Values;
     if let Some(file) = &put.file {
         model = put.target.look_up().await?.model;
@@ -146,7 +152,9 @@ async fn delete_keys(delete: &DeleteBatch, json: bool) -> Result<ExitCode, Faile
     let items = delete.keys.iter().map(item).collect::<Result<Vec<_>, _>>()?;
     let mut admin = Admin::new(connect(&asked.address).await?.in_keyspace(keyspace), asked.timeout);
     admin.checked_keyspace(keyspace, Description::check_delete_without_context).await.map_err(query_failed)?;
-    let results = admin.into_client().put_batch(&items, *consistency, asked.timeout).await?;
+    let mut client = admin.into_client();
+    delete.once.apply_to(&mut client);
+    let results = client.put_batch(&items, *consistency, asked.timeout).await?;
     Ok(print_writes(&items, &results, Model::Values, json))
 }
 
@@ -227,7 +235,8 @@ fn print_text(key: &[u8], outcome: &str, detail: &[u8]) {
 /// The highest exit code of the items that failed.
 fn exit_code<T>(results: &[Result<T, Failure>]) -> Option<ExitCode> {
     let failures = results.iter().filter_map(|result| result.as_ref().err());
-    let is_condition = |failure: &Failure| failure.code() == ErrorCode::ConditionFailed;
+    let is_condition =
+        |failure: &Failure| matches!(failure.code(), ErrorCode::ConditionFailed | ErrorCode::UniqueViolation);
     let worst = failures.max_by_key(|it| (it.unknown, !it.code().is_caller_error(), !is_condition(it)))?;
     Some(if is_condition(worst) { ExitCode::from(1) } else { Failed::from(worst.clone()).exit_code() })
 }

@@ -5,7 +5,7 @@
 //!   repair status   each member's last pass over each partition ─▶ keep the latest per partition
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -146,7 +146,10 @@ async fn look(nodes: &mut Clients, mut away: Vec<NodeId>, asked: &Asked) -> Resu
     }
     let metadata = connect(&asked.address).await?.topology(asked.timeout, true).await?;
     let partitions = metadata.placement().map_or(0, |placement| placement.partitions() as usize);
-    Ok(RepairResults { passes, partitions: partitions * (1 + metadata.keyspaces().names().count()), away })
+    // Clients cannot list the internal keyspaces of transactions, feeds and unique indexes.
+    let internal = BTreeSet::from_iter(passes.keys().map(|(name, _)| name).filter(|name| name.starts_with('/')));
+    let keyspaces = metadata.keyspaces().names().count() + internal.len();
+    Ok(RepairResults { passes, partitions: partitions * (1 + keyspaces), away })
 }
 
 impl RepairResults {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use clap::Args;
 
-use crate::arguments::{Target, Ttl};
+use crate::arguments::{Once, Target, Ttl};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -32,6 +32,7 @@ pub(crate) struct Get {
     --node 10.0.0.7:7101\n  stormglass put session7 token --ttl 30m\n  stormglass put ada '{}' --keyspace users\n  stormglass put leader n1 --keyspace locks --if-absent\n  stormglass put temperature -5\n  stormglass put \
     note -- --json            # after -- nothing is a flag"
 )]
+#[command(mut_arg("idempotency_key", |key| key.conflicts_with("data")))]
 pub(crate) struct Put {
     /// The key: 1 to 32,768 bytes.
     #[arg(allow_negative_numbers = true)]
@@ -54,6 +55,8 @@ pub(crate) struct Put {
     #[command(flatten)]
     pub(crate) ttl: Ttl,
     #[command(flatten)]
+    pub(crate) once: Once,
+    #[command(flatten)]
     pub(crate) target: Target,
 }
 
@@ -61,6 +64,7 @@ pub(crate) struct Put {
 #[command(after_help = "Examples:\n  \
     stormglass delete user1\n  \
     stormglass delete leader --keyspace locks --if-value n1")]
+#[command(mut_arg("idempotency_key", |key| key.conflicts_with("data")))]
 pub(crate) struct Delete {
     /// The key.
     #[arg(allow_negative_numbers = true)]
@@ -70,6 +74,8 @@ pub(crate) struct Delete {
     pub(crate) context: Option<Bytes>,
     #[command(flatten)]
     pub(crate) condition: crate::data::conditions::Conditions,
+    #[command(flatten)]
+    pub(crate) once: Once,
     #[command(flatten)]
     pub(crate) target: Target,
 }

@@ -67,6 +67,7 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let target = &put.target;
     client.set_schema_version(put.schema_version);
     put.ttl.apply_to(&mut client);
+    put.once.apply_to(&mut client);
     let condition = put.condition.condition();
     let completed = client.put_if(key.clone(), value, condition, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);
@@ -77,6 +78,7 @@ pub(crate) async fn delete(delete: &Delete, json: bool) -> Result<ExitCode, Fail
     let target = &delete.target;
     let key = typed_key(&delete.key, target.key_base64)?;
     let mut client = connect_to(target).await?;
+    delete.once.apply_to(&mut client);
     let condition = delete.condition.condition();
     let completed = client.delete_if(key.clone(), condition, target.consistency, target.timeout).await;
     changed(completed, &key, target, json)

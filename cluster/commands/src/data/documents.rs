@@ -22,7 +22,7 @@ use super::arguments::{Delete, Get, Put};
 use super::conditions;
 use super::keys::{self, show_report, tell_warnings, value_to_put};
 use super::queries::{QueryDocuments, query};
-use crate::arguments::{Target, Ttl};
+use crate::arguments::{Once, Target, Ttl};
 use crate::connection::connect_checked;
 use crate::error::Failed;
 use crate::output::{print, say};
@@ -73,6 +73,8 @@ pub(crate) struct PatchDocument {
     schema_version: Option<u32>,
     #[command(flatten)]
     ttl: Ttl,
+    #[command(flatten)]
+    once: Once,
     #[command(flatten)]
     target: Target,
 }
@@ -139,6 +141,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
     let (mut client, _) = connect_checked(target, Description::check_documents).await?;
     client.set_schema_version(wanted.schema_version);
     wanted.ttl.apply_to(&mut client);
+    wanted.once.apply_to(&mut client);
     let completed = client.patch(key.clone(), &patch, wanted.if_version, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);
     show_report(&completed, target, json);

@@ -12,7 +12,7 @@ use stormglass_node::versioning::Stamp;
 use stormglass_server::render::{fields_json, object_of_key, readable, report_json};
 
 use super::keys::{show_report, tell_warnings};
-use crate::arguments::{Target, Ttl};
+use crate::arguments::{Once, Target, Ttl};
 use crate::connection::connect_to;
 use crate::error::Failed;
 use crate::output::{harmless, print};
@@ -23,7 +23,7 @@ use crate::values::typed_key;
     stormglass increment visits --keyspace counters\n  \
     stormglass increment ada --path stock.apples --by -3 --keyspace users\n\n\
     Prints the key's new value. A missing key or member counts as 0. The keyspace must be linearizable.\n\n\
-    Exit codes: 1 the value is not a number, or would overflow; 4 outcome unknown: a retry may add twice.")]
+    Exit codes: 1 the value is not a number, or would overflow; 4 outcome unknown: a retry may add twice, unless both have the same --idempotency-key.")]
 pub(crate) struct Increment {
     /// The key.
     #[arg(allow_negative_numbers = true)]
@@ -42,6 +42,8 @@ pub(crate) struct Increment {
     schema_version: Option<u32>,
     #[command(flatten)]
     ttl: Ttl,
+    #[command(flatten)]
+    once: Once,
     /// Like --json, but print a value that is JSON in the field `document`, instead of as a string.
     #[arg(long)]
     json_values: bool,
@@ -50,7 +52,7 @@ pub(crate) struct Increment {
 }
 
 pub(crate) async fn increment(arguments: &Increment, json: bool) -> Result<ExitCode, Failed> {
-    let Increment { key, by, path, if_version, schema_version, ttl, json_values, target } = arguments;
+    let Increment { key, by, path, if_version, schema_version, ttl, once, json_values, target } = arguments;
     let json = json || *json_values;
     if target.data.is_some() {
         return Err(Failed::new(ErrorCode::UnsupportedOperation, "increment needs a running node, not --data"));
@@ -60,6 +62,7 @@ pub(crate) async fn increment(arguments: &Increment, json: bool) -> Result<ExitC
     let mut client = connect_to(target).await?;
     client.set_schema_version(*schema_version);
     ttl.apply_to(&mut client);
+    once.apply_to(&mut client);
     let completed = client.add(key.clone(), (path, *by), *if_version, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);
     show_report(&completed, target, json);

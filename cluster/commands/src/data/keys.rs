@@ -71,6 +71,7 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect_to(&put.target).await?;
     client.set_schema_version(put.schema_version);
     put.ttl.apply_to(&mut client);
+    put.once.apply_to(&mut client);
     let context = put.context.clone().unwrap_or_default();
     let completed = client.put_knowing(key.clone(), value, context, put.target.consistency, put.target.timeout).await;
     tell_warnings(&mut client, json);
@@ -115,6 +116,7 @@ pub(crate) async fn delete(delete: &Delete, json: bool) -> Result<ExitCode, Fail
         Some(_) => connect_to(target).await?,
         None => connect_checked(target, Description::check_delete_without_context).await?.0,
     };
+    delete.once.apply_to(&mut client);
     let context = delete.context.clone().unwrap_or_default();
     let completed = client.delete_knowing(key.clone(), context, target.consistency, target.timeout).await;
     written(completed, &key, target, json)

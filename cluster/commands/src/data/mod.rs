@@ -10,3 +10,5 @@ pub(crate) mod increment;
 pub mod keys;
 mod queries;
 pub(crate) mod scan;
+pub(crate) mod transact;
+pub(crate) mod watch;

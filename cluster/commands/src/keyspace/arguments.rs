@@ -41,6 +41,10 @@ pub(crate) enum Keyspace {
     #[command(subcommand)]
     #[command(after_help = "Example:\n  stormglass keyspace index create people by-city --on address.city")]
     Index(Indexes),
+    /// Enable, disable and show the change feed.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass keyspace feed enable orders")]
+    Feed(super::feeds::Feeds),
     /// Change the structure of documents while clients read and write them.
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  \

@@ -13,16 +13,20 @@ use clap::{Args, Subcommand};
 use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
 use stormglass_node::Feature;
+use stormglass_node::client::BuildProgress;
 use stormglass_node::documents::IndexDefinition;
 use stormglass_node::metadata::Command;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::IndexState;
 use stormglass_node::world::NodeId;
-use stormglass_server::render::{index_json, index_overhead_percent};
+use stormglass_server::admin::unique_index_json;
+use stormglass_server::render::{index_overhead_percent, readable};
 
+use super::building::Building;
 use crate::arguments::Asked;
-use crate::connection::{admin, change, nodes};
+use crate::connection::{admin, change, nodes, print_entry};
 use crate::error::{Failed, not_read, query_failed};
-use crate::output::{is_unread, print, say};
+use crate::output::{counted, is_unread, print, say};
 
 /// Polling interval.
 const LOOK: Duration = Duration::from_millis(100);
@@ -44,6 +48,7 @@ pub(crate) enum Indexes {
     stormglass keyspace index create people by-city --on address.city\n  \
     stormglass keyspace index create people by-age --on age --range\n  \
     stormglass keyspace index create people by-both --on city --on age --range\n  \
+    stormglass keyspace index create people by-email --on email --unique\n  \
     stormglass keyspace index create people by-tag --on tags --each\n\n\
     Strings, numbers, true, false and null are indexed. With --each, so is every element of an array. Objects are not \
     indexed.")]
@@ -59,6 +64,9 @@ pub(crate) struct Create {
     /// Index each element of the arrays on the path.
     #[arg(long)]
     each: bool,
+    /// Refuse a write that gives a document the value of another. Documents where it is missing or null are exempt.
+    #[arg(long, conflicts_with = "each")]
+    unique: bool,
     /// Return immediately. Queries are rejected until enough nodes have built the index.
     #[arg(long)]
     no_wait: bool,
@@ -85,16 +93,24 @@ pub(crate) struct List {
 pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, Failed> {
     match command {
         Indexes::Create(create) => {
-            let Create { of, on, range, each, no_wait } = create;
+            let Create { of, on, range, each, unique, no_wait } = create;
             let on = IndexDefinition::new(on, *range, *each).map_err(|error| Failed::usage(error.to_string()))?;
             if on.is_compound() {
                 admin(&of.asked).await?.require(Feature::CompoundIndexes).await?;
             }
             let keyspace = of.keyspace.clone();
             let name = of.name.clone();
-            let made = change(Command::CreateIndex { keyspace, name, on: on.into() }, &of.asked, json).await?;
+            let made = if *unique {
+                let entry = admin(&of.asked).await?.create_unique_index(&keyspace, &name, on).await?;
+                print_entry(&format!("created unique index `{name}` on keyspace `{keyspace}`"), entry, json)
+            } else {
+                change(Command::CreateIndex { keyspace, name, on: on.into() }, &of.asked, json).await?
+            };
             if !no_wait {
                 built(of, json).await?;
+            }
+            if *unique && !no_wait {
+                without_duplicates(of, json).await?;
             }
             Ok(made)
         }
@@ -139,23 +155,52 @@ async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
     Ok(())
 }
 
+/// Waits until a unique index covers the existing documents, or has found duplicates among them.
+async fn without_duplicates(of: &OfIndex, json: bool) -> Result<(), Failed> {
+    let (mut admin, mut building) = (admin(&of.asked).await?, Building::new(json));
+    while let Some(unique) =
+        admin.uniqueness(&of.keyspace, &of.name).await.map_err(query_failed)?.filter(|it| !it.is_built)
+    {
+        if unique.progress.duplicates > 0 {
+            let advice = "new duplicates are refused, and the build finishes once these are changed or deleted";
+            return Err(Failed::new(ErrorCode::UniqueViolation, format!("{}\n{advice}", duplicates(&unique.progress))));
+        }
+        building.show(&unique.progress).await;
+    }
+    Ok(())
+}
+
+fn duplicates(progress: &BuildProgress) -> String {
+    let pairs = progress
+        .examples
+        .iter()
+        .map(|(first, second)| format!("\n    {:?} and {:?}", readable(first), readable(second)));
+    let count = counted(progress.duplicates, "document has", "documents have");
+    format!("{count} the value of another{}", String::from_iter(pairs))
+}
+
 async fn indexes_of(client: &mut crate::connection::NodeClient, of: &OfIndex) -> Result<Vec<IndexState>, Failed> {
     client.indexes(&of.keyspace, of.asked.timeout).await.map_err(not_read)
 }
 
 async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
-    let (indexes, away) = admin(&list.asked).await?.indexes(&list.keyspace).await.map_err(query_failed)?;
+    let mut admin = admin(&list.asked).await?;
+    let (indexes, away) = admin.indexes(&list.keyspace).await.map_err(query_failed)?;
     for state in indexes.into_iter().take_while(|_| !is_unread()) {
+        let unique = admin.uniqueness(&list.keyspace, &state.name).await.map_err(query_failed)?;
         if json {
-            print(&index_json(&state).to_string());
+            print(&unique_index_json(&state, unique.as_ref()).to_string());
             continue;
         }
         let IndexState { name, path, partitions_built, partitions_to_build, .. } = &state;
-        let kind = [(state.range, ", ranges"), (state.each, ", each element")];
+        let kind = [(state.range, ", ranges"), (state.each, ", each element"), (unique.is_some(), ", unique")];
         let kind: String = kind.iter().filter(|(has, _)| *has).map(|(_, kind)| *kind).collect();
-        let stage = match partitions_to_build {
-            0 => "built".to_string(),
-            all => format!("being built: {partitions_built} of {all} partitions"),
+        let stage = match (partitions_to_build, unique.filter(|it| !it.is_built).map(|it| it.progress)) {
+            (_, Some(progress)) if progress.duplicates > 0 => format!("blocked: {}", duplicates(&progress)),
+            (_, Some(BuildProgress { obstacle: Some(obstacle), .. })) => format!("the build is waiting: {obstacle}"),
+            (0, Some(progress)) => format!("looking for duplicates: {} documents so far", progress.rows_seen),
+            (0, None) => "built".to_string(),
+            (all, _) => format!("being built: {partitions_built} of {all} partitions"),
         };
         print(&format!("{name}  on {path}{kind}; {stage}"));
         let asked = match state.pages {

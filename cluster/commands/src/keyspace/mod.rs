@@ -2,8 +2,10 @@
 //! The rules are in `stormglass_server::admin`, which the HTTP API shares.
 
 pub(crate) mod arguments;
+mod building;
 mod discard;
 mod dry_run;
+mod feeds;
 mod indexes;
 mod kind;
 mod migrations;
@@ -25,6 +27,7 @@ use crate::error::Failed;
 pub(crate) async fn keyspace(command: &Keyspace, json: bool) -> Result<ExitCode, Failed> {
     match command {
         Keyspace::Index(command) => indexes(command, json).await,
+        Keyspace::Feed(command) => feeds::feeds(command, json).await,
         Keyspace::Migration(command) => migrations(command, json).await,
         Keyspace::Schema(command) => schemas(command, json).await,
         Keyspace::Create(of) => {

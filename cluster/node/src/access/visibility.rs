@@ -18,9 +18,8 @@ impl<'k> Need<'k> {
                 Self::Authentication
             }
             folder if folder.starts_with("place") => Self::Authentication,
-            "keyspace" | "kind" | "model" | "retention" | "index" | "schema" | "migration" | "origin" | "removed" => {
-                Self::Describe(segments.next().unwrap_or_default())
-            }
+            "keyspace" | "kind" | "model" | "retention" | "index" | "schema" | "migration" | "origin" | "removed"
+            | "feed" | "unique" => Self::Describe(segments.next().unwrap_or_default()),
             _ => Self::ClusterAdmin,
         }
     }

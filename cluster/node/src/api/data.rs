@@ -64,7 +64,7 @@ impl ChangeReply {
         match reply {
             RegisterReply::Applied(written, _) => Ok(Self::Applied(written)),
             RegisterReply::Current(current) => Ok(Self::Differs(current)),
-            RegisterReply::Inapplicable(_) | RegisterReply::Stored(_) => Err(malformed()),
+            _ => Err(malformed()),
         }
     }
 }

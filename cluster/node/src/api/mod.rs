@@ -8,21 +8,27 @@
 
 mod admin;
 mod batch;
+mod builds;
 mod codec;
 mod data;
+mod feed;
 mod handler;
 mod migrations;
 mod operation;
 mod pages;
 mod peers;
 mod register;
+mod register_codec;
+mod transaction;
 mod witness;
 mod write_batch;
 
 pub(crate) use self::admin::*;
 pub(crate) use self::batch::*;
+pub(crate) use self::builds::*;
 pub(crate) use self::codec::{Encoding, Payload, malformed};
 pub(crate) use self::data::*;
+pub(crate) use self::feed::*;
 pub(crate) use self::handler::{Call, Handler};
 pub(crate) use self::migrations::MigrationReportRequest;
 pub use self::migrations::{MigrationReport, Unconverted};
@@ -30,9 +36,10 @@ pub(crate) use self::operation::Operation;
 pub(crate) use self::pages::*;
 pub(crate) use self::peers::Sent;
 pub(crate) use self::register::*;
+pub(crate) use self::transaction::*;
 pub(crate) use self::witness::*;
 pub(crate) use self::write_batch::*;
-use crate::backup::{BackupReply, BackupRequest};
+use crate::backup::{BackupReply, BackupRequest, HoldRequest, HoldState};
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata::{Answer, command};
 use crate::outcome::Error;
@@ -75,4 +82,9 @@ codec::table! {
     ExchangeMarks: ExchangeMarks => MarksSeen, tag 2;
     ReadPage: ReadPage => Page, tag 3;
     WriteBatch: WriteBatch => WriteOutcomes, tag 4;
+    Transact: TransactRequest => TransactReply, tag 5;
+    AwaitTransaction: AwaitTransaction => PhaseReply, tag 6;
+    ReadFeed: ReadFeed => FeedPage, tag 7;
+    BuildStatus: BuildStatus => BuildReport, tag 8;
+    BackupHold: HoldRequest => HoldState, tag 9;
 }

@@ -18,6 +18,16 @@ pub(crate) struct Operation<'r> {
 }
 
 impl Request {
+    /// Whether it is a single write or a transaction that can be repeated, on any node.
+    pub(crate) fn has_idempotency_key(&self) -> bool {
+        match self {
+            Self::Register(request) => request.command.idempotency_key.is_some(),
+            // The cancellation of a repeat by a conflict would hide that the first is in doubt.
+            Self::Transact(request) => request.idempotency_key.is_some() && !request.never_waits,
+            _ => false,
+        }
+    }
+
     pub(crate) fn operation(&self) -> Operation<'_> {
         let read = |name, keyspace, key| Operation { name, keyspace, access: Some(Access::Read), key };
         let write = |name, keyspace, key| Operation { name, keyspace, access: Some(Access::Write), key: Some(key) };
@@ -36,13 +46,24 @@ impl Request {
             Self::Register(request) => {
                 let command = &request.command;
                 let name = match &command.operation {
-                    RegisterOperation::Read => return read("get", &request.keyspace, Some(&command.key)),
+                    RegisterOperation::Read | RegisterOperation::Upkeep(_) => {
+                        return read("get", &request.keyspace, Some(&command.key));
+                    }
                     RegisterOperation::Write(value) => name_of_write(value.is_some(), command.condition.is_some()),
                     RegisterOperation::Modify(Modification::Patch(_)) => "patch",
                     RegisterOperation::Modify(Modification::Increment { .. }) => "increment",
                 };
                 write(name, &request.keyspace, &command.key)
             }
+            Self::Transact(request) => {
+                // It is counted, and routed, by its first item.
+                let first = request.items.first();
+                let access = if request.is_write() { Access::Write } else { Access::Read };
+                let keyspace = first.map_or("", |item| &item.keyspace);
+                Operation { name: "transact", keyspace, access: Some(access), key: first.map(|item| &item.command.key) }
+            }
+            Self::ReadFeed(request) => read("read_feed", &request.keyspace, None),
+            Self::BuildStatus(request) => other("build_status", &request.keyspace),
             Self::GetBatch(batch) => other("get_batch", &batch.keyspace),
             Self::PutBatch(batch) => other("put_batch", &batch.keyspace),
             Self::WriteBatch(batch) => other("put_batch", &batch.keyspace),

@@ -21,6 +21,8 @@ pub(crate) struct WriteBatch {
     pub(crate) keeps_expiry: bool,
     #[prost(message, repeated, tag = "5")]
     pub(crate) items: Vec<WriteItem>,
+    #[prost(bytes = "bytes", optional, tag = "6")]
+    pub(crate) idempotency_key: Option<Bytes>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -53,7 +55,8 @@ impl From<PutBatch> for WriteBatch {
             expiry,
             condition: None,
         };
-        Self { keyspace, level, schema_version, keeps_expiry: false, items: items.into_iter().map(item).collect() }
+        let items = items.into_iter().map(item).collect();
+        Self { keyspace, level, schema_version, keeps_expiry: false, items, idempotency_key: None }
     }
 }
 

@@ -38,5 +38,30 @@ pub(crate) enum BackupReply {
     Done,
     /// The node was not in the manifest's epoch throughout its checkpoint.
     PlacementChanged,
+    /// The nodes could not hold their transaction records and feeds until all had their checkpoints.
+    HoldLapsed,
     Failed(String),
+}
+
+/// Asks another node how far its checkpoint for this backup has come.
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+pub(crate) struct HoldRequest {
+    #[prost(fixed64, tag = "1")]
+    pub(crate) id: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+pub(crate) struct HoldState {
+    #[prost(enumeration = "HoldStage", tag = "1")]
+    pub(crate) stage: i32,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub(crate) enum HoldStage {
+    NotBegun = 0,
+    Begun = 1,
+    Holding = 2,
+    Checkpointed = 3,
+    Failed = 4,
 }

@@ -73,7 +73,9 @@ pub async fn back_up_cluster<W: ClusterWorld>(
         let manifest = driver.describe(ids.next_u64(), number, without).await?;
         driver.run(&BackupRequest::Checkpoint { manifest: manifest.clone() }, &manifest, &mut |_, _| ()).await;
         attempts += 1;
-        if attempts == ATTEMPTS_MAX || !driver.parts.iter().any(|part| part.reply == BackupReply::PlacementChanged) {
+        let is_passing =
+            |part: &Part<'_, W>| matches!(part.reply, BackupReply::PlacementChanged | BackupReply::HoldLapsed);
+        if attempts == ATTEMPTS_MAX || !driver.parts.iter().any(is_passing) {
             break manifest;
         }
         driver.sleep(BACKOFF * attempts).await;
@@ -260,6 +262,9 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
             BackupReply::Working | BackupReply::Done => String::new(),
             BackupReply::PlacementChanged => {
                 "the placement changed during the backup, or this node lags behind it; try again when data has stopped moving".into()
+            }
+            BackupReply::HoldLapsed => {
+                "the nodes could not pause transactions together; check that all are up and reach each other".into()
             }
             BackupReply::Failed(reason) => reason,
         };

@@ -144,11 +144,16 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Vec<Result<Written, Failure>> {
         let deadline = self.deadline(timeout);
-        let is_plain =
-            !self.options.keeps_expiry && items.iter().all(|item| !item.is_delete && item.condition.is_none());
+        let idempotency_key = self.idempotency_key.take();
+        let is_plain = idempotency_key.is_none()
+            && !self.options.keeps_expiry
+            && items.iter().all(|item| !item.is_delete && item.condition.is_none());
         let replies = match is_plain {
             true => self.execute(self.plain_batch(items, level), timeout).await.result,
-            false => self.execute(self.write_batch(items, level), timeout).await.result.map(|outcomes| outcomes.0),
+            false => {
+                let batch = WriteBatch { idempotency_key, ..self.write_batch(items, level) };
+                self.execute(batch, timeout).await.result.map(|outcomes| outcomes.0)
+            }
         };
         let mut results = Vec::new();
         match replies {
@@ -198,7 +203,8 @@ impl<W: ClusterWorld> Client<W> {
             condition: item.condition.as_ref().map(Condition::to_wire),
         };
         let items = items.iter().map(item).collect();
-        WriteBatch { keyspace: self.keyspace.clone(), level: wire_level(level), schema_version, keeps_expiry, items }
+        let (keyspace, level) = (self.keyspace.clone(), wire_level(level));
+        WriteBatch { keyspace, level, schema_version, keeps_expiry, items, idempotency_key: None }
     }
 
     async fn put_alone(

@@ -10,13 +10,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Client, Versioned, malformed};
+use super::{Client, Pool, Versioned, malformed};
 use crate::api::{
     ChangeReply, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, WriteOptions,
 };
 use crate::coordinator::{Completed, Level};
 use crate::limits;
-use crate::outcome::Error;
+use crate::outcome::{Error, ErrorCode};
 pub use crate::register::Condition;
 use crate::versioning::Stamp;
 use crate::wire::ClientChange;
@@ -82,22 +82,38 @@ impl<W: ClusterWorld> Client<W> {
         self.change((key, value), condition.into(), None, level.into(), timeout).await
     }
 
-    /// Only a proposal sees the current expiry.
-    pub(super) async fn put_keeping_expiry(
+    /// Whether a put or a delete must be sent as a linearizable command. Only a proposal sees the current expiry.
+    pub(super) fn needs_proposal(&self, keeps_expiry: bool) -> bool {
+        keeps_expiry
+            || self.idempotency_key.is_some()
+            || self.pool.as_ref().is_some_and(|pool| pool.numbers_writes(&self.keyspace))
+    }
+
+    /// `None` if only the pool wanted a proposal, and was wrong about the keyspace.
+    pub(super) async fn write_by_proposal(
         &mut self,
-        (key, value): (Bytes, Bytes),
+        (key, value): (Bytes, Option<Bytes>),
         context: &Bytes,
         level: Option<Level>,
         timeout: Duration,
-    ) -> Completed<Stamp> {
+    ) -> Option<Completed<Stamp>> {
+        let is_required = (self.options.keeps_expiry && value.is_some()) || self.idempotency_key.is_some();
         if !context.is_empty() {
-            let error = Error::invalid_request("a causal context cannot be combined with a kept TTL");
-            return Completed { result: Err(error.into()), report: None };
+            let error =
+                Error::invalid_request("a causal context cannot be combined with a kept TTL or an idempotency key");
+            return is_required.then(|| Completed { result: Err(error.into()), report: None });
         }
-        self.change((key, Some(value)), None, None, level, timeout).await.and_then(|changed| match changed {
+        let changed = self.change((key, value), None, None, level, timeout).await;
+        if !is_required
+            && changed.result.as_ref().is_err_and(|it| it.code() == ErrorCode::UnsupportedOperation && !it.unknown)
+        {
+            self.pool.iter().for_each(Pool::forget_routes);
+            return None;
+        }
+        Some(changed.and_then(|changed| match changed {
             Changed::Made(version) => Ok(version),
             Changed::Differs(_) => Err(malformed().into()),
-        })
+        }))
     }
 
     /// Sends a conditional write. For a patched document, `revision` is the one in which it was read.
@@ -113,7 +129,7 @@ impl<W: ClusterWorld> Client<W> {
         if let Err(error) = checked {
             return Completed { result: Err(error.into()), report: None };
         }
-        let replied = if self.options != WriteOptions::default() {
+        let replied = if self.options != WriteOptions::default() || (revision.is_none() && self.needs_proposal(false)) {
             let command =
                 RegisterCommand { condition, ..RegisterCommand::new(key.clone(), RegisterOperation::Write(value)) };
             self.register(command, level, timeout).await.and_then(|reply| Ok(ChangeReply::of(reply)?))
@@ -134,7 +150,7 @@ impl<W: ClusterWorld> Client<W> {
         })
     }
 
-    /// Sends a command with this client's schema version and expiry.
+    /// Sends a command with this client's schema version, expiry and idempotency key.
     pub(super) async fn register(
         &mut self,
         command: RegisterCommand,
@@ -142,8 +158,9 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<RegisterReply> {
         let (level, _, keyspace) = self.common(level, timeout);
-        let request =
-            RegisterRequest { keyspace, level, command: RegisterCommand { options: self.options, ..command } };
+        let command =
+            RegisterCommand { options: self.options, idempotency_key: self.idempotency_key.take(), ..command };
+        let request = RegisterRequest { keyspace, level, command };
         self.call(Box::new(request), timeout).await
     }
 }

@@ -67,9 +67,10 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<Patched> {
         let level = level.into();
+        let is_plain = self.options == WriteOptions::default() && self.idempotency_key.is_none();
         let patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout).await;
         let is_unknown_request = patched.result.as_ref().is_err_and(|it| it.code() == ErrorCode::InvalidRequest);
-        if is_unknown_request && self.options == WriteOptions::default() {
+        if is_unknown_request && is_plain {
             return Box::pin(self.patch_here(key, patch, version, level, timeout)).await;
         }
         patched
@@ -132,7 +133,7 @@ impl<W: ClusterWorld> Client<W> {
                 Ok(Patched::Differs(Versioned { value, version }))
             }
             RegisterReply::Inapplicable(error) => Ok(Patched::Refused(error)),
-            RegisterReply::Stored(_) => Err(super::malformed().into()),
+            _ => Err(super::malformed().into()),
         })
     }
 

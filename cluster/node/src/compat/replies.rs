@@ -33,7 +33,6 @@ fn encode_reply(reply: Reply) -> Result<ClientReply, Error> {
             ClientReply { differs: true, ..encode_get(current) }
         }
         Reply::Register(RegisterReply::Applied(written, value)) => ClientReply { value, ..encode_write(written) },
-        Reply::Register(RegisterReply::Stored(_)) => return Err(malformed()),
         Reply::Register(RegisterReply::Inapplicable(error)) => carried(
             match error {
                 DocumentError::Malformed(why) => format!("m{why}"),

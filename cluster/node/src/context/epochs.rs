@@ -7,7 +7,7 @@
 //! A quorum therefore counts responses from a single epoch, and an epoch change costs a request one extra round trip. What survives
 //! between attempts is up to the [`Operation`]: a write keeps its row and timestamp, and a read starts from scratch.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use engine::world::{Clock, Instant, probe};
@@ -30,6 +30,24 @@ pub(crate) trait Operation<W: ClusterWorld>: Send {
         level: Level,
         timeout: Duration,
     ) -> impl Future<Output = (Tried<Self::Output>, Option<Late>)> + Send;
+}
+
+impl<W: ClusterWorld, O: Operation<W>> Operation<W> for &mut O {
+    type Output = O::Output;
+
+    fn attempt(
+        &mut self,
+        coordinator: &Coordinator<W>,
+        level: Level,
+        timeout: Duration,
+    ) -> impl Future<Output = (Tried<Self::Output>, Option<Late>)> + Send {
+        O::attempt(self, coordinator, level, timeout)
+    }
+}
+
+/// Runs the follow-ups of operations that are not a client's whole request.
+pub(crate) trait FollowUpRunner<W: ClusterWorld>: Send + Sync {
+    fn spawn(self: Arc<Self>, follow_up: FollowUp<W>);
 }
 
 /// The read repair or hinting that remains after replying to a client.
@@ -60,6 +78,14 @@ impl<T, W: ClusterWorld> Outcome<T, W> {
 }
 
 impl<W: ClusterWorld> NodeContext<W> {
+    /// Starts what remains of an operation in a task of its own, and returns the rest.
+    pub(crate) fn detach<T>(&self, Outcome { completed, follow_up }: Outcome<T, W>) -> Reported<T> {
+        if let Some((follow_up, runner)) = follow_up.zip(self.follow_ups.get().and_then(Weak::upgrade)) {
+            runner.spawn(follow_up);
+        }
+        completed
+    }
+
     /// Runs `operation` until an attempt ends within its epoch, or the target's timeout expires.
     pub(crate) async fn across_epochs<O: Operation<W>>(
         &self,

@@ -15,7 +15,7 @@ use super::NodeContext;
 use crate::cells::Former;
 use crate::coordinator::Coordinator;
 use crate::data_model::{DataModel, Provisional, Rules};
-use crate::metadata::{Conflict, Keyspaces, Kind};
+use crate::metadata::{Conflict, Keyspaces, Kind, is_internal};
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::ring::{DATA_KEYSPACE, Placement, has_partitioner};
 use crate::world::ClusterWorld;
@@ -68,6 +68,15 @@ impl<W: ClusterWorld> Target<W> {
         (self.timeout, self.waited) = (self.timeout.saturating_sub(time), self.waited + time);
     }
 
+    /// This target in the current epoch, with the time that is left.
+    pub(crate) fn until(&self, context: &NodeContext<W>, deadline: Instant) -> Self {
+        let mut later = self.clone();
+        later.spend(self.timeout.saturating_sub(deadline.saturating_since(context.world.clock().now())));
+        // The replicas of a keyspace that is gone refuse.
+        later.coordinator = context.successor(self.coordinator.placement()).unwrap_or(later.coordinator);
+        later
+    }
+
     /// How values are validated and converted now.
     pub(crate) fn rules(&self, context: &NodeContext<W>) -> Rules {
         let rules = |model| Rules::new(model, self.keyspace.clone(), context.keyspaces());
@@ -78,6 +87,10 @@ impl<W: ClusterWorld> Target<W> {
     pub(crate) async fn current_rules(&self, context: &NodeContext<W>, deadline: Instant) -> Result<Rules, Error> {
         if self.model.as_ref().is_some_and(|model| model.has_schema_versions()) {
             context.wait_for_metadata(deadline).await?;
+        }
+        let keyspace = self.coordinator.placement().keyspace();
+        if !context.knows_tracking(keyspace) {
+            Box::pin(context.wait_until(deadline, || context.knows_tracking(keyspace))).await?;
         }
         Ok(self.rules(context))
     }
@@ -181,6 +194,9 @@ impl<W: ClusterWorld> NodeContext<W> {
             return Err(Error::invalid(ErrorCode::KeyspaceNotFound, reason));
         };
         let started = self.world.clock().now();
+        if is_internal(&route.keyspace) {
+            self.wait_until(started + route.timeout, || group.keyspaces().get(&route.keyspace).is_some()).await?;
+        }
         let (keyspace, kind) = group.keyspace(&route.keyspace, route.caller, route.timeout).await?;
         group.until_it_can_place(keyspace.id, self.world.clock(), route.timeout).await;
         // The record may have come from the leader. The local coordinator then has only a provisional model.
@@ -202,7 +218,22 @@ impl<W: ClusterWorld> NodeContext<W> {
 
     /// Waits until this node has applied the metadata of the epoch in which it serves.
     async fn wait_for_metadata(&self, deadline: Instant) -> Result<(), Error> {
-        while !self.knows_epoch() {
+        self.wait_until(deadline, || self.knows_epoch()).await
+    }
+
+    /// Whether this node's catalog has the feed and the unique indexes that a keyspace has in the current epoch.
+    fn knows_tracking(&self, keyspace: u32) -> bool {
+        let Some(group) = &self.group else { return true };
+        let Some(epoch) = group.placement().handover().and_then(|handover| handover.tracking_epoch) else {
+            return true;
+        };
+        let is_known = |catalog: Arc<Keyspaces>| catalog.name_of(keyspace).is_some() || catalog.is_removed(keyspace);
+        group.view().status.epoch >= epoch && is_known(group.keyspaces())
+    }
+
+    /// Waits until this node has applied the metadata that `is_applied` looks for.
+    pub(crate) async fn wait_until(&self, deadline: Instant, is_applied: impl Fn() -> bool) -> Result<(), Error> {
+        while !is_applied() {
             let now = self.world.clock().now();
             if now >= deadline {
                 let reason = "this node has not applied the metadata of the current epoch yet; try again";
@@ -237,7 +268,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The coordinator of a placement's keyspace in the current epoch.
-    pub(super) fn successor(&self, placement: &Placement) -> Result<Arc<Coordinator<W>>, Error> {
+    pub(crate) fn successor(&self, placement: &Placement) -> Result<Arc<Coordinator<W>>, Error> {
         match placement.keyspace() {
             DATA_KEYSPACE => Ok(self.coordinator()),
             keyspace => self.coordinator_of(keyspace, placement.replication()),

@@ -7,14 +7,14 @@ mod access;
 mod epochs;
 mod keyspaces;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use engine::Db;
 use engine::world::{Clock, Tasks};
 
-pub(crate) use self::epochs::{FollowUp, Operation, Outcome};
+pub(crate) use self::epochs::{FollowUp, FollowUpRunner, Operation, Outcome};
 use self::keyspaces::Coordinators;
 pub(crate) use self::keyspaces::{Access, ModelFactory, Route, Target};
 use crate::config::NodeConfig;
@@ -26,6 +26,7 @@ use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
 use crate::rpc::Exchanges;
 use crate::swim::DownNodes;
+use crate::transaction::Transactions;
 use crate::witness::Witness;
 use crate::world::{ClusterWorld, NodeId};
 
@@ -41,6 +42,11 @@ pub(crate) struct NodeContext<W: ClusterWorld> {
     pub(crate) witness: Witness,
     /// The requests that this node has sent to the services of others.
     pub(crate) forwarded: Exchanges<EncodedReply>,
+    pub(crate) transactions: Arc<Transactions>,
+    /// For the tasks that a request leaves behind.
+    this: Weak<Self>,
+    /// Set by the service.
+    pub(crate) follow_ups: OnceLock<Weak<dyn FollowUpRunner<W>>>,
     /// The coordinator of the default keyspace.
     coordinator: ArcSwap<Coordinator<W>>,
     of_keyspaces: Coordinators<W>,
@@ -52,9 +58,13 @@ impl<W: ClusterWorld> NodeContext<W> {
         group: Option<Group<W>>,
         coordinator: Coordinator<W>,
         models: ModelFactory,
-    ) -> Self {
-        Self {
+    ) -> Arc<Self> {
+        let origin = crate::rpc::new_origin(coordinator.world());
+        Arc::new_cyclic(|this| Self {
             world: coordinator.world().clone(),
+            transactions: Arc::new(Transactions::new(config.node, origin)),
+            this: this.clone(),
+            follow_ups: OnceLock::new(),
             config,
             group,
             metrics: coordinator.metrics().clone(),
@@ -64,7 +74,11 @@ impl<W: ClusterWorld> NodeContext<W> {
             forwarded: Exchanges::new(coordinator.world().rng("forwarded requests").next_u64()),
             coordinator: ArcSwap::from_pointee(coordinator),
             of_keyspaces: Coordinators::new(models),
-        }
+        })
+    }
+
+    pub(crate) fn shared(&self) -> Arc<Self> {
+        self.this.upgrade().expect("a borrowed context is alive")
     }
 
     /// The default keyspace's coordinator in the current epoch. The epoch never decreases, even across threads.

@@ -27,9 +27,9 @@ use super::{ConsistencyReport, Coordinator, Counted, LateWrite, Level, Tried, ma
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer, Standing, Wanted};
+use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer, Resolution, Standing, Wanted};
 use crate::replica_set::Configuration;
-use crate::versioning::{ReadRow, RequestId, Stamp};
+use crate::versioning::{Intent, ReadRow, RequestId, Stamp};
 use crate::wire::ReplicaVote;
 use crate::world::{ClusterWorld, NodeId};
 
@@ -49,6 +49,8 @@ pub(crate) struct Agreement {
     pub(super) pending: Arc<Pending>,
     /// Whether the request was routed to this node as the proposer of its partition.
     pub(crate) may_lead: bool,
+    /// The keyspace's change feed in the current epoch.
+    pub(crate) feed: Option<u32>,
     /// What the next ballot must exceed.
     pub(super) ahead: Option<Stamp>,
     /// The number of preemptions so far.
@@ -116,6 +118,7 @@ impl Agreement {
             deadline,
             pending,
             may_lead: false,
+            feed: None,
             ahead: None,
             beaten: 0,
             took: Duration::ZERO,
@@ -126,6 +129,12 @@ impl Agreement {
     /// Replaces the operation for the next epoch, and keeps the record of earlier proposals.
     pub(crate) fn set_wanted(&self, wanted: Wanted) {
         self.pending.state().proposer.wanted = wanted;
+    }
+
+    /// Lets the request run again after it has met an obstacle. Its next ballot begins by resolving this intent.
+    pub(crate) fn resume(&mut self, resolution: Option<Resolution>) {
+        self.pending.state().proposer.resolution = resolution;
+        self.beaten = 0;
     }
 
     pub(crate) fn id(&self) -> Option<RequestId> {
@@ -414,10 +423,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         };
         let has_expired = newest.as_ref().is_some_and(|row| self.has_expired(&agreement.key, row.expires));
         let held = newest.as_ref();
-        let newest = Newest { row: held, is_chosen, has_expired };
+        let staged = held.and_then(ReadRow::intent).and_then(Intent::value);
+        let staged_has_expired = staged.is_some_and(|value| self.has_expired(&agreement.key, value.expires));
+        let newest = Newest { row: held, is_chosen, has_expired, staged_has_expired, feed: agreement.feed };
         let (batch, Decision { row, results }) = decide(&waiting, agreement.level, ballot, newest);
         let Some(row) = row else {
-            held.iter().for_each(|row| self.replica.check_returned(&agreement.key, row, Level::Quorum));
+            let returned = held.filter(|_| results.iter().any(register::is_observation));
+            returned.iter().for_each(|row| self.replica.check_returned(&agreement.key, row, Level::Quorum));
             return Round::Ended(answer(&batch, results, report), None);
         };
         let at = self.world.clock().now();
@@ -431,6 +443,9 @@ impl<W: ClusterWorld> Coordinator<W> {
             Ok(Votes { exchange, held, .. }) => {
                 self.replica.check_written(&key, || Some(row.clone()), agreement.level);
                 self.replica.check_chosen(&key, &row);
+                if row.due_for_feed() == Some(0) {
+                    self.note_unpublished(&key);
+                }
                 let has_it = |node: &NodeId| held.get(node).is_some_and(Option::is_some);
                 if let Some(led) = led.as_ref().filter(|_| has_it(&self.node)) {
                     led.leadership().note_stored(&key, ballot.stamp);

@@ -26,10 +26,10 @@ mod proposers;
 pub(crate) mod quorum;
 mod read;
 mod repair;
-mod request_numbers;
 mod scan;
 mod scan_quorum;
 mod siblings;
+mod unpublished;
 pub(crate) mod vote_failures;
 mod vote_latency;
 mod votes;
@@ -52,7 +52,7 @@ use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Origin, Replica};
 use crate::ring::{Placement, PlacementError};
-use crate::rpc::{Exchange, Exchanges};
+use crate::rpc::{Exchange, Exchanges, RequestNumbers};
 use crate::swim::DownNodes;
 use crate::versioning::ReadRow;
 use crate::versioning::{ClockWatch, Expires, HybridClock, Row, Stamp};
@@ -70,10 +70,10 @@ use quorum::Counted;
 pub(crate) use quorum::wanted;
 pub(crate) use read::ReadOperation;
 pub(crate) use repair::{Comparison, Stopped};
-pub(crate) use request_numbers::Numbered;
 pub(crate) use scan::{Listed, Listing, RegisterRead, Registers, ScanOrder};
 pub(crate) use scan_quorum::Through;
 pub(crate) use siblings::NotBegun;
+pub(crate) use unpublished::{Backlog, Shard};
 pub(crate) use write::join;
 
 pub use crate::outcome::{
@@ -150,7 +150,8 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     /// Of this epoch only.
     leaderships: Arc<leaderships::Leaderships>,
     proposers: Arc<proposers::Proposers>,
-    request_numbers: Arc<request_numbers::RequestNumbers>,
+    request_numbers: Arc<RequestNumbers>,
+    unpublished: Arc<unpublished::Unpublished>,
     max_clock_offset: Duration,
 }
 
@@ -167,7 +168,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let clock = Arc::new(Mutex::new(HybridClock::new(node, max_clock_offset)));
         let watch = ClockWatch::new(placement.members().len().saturating_sub(1), max_clock_offset);
         let watch = Arc::new(Mutex::new(watch));
-        let request_numbers = Arc::new(request_numbers::RequestNumbers::new(world.rng("request origin").next_u64()));
+        let request_numbers = Arc::new(RequestNumbers::of_coordinator(crate::rpc::new_origin(&world)));
         Self {
             outbox: Outbox::new(node, replica.clone(), exchanges.clone()),
             read_latencies: Arc::default(),
@@ -187,6 +188,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             leaderships: Arc::default(),
             proposers: Arc::default(),
             request_numbers,
+            unpublished: Arc::default(),
             max_clock_offset,
         }
     }

@@ -218,7 +218,10 @@ impl Pending {
     }
 
     pub(super) async fn answered(&self) {
-        self.answered.notified().await;
+        // A notification may be left from an earlier answer.
+        while self.state().answer.is_none() {
+            self.answered.notified().await;
+        }
     }
 
     pub(super) fn take_answer(&self) -> Option<(Option<Ended>, ConsistencyReport)> {

@@ -9,10 +9,11 @@ use std::time::Duration;
 
 use engine::world::Clock;
 
-use super::request_numbers::Numbered;
 use super::vote_latency::VoteLatency;
 use super::{Coordinator, Instant};
 use crate::message::ReplicaRequest;
+use crate::ring::PartitionId;
+use crate::rpc::Numbered;
 use crate::versioning::Stamp;
 use crate::world::{ClusterWorld, NodeId};
 
@@ -41,13 +42,26 @@ impl Proposers {
 impl<W: ClusterWorld> Coordinator<W> {
     /// The node that should propose for a key, apart from those in `failed`. `None` if that is this node, or if no replica is left.
     pub(crate) fn remote_proposer(&self, key: &[u8], failed: &[NodeId]) -> Option<NodeId> {
+        self.proposer_of(self.placement.partition_of(key), failed).filter(|node| *node != self.node)
+    }
+
+    /// Whether this node proposes for a partition.
+    pub(crate) fn proposes_for(&self, partition: PartitionId) -> bool {
+        self.proposer_of(partition, &[]) == Some(self.node)
+    }
+
+    /// Whether a node is down, or has recently left requests unanswered.
+    pub(crate) fn is_avoided(&self, node: NodeId) -> bool {
+        self.gone.has(node) || self.is_suspected(node)
+    }
+
+    fn proposer_of(&self, partition: PartitionId, failed: &[NodeId]) -> Option<NodeId> {
         let is_candidate = |node: &NodeId| {
             let is_rebuilt = self.placement.is_filling(*node, self.placement.disk(*node).number);
-            let is_avoided = || failed.contains(node) || self.gone.has(*node) || self.is_suspected(*node);
+            let is_avoided = || failed.contains(node) || self.is_avoided(*node);
             !is_rebuilt && (*node == self.node || !is_avoided())
         };
-        let replicas = self.placement.replicas(self.placement.partition_of(key));
-        replicas.iter().copied().find(is_candidate).filter(|node| *node != self.node)
+        self.placement.replicas(partition).iter().copied().find(is_candidate)
     }
 
     pub(crate) fn suspect(&self, node: NodeId) {
@@ -109,10 +123,15 @@ impl<W: ClusterWorld> Coordinator<W> {
         since.is_some_and(|since| self.world.clock().now().saturating_since(since) >= STUCK_AFTER)
     }
 
+    /// The hybrid time of a ballot that begins now.
+    pub(crate) fn hybrid_time(&self) -> u64 {
+        self.ballot_above(None).time
+    }
+
     /// Numbers a write that may take `timeout`. `ballot_time` is the hybrid time of the key's ballots, if they are known to be ahead.
     pub(crate) fn number_write(&self, key: &[u8], timeout: Duration, ballot_time: u64) -> Numbered {
         // The proposer's clock may be ahead of this one.
         let lifetime = Stamp::time_of_wall((timeout + self.max_clock_offset).as_micros() as u64);
-        self.request_numbers.next(key, self.ballot_above(None).time.max(ballot_time).saturating_add(lifetime))
+        self.request_numbers.next(key, self.hybrid_time().max(ballot_time).saturating_add(lifetime))
     }
 }

@@ -71,6 +71,8 @@ pub(crate) struct Listing {
     /// Whether the keyspace is linearizable.
     pub(crate) is_agreed: bool,
     pub(crate) order: Order,
+    /// Whether a linearizable key that is read again is also proposed again, after its intent has been decided.
+    pub(crate) rewrites: bool,
 }
 
 /// A value with its version.
@@ -419,7 +421,8 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
             replicas.iter().filter_map(|node| pages.get(node)).map(|page| page.rows.get(key)).collect();
         let newest = held.iter().copied().flatten().max_by_key(|row| row.rank());
         let holders = held.iter().filter(|row| row.map(version) == newest.map(version)).count();
-        let is_undecided = pages.values().any(|page| page.undecided.contains(key));
+        let is_undecided = pages.values().any(|page| page.undecided.contains(key))
+            || newest.and_then(ReadRow::intent).is_some_and(|intent| intent.write.is_some());
         merged.push(match newest {
             Some(row)
                 if !is_moving

@@ -2,14 +2,16 @@
 //! A model is found by the name that `stormglass keyspace create --kind NAME` takes.
 
 pub(crate) mod documents;
+mod internal;
 pub(crate) mod wide;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::cells::Former;
 use crate::data_model::{DataModel, KeyValue};
-use crate::metadata::Kind;
 use crate::metadata::command::Command;
+use crate::metadata::{Feed, INTERNAL_MODEL, Kind};
 use crate::outcome::Error;
 use crate::ring::Placement;
 
@@ -42,6 +44,9 @@ pub fn registered_models() -> impl Iterator<Item = &'static str> {
 /// The data model of a keyspace. `None` if `named` is a model that this build lacks.
 pub(crate) fn model_of(kind: &Kind, named: Option<&str>, history: &[Former]) -> Option<Arc<dyn DataModel>> {
     let name = named.unwrap_or(kind.model_name());
+    if name == INTERNAL_MODEL {
+        return Some(Arc::new(internal::Internal));
+    }
     REGISTERED.iter().find(|model| model.name == name).map(|model| (model.new)(kind, history))
 }
 
@@ -53,6 +58,11 @@ pub(crate) fn check_command(command: &Command, placement: &Placement) -> Result<
         return Err(Error::invalid_request(format!(
             "unknown keyspace kind `{model}`; see `stormglass keyspace create --help`"
         )));
+    }
+    if let Command::SetFeed { retention_micros: Some(micros), .. } = command
+        && !(Feed::RETENTION_MIN..=Feed::RETENTION_MAX).contains(&Duration::from_micros(*micros))
+    {
+        return Err(Error::invalid_request("invalid retention: expected 1 second to 365 days"));
     }
     REGISTERED.iter().try_for_each(|model| (model.check_command)(command, placement))
 }

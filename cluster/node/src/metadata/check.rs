@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use super::disks::{Started, node_of};
 use super::handover::HANDOVER;
+use super::internal::{Feed, Uniqueness};
 use super::kinds::{Index, KeyspaceSchema, Kind};
 use super::migrations::{Migration, MigrationOrigin};
 use super::outcome::StoredChange;
@@ -41,7 +42,9 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             ZONES => is::<BTreeMap<NodeId, String>>(document),
             BALANCE => is::<Balance>(document),
             "start" => is::<Started>(document),
-            "keyspace" => is::<Keyspace>(document),
+            "keyspace" | "internal" => is::<Keyspace>(document),
+            "feed" => is::<Feed>(document),
+            "unique" => is::<Uniqueness>(document),
             "removed" => is::<u32>(document),
             "kind" => is::<Kind>(document),
             "retention" => is::<Vec<crate::cells::Former>>(document),

@@ -93,6 +93,14 @@ pub enum Command {
     RestoreSchemaVersion { keyspace: String, version: u32, migrations: u32 },
     /// Removes an index.
     DropIndex { keyspace: String, name: String },
+    /// Makes an index unique, unless it is.
+    MakeUnique { keyspace: String, name: String },
+    /// Enables a keyspace's change feed or changes its retention; `None` disables it.
+    SetFeed { keyspace: String, retention_micros: Option<u64> },
+    /// Reports that the feed or unique index with this internal keyspace covers the rows from before it.
+    FinishBuild { store: u32, round: u32 },
+    /// Creates the keyspace of transaction records, unless it exists.
+    EnableTransactions,
     /// Changes the settings of a keyspace.
     AlterKeyspace { name: String, keyspace: Keyspace },
     /// Removes a keyspace.
@@ -128,6 +136,9 @@ impl Command {
             Self::AlterFamilies { at_micros: Some(_), .. } => Some(Feature::RetentionHistory),
             Self::SetPrincipal { .. } => Some(Feature::Principals),
             Self::RestoreSchemaVersion { .. } => Some(Feature::RestoredSchemaVersions),
+            Self::MakeUnique { .. } | Self::FinishBuild { .. } => Some(Feature::UniqueIndexes),
+            Self::SetFeed { .. } => Some(Feature::ChangeFeeds),
+            Self::EnableTransactions => Some(Feature::Transactions),
             _ => None,
         }
     }
@@ -143,6 +154,8 @@ impl Command {
             Self::AlterFamilies { keyspace, .. }
             | Self::CreateIndex { keyspace, .. }
             | Self::DropIndex { keyspace, .. }
+            | Self::MakeUnique { keyspace, .. }
+            | Self::SetFeed { keyspace, .. }
             | Self::SetSchema { keyspace, .. }
             | Self::Migrate { keyspace, .. }
             | Self::RestoreSchemaVersion { keyspace, .. }

@@ -11,6 +11,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::internal::{Feed, INTERNAL_MODEL, Tracking, Uniqueness, is_internal};
 use super::kinds::{Index, KeyspaceSchema, Kind};
 use super::migrations::{Migration, MigrationOrigin};
 use super::outcome::{Done, Refused};
@@ -39,11 +40,15 @@ pub struct Keyspaces {
     models: BTreeMap<String, String>,
     former_limits: BTreeMap<String, Vec<Former>>,
     names_by_id: BTreeMap<u32, String>,
+    /// By keyspace id.
+    tracking: BTreeMap<u32, Tracking>,
 }
 
 impl Keyspaces {
     pub(super) fn of(table: &Table) -> Self {
         let named = table.scan("keyspace/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?)));
+        let internal = table.scan("internal/", "").map(|(name, _)| name);
+        let named = named.chain(internal.filter_map(|name| Some((format!("/{}", last(name)), table.get(name)?))));
         let removed = table.scan("removed/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?)));
         let kinds = table.scan("kind/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?)));
         let mut indexes: BTreeMap<String, Vec<(String, Index)>> = BTreeMap::new();
@@ -73,6 +78,7 @@ impl Keyspaces {
             models,
             former_limits: former.collect(),
             names_by_id,
+            tracking: Tracking::of_all(table),
         }
     }
 
@@ -88,7 +94,26 @@ impl Keyspaces {
 
     /// The name of the keyspace's data model, if it is none of [`Kind`].
     pub fn model(&self, name: &str) -> Option<&str> {
-        self.models.get(name).map(String::as_str)
+        if is_internal(name) { Some(INTERNAL_MODEL) } else { self.models.get(name).map(String::as_str) }
+    }
+
+    /// `None` for a keyspace that has no unique index, and has never had a feed.
+    pub(crate) fn tracking(&self, id: u32) -> Option<&Tracking> {
+        self.tracking.get(&id)
+    }
+
+    pub(crate) fn tracked(&self) -> impl Iterator<Item = (u32, &Tracking)> {
+        self.tracking.iter().map(|(id, tracking)| (*id, tracking))
+    }
+
+    /// The keyspace's change feed, if it is enabled.
+    pub fn feed(&self, name: &str) -> Option<Feed> {
+        self.tracking(self.get(name)?.id)?.feed.filter(|feed| feed.store.is_some())
+    }
+
+    /// `None` unless the index is unique.
+    pub fn uniqueness(&self, keyspace: &str, index: &str) -> Option<Uniqueness> {
+        self.tracking(self.get(keyspace)?.id)?.unique.iter().find(|it| it.name == index).map(|it| it.state)
     }
 
     /// The limits that the keyspace's column families had before they were raised, oldest first.
@@ -118,7 +143,12 @@ impl Keyspaces {
 
     /// All keyspace names, sorted.
     pub fn names(&self) -> impl Iterator<Item = &str> {
-        self.named.keys().map(String::as_str)
+        self.named.keys().map(String::as_str).filter(|name| !is_internal(name))
+    }
+
+    /// The keyspaces of transaction records, change feeds and unique indexes. Each name begins with a slash.
+    pub fn internal_names(&self) -> impl Iterator<Item = &str> {
+        self.named.keys().map(String::as_str).filter(|name| is_internal(name))
     }
 
     /// The name of the keyspace with this id.
@@ -151,6 +181,11 @@ impl Keyspaces {
         self.named.values().map(|keyspace| (keyspace.id, keyspace.replication))
     }
 
+    pub(crate) fn wide_ids(&self) -> impl Iterator<Item = u32> {
+        let wide = self.kinds.iter().filter(|(_, kind)| matches!(kind, Kind::Wide(_)));
+        wide.filter_map(|(name, _)| Some(self.get(name)?.id))
+    }
+
     pub(super) fn replications(&self) -> impl Iterator<Item = usize> {
         self.named.values().map(|keyspace| keyspace.replication)
     }
@@ -169,20 +204,25 @@ impl Metadata {
         if self.keyspaces().was_removed(name) {
             return Err(Refused::KeyspaceWasRemoved(name.to_string()));
         }
-        // It must also fit the owners that the step in progress leaves.
-        if self.supports(Feature::RemovingDeadNodes)
-            && let Some(Err(PlacementError::MoreReplicasThanNodes { members, .. })) =
-                self.placement().map(|placement| placement.of_keyspace(0, keyspace.replication))
-        {
-            return Err(Refused::TooFewNodes(keyspace.replication, members));
-        }
+        self.check_fits_step(keyspace.replication)?;
         self.check_settings(index, keyspace)?;
         let id = self.new_keyspace_id()?;
         self.table.put(format!("keyspace/{name}"), &Keyspace { id, ..keyspace.clone() });
         Ok(Done::KeyspaceMade(name.to_string()))
     }
 
-    fn new_keyspace_id(&mut self) -> Result<u32, Refused> {
+    /// A new keyspace must also fit the owners that the step in progress leaves.
+    pub(super) fn check_fits_step(&self, replication: usize) -> Result<(), Refused> {
+        if self.supports(Feature::RemovingDeadNodes)
+            && let Some(Err(PlacementError::MoreReplicasThanNodes { members, .. })) =
+                self.placement().map(|placement| placement.of_keyspace(0, replication))
+        {
+            return Err(Refused::TooFewNodes(replication, members));
+        }
+        Ok(())
+    }
+
+    pub(super) fn new_keyspace_id(&mut self) -> Result<u32, Refused> {
         let mut cluster: Cluster = self.table.get("cluster").ok_or(Refused::NoCluster)?;
         let id = cluster.keyspaces.max(DATA_KEYSPACE) + 1;
         cluster.keyspaces = id;
@@ -213,6 +253,7 @@ impl Metadata {
         self.forget_kind(name);
         self.table.put(format!("removed/{name}"), &id);
         self.forget_handover_of(id);
+        self.forget_tracking(name);
         Ok(Done::KeyspaceRemoved(name.to_string()))
     }
 
@@ -232,10 +273,11 @@ impl Metadata {
         self.table.put(format!("removed/{name}/{old}"), &old);
         self.set_target(id, target.filter(|_| at_once.is_none()));
         self.forget_handover_of(old);
+        self.renew_tracking(name, replication);
         Ok(Done::KeyspaceChanged(name.to_string()))
     }
 
-    fn stop_resizing(&mut self, keyspace: u32) -> Result<(), Refused> {
+    pub(super) fn stop_resizing(&mut self, keyspace: u32) -> Result<(), Refused> {
         if self.is_resizing(keyspace) { self.give_up_moving().map(drop) } else { Ok(()) }
     }
 
@@ -250,7 +292,8 @@ impl Metadata {
     }
 
     pub(super) fn existing(&self, name: &str) -> Result<Keyspace, Refused> {
-        self.keyspaces().get(name).cloned().ok_or_else(|| Refused::NoSuchKeyspace(name.to_string()))
+        let found = self.keyspaces().get(name).filter(|_| !is_internal(name));
+        found.cloned().ok_or_else(|| Refused::NoSuchKeyspace(name.to_string()))
     }
 
     fn check_settings(&mut self, index: u64, keyspace: &Keyspace) -> Result<(), Refused> {

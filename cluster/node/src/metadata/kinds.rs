@@ -235,6 +235,7 @@ impl Metadata {
             return Err(Refused::NoSuchIndex(keyspace.to_string(), name.to_string()));
         }
         self.table.remove(&format!("index/{keyspace}/{name}"));
+        self.forget_uniqueness(keyspace, name);
         Ok(Done::IndexRemoved(keyspace.to_string(), name.to_string()))
     }
 

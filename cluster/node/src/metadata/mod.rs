@@ -14,6 +14,7 @@
 //!   stored_text  frozen text of stored results              error_codes  error codes of rejections
 //!   principals   users, their grants and token digests      command      commands, requests and responses
 //!   succession   the cluster id, and recovery               shrink       removal of dead or needed nodes
+//!   internal     the keyspaces of transactions, change feeds and unique indexes
 //! ```
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
@@ -28,6 +29,7 @@ mod error_codes;
 mod gates;
 mod group;
 mod handover;
+mod internal;
 mod keyspaces;
 mod kinds;
 mod listened;
@@ -52,6 +54,8 @@ mod zones;
 pub(crate) use disks::Started;
 pub use group::{Group, View};
 pub(crate) use handover::{PLACEMENT_PREFIX, SetSources};
+pub use internal::{Feed, Uniqueness};
+pub(crate) use internal::{INTERNAL_MODEL, TRANSACTIONS, Tracking, UniqueIndex, is_internal};
 pub use keyspaces::Keyspaces;
 pub use kinds::{Index, KeyspaceSchema, Kind};
 pub(crate) use member::{Clearance, ConfiguredNodes, Ties};

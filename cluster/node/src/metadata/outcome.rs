@@ -107,7 +107,10 @@ pub enum Refused {
     MigrationIsOpen(u32),
     #[error("keyspace `{0}` has no open migration; start one with `stormglass keyspace migration begin`")]
     NoMigration(String),
-    #[error("migrations need conditional writes, but keyspace `{0}` was created without `--conflict linearizable`")]
+    #[error(
+        "migrations, unique indexes and change feeds need conditional writes, but keyspace `{0}` was created without \
+         `--conflict linearizable`"
+    )]
     NotLinearizable(String),
     #[error("invalid migration: the changes are malformed or not reversible")]
     BadChanges,

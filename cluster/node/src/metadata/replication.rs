@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::command::Command;
+use super::internal::document_of;
 use super::outcome::{Done, Refused};
 use super::records::{Balance, Keyspace, Plan};
 use super::state::Metadata;
@@ -131,7 +132,7 @@ impl Metadata {
             } else if let Some(name) = keyspaces.name_of(id)
                 && let Some(keyspace) = keyspaces.get(name)
             {
-                self.table.put(format!("keyspace/{name}"), &Keyspace { replication, ..keyspace.clone() });
+                self.table.put(document_of(name), &Keyspace { replication, ..keyspace.clone() });
                 factors.insert(id, Factor::stable(replication));
             }
         }

@@ -262,6 +262,7 @@ impl Metadata {
             probe_named(|| proposal.command.probe_name());
             if affects_requests(&proposal.command) {
                 self.refresh_caches();
+                self.follow_replication();
             }
             self.expire_abandoned();
             let at_micros = proposal.at_micros;
@@ -319,7 +320,7 @@ impl Metadata {
             }
             Command::DiskRolledBack { node, disk, former } => self.disk_rolled_back(*node, *disk, *former),
             Command::DiskFilled { node, disk, epoch, unread } => self.disk_filled(*node, *disk, *epoch, unread),
-            Command::AcceptLoss { node } => self.accept_loss(*node),
+            Command::AcceptLoss { node } => self.accept_loss(*node).inspect(|_| self.rebuild_unique_indexes()),
             Command::Weigh { node, percent } => self.weigh(*node, *percent),
             Command::Balance(balance) => self.set_balance(*balance),
             Command::MovePartitions { after_epoch, to } => self.move_partitions(*after_epoch, to),
@@ -352,6 +353,10 @@ impl Metadata {
             }
             Command::SetSchema { keyspace, schema } => self.set_schema(index, keyspace, schema.as_ref()),
             Command::DropIndex { keyspace, name } => self.drop_index(keyspace, name),
+            Command::MakeUnique { keyspace, name } => self.make_unique(keyspace, name),
+            Command::SetFeed { keyspace, retention_micros } => self.set_feed(keyspace, *retention_micros),
+            Command::FinishBuild { store, round } => self.finish_build(*store, *round),
+            Command::EnableTransactions => self.enable_transactions(),
             Command::AlterKeyspace { name, keyspace } => self.alter_keyspace(index, name, keyspace),
             Command::DropKeyspace { name } => self.drop_keyspace(name),
             Command::Truncate { keyspace } => self.truncate_keyspace(keyspace),

@@ -18,6 +18,21 @@ pub const MAX_BATCH_ITEMS: usize = 1_000;
 /// Maximum total size of a batch's keys, values and causal contexts, in bytes. Also limits the values in one reply.
 pub const MAX_BATCH_BYTES: usize = 8 * 1024 * 1024;
 
+/// Maximum number of keys in a transaction.
+pub const MAX_TRANSACTION_ITEMS: usize = 100;
+
+/// The most unique indexes of a keyspace. Each one that a write changes adds a key to its transaction.
+pub const MAX_UNIQUE_INDEXES: usize = 8;
+
+/// The most conditions on one key of a transaction.
+pub const MAX_REQUIREMENTS: usize = 16;
+
+/// Maximum total size of a transaction's values, patches and expected values, in bytes. Also limits the values in its reply.
+pub const MAX_TRANSACTION_BYTES: usize = 4 * 1024 * 1024;
+
+/// Longest idempotency key, in bytes.
+pub const MAX_IDEMPOTENCY_KEY_BYTES: usize = 255;
+
 /// Maximum request timeout, in microseconds.
 pub const MAX_TIMEOUT_MICROS: u64 = 60_000_000;
 
@@ -48,6 +63,9 @@ pub fn check_key(key: &[u8]) -> Result<(), LimitError> {
 pub fn check_value(value: &[u8]) -> Result<(), LimitError> {
     if value.len() > MAX_VALUE_BYTES { Err(LimitError::ValueTooLong(value.len())) } else { Ok(()) }
 }
+
+// A row can hold a value, the value of an intent, and an outbox that is not yet full.
+const _: () = assert!(2 * MAX_VALUE_BYTES + (2 << 20) <= engine::limits::MAX_VALUE_BYTES);
 
 // One value with its key and headers always fits one frame.
 const _: () = assert!(MAX_VALUE_BYTES + MAX_KEY_BYTES + 4096 < crate::world::MAX_FRAME_BYTES);

@@ -3,6 +3,7 @@
 
 pub mod cells;
 pub mod documents;
+pub(crate) mod internal_keys;
 pub mod limits;
 pub(crate) mod order;
 pub mod versioning;

@@ -12,8 +12,9 @@ use crate::kinds::documents::{Backfill, IndexBuilder};
 use crate::kinds::wide::CellReclaimer;
 use crate::service::{Incoming, ReplyTo};
 use crate::workers::{
-    AntiEntropy, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, HintReplay, HintWriter,
-    MarkExchange, MarkWriter, PrincipalCheck, Streaming, TimeWriter, WorkerStatus, spawn,
+    Agenda, AntiEntropy, Builder, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector,
+    HintReplay, HintWriter, MarkExchange, MarkWriter, PrincipalCheck, Publisher, Streaming, TimeWriter, WorkerStatus,
+    spawn,
 };
 use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Peer};
@@ -37,13 +38,21 @@ impl<W: ClusterWorld> Dispatch for Parts<W> {
     }
 
     fn start_workers(&self) {
-        let Self { workers: WorkerStatus { streaming, hints, repairs, maintenance }, migrations, inbox, .. } = self;
+        let Self {
+            workers: WorkerStatus { streaming, hints, repairs, maintenance, builds }, migrations, inbox, ..
+        } = self;
         let world = &self.context.world;
         let context = || self.context.clone();
         if let Some(group) = &self.context.group {
             spawn(world, IndexBuilder { context: context(), group: group.clone() });
             spawn(world, Backfill { context: context(), group: group.clone(), migrations: migrations.clone() });
-            spawn(world, DroppedKeyspaces::new(context().db(), group.clone()));
+            spawn(world, Agenda::new(context(), group.clone()));
+            spawn(world, Publisher::new(context()));
+            spawn(world, Builder { context: context(), group: group.clone(), builds: builds.clone() });
+            spawn(
+                world,
+                DroppedKeyspaces::new(context().db(), group.clone(), context().coordinator().replica().dropped.clone()),
+            );
             spawn(world, EpochKeeper::new(context(), group.clone()));
             spawn(world, DiskCheck::new(context(), group.clone()));
             spawn(world, MarkExchange::new(context(), group.clone()));

@@ -92,6 +92,11 @@ impl<W: ClusterWorld> Node<W> {
         self.context().keyspaces()
     }
 
+    /// Whether the cluster version that this node knows has a feature.
+    pub fn supports(&self, feature: crate::Feature) -> bool {
+        self.context().coordinator().placement().supports(feature)
+    }
+
     /// This node's member of the metadata group, if the cluster has one.
     pub fn group(&self) -> Option<&Group<W>> {
         self.context().group.as_ref()

@@ -98,6 +98,14 @@ features! {
     PartitionProposers = 4, "one proposer for each partition";
     /// Concurrent writes to a replica share a frame.
     ReplicaBatches = 4, "batches between nodes";
+    /// Rows hold the intents of transactions, whose records are in an internal keyspace.
+    Transactions = 4, "a transaction or an idempotency key";
+    /// A client numbers its linearizable writes, and can therefore send them again.
+    ClientRequestNumbers = 4, "retrying a write";
+    /// No two documents have the same value in an index.
+    UniqueIndexes = 4, "a unique index";
+    /// Rows hold their changes until those are in the keyspace's feed.
+    ChangeFeeds = 4, "a change feed";
 }
 
 impl Feature {

@@ -10,13 +10,13 @@
 
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
 use engine::world::{Limit, probe};
 
-use super::{Ballot, Current, Effect, Ended, Proposer, Rejection, Wanted, Written};
+use super::state::State;
+use super::{Ballot, Effect, Ended, Proposer, Rejection, Update, Upkeep, Wanted, Written};
 use crate::documents::DocumentError;
 use crate::outcome::{Error, ErrorCode};
-use crate::versioning::{Agreed, Applied, Expires, ReadRow, Receipts, Row, Stamp, Status, Tagged};
+use crate::versioning::{Applied, Holder, ReadRow, Receipts, Status};
 
 /// The most requests in one ballot.
 pub(crate) const BATCH_MAX: Limit<usize> = Limit::new("requests in a ballot", 256, 1);
@@ -35,36 +35,45 @@ pub(crate) struct Decision {
 }
 
 /// The newest row of the majority that promised a ballot.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Newest<'r> {
     pub(crate) row: Option<&'r ReadRow>,
     pub(crate) is_chosen: bool,
     /// If so, the batch begins by deleting the value.
     pub(crate) has_expired: bool,
+    /// The same for the value of its intent, if that commits.
+    pub(crate) staged_has_expired: bool,
+    /// The keyspace's change feed in the ballot's epoch.
+    pub(crate) feed: Option<u32>,
 }
 
 /// A result whose version is not known yet.
 enum Step {
-    /// By an earlier ballot or attempt.
+    /// By an earlier ballot or attempt, or by an obstacle.
     Settled(Option<Ended>),
     Write(Written),
     Read,
     Differs,
     Reject(Rejection),
+    Stage(Holder, Option<Written>),
+    /// An earlier attempt has staged the intent, with these warnings.
+    Restage(Holder, Vec<String>),
+    Upkeep(Upkeep),
+}
+
+/// Whether a result says anything about the row that it came from.
+pub(crate) fn is_observation(ended: &Option<Ended>) -> bool {
+    !matches!(ended, None | Some(Ended::Blocked(_)))
 }
 
 /// Decides what to propose under `ballot`.
 pub(crate) fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> Decision {
     let mut receipts = Receipts::of(newest.row);
-    let steps = evaluate(proposers, ballot, newest, &receipts);
-    let Newest { row: newest, is_chosen, has_expired } = newest;
-    let mut writes_left = steps.iter().filter(|step| matches!(step, Step::Write(_))).count() as u64;
-    let (mut state, mut last, mut results) = (Current::of(newest), None, Vec::with_capacity(steps.len()));
-    if has_expired {
-        let version = Stamp { time: ballot.stamp.time - writes_left, ..ballot.stamp };
-        (state, last) = (Current { value: None, version: Some(version) }, Some(None));
-    }
+    let (steps, versions) = evaluate(proposers, ballot, newest, &receipts);
+    let (mut state, mut results) = (State::new(newest, ballot, versions), Vec::with_capacity(steps.len()));
+    let Newest { row: newest, is_chosen, .. } = newest;
     for (step, proposer) in steps.into_iter().zip(proposers.iter_mut()) {
+        state.clear(proposer.resolves());
         // An attempt that reports no write must keep the earlier ones from making it later.
         if let Some(id) = proposer.id.filter(|_| proposer.is_repeated())
             && matches!(step, Step::Differs | Step::Reject(_))
@@ -72,83 +81,142 @@ pub(crate) fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, newest: Ne
             probe("paxos: a repeated request voids its earlier attempts");
             receipts.record(&id, None);
         }
-        results.push(match step {
-            Step::Settled(ended) => ended,
-            Step::Read => Some(Ended::Holds(state.clone())),
-            Step::Differs => Some(Ended::Differs(state.clone())),
-            Step::Reject(rejection) => Some(Ended::Rejected(rejection)),
-            Step::Write(written) => {
-                writes_left -= 1;
-                let version = Stamp { time: ballot.stamp.time - writes_left, ..ballot.stamp };
-                state = Current { value: written.value.clone(), version: Some(version) };
-                last = Some(written.value.clone());
-                if let (Some(id), Wanted::Change(update)) = (&proposer.id, &proposer.wanted) {
-                    let computed = written.value.clone().filter(|_| update.returns_value);
-                    receipts.record(id, Some(Applied { version, computed, warnings: written.warnings.clone() }));
-                }
-                Some(proposer.send(ballot.stamp, Ended::Made(version, written)))
-            }
-        });
+        results.push(apply(step, proposer, ballot, (&mut state, &mut receipts)));
     }
     // Only a chosen row may be returned, or later reads might miss it. A request that reports no write must also supersede its earlier
     // proposals, which other requests in their batches may have made succeed.
     let mut unsettled = proposers.iter().zip(&mut results).filter(|(it, ended)| !it.is_settled_by(ended.as_ref()));
-    let row = match (last, newest) {
-        (Some(value), _) => Some(written_row(value, newest, ballot, receipts)),
-        (None, Some(row)) => {
+    let proposes = match newest {
+        _ if state.is_changed => true,
+        Some(_) => {
             let is_final = is_chosen && unsettled.next().is_none();
-            (!is_final && results.iter().any(Option::is_some)).then(|| carry(row, ballot, receipts))
+            !is_final && results.iter().any(is_observation)
         }
-        (None, None) => {
+        None => {
             // Only a tombstone can supersede them. A request without an id may come from a cluster version that writes none.
             let (with_id, without): (Vec<_>, Vec<_>) = unsettled.partition(|(it, _)| it.id.is_some());
             without.into_iter().for_each(|(_, ended)| *ended = None);
-            (!with_id.is_empty()).then(|| written_row(None, None, ballot, receipts))
+            !with_id.is_empty()
         }
     };
-    Decision { row, results }
+    Decision { row: proposes.then(|| state.into_row(newest, ballot, receipts)), results }
 }
 
-/// Runs the requests in order, as many as fit.
-fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>, receipts: &Receipts) -> Vec<Step> {
-    let Newest { row: newest, has_expired, .. } = newest;
+/// Takes a step with its real version, and returns the request's result.
+fn apply(
+    step: Step,
+    proposer: &mut Proposer,
+    ballot: Ballot,
+    (state, receipts): (&mut State, &mut Receipts),
+) -> Option<Ended> {
+    Some(match step {
+        Step::Settled(ended) => return ended,
+        Step::Read => state.read(),
+        Step::Differs => Ended::Differs(state.current.clone()),
+        Step::Reject(rejection) if matches!(proposer.wanted, Wanted::Stage(..)) => {
+            Ended::Unstaged(state.current.clone(), rejection)
+        }
+        Step::Reject(rejection) => Ended::Rejected(rejection),
+        Step::Write(written) => {
+            let version = state.write(written.value.clone());
+            if let (Some(id), Wanted::Change(update)) = (&proposer.id, &proposer.wanted) {
+                let computed = written.value.clone().filter(|_| update.returns_value);
+                receipts.record(id, Some(Applied { version, computed, warnings: written.warnings.clone() }));
+            }
+            proposer.send(ballot.stamp, Ended::Made(version, written))
+        }
+        Step::Stage(holder, written) => {
+            let version = state.stage(holder, written.as_ref());
+            let warnings = written.as_ref().map(|written| written.warnings.clone()).unwrap_or_default();
+            proposer.id.into_iter().for_each(|id| {
+                receipts.record(&id, Some(Applied { version, computed: None, warnings: warnings.clone() }));
+            });
+            let staged = written.map(|written| Box::new((version, written)));
+            proposer.send(ballot.stamp, Ended::Staged(state.current.clone(), staged))
+        }
+        Step::Restage(holder, warnings) => match state.intent.clone().filter(|intent| intent.holder == holder) {
+            Some(intent) => {
+                let staged = intent.write.map(|(version, value)| Box::new((version, Written { value, warnings })));
+                Ended::Staged(state.current.clone(), staged)
+            }
+            None => Ended::Lost,
+        },
+        Step::Upkeep(Upkeep::Resolve(_)) => Ended::Done,
+        Step::Upkeep(Upkeep::Rewrite) => {
+            state.is_changed = true;
+            state.read()
+        }
+        Step::Upkeep(Upkeep::ReadOutbox(feed)) => state.changes(feed),
+        Step::Upkeep(Upkeep::Trim(published)) => {
+            state.trim(published);
+            Ended::Done
+        }
+    })
+}
+
+/// Runs the requests in order, as many as fit. Also returns how many versions they need.
+fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>, receipts: &Receipts) -> (Vec<Step>, u64) {
+    // No client can know a version from this batch yet, so any of them fails a condition.
+    let mut state = State::new(newest, ballot, 0);
+    let Newest { row: newest, has_expired, staged_has_expired, .. } = newest;
     // The versions must exceed that of the newest row.
     let versions = ballot.stamp.time.saturating_sub(newest.map_or(0, |row| row.row.stamp.time));
-    let versions = versions.saturating_sub(has_expired.into());
+    let versions = versions.saturating_sub((has_expired || staged_has_expired).into());
     let count = usize::try_from(versions).unwrap_or(usize::MAX).clamp(1, BATCH_MAX.get());
-    let (mut state, mut bytes, mut steps) = (Current::of(newest), 0, Vec::new());
-    if has_expired {
-        state = Current { value: None, version: Some(ballot.stamp) };
-    }
-    let mut numbers = BTreeSet::new();
+    let (mut bytes, mut steps) = (0, Vec::new());
+    let (mut numbers, mut needs_history) = (BTreeSet::new(), false);
     for proposer in proposers.iter().take(count) {
         // A second attempt of a request needs the receipt of the first.
         if proposer.id.is_some_and(|id| !numbers.insert((id.origin, id.number))) {
             probe("paxos: two attempts of a request wait for one ballot");
             break;
         }
+        // A write without an id finds itself by the ballot's stamp, so that must be the row's version and not an intent's.
+        if needs_history && matches!(proposer.wanted, Wanted::Stage(..)) {
+            break;
+        }
+        state.clear(proposer.resolves());
         let step = match (earlier_step(proposer, ballot, newest, receipts), &proposer.wanted) {
             (Some(step), _) => step,
             (None, Wanted::Read) => Step::Read,
-            (None, Wanted::Change(update)) => match update.effect(&state) {
-                Effect::Write(written) => Step::Write(written),
-                Effect::Differs => Step::Differs,
-                Effect::Reject(rejection) => Step::Reject(rejection),
-            },
+            (None, Wanted::Upkeep(upkeep)) => Step::Upkeep(*upkeep),
+            (None, Wanted::Change(update)) => change(&state, update, None),
+            (None, Wanted::Stage(holder, update)) => change(&state, update, Some(*holder)),
         };
-        if let Step::Write(written) = &step {
-            // No client can know a version from this batch yet, so any of them fails a condition.
-            state = Current { value: written.value.clone(), version: Some(ballot.stamp) };
+        match &step {
+            Step::Write(written) => {
+                state.write(written.value.clone());
+                needs_history |= proposer.id.is_none();
+            }
+            Step::Stage(holder, written) => _ = state.stage(*holder, written.as_ref()),
+            Step::Upkeep(Upkeep::Trim(published)) => state.trim(*published),
+            _ => {}
         }
         // An update that exhausts its limits may have taken a second.
         let is_costly = matches!(&step, Step::Reject(Rejection::Inapplicable(DocumentError::TooLarge(_))));
         steps.push(step);
-        bytes += state.value.as_ref().map_or(0, |value| value.value.len());
+        bytes += state.current.value.as_ref().map_or(0, |value| value.value.len());
         if bytes >= BATCH_BYTES.get() || is_costly {
             break;
         }
     }
-    steps
+    (steps, state.versions_used)
+}
+
+/// The step of a write, or with `holder` of an intent.
+fn change(state: &State, update: &Update, holder: Option<Holder>) -> Step {
+    if let Some(intent) = &state.intent {
+        return Step::Settled(Some(Ended::Blocked(Some(intent.holder))));
+    }
+    match (update.effect(&state.current), holder) {
+        (Effect::Write(_), _) if state.is_backlogged() => Step::Settled(Some(Ended::Blocked(None))),
+        (Effect::Write(written), None) => Step::Write(written),
+        (Effect::Write(written), Some(holder)) => Step::Stage(holder, Some(written)),
+        (Effect::Keep, None) => Step::Read,
+        (Effect::Keep, Some(holder)) => Step::Stage(holder, None),
+        (Effect::Differs, _) => Step::Differs,
+        (Effect::Reject(rejection), _) => Step::Reject(rejection),
+    }
 }
 
 /// The step of a request that must not be evaluated on the newest row.
@@ -158,7 +226,10 @@ fn earlier_step(proposer: &Proposer, ballot: Ballot, newest: Option<&ReadRow>, r
         Status::Open => None,
         Status::Applied(applied) => {
             probe("paxos: a request finds its receipt");
-            Some(Step::Settled(Some(proposer.result_of(applied))))
+            Some(match proposer.wanted {
+                Wanted::Stage(holder, _) => Step::Restage(holder, applied.warnings),
+                _ => Step::Settled(Some(proposer.result_of(applied))),
+            })
         }
         Status::Void => {
             probe("paxos: a request id is no longer valid");
@@ -171,29 +242,13 @@ fn earlier_step(proposer: &Proposer, ballot: Ballot, newest: Option<&ReadRow>, r
     }
 }
 
-/// The row of a new write, or of a tombstone.
-fn written_row(value: Option<Tagged>, newest: Option<&ReadRow>, ballot: Ballot, receipts: Receipts) -> ReadRow {
-    let agreed = Agreed::after(newest, ballot.epoch, ballot.stamp);
-    let agreed = agreed.with_migration(value.as_ref().map_or(0, |value| value.migration));
-    let expires = value.as_ref().and_then(|value| value.expires);
-    proposed(value.map(|value| value.value), expires, agreed, (ballot, receipts))
-}
-
-/// Re-proposes the same write under `ballot`.
-fn carry(row: &ReadRow, ballot: Ballot, receipts: Receipts) -> ReadRow {
-    let agreed = row.agreed.as_deref().cloned().unwrap_or_else(|| Agreed::after(None, ballot.epoch, row.row.stamp));
-    proposed(row.row.value.clone(), row.expires, agreed, (ballot, receipts))
-}
-
-fn proposed(value: Option<Bytes>, expires: Expires, agreed: Agreed, (ballot, receipts): (Ballot, Receipts)) -> ReadRow {
-    let agreed = agreed.under(ballot.epoch, ballot.partition_promise()).with_receipts(receipts, ballot.stamp.time);
-    ReadRow::of_agreed(Row { stamp: ballot.stamp, value }, agreed, expires)
-}
-
 #[cfg(test)]
 mod tests {
+    use bytes::Bytes;
+
     use super::*;
-    use crate::register::Update;
+    use crate::register::Current;
+    use crate::versioning::{Stamp, Tagged, TransactionId};
     use crate::world::NodeId;
 
     fn ballot(time: u64) -> Ballot {
@@ -226,7 +281,7 @@ mod tests {
     }
 
     fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, row: Option<&ReadRow>, is_chosen: bool) -> Decision {
-        super::decide(proposers, ballot, Newest { row, is_chosen, has_expired: false })
+        super::decide(proposers, ballot, Newest { row, is_chosen, ..Newest::default() })
     }
 
     fn first_row() -> ReadRow {
@@ -245,7 +300,7 @@ mod tests {
     #[test]
     fn an_expired_value_is_deleted_before_the_first_request_even_if_all_only_read() {
         let (row, mut read) = (first_row(), Proposer::new(Wanted::Read));
-        let newest = Newest { row: Some(&row), is_chosen: true, has_expired: true };
+        let newest = Newest { row: Some(&row), is_chosen: true, has_expired: true, ..Newest::default() };
         let decision = super::decide(&mut [&mut read], ballot(900), newest);
         assert_eq!(describe(&decision), ["holds 0 at 900"]);
         assert_eq!(Current::of(decision.row.as_ref()), Current { value: None, version: Some(ballot(900).stamp) });
@@ -277,5 +332,54 @@ mod tests {
         let decision = decide(&mut [&mut second], ballot(990), Some(&row), true);
         assert_eq!(describe(&decision), ["differs 1"]);
         assert_eq!(decision.row.map(|row| row.row.stamp), Some(ballot(990).stamp));
+    }
+
+    fn stage(number: u64) -> Proposer {
+        let holder = Holder { transaction: TransactionId::new(0, NodeId(1), 0, number), since: 0 };
+        let Wanted::Change(update) = add(None).wanted else { unreachable!() };
+        let mut proposer = Proposer::new(Wanted::Stage(holder, update));
+        proposer.id = Some(crate::versioning::RequestId { number, deadline: u64::MAX, ..Default::default() });
+        proposer
+    }
+
+    fn resolve(number: u64, is_committed: bool) -> Proposer {
+        Proposer::new(Wanted::Upkeep(Upkeep::Resolve((TransactionId::new(0, NodeId(1), 0, number), is_committed))))
+    }
+
+    #[test]
+    fn an_aborted_intent_keeps_the_version_and_a_committed_one_brings_its_own() {
+        for before in [None, Some(first_row())] {
+            let staged = decide(&mut [&mut stage(1)], ballot(900), before.as_ref(), true).row.unwrap();
+            assert_eq!((Current::of(Some(&staged)), staged.deleted_at()), (Current::of(before.as_ref()), None));
+            let after = |is_committed| {
+                Current::of(decide(&mut [&mut resolve(1, is_committed)], ballot(950), Some(&staged), true).row.as_ref())
+            };
+            assert_eq!(after(false), Current::of(before.as_ref()));
+            assert_eq!(after(true).version, Some(ballot(900).stamp));
+        }
+    }
+
+    #[test]
+    fn a_write_that_meets_an_intent_proposes_nothing_until_it_knows_the_fate() {
+        let staged = decide(&mut [&mut stage(1)], ballot(900), Some(&first_row()), true).row.unwrap();
+        let mut write = add(None);
+        let blocked = decide(&mut [&mut write], ballot(950), Some(&staged), false);
+        assert!(blocked.row.is_none() && matches!(blocked.results[..], [Some(Ended::Blocked(Some(_)))]));
+        write.resolution = resolve(1, true).resolves();
+        let row = decide(&mut [&mut write], ballot(990), Some(&staged), false).row.unwrap();
+        assert_eq!((number(&Current::of(Some(&row))), row.intent()), (3, None));
+        assert_eq!(decide(&mut [&mut stage(1)], ballot(999), Some(&row), true).results, [Some(Ended::Lost)]);
+    }
+
+    #[test]
+    fn a_tombstone_stays_until_its_feed_has_the_deletion() {
+        let row = first_row();
+        let expired = Newest { row: Some(&row), has_expired: true, feed: Some(7), ..Newest::default() };
+        let row = super::decide(&mut [&mut Proposer::new(Wanted::Read)], ballot(900), expired).row.unwrap();
+        assert_eq!((row.deleted_at(), row.due_for_feed()), (None, Some(0)));
+        assert!(row.outbox(7).changes(None)[0].is_expiry && row.outbox(8).is_empty());
+        let mut trim = Proposer::new(Wanted::Upkeep(Upkeep::Trim(row.version())));
+        let newest = Newest { row: Some(&row), feed: Some(7), ..Newest::default() };
+        assert!(super::decide(&mut [&mut trim], ballot(950), newest).row.unwrap().deleted_at().is_some());
     }
 }

@@ -8,6 +8,7 @@
 use bytes::Bytes;
 
 use super::Current;
+use crate::documents::{Comparison, DocumentError, Refinement};
 use crate::versioning::{Stamp, Tagged};
 use crate::wire;
 
@@ -22,16 +23,77 @@ pub enum Condition {
     Value(Bytes),
 }
 
-impl Condition {
+/// What an item of a transaction requires of its key. It includes every [`Condition`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Requirement {
+    /// The key has no value.
+    Absent,
+    /// The key has a value.
+    Present,
+    /// The key has this version. A deletion has one too.
+    Version(Stamp),
+    /// The key has this value.
+    Value(Bytes),
+    /// The key has one of these versions.
+    AnyVersion(Vec<Stamp>),
+    /// The key has no value with one of these versions.
+    NoVersion(Vec<Stamp>),
+    /// The key has a document that, as a read returns it, passes this [filter](Refinement::filter): a path, a comparison and a JSON value.
+    Field(String, Comparison, String),
+}
+
+impl From<Condition> for Requirement {
+    fn from(condition: Condition) -> Self {
+        match condition {
+            Condition::Absent => Self::Absent,
+            Condition::Version(version) => Self::Version(version),
+            Condition::Value(value) => Self::Value(value),
+        }
+    }
+}
+
+impl Requirement {
     /// `is_value` compares the stored value with the expected one, which may be in another schema version.
-    pub(crate) fn holds(&self, current: &Current, is_value: impl FnOnce(&Tagged, &Bytes) -> bool) -> bool {
+    pub(crate) fn holds(
+        &self,
+        current: &Current,
+        is_value: impl FnOnce(&Tagged, &Bytes) -> bool,
+        serve: impl FnOnce(Tagged) -> Bytes,
+    ) -> bool {
+        let is_among = |versions: &[Stamp]| current.version.is_some_and(|version| versions.contains(&version));
         match self {
             Self::Absent => current.value.is_none(),
+            Self::Present => current.value.is_some(),
             Self::Version(version) => current.version == Some(*version),
             Self::Value(value) => current.value.as_ref().is_some_and(|stored| is_value(stored, value)),
+            Self::AnyVersion(versions) => is_among(versions),
+            Self::NoVersion(versions) => current.value.is_none() || !is_among(versions),
+            Self::Field(..) => {
+                let document = current.value.clone().map(serve);
+                document.is_some_and(|document| self.filter().is_ok_and(|filter| filter.matches(&document)))
+            }
         }
     }
 
+    /// Empty unless this is about a field.
+    pub(crate) fn filter(&self) -> Result<Refinement, DocumentError> {
+        match self {
+            Self::Field(path, comparison, value) => Refinement::default().filter(path, *comparison, value),
+            _ => Ok(Refinement::default()),
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        match self {
+            Self::Value(value) => value.len(),
+            Self::Field(path, _, value) => path.len() + value.len(),
+            _ => 0,
+        }
+    }
+}
+
+impl Condition {
     pub(crate) fn to_wire(&self) -> wire::ChangeCondition {
         match self {
             Self::Absent => wire::ChangeCondition::default(),

@@ -122,7 +122,7 @@ impl Model {
         }
         let time = row.as_ref().map_or(0, |row| row.row.stamp.time).max(if state.is_late { LATE } else { EARLY }) + 2;
         let mut proposers: Vec<Proposer> = batch.iter().map(|attempt| self.proposer(state, *attempt)).collect();
-        let newest = Newest { row: row.as_ref(), is_chosen: true, has_expired: false };
+        let newest = Newest { row: row.as_ref(), is_chosen: true, ..Newest::default() };
         let decision =
             decide(&mut Vec::from_iter(&mut proposers), Ballot::new(1, Stamp { time, node: NodeId(1) }), newest);
         let mut lost = State { row: decision.row.map(|row| row.stored).or(state.row.clone()), ..state.clone() };

@@ -28,6 +28,7 @@ mod explore;
 mod explore_receipts;
 mod leadership;
 mod proposer;
+mod state;
 #[cfg(test)]
 mod tests;
 mod update;
@@ -35,10 +36,11 @@ mod update;
 use crate::versioning::{ReadRow, Stamp};
 
 pub(crate) use acceptor::{Acceptor, Promise, Refused};
-pub(crate) use batch::{BATCH_MAX, Decision, Newest, decide};
-pub use condition::Condition;
+pub(crate) use batch::{BATCH_MAX, Decision, Newest, decide, is_observation};
+pub use condition::{Condition, Requirement};
 pub(crate) use leadership::Leadership;
-pub(crate) use proposer::{Ended, Proposer, Standing, Tally, Vote, Wanted};
+pub(crate) use proposer::{Ended, Proposer, Standing, Tally, Upkeep, Vote, Wanted};
+pub(crate) use state::Resolution;
 pub(crate) use update::{Current, Effect, Rejection, Update, Written};
 
 /// A CASPaxos ballot, ordered by epoch, promise and stamp.

@@ -12,9 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::world::probe;
 
-use super::{Ballot, Current, Effect, Rejection, Update, Written};
+use super::{Ballot, Current, Effect, Rejection, Resolution, Update, Written};
 use crate::replica_set::Configuration;
-use crate::versioning::{Applied, ReadRow, RequestId, Stamp, covers};
+use crate::versioning::{Applied, Holder, Intent, ReadRow, RequestId, Stamp, StoredChange, covers};
 use crate::world::NodeId;
 
 /// The requested operation.
@@ -24,6 +24,22 @@ pub(crate) enum Wanted {
     Read,
     /// Write or delete, depending on the current state.
     Change(Update),
+    /// The same as the intent of a transaction.
+    Stage(Holder, Update),
+    Upkeep(Upkeep),
+}
+
+/// What nodes do to a row for transactions and feeds. Each can be repeated.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Upkeep {
+    /// Applies or removes the intent of a decided transaction, if the key still has it.
+    Resolve(Resolution),
+    /// Reads the key with a proposal, which outranks whatever a minority holds, and reaches every replica.
+    Rewrite,
+    /// Reads the changes that this feed lacks.
+    ReadOutbox(u32),
+    /// Removes the changes up to this version, which the feed has.
+    Trim(Stamp),
 }
 
 /// The row that a replica reports.
@@ -83,6 +99,8 @@ pub(crate) struct Proposer {
     pub(crate) wanted: Wanted,
     /// `None` for a read, a conversion, and before cluster version 4.
     pub(crate) id: Option<RequestId>,
+    /// The fate of the transaction whose intent this request has met.
+    pub(crate) resolution: Option<Resolution>,
     /// The stamps of proposed rows that a replica may have accepted, each with the result that it gives this request.
     sent: Vec<(Stamp, Ended)>,
 }
@@ -100,11 +118,29 @@ pub(crate) enum Ended {
     Rejected(Rejection),
     /// The request id was no longer valid in a ballot at this hybrid time. This says nothing about earlier proposals.
     Void(u64),
+    /// What a read found. The fate of the intent decides which value counts.
+    Covered(Current, Box<Intent>),
+    /// A change has met an intent, or with `None` a full outbox, and must be proposed again.
+    Blocked(Option<Holder>),
+    /// The transaction holds the key in this state. A commit would write the rest.
+    Staged(Current, Option<Box<(Stamp, Written)>>),
+    /// The transaction's change cannot be made to this state.
+    Unstaged(Current, Rejection),
+    /// The transaction held the key, and has been aborted since.
+    Lost,
+    Changes(Vec<StoredChange>),
+    /// An intent was resolved, or an outbox trimmed.
+    Done,
 }
 
 impl Proposer {
     pub(crate) fn new(wanted: Wanted) -> Self {
-        Self { wanted, id: None, sent: Vec::new() }
+        Self { wanted, id: None, resolution: None, sent: Vec::new() }
+    }
+
+    /// The intent to resolve before the request.
+    pub(super) fn resolves(&self) -> Option<Resolution> {
+        if let Wanted::Upkeep(Upkeep::Resolve(resolution)) = self.wanted { Some(resolution) } else { self.resolution }
     }
 
     /// Whether a write may have been made.
@@ -133,17 +169,24 @@ impl Proposer {
 
     /// Whether to read before preparing. Reads and put-if-absent polls should not preempt other proposers.
     pub(crate) fn looks_first(&self) -> bool {
-        matches!(self.wanted, Wanted::Read | Wanted::Change(Update { is_poll: true, .. }))
+        use Wanted::{Change, Read};
+        matches!(self.wanted, Read | Change(Update { is_poll: true, .. }) | Wanted::Upkeep(Upkeep::ReadOutbox(_)))
+            && self.resolution.is_none()
     }
 
     /// The result if the chosen `row` settles the request without a proposal.
     pub(crate) fn seen(&self, row: Option<&ReadRow>) -> Option<Ended> {
         let current = Current::of(row);
-        match &self.wanted {
-            Wanted::Read => Some(Ended::Holds(current)),
-            Wanted::Change(update) => {
+        match (&self.wanted, row.and_then(ReadRow::intent).filter(|intent| intent.write.is_some())) {
+            (Wanted::Read, None) => Some(Ended::Holds(current)),
+            (Wanted::Read, Some(intent)) => Some(Ended::Covered(current, Box::new(intent.clone()))),
+            (Wanted::Change(update), None) => {
                 matches!(update.effect(&current), Effect::Differs).then_some(Ended::Differs(current))
             }
+            (Wanted::Upkeep(Upkeep::ReadOutbox(feed)), _) => Some(Ended::Changes(
+                row.map(|row| row.outbox(*feed).changes(current.value.as_ref())).unwrap_or_default(),
+            )),
+            _ => None,
         }
     }
 
@@ -198,7 +241,8 @@ impl Proposer {
 
     /// Whether a result stays true whatever becomes of the rows that were sent.
     pub(super) fn is_settled_by(&self, ended: Option<&Ended>) -> bool {
-        !self.may_have_applied() || matches!(ended, Some(Ended::Made(..) | Ended::Void(_)) | None)
+        use Ended::{Blocked, Lost, Made, Staged, Void};
+        !self.may_have_applied() || matches!(ended, Some(Made(..) | Staged(..) | Lost | Void(_) | Blocked(_)) | None)
     }
 }
 

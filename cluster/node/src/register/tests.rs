@@ -138,7 +138,7 @@ impl World {
         let Decision { row, mut results } = decide(
             &mut [&mut request.proposer],
             ballot,
-            Newest { row: newest.as_ref(), is_chosen, has_expired: false },
+            Newest { row: newest.as_ref(), is_chosen, ..Newest::default() },
         );
         self.rows.extend(row.iter().chain(&newest).map(|row| (row.version(), row.clone())));
         match (row, results.remove(0)) {
@@ -158,7 +158,7 @@ impl World {
     fn end(&mut self, known: usize, ended: Ended) {
         match ended {
             Ended::Made(version, _) => self.known.push(version),
-            Ended::Rejected(_) | Ended::Void(_) => panic!("{ended:?}"),
+
             Ended::Holds(current) | Ended::Differs(current) => {
                 let row = current.version.map(|version| self.rows[&version].clone());
                 self.reads += 1;
@@ -171,6 +171,7 @@ impl World {
                 assert_eq!(lost, None, "a read returned {row:?}, which lacks an acknowledged or observed write");
                 self.known.extend(row.map(|row| row.version()));
             }
+            _ => panic!("{ended:?}"),
         }
     }
 

@@ -18,7 +18,8 @@ pub(crate) struct Current {
 
 impl Current {
     pub(crate) fn of(row: Option<&ReadRow>) -> Self {
-        Self { value: row.and_then(ReadRow::tagged), version: row.map(ReadRow::version) }
+        let version = row.map(ReadRow::version).filter(|version| *version != Stamp::NEVER);
+        Self { value: row.and_then(ReadRow::tagged), version }
     }
 }
 
@@ -45,12 +46,16 @@ pub(crate) enum Rejection {
     Inapplicable(DocumentError),
     /// The result is not allowed in the keyspace.
     Invalid(Error),
+    /// The result has a new value in a unique index, which only a transaction can claim.
+    NeedsTransaction,
 }
 
 /// What an update does to one state.
 #[derive(Debug, Clone)]
 pub(crate) enum Effect {
     Write(Written),
+    /// It only reads.
+    Keep,
     /// Its condition does not hold.
     Differs,
     Reject(Rejection),

@@ -155,6 +155,7 @@ impl<W: World> Replica<W> {
         let keys = self.keys_of_vote(key, Request::Write)?;
         self.judge_proposal(key, ballot.promise)?;
         let next = next.filter(|next| *next > ballot.stamp).map(|stamp| Ballot::new(ballot.epoch, stamp));
+        let _pass = self.pass_hold().await;
         // Any other proposal was admitted with its prepare.
         let take = |_| self.load.take(ballot.stamp, self.world.clock().now());
         let taken = ballot.partition_promise().map(take).transpose()?;
@@ -182,7 +183,7 @@ impl<W: World> Replica<W> {
                 None => batch,
             };
             let batch = self.with_entries(found.guard(batch, &keys), key, found.row.as_ref(), Some(&new)).await?;
-            let batch = if new.row.value.is_none() { batch.as_deletion() } else { batch };
+            let batch = if new.images().next().is_none() { batch.as_deletion() } else { batch };
             if self.write_vote(batch).await? {
                 taken.into_iter().for_each(|taken| taken.done(self.world.clock().now()));
                 return Ok(Ok(ballot.stamp));
@@ -205,9 +206,8 @@ impl<W: World> Replica<W> {
         let (of_key, of_partition) =
             (promise_key(keyspace, partition, key), partition_promise_key(keyspace, partition));
         let snapshot = self.db.snapshot();
-        let (promised, promise_at) = self.read_promise(&of_key, &snapshot).await?;
-        let (partition, partition_at) = self.read_promise(&of_partition, &snapshot).await?;
-        let batch = batch.require(&of_key, promise_at).require(of_partition, partition_at);
+        let (batch, promised) = self.require_promise(batch, &of_key, &snapshot).await?;
+        let (batch, partition) = self.require_promise(batch, &of_partition, &snapshot).await?;
         let acceptor = Acceptor { promised, held: held.map(Ballot::of) };
         Ok(match acceptor.before_repair(partition.map(|promise| promise.ballot), Ballot::of(new)) {
             Some(promise) => {
@@ -216,6 +216,21 @@ impl<W: World> Replica<W> {
             }
             None => batch,
         })
+    }
+
+    /// Reads a promise, and makes the batch depend on it. One in a quarantined block counts as none: the replica casts no vote under it, and
+    /// its healing begins a new epoch.
+    async fn require_promise(
+        &self,
+        batch: Batch,
+        key: &[u8],
+        snapshot: &Snapshot,
+    ) -> Result<(Batch, Option<Promise>), Refusal> {
+        match self.db.get_at(key, snapshot).await {
+            Ok(entry) => Ok((batch.require(key, at(entry.as_ref())), entry.as_ref().map(read).transpose()?)),
+            Err(error) if self.db.is_quarantined(&error) => Ok((batch, None)),
+            Err(error) => Err(Refusal::of_read(&error)),
+        }
     }
 
     fn keys_of_vote(&self, key: &[u8], request: Request) -> Result<Keys, Refusal> {
@@ -246,6 +261,7 @@ impl<W: World> Replica<W> {
     /// Reads the row and the promises from one snapshot.
     async fn find(&self, keys: &Keys) -> Result<Found, Refusal> {
         let snapshot = self.db.snapshot();
+        self.dropped.check(self.placement.keyspace())?;
         let (promised, promise_at) = self.read_promise(&keys.promise, &snapshot).await?;
         let (partition, partition_at) = self.read_promise(&keys.partition, &snapshot).await?;
         let row = self.db.get_at(&keys.row, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;

@@ -13,11 +13,13 @@ mod acknowledged;
 mod admission;
 mod cells;
 mod compare;
+mod dropped;
 mod epochs;
 mod failures;
 mod fitness;
 mod gc_clock;
 pub(crate) mod generation;
+mod hold;
 mod indexes;
 mod invariants;
 mod inventory;
@@ -57,9 +59,12 @@ use failures::Failures;
 
 pub(crate) use acceptor::OwnState;
 pub(crate) use compare::Compared;
+pub(crate) use dropped::DroppedIds;
 pub(crate) use epochs::Epochs;
 pub(crate) use fitness::{HUNG_AFTER, disk_fault};
-pub(crate) use indexes::{IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace};
+pub(crate) use indexes::{
+    Due, IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace,
+};
 #[doc(hidden)]
 pub use invariants::expect_durable_votes;
 pub(crate) use inventory::range_of;
@@ -180,6 +185,10 @@ pub(crate) struct Parts<W: World> {
     newest_write: Arc<AtomicU64>,
     model: Arc<dyn DataModel>,
     index_usage: Arc<IndexUsage>,
+    /// The keyspaces whose rows are being deleted, or have been.
+    pub(crate) dropped: DroppedIds,
+    /// See `hold.rs`.
+    hold: Arc<tokio::sync::RwLock<()>>,
     metrics: Arc<Metrics>,
 }
 
@@ -216,6 +225,8 @@ impl<W: World> Replica<W> {
             newest_write: Arc::default(),
             model: Arc::new(KeyValue),
             index_usage: Arc::default(),
+            dropped: DroppedIds::default(),
+            hold: Arc::default(),
             metrics,
         }))
     }

@@ -130,7 +130,13 @@ impl<W: World> Replica<W> {
                     let copies = values.iter().map(|row| self.decode(row.clone())).collect::<Result<_, _>>()?;
                     let row = rebuilt(copies, salvaged.map(|row| self.decode(row)).transpose()?, *watermark);
                     let batch = index_entries.get(&key).into_iter().flatten().fold(batch, Batch::delete);
-                    let batch = row.iter().fold(batch, |batch, row| batch.put(&key, &row.stored));
+                    let batch = match &row {
+                        // The other replicas may have accepted it since the fence.
+                        Some(row) => {
+                            self.with_promise(batch.put(&key, &row.stored), &key[PREFIX_BYTES..], None, row).await?
+                        }
+                        None => batch,
+                    };
                     self.with_entries(batch, &key[PREFIX_BYTES..], None, row.as_ref()).await?
                 }
             };

@@ -132,6 +132,7 @@ impl<W: World> Replica<W> {
     }
 
     async fn take(&self, mut rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Refusal> {
+        let _pass = self.pass_hold().await;
         let mut count = 0;
         while !rows.is_empty() {
             // Hints may hold thousands of versions of a key. Split the batch, so that each merges with the result of the earlier ones.

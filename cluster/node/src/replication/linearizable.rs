@@ -3,22 +3,24 @@
 //! A condition, a patch or an increment is evaluated inside the proposal, so concurrent ones never conflict. A retry in a newer epoch
 //! remembers the earlier proposals, because another proposer may have completed one of them.
 
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::{Clock, Instant, invariant, probe};
 
-use super::{Read, Replication, Write, forwarding, routing};
+use super::intents::{self, Approach};
+use super::updates::{reply, wanted};
+use super::{Read, Replication, Write, forwarding, routing, transactions};
 use crate::Feature;
 use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
-use crate::coordinator::vote_failures::{outlived_by_ballots, result_not_kept};
-use crate::coordinator::{Agreement, Coordinator, Late, Numbered, Tried};
-use crate::data_model::{Rules, Stated};
-use crate::limits;
-use crate::outcome::{Error, ErrorCode, Level};
-use crate::register::{Condition, Current, Effect, Ended, Rejection, Update, Wanted, Written};
-use crate::versioning::{Expiry, Tagged};
+use crate::coordinator::vote_failures::outlived_by_ballots;
+use crate::coordinator::{Agreement, Coordinator, Late, Tried};
+use crate::data_model::Rules;
+use crate::outcome::{Error, ErrorCode, Level, Reported};
+use crate::register::{Current, Effect, Ended, Rejection, Update, Wanted};
+use crate::rpc::Numbered;
 use crate::world::ClusterWorld;
 
 pub(super) struct Linearizable;
@@ -58,7 +60,15 @@ pub(crate) async fn execute<W: ClusterWorld>(
     command: RegisterCommand,
 ) -> Outcome<RegisterReply, W> {
     if target.coordinator.placement().supports(Feature::PartitionProposers) {
-        return routing::route(context, target, command).await;
+        let started = context.world.clock().now();
+        let outcome = routing::route(context, target, &command).await;
+        // A client that has numbered its write chooses another way to repeat it.
+        if !matches!(outcome.completed.result, Ok(RegisterReply::NeedsTransaction(_))) || command.id.is_some() {
+            return outcome;
+        }
+        context.detach(outcome);
+        let deadline = started + target.timeout;
+        return Outcome::of(Box::pin(transactions::run_one(context, (target.clone(), command), None, deadline)).await);
     }
     let mut target = target.clone();
     // An older node would convert the value.
@@ -97,15 +107,16 @@ pub(super) async fn execute_as<W: ClusterWorld>(
     command: RegisterCommand,
     role: Role,
 ) -> Outcome<RegisterReply, W> {
-    let mut proposal = Proposal::new(context, target, command.key.clone(), |rules| wanted(&command, rules));
+    let keyspace = target.coordinator.placement().keyspace();
+    let mut proposal = Proposal::new(context, target, command.key.clone(), |rules| wanted(&command, keyspace, rules));
     proposal.agreement.set_id(command.id);
     proposal.agreement.may_lead = role.may_lead;
     proposal.may_renumber = role.is_coordinator;
-    let outcome = context.across_epochs(target, proposal).await;
-    outcome.and_then(|ended| reply(ended, &command, &target.rules(context)))
+    let outcome = proposal.run(Approach::of(&command)).await;
+    outcome.and_then(|ended| reply(ended, &command, target, &target.rules(context)))
 }
 
-/// Reads a key without proposing; `None` if its replicas disagree.
+/// Reads a key without proposing; `None` if its replicas disagree, or a transaction holds it.
 pub(super) async fn look<W: ClusterWorld>(
     context: &NodeContext<W>,
     target: &Target<W>,
@@ -113,82 +124,10 @@ pub(super) async fn look<W: ClusterWorld>(
 ) -> Option<Outcome<RegisterReply, W>> {
     let look = Look(Proposal::new(context, target, command.key.clone(), ()));
     let outcome = context.across_epochs(target, look).await;
-    if matches!(outcome.completed.result, Ok(None)) {
+    if matches!(outcome.completed.result, Ok(None | Some(Ended::Covered(..)))) {
         return None;
     }
-    Some(outcome.and_then(|ended| reply(ended.ok_or_else(unexpected)?, command, &target.rules(context))))
-}
-
-fn reply(ended: Ended, command: &RegisterCommand, rules: &Rules) -> Result<RegisterReply, Error> {
-    match ended {
-        Ended::Holds(current) if command.is_for_scan => Ok(RegisterReply::Stored(current)),
-        Ended::Holds(Current { value, version }) | Ended::Differs(Current { value, version }) => {
-            let expires = value.as_ref().and_then(|value| value.expires);
-            let value = value.map(|value| rules.serve(value));
-            let revision = rules.revision();
-            Ok(RegisterReply::Current(GetReply { value, version, siblings: None, revision, expires }))
-        }
-        Ended::Made(version, Written { value, warnings }) => {
-            let computed = match command.operation {
-                RegisterOperation::Modify(_) => Some(rules.serve(value.ok_or_else(|| result_not_kept(version))?)),
-                _ => None,
-            };
-            Ok(RegisterReply::Applied(WriteReply { version, warnings }, computed))
-        }
-        Ended::Rejected(Rejection::Inapplicable(error)) => Ok(RegisterReply::Inapplicable(error)),
-        Ended::Rejected(Rejection::Invalid(failure)) => Err(failure),
-        Ended::Void(_) => Err(unexpected()),
-    }
-}
-
-/// Turns a command into a function of the register's state. A whole value is validated at once.
-fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Error> {
-    let stated = command.stated();
-    let expires = command.options.expiry.map(Expiry::time);
-    let keeps_expiry = command.options.keeps_expiry;
-    let unless_kept =
-        move |expires: Option<_>, current: &Current| expires.filter(|_| !keeps_expiry || current.value.is_none());
-    let effect: Box<dyn Fn(&Current) -> Effect + Send + Sync> = match command.operation.clone() {
-        RegisterOperation::Read => return Ok(Wanted::Read),
-        RegisterOperation::Write(value) => {
-            value.as_deref().map_or(Ok(()), limits::check_value)?;
-            let written = value.map(|value| rules.accept(value, stated)).transpose()?.unwrap_or_default();
-            // An older client patches by writing the whole document with the revision that it read.
-            let expires = expires.or(command.revision.is_none().then_some(None));
-            Box::new(move |current| Effect::Write(written.clone().expiring(unless_kept(expires, current), current)))
-        }
-        RegisterOperation::Modify(modification) => {
-            let rules = rules.clone();
-            Box::new(move |current| {
-                let modified = rules.modify(current.value.as_ref(), &modification, stated);
-                modified.map_or_else(Effect::Reject, |written| {
-                    Effect::Write(written.expiring(unless_kept(expires, current), current))
-                })
-            })
-        }
-    };
-    let is_outdated = command.revision.is_some_and(|revision| revision != rules.revision());
-    let condition = command.condition.clone();
-    let is_poll = condition == Some(Condition::Absent);
-    let mut update = Update::new(move |current| {
-        let is_value = |stored: &Tagged, expected: &Bytes| is_served_as(&rules, stored, expected, stated);
-        let holds = condition.as_ref().is_none_or(|condition| condition.holds(current, is_value));
-        if holds && !is_outdated { effect(current) } else { Effect::Differs }
-    });
-    update.is_poll = is_poll;
-    update.returns_value = matches!(command.operation, RegisterOperation::Modify(_));
-    Ok(Wanted::Change(update))
-}
-
-/// Whether a stored value is the expected one, which may be in the schema version that is not served.
-fn is_served_as(rules: &Rules, stored: &Tagged, expected: &Bytes, stated: Stated) -> bool {
-    let served = rules.serve(stored.clone());
-    let converted = || rules.as_served(expected.clone(), stated);
-    match stated {
-        _ if rules.revision() == 0 => served == expected,
-        Stated::Version(_) => converted() == Some(served),
-        _ => served == expected || converted() == Some(served),
-    }
+    Some(outcome.and_then(|ended| reply(ended.ok_or_else(unexpected)?, command, target, &target.rules(context))))
 }
 
 /// Runs CASPaxos for one request without an id. `wanted` is called in each epoch, because a new one may bring another schema version.
@@ -198,7 +137,7 @@ pub(crate) async fn propose<W: ClusterWorld>(
     key: Bytes,
     wanted: impl Fn(Rules) -> Result<Wanted, Error> + Send + Sync,
 ) -> Outcome<Ended, W> {
-    context.across_epochs(target, Proposal::new(context, target, key, wanted)).await
+    Proposal::new(context, target, key, wanted).run(Approach::Waiting).await
 }
 
 struct Proposal<'a, W: ClusterWorld, F> {
@@ -222,11 +161,42 @@ impl<'a, W: ClusterWorld, F> Proposal<'a, W, F> {
     }
 }
 
+impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Proposal<'_, W, F> {
+    /// Proposes until no intent and no full outbox is in the way.
+    async fn run(&mut self, mut approach: Approach) -> Outcome<Ended, W> {
+        let (context, mut later) = (self.context, None);
+        loop {
+            let target = later.as_ref().unwrap_or(self.target);
+            let outcome = context.across_epochs(target, &mut *self).await;
+            if !matches!(outcome.completed.result, Ok(Ended::Blocked(_) | Ended::Covered(..))) {
+                return outcome;
+            }
+            let Reported { result, report } = context.detach(outcome);
+            let obstacle = result.expect("it was just matched");
+            let passing = intents::pass(context, (self.target, &self.key), obstacle, &mut approach, self.deadline);
+            let result = match passing.await {
+                Ok(ControlFlow::Break(current)) => Ok(Ended::Holds(current)),
+                Ok(ControlFlow::Continue(resolution)) => {
+                    self.agreement.resume(resolution);
+                    later = Some(self.target.until(context, self.deadline));
+                    continue;
+                }
+                Err(failure) => Err(self.agreement.failed(failure)),
+            };
+            return Outcome { completed: Reported { result, report }, follow_up: None };
+        }
+    }
+}
+
 impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Operation<W> for Proposal<'_, W, F> {
     type Output = Ended;
 
     async fn attempt(&mut self, coordinator: &Coordinator<W>, _: Level, _: Duration) -> (Tried<Ended>, Option<Late>) {
-        match self.target.current_rules(self.context, self.deadline).await.and_then(&self.wanted) {
+        let rules = self.target.current_rules(self.context, self.deadline).await;
+        let placement = coordinator.placement();
+        let tracking = rules.as_ref().ok().and_then(|rules| rules.tracking(placement.keyspace()));
+        self.agreement.feed = tracking.and_then(|tracking| tracking.feed_in(placement.epoch()));
+        match rules.and_then(&self.wanted) {
             Ok(wanted) => self.agreement.set_wanted(wanted),
             // Only a ballot can tell whether an earlier proposal was applied, and keep it from being applied later.
             Err(failure) if failure.code.is_caller_error() && self.agreement.may_have_applied() => {

@@ -6,13 +6,20 @@
 //! | siblings | the same | one replica derives the row, then the same |
 //! | linearizable | CASPaxos | CASPaxos |
 //!
+//! `transactions` and `feed` are built on linearizable keys.
+//!
 //! Each protocol is made of the coordinator's steps, and is retried across epochs by `context/epochs.rs`.
 
+pub(crate) mod feed;
 mod forwarding;
+mod intents;
 mod last_write_wins;
 mod linearizable;
 mod routing;
 mod siblings;
+mod store;
+pub(crate) mod transactions;
+mod updates;
 
 use std::time::Duration;
 
@@ -22,11 +29,13 @@ use self::last_write_wins::LastWriteWins;
 use self::linearizable::Linearizable;
 pub(crate) use self::linearizable::{execute, execute_forwarded, propose};
 use self::siblings::Siblings;
+pub(crate) use self::store::Store;
 use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply, WriteOptions, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Listed, Listing, RegisterRead, Registers, Tried};
 use crate::metadata::Conflict;
 use crate::outcome::Level;
+use crate::register::Upkeep;
 use crate::versioning::{ReadRow, Stamp, context_of_key};
 use crate::wire::SiblingValues;
 use crate::world::ClusterWorld;
@@ -130,7 +139,10 @@ impl<W: ClusterWorld> Registers for Scan<'_, W> {
         let mut target = self.target.clone();
         (target.level, target.timeout) = (level, timeout);
         Box::pin(async move {
-            let command = RegisterCommand { is_for_scan: true, ..RegisterCommand::new(key, RegisterOperation::Read) };
+            let command = match self.listing.rewrites {
+                true => RegisterCommand::upkeep(key, Upkeep::Rewrite),
+                false => RegisterCommand { is_for_scan: true, ..RegisterCommand::new(key, RegisterOperation::Read) },
+            };
             match execute(self.context, &target, command).await.completed.result? {
                 RegisterReply::Stored(current) => Ok(current),
                 _ => Err(linearizable::unexpected()),

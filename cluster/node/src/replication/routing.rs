@@ -19,8 +19,8 @@ use engine::world::{Clock, Instant, probe};
 use super::linearizable::{Role, execute_as, look};
 use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Sent};
 use crate::context::{NodeContext, Outcome, Target};
-use crate::coordinator::Numbered;
 use crate::outcome::{Error, ErrorCode, Reported};
+use crate::rpc::Numbered;
 use crate::versioning::RequestId;
 use crate::world::{ClusterWorld, NodeId};
 
@@ -34,10 +34,10 @@ const GRACE_MAX: Duration = Duration::from_millis(50);
 struct Routed<'a, W: ClusterWorld> {
     context: &'a NodeContext<W>,
     target: &'a Target<W>,
-    command: RegisterCommand,
+    command: &'a RegisterCommand,
     started: Instant,
-    /// `None` for a read.
-    numbered: Option<Numbered>,
+    /// Of the first attempt through this node. `None` for a read, and for upkeep.
+    id: Option<RequestId>,
     /// The attempts that may have been applied, with the time at which each was sent. The last is the latest.
     attempts: Vec<(Option<Sent<Box<RegisterRequest>>>, Instant)>,
 }
@@ -54,21 +54,23 @@ enum Next {
 pub(super) async fn route<W: ClusterWorld>(
     context: &NodeContext<W>,
     target: &Target<W>,
-    command: RegisterCommand,
+    command: &RegisterCommand,
 ) -> Outcome<RegisterReply, W> {
     let coordinator = &target.coordinator;
     let started = context.world.clock().now();
-    let is_read = matches!(command.operation, RegisterOperation::Read);
+    let is_read = matches!(command.operation, RegisterOperation::Read) && command.staging.is_none();
     let mut proposer = coordinator.remote_proposer(&command.key, &[]);
     // A scan has just seen the replicas disagree.
     if is_read && proposer.is_some() && !command.is_for_scan && !coordinator.is_contended(&command.key) {
-        if let Some(outcome) = look(context, target, &command).await {
+        if let Some(outcome) = look(context, target, command).await {
             return outcome;
         }
         coordinator.set_contended(&command.key, true);
     }
-    let numbered = (!is_read).then(|| coordinator.number_write(&command.key, target.timeout, 0));
-    let mut routed = Routed { context, target, command, started, numbered, attempts: Vec::new() };
+    let needs_number = command.id.is_none() && (command.is_write() || command.staging.is_some());
+    let numbered: Option<Numbered> = needs_number.then(|| coordinator.number_write(&command.key, target.timeout, 0));
+    let id = command.id.or(numbered.as_ref().map(|numbered| numbered.id));
+    let mut routed = Routed { context, target, command, started, id, attempts: Vec::new() };
     let mut failed = Vec::new();
     if let Some(node) = proposer.filter(|_| context.world.buggify().fires("a request goes to another proposer")) {
         failed.push(node);
@@ -88,7 +90,7 @@ pub(super) async fn route<W: ClusterWorld>(
     let command = routed.next_attempt();
     let mut target = target.clone();
     target.spend(context.world.clock().now().saturating_since(started));
-    let role = Role { may_lead: proposer.is_none(), is_coordinator: true };
+    let role = Role { may_lead: proposer.is_none(), is_coordinator: needs_number };
     let outcome = execute_as(context, &target, command, role).await;
     routed.check(&outcome.completed.result);
     outcome
@@ -97,8 +99,8 @@ pub(super) async fn route<W: ClusterWorld>(
 impl<W: ClusterWorld> Routed<'_, W> {
     fn next_attempt(&self) -> RegisterCommand {
         let attempt = self.attempts.len() as u32;
-        let id = self.numbered.as_ref().map(|numbered| RequestId { attempt, ..numbered.id });
-        let keyspace_id = id.as_ref().map(|_| self.target.coordinator.placement().keyspace());
+        let id = self.id.map(|id| RequestId { attempt: id.attempt.saturating_add(attempt), ..id });
+        let keyspace_id = id.map(|_| self.target.coordinator.placement().keyspace()).or(self.command.keyspace_id);
         RegisterCommand { id, keyspace_id, ..self.command.clone() }
     }
 
@@ -162,9 +164,9 @@ impl<W: ClusterWorld> Routed<'_, W> {
     /// `None` to keep waiting.
     fn on_reply(&mut self, node: NodeId, attempt: usize, completed: Reported<RegisterReply>) -> Option<Next> {
         let is_latest = attempt + 1 == self.attempts.len();
-        let is_read = self.numbered.is_none();
+        let is_read = self.id.is_none();
         let failure = match &completed.result {
-            Ok(reply) if is_latest || is_read || matches!(reply, RegisterReply::Applied(..)) => {
+            Ok(reply) if is_latest || is_read || reply.is_applied() => {
                 let took = self.context.world.clock().now().saturating_since(self.attempts[attempt].1);
                 self.target.coordinator.note_forwarded(took);
                 if is_latest {
@@ -176,7 +178,8 @@ impl<W: ClusterWorld> Routed<'_, W> {
             _ => return None,
         };
         // An error may have been raised before the proposal, and then voids no other attempt.
-        let may_have_applied = !is_read && (failure.is_unknown() || self.attempts.len() > 1);
+        let is_repeated = self.attempts.len() > 1 || self.id.is_some_and(|id| id.attempt > 0);
+        let may_have_applied = !is_read && (failure.is_unknown() || is_repeated);
         if !failure.is_unknown() && self.attempts.len() == 1 {
             self.attempts.clear();
         }
@@ -184,7 +187,7 @@ impl<W: ClusterWorld> Routed<'_, W> {
             ErrorCode::Timeout => {
                 Next::Reply(Reported { result: Err(failure.unknown_if(may_have_applied)), ..completed })
             }
-            code if code.is_caller_error() || code == ErrorCode::Overloaded => {
+            code if code.is_caller_error() || matches!(code, ErrorCode::Overloaded | ErrorCode::Conflict) => {
                 self.target.coordinator.note_answered(node);
                 if may_have_applied { Next::Here } else { Next::Reply(completed) }
             }
@@ -208,11 +211,11 @@ impl<W: ClusterWorld> Routed<'_, W> {
     /// In a simulation, holds the cluster to a result that says "not applied".
     fn check(&self, result: &Result<RegisterReply, Error>) {
         let is_declined = match result {
-            Ok(reply) => !matches!(reply, RegisterReply::Applied(..)),
+            Ok(reply) => !reply.is_applied(),
             Err(failure) => !failure.is_unknown(),
         };
-        if let Some(numbered) = self.numbered.as_ref().filter(|_| is_declined) {
-            self.target.coordinator.replica().check_declined(&self.command.key, &numbered.id);
+        if let Some(id) = self.id.filter(|_| is_declined) {
+            self.target.coordinator.replica().check_declined(&self.command.key, &id);
         }
     }
 }

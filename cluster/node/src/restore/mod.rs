@@ -3,9 +3,9 @@
 //! ```text
 //!   source   finds the parts of a backup, and opens verified copies     rows     merges the rows of all nodes
 //!   plan     what is created, resumed or refused                        target   the metadata of the running cluster
-//!   load     writes rows through clients
+//!   load     writes rows through clients                                records  decides the intents of transactions
 //!
-//!   plan all keyspaces ─▶ verify the backup ─▶ create them ─▶ for each: load its partitions, set its schema
+//!   plan all keyspaces ─▶ verify the backup ─▶ create them ─▶ for each: load its partitions, set its schema, unique indexes and feed
 //! ```
 //!
 //! Rows are written as ordinary client requests and get new versions. Their old stamps, ballots and dots mean nothing in another cluster,
@@ -13,6 +13,7 @@
 
 mod load;
 mod plan;
+mod records;
 mod rows;
 mod source;
 mod target;
@@ -219,6 +220,7 @@ async fn load_keyspace<W: ClusterWorld>(
     }
     target.require_same_keyspace(&plan).await?;
     target.set_schema(&plan).await?;
+    target.set_tracking(&plan).await?;
     if progress.rejected == 0 {
         (plan.record.stage, plan.record.partitions_done) = (Stage::Done, partitions);
         target.record(&plan).await?;

@@ -7,6 +7,7 @@
 //! The record is kept in the target cluster, so another machine can resume the restore. It is written before the keyspace is created.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +35,11 @@ pub(super) struct Definition {
     pub(super) migration: Option<Migration>,
     /// Set if it has ever had a migration.
     pub(super) versions: Option<SchemaVersions>,
+    /// The id of the keyspace of transaction records.
+    pub(super) records: Option<u32>,
+    /// The names of the unique indexes.
+    unique: Vec<String>,
+    feed_retention: Option<Duration>,
 }
 
 impl Definition {
@@ -45,6 +51,11 @@ impl Definition {
         };
         Some(Self {
             settings,
+            records: super::records::records_of(metadata),
+            unique: (keyspaces.indexes(name).iter().map(|(index, _)| index.clone()))
+                .filter(|index| keyspaces.uniqueness(name, index).is_some())
+                .collect(),
+            feed_retention: keyspaces.feed(name).and_then(|feed| feed.retention()),
             partitions: plan.partitions,
             kind: keyspaces.kind(name),
             retention: match keyspaces.kind(name) {
@@ -207,7 +218,8 @@ pub(super) fn select(backup: &Metadata, options: &Options) -> Result<Vec<(String
         names.extend(all());
     }
     let define = |name: &str| {
-        Definition::of(backup, name).map(|definition| (name.to_string(), definition)).ok_or_else(|| {
+        let found = Definition::of(backup, name).filter(|_| !crate::metadata::is_internal(name));
+        found.map(|definition| (name.to_string(), definition)).ok_or_else(|| {
             let known: Vec<String> = all().map(|name| format!("'{}'", name.escape_debug())).collect();
             RestoreError::Refused(format!("the backup has no {}; it has {}", describe_keyspace(name), known.join(", ")))
         })
@@ -279,6 +291,13 @@ impl Plan {
             notices
                 .push(format!("starts again at schema version 0; update the writers that state a version ({reason})"));
         }
+        let is_tracked = !source.unique.is_empty() || source.feed_retention.is_some();
+        if record.creates && is_tracked && !Feature::UniqueIndexes.is_in(found.cluster_version) {
+            return Err(refused(format!(
+                "has a unique index or a change feed: {}",
+                Feature::UniqueIndexes.needs_upgrade()
+            )));
+        }
         let schema_versions = match &found.keyspace {
             Some(own) if !record.creates && record.stage != Stage::Done => {
                 own.versions_for(&source).map_err(refused)?
@@ -294,6 +313,21 @@ impl Plan {
         };
         let notices = notices.iter().map(|notice| format!("{described} {notice}")).collect();
         Ok(Self { name, source, settings, record, notices, schema_versions, closed_version })
+    }
+
+    /// What makes a created keyspace's indexes unique and enables its feed, once it is loaded. Each can be repeated.
+    pub(super) fn tracking_commands(&self) -> Vec<command::Command> {
+        let keyspace = || self.name.clone();
+        let unique = self
+            .source
+            .unique
+            .iter()
+            .map(|name| command::Command::MakeUnique { keyspace: keyspace(), name: name.clone() });
+        let feed = self.source.feed_retention.map(|retention| command::Command::SetFeed {
+            keyspace: keyspace(),
+            retention_micros: Some(retention.as_micros() as u64),
+        });
+        unique.chain(feed).filter(|_| self.record.creates).collect()
     }
 
     /// The next change that the keyspace needs before it is loaded. The schema comes after the rows, which may predate it.

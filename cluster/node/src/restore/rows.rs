@@ -14,12 +14,13 @@ use engine::{Db, ScanLimits};
 
 use super::RestoreError;
 use super::plan::Definition;
+use super::records::committed_value;
 use crate::cells::{Picked, Picker, Rows, Selection};
 use crate::documents::Side;
 use crate::kinds::documents::SchemaVersions;
-use crate::replica::{GcWatermarks, PREFIX_BYTES, keys_of, readable_key};
+use crate::replica::{GcWatermarks, PREFIX_BYTES, engine_key, keys_of, readable_key};
 use crate::ring::PartitionId;
-use crate::versioning::{Expires, Merged, ReadRow, merge};
+use crate::versioning::{Expires, Merged, ReadRow, Tagged, merge};
 
 const PAGE: ScanLimits = ScanLimits { entries: 1_024, bytes: 256 << 10 };
 const BATCH_ROWS: Limit<usize> = Limit::new("rows in a batch of a restore", 1_024, 1);
@@ -74,6 +75,8 @@ impl<W: World> Cursor<'_, W> {
 /// The live rows of one partition, in key order.
 pub(super) struct PartitionRows<'a, W: World> {
     range: (u32, PartitionId),
+    replicas: &'a [Replica<W>],
+    records: Option<u32>,
     cursors: Vec<Cursor<'a, W>>,
     picker: Option<Picker<'a>>,
     versions: Option<&'a SchemaVersions>,
@@ -95,7 +98,8 @@ impl<'a, W: World> PartitionRows<'a, W> {
         };
         // At time 0 no cell has expired, so the cluster applies age limits instead of this machine's clock.
         let picker = keyspace.retention.as_ref().map(|retention| Picker::new(selection, retention, 0, false));
-        Self { range, cursors: replicas.iter().map(cursor).collect(), picker, versions: keyspace.versions.as_ref() }
+        let cursors = replicas.iter().map(cursor).collect();
+        Self { range, replicas, records: keyspace.records, cursors, picker, versions: keyspace.versions.as_ref() }
     }
 
     /// The next rows; `None` at the end.
@@ -117,7 +121,9 @@ impl<'a, W: World> PartitionRows<'a, W> {
                     cursor.page.pop_front();
                 }
             }
-            if let Some(row) = resolve(copies, watermark).and_then(|row| self.live(key.slice(PREFIX_BYTES..), row)) {
+            let Some(newest) = resolve(copies, watermark) else { continue };
+            let value = committed_value(self.replicas, self.records, &newest).await?;
+            if let Some(row) = self.live(key.slice(PREFIX_BYTES..), newest, value) {
                 bytes += row.key.len() + row.values.iter().map(Bytes::len).sum::<usize>();
                 batch.push(row);
             }
@@ -125,8 +131,7 @@ impl<'a, W: World> PartitionRows<'a, W> {
         Ok((!batch.is_empty()).then_some(batch))
     }
 
-    fn live(&mut self, key: Bytes, read: ReadRow) -> Option<LiveRow> {
-        let stored = read.tagged();
+    fn live(&mut self, key: Bytes, read: ReadRow, stored: Option<Tagged>) -> Option<LiveRow> {
         let ReadRow { row, siblings, .. } = read;
         if self.picker.as_mut().is_some_and(|picker| picker.pick(&key, row.stamp, row.value.is_none()) != Picked::Taken)
         {
@@ -144,6 +149,25 @@ impl<'a, W: World> PartitionRows<'a, W> {
         };
         Some(LiveRow { key, values, side, expires })
     }
+}
+
+/// The newest row of one key in the backup.
+pub(super) async fn read_key<W: World>(
+    replicas: &[Replica<W>],
+    range: (u32, PartitionId),
+    key: &[u8],
+) -> Result<Option<ReadRow>, RestoreError> {
+    let key = engine_key(range.0, range.1, key);
+    let malformed = |error| RestoreError::Unusable(format!("{} in the backup is {error}", readable_key(&key)));
+    let (mut copies, mut highest) = (Vec::new(), 0);
+    for Replica { db, watermarks } in replicas {
+        let watermark = watermarks.of(range).closed;
+        highest = highest.max(watermark);
+        if let Some(entry) = db.get(&key).await? {
+            copies.push((watermark, ReadRow::decode(entry.value).map_err(malformed)?));
+        }
+    }
+    Ok(resolve(copies, highest))
 }
 
 /// Merges the copies of a key, each given with the GC watermark of its node. The nodes with the partition's highest `watermark` hold every

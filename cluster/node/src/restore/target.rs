@@ -158,6 +158,17 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
         Ok(())
     }
 
+    pub(super) async fn set_tracking(&mut self, plan: &Plan) -> Result<(), Failure> {
+        let began = self.retry.clock.now();
+        for change in plan.tracking_commands() {
+            let request = command::Request::Change(change);
+            while let Err(failure) = self.clients[0].administer(request.clone(), self.retry.timeout).await {
+                self.retry.back_off(began, failure).await?;
+            }
+        }
+        Ok(())
+    }
+
     pub(super) async fn record(&mut self, plan: &Plan) -> Result<(), Failure> {
         self.set_record(&plan.name, Some(serde_json::to_string(&plan.record).expect("a record serializes to JSON")))
             .await

@@ -6,6 +6,7 @@
 //!   ClientBackup { 0 }  the last number, and the progress of a running backup
 //! ```
 
+mod hold;
 mod job;
 
 use std::path::{Path, PathBuf};
@@ -178,7 +179,7 @@ impl<W: ClusterWorld> Backups<W> {
         let id = manifest.id;
         let number = manifest.number;
         self.require_placement(&manifest)?;
-        let checkpoint = self.checkpoint().await.map_err(|error| BackupReply::Failed(error.to_string()))?;
+        let checkpoint = self.checkpoint_with_all(&manifest).await?;
         self.require_placement(&manifest)?;
         self.finish_stage(id, Stage::Checkpoint).await?;
 

@@ -13,21 +13,24 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::Bytes;
 use engine::world::{Clock, Instant, Limit, TaskHandle, Tasks};
 
-use super::data::DataService;
+use super::data::{DataService, not_linearizable, require, route};
 use super::follow_up::FollowUps;
 use super::router::dispatch;
 use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler};
+use crate::Feature;
 use crate::api::{
-    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemVersion, Put, PutBatch, PutItemReply, RegisterCommand,
-    RegisterOperation, RegisterReply, RegisterRequest, Reply, Request, Rpc, WriteBatch, WriteItem, WriteOptions,
-    WriteOutcomes, WriteReply, check_batch, malformed,
+    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemVersion, Payload, Put, PutBatch, PutItemReply,
+    RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Reply, Request, Rpc, TransactReply, WriteBatch,
+    WriteItem, WriteOptions, WriteOutcomes, WriteReply, check_batch, malformed,
 };
 use crate::context::{Access, NodeContext, Outcome, Route};
 use crate::limits::MAX_BATCH_BYTES;
+use crate::metadata::Conflict;
 use crate::metrics::Metrics;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Error, ErrorCode, Level};
 use crate::register::Condition;
+use crate::replication::transactions::{self, Idempotency};
 use crate::rpc::{Slot, Slots};
 use crate::versioning::Stamp;
 use crate::wire::{ClientDelete, ClientGet, ClientPut, SiblingValues, Version};
@@ -67,6 +70,7 @@ type Chain = Vec<(usize, Request)>;
 struct Run {
     call: Call,
     deadline: Instant,
+    idempotency: Option<Idempotency>,
     chains: Mutex<VecDeque<Chain>>,
     reply_bytes: AtomicUsize,
 }
@@ -101,11 +105,29 @@ impl<W: ClusterWorld> Batches<W> {
         Ok((slot, deadline))
     }
 
+    /// Each item has an idempotency key of its own. The batch's key only refuses a different batch, before any of its items runs.
+    async fn reserve_key(
+        &self,
+        call: &Call,
+        keyspace: String,
+        key: &Idempotency,
+        deadline: Instant,
+    ) -> Result<(), Error> {
+        let context = &self.shared.context;
+        let target = context.resolve(route(call, keyspace, Level::OF_KEYSPACE, Access::Write)).await?;
+        if target.conflict != Conflict::Linearizable {
+            return Err(not_linearizable());
+        }
+        require(&target, Feature::Transactions)?;
+        let records = transactions::records(context, deadline).await?;
+        key.keep(&records, TransactReply::default(), false).await.map(drop)
+    }
+
     /// Returns the results in the order of the items; `None` for those that do not fit in the reply.
     async fn run(
         &self,
         call: Call,
-        deadline: Instant,
+        (deadline, idempotency): (Instant, Option<Idempotency>),
         items: Vec<Request>,
     ) -> Result<Vec<Option<Result<Reply, Error>>>, Error> {
         let mut results: Vec<_> = items.iter().map(|_| None).collect();
@@ -114,7 +136,8 @@ impl<W: ClusterWorld> Batches<W> {
         let more_slots = std::iter::repeat_with(|| self.shared.admission.client_slot().ok()).map_while(|slot| slot);
         let slots: Vec<_> =
             [None].into_iter().chain(more_slots.map(Some)).take(chains.len().min(TASKS_MAX.get())).collect();
-        let run = Arc::new(Run { call, deadline, chains: Mutex::new(chains), reply_bytes: AtomicUsize::new(0) });
+        let run =
+            Arc::new(Run { call, deadline, idempotency, chains: Mutex::new(chains), reply_bytes: AtomicUsize::new(0) });
         let mut tasks = Vec::new();
         for slot in slots {
             let work = self.shared.clone().work(run.clone(), slot);
@@ -136,7 +159,7 @@ impl<W: ClusterWorld> Shared<W> {
         let mut results = Vec::new();
         while let Some(chain) = run.next_chain() {
             for (position, item) in chain {
-                let result = self.execute(&run.call, run.deadline, item).await;
+                let result = self.execute(&run, position, item).await;
                 let bytes = result.as_ref().map_or(0, reply_bytes);
                 let before = run.reply_bytes.fetch_add(bytes, Ordering::Relaxed);
                 if before > 0 && before + bytes > MAX_BATCH_BYTES {
@@ -149,7 +172,8 @@ impl<W: ClusterWorld> Shared<W> {
         results
     }
 
-    async fn execute(&self, call: &Call, deadline: Instant, item: Request) -> Result<Reply, Error> {
+    async fn execute(&self, run: &Run, position: usize, item: Request) -> Result<Reply, Error> {
+        let Run { call, deadline, .. } = run;
         self.admission.check_running()?;
         let timeout = deadline.saturating_since(self.context.world.clock().now());
         // An item that starts just before the deadline would only end with an unknown outcome.
@@ -162,7 +186,11 @@ impl<W: ClusterWorld> Shared<W> {
             Request::Get(get) => dispatch(&*self.data, call, get).await,
             Request::Put(put) => dispatch(&*self.data, call, put).await,
             Request::Delete(delete) => Box::pin(dispatch(&*self.data, call, delete)).await,
-            Request::Register(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::Register(request) => {
+                let idempotency = run.idempotency.as_ref().map(|batch| batch.of_item(position));
+                let outcome = Box::pin(self.data.register_once(call, *request, idempotency)).await;
+                outcome.unwrap_or_else(|error| Outcome::of(Err(error))).map(Reply::Register)
+            }
             _ => unreachable!("a batch has no other items"),
         };
         self.statistics.end(&self.context, started, &completed);
@@ -199,13 +227,20 @@ impl<W: ClusterWorld> Handler<PutBatch, W> for Batches<W> {
 
 impl<W: ClusterWorld> Handler<WriteBatch, W> for Batches<W> {
     async fn handle(&self, call: Call, mut batch: WriteBatch) -> Result<Outcome<WriteOutcomes, W>, Error> {
+        let asked = || WriteBatch { level: 0, items: batch.items.iter().map(without_token).collect(), ..batch.clone() };
+        let digested = |key: &Bytes| Idempotency::new(call.caller.name(), key, &asked().into_bytes());
+        let idempotency = batch.idempotency_key.as_ref().map(digested).transpose()?;
         let items = std::mem::take(&mut batch.items);
         let size = |item: &WriteItem| item.key.len() + item.value.as_ref().map_or(0, Bytes::len) + item.context.len();
         let bytes = items.iter().map(size).sum();
         check_batch(items.len(), bytes)?;
         let writes = items.into_iter().map(|item| write_request(&batch, item)).collect::<Result<_, _>>()?;
-        let (_memory, deadline) = self.admit(&call, (batch.keyspace, batch.level, Access::Write), bytes).await?;
-        let results = self.run(call, deadline, writes).await?.into_iter().flatten();
+        let (_memory, deadline) =
+            self.admit(&call, (batch.keyspace.clone(), batch.level, Access::Write), bytes).await?;
+        if let Some(idempotency) = &idempotency {
+            self.reserve_key(&call, batch.keyspace, idempotency, deadline).await.map_err(transactions::not_applied)?;
+        }
+        let results = self.run(call, (deadline, idempotency), writes).await?.into_iter().flatten();
         let outcomes = results.map(|result| result.and_then(write_reply).map_err(item_failure));
         Ok(Outcome::of(Ok(WriteOutcomes(outcomes.collect()))))
     }
@@ -224,7 +259,7 @@ impl<W: ClusterWorld> Handler<GetBatch, W> for Batches<W> {
             timeout_micros: 0,
         };
         let gets = items.into_iter().map(get).map(Request::Get).collect();
-        let results = self.run(call, deadline, gets).await?.into_iter();
+        let results = self.run(call, (deadline, None), gets).await?.into_iter();
         Ok(Outcome::of(Ok(results
             .map(|result| Some(result?.and_then(ClientGet::from_reply).map(get_reply).map_err(item_failure)))
             .collect())))
@@ -245,6 +280,10 @@ fn chains(items: Vec<Request>) -> VecDeque<Chain> {
     chains
 }
 
+fn without_token(item: &WriteItem) -> WriteItem {
+    WriteItem { token: None, ..item.clone() }
+}
+
 fn wire_version(version: ItemVersion) -> Version {
     Stamp::from(version).into()
 }
@@ -255,7 +294,7 @@ fn write_request(batch: &WriteBatch, item: WriteItem) -> Result<Request, Error> 
     let WriteBatch { level, schema_version, keeps_expiry, .. } = *batch;
     let keyspace = batch.keyspace.clone();
     let options = WriteOptions { schema_version, expiry: expiry.map(Into::into), keeps_expiry };
-    if condition.is_none() && !(keeps_expiry && value.is_some()) {
+    if condition.is_none() && !(keeps_expiry && value.is_some()) && batch.idempotency_key.is_none() {
         return Ok(match value {
             Some(value) => {
                 Put { message: ClientPut { key, value, level, timeout_micros: 0, token, keyspace, context }, options }
@@ -265,7 +304,9 @@ fn write_request(batch: &WriteBatch, item: WriteItem) -> Result<Request, Error> 
         });
     }
     if !context.is_empty() {
-        return Err(Error::invalid_request("a causal context cannot be combined with a condition or a kept TTL"));
+        return Err(Error::invalid_request(
+            "a causal context cannot be combined with a condition, a kept TTL or an idempotency key",
+        ));
     }
     let malformed = || Error::invalid_request("malformed condition");
     let condition = condition.map(|condition| Condition::from_wire(condition).ok_or_else(malformed)).transpose()?;

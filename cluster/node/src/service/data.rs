@@ -6,19 +6,22 @@
 
 use std::num::NonZeroU64;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::Clock;
 use tokio::sync::SemaphorePermit;
 
 use super::statistics::RequestStatistics;
+use super::transactions::idempotency;
 use super::{Call, Handler};
 use crate::Feature;
 use crate::api::{
     ChangeReply, GetReply, Page, PageRow, Put, ReadPage, RegisterCommand, RegisterOperation, RegisterReply,
-    RegisterRequest, ScanReply, WriteOptions, WriteReply,
+    RegisterRequest, ScanReply, TransactRequest, WriteOptions, WriteReply,
 };
 use crate::context::{Access, NodeContext, Outcome, Route, Target};
+use crate::coordinator::vote_failures::outlived_by_ballots;
 use crate::coordinator::{Listing, ScanOrder};
 use crate::data_model::Definition;
 use crate::kinds::documents::IndexScan;
@@ -28,17 +31,21 @@ use crate::metadata::Conflict;
 use crate::order::Order;
 use crate::outcome::{Error, ErrorCode};
 use crate::register::Condition;
+use crate::replication::transactions::{self, Idempotency};
 use crate::replication::{self, Read, Write};
-use crate::rpc::MemoryBudget;
-use crate::versioning::{Expiry, Stamp, Tagged, is_context_of_other_key};
+use crate::rpc::{MemoryBudget, RequestNumbers};
+use crate::versioning::{Expiry, RequestId, Stamp, Tagged, is_context_of_other_key};
 use crate::wire::{
     CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, Version,
 };
 use crate::world::ClusterWorld;
 
+/// How far beyond the longest timeout the deadline of a client's request number may lie.
+const DEADLINE_SLACK: Duration = Duration::from_secs(10);
+
 pub(super) struct DataService<W: ClusterWorld> {
     context: Arc<NodeContext<W>>,
-    statistics: Arc<RequestStatistics>,
+    pub(super) statistics: Arc<RequestStatistics>,
     /// Memory for the replicas' responses to reads, and to scans.
     rows: MemoryBudget,
     pages: MemoryBudget,
@@ -70,7 +77,11 @@ impl<W: ClusterWorld> DataService<W> {
     }
 
     /// Checks that the keyspace supports a write's options, and turns a TTL into a time, which retries and forwarding then keep.
-    async fn settle_options(&self, target: &Target<W>, options: WriteOptions) -> Result<WriteOptions, Error> {
+    pub(super) async fn settle_options(
+        &self,
+        target: &Target<W>,
+        options: WriteOptions,
+    ) -> Result<WriteOptions, Error> {
         if options.schema_version.is_some() && target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
@@ -100,19 +111,42 @@ impl<W: ClusterWorld> DataService<W> {
 
     /// Executes a command on a linearizable key.
     async fn register(&self, call: Call, request: RegisterRequest) -> Result<Outcome<RegisterReply, W>, Error> {
+        let idempotency = match request.command.idempotency_key.clone() {
+            Some(_) if !request.command.is_write() || request.command.id.is_some() => {
+                return Err(Error::invalid_request("an idempotency key needs a write without a request number"));
+            }
+            None => None,
+            idempotency_key => {
+                let items = vec![request.clone()];
+                idempotency(&call, &TransactRequest { items, idempotency_key, ..TransactRequest::default() })?
+            }
+        };
+        self.register_once(call, request, idempotency).await
+    }
+
+    /// With `idempotency`, the command runs as a transaction.
+    pub(super) async fn register_once(
+        &self,
+        call: Call,
+        request: RegisterRequest,
+        idempotency: Option<Idempotency>,
+    ) -> Result<Outcome<RegisterReply, W>, Error> {
         let RegisterRequest { keyspace, level, mut command } = request;
         limits::check_key(&command.key)?;
+        command.check_requirements()?;
         if let RegisterOperation::Modify(modification) = &command.operation
             && let Err(error) = modification.check()
         {
             return Ok(Outcome::of(Ok(RegisterReply::Inapplicable(error))));
         }
-        let access = if matches!(command.operation, RegisterOperation::Read) { Access::Read } else { Access::Write };
+        let access = if command.is_write() { Access::Write } else { Access::Read };
         let target = self.context.resolve(route(&call, keyspace, level, access)).await?;
         if target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
-        command.feature().map_or(Ok(()), |feature| require(&target, feature))?;
+        // A node that is about to learn of an upgrade still serves another that has.
+        let feature = command.feature().filter(|_| !call.is_forwarded);
+        feature.or(idempotency.as_ref().map(|_| Feature::Transactions)).map_or(Ok(()), |it| require(&target, it))?;
         command.options = self.settle_options(&target, command.options).await?;
         if command.keyspace_id.is_some_and(|id| id != target.coordinator.placement().keyspace()) {
             let reason = "the keyspace was truncated or created again while the write was under way";
@@ -121,12 +155,41 @@ impl<W: ClusterWorld> DataService<W> {
         if call.is_forwarded {
             return Ok(replication::execute_forwarded(&self.context, &target, command).await);
         }
-        // With an id, a client could void the writes of a coordinator.
-        if command.id.is_some() || command.is_for_scan {
+        if command.is_only_for_nodes()
+            || (!command.is_write() && (command.id.is_some() || !command.requirements.is_empty()))
+        {
             return Err(Error::invalid_request("only a node may send this request"));
         }
         self.statistics.record_access(&target, &command.key, access);
-        Ok(replication::execute(&self.context, &target, command).await)
+        if idempotency.is_some() {
+            let deadline = self.context.world.clock().now() + target.timeout;
+            let running = transactions::run_one(&self.context, (target, command), idempotency, deadline);
+            return Ok(Outcome::of(Box::pin(running).await));
+        }
+        let Some(id) = command.id else { return Ok(replication::execute(&self.context, &target, command).await) };
+        command.id = Some(RequestNumbers::adopt(id, call.caller.name()));
+        Ok(Box::pin(self.execute_numbered(&target, command, id)).await)
+    }
+
+    /// Executes a write that its client has numbered. Its deadline comes from the client's clock.
+    async fn execute_numbered(
+        &self,
+        target: &Target<W>,
+        command: RegisterCommand,
+        id: RequestId,
+    ) -> Outcome<RegisterReply, W> {
+        let now = target.coordinator.hybrid_time();
+        let after = |time: Duration| now.saturating_add(Stamp::time_of_wall(time.as_micros() as u64));
+        // A row keeps a receipt until its deadline.
+        let is_too_late = id.deadline > after(Duration::from_micros(limits::MAX_TIMEOUT_MICROS) + DEADLINE_SLACK);
+        let mut outcome = match is_too_late || (id.attempt == 0 && id.deadline < after(target.timeout / 2)) {
+            true => Outcome::of(Err(outlived_by_ballots().unknown_if(id.attempt > 0))),
+            false => replication::execute(&self.context, target, command).await,
+        };
+        if outcome.completed.result.as_ref().is_err_and(|it| it.code == ErrorCode::ClockSkew && !it.is_unknown()) {
+            outcome.completed.result = Ok(RegisterReply::NeedsTransaction(now));
+        }
+        outcome
     }
 }
 
@@ -206,8 +269,15 @@ impl<W: ClusterWorld> Handler<ReadPage, W> for DataService<W> {
         let index = query.as_deref().map(plan).transpose()?.map(Arc::new);
         let by = index.clone().map(|index| index as Arc<dyn ScanOrder>);
         let is_agreed = target.conflict == Conflict::Linearizable;
-        let listing =
-            Listing { from, until, limit: limit as usize, by, is_agreed, order: Order::descending_if(is_descending) };
+        let listing = Listing {
+            from,
+            until,
+            limit: limit as usize,
+            by,
+            is_agreed,
+            order: Order::descending_if(is_descending),
+            rewrites: false,
+        };
         let members = target.coordinator.placement().members().len();
         let _memory = self.reserve(&mut target, &self.pages, members).await?;
         Ok(replication::scan(&self.context, &target, &listing).await.map(|page| {
@@ -242,11 +312,11 @@ impl<W: ClusterWorld> Handler<Box<ClientCells>, W> for DataService<W> {
     }
 }
 
-fn route(call: &Call, keyspace: String, level: u32, access: Access) -> Route {
+pub(super) fn route(call: &Call, keyspace: String, level: u32, access: Access) -> Route {
     Route { caller: (call.client.0, call.request), keyspace, level, timeout: call.timeout, access }
 }
 
-fn require<W: ClusterWorld>(target: &Target<W>, feature: Feature) -> Result<(), Error> {
+pub(super) fn require<W: ClusterWorld>(target: &Target<W>, feature: Feature) -> Result<(), Error> {
     let is_supported = target.coordinator.placement().supports(feature);
     if is_supported { Ok(()) } else { Err(Error::not_applied(ErrorCode::UpgradeRequired, feature.needs_upgrade())) }
 }
@@ -272,8 +342,8 @@ fn check_causal_context<W: ClusterWorld>(target: &Target<W>, write: &Write) -> R
     Ok(())
 }
 
-fn not_linearizable() -> Error {
-    let reason = "conditional writes, patches, increments, kept TTLs and schema versions need a keyspace created with \
-                  `--conflict linearizable`";
+pub(super) fn not_linearizable() -> Error {
+    let reason = "conditional writes, patches, increments, kept TTLs, idempotency keys and schema versions need a \
+                  keyspace created with `--conflict linearizable`";
     Error::invalid(ErrorCode::UnsupportedOperation, reason)
 }

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use engine::world::Limit;
+use engine::world::{Limit, Tasks};
 
-use crate::context::{FollowUp, NodeContext};
+use crate::context::{FollowUp, FollowUpRunner, NodeContext};
 use crate::coordinator::{Coordinator, Late, LateWrite, majority};
 use crate::hints::{Hint, Hints};
 use crate::metrics::Metrics;
@@ -27,9 +27,19 @@ pub(super) struct FollowUps<W: ClusterWorld> {
     slots: Slots,
 }
 
+impl<W: ClusterWorld> FollowUpRunner<W> for FollowUps<W> {
+    fn spawn(self: Arc<Self>, follow_up: FollowUp<W>) {
+        let world = self.context.world.clone();
+        drop(world.tasks().spawn("follow-up", async move { self.run(follow_up).await }));
+    }
+}
+
 impl<W: ClusterWorld> FollowUps<W> {
-    pub(super) fn new(context: Arc<NodeContext<W>>, hints: Arc<Hints>) -> Self {
-        Self { context, hints, slots: Slots::within(WAITING_MAX.get(), WAITING_BYTES_MAX.get()) }
+    pub(super) fn new(context: Arc<NodeContext<W>>, hints: Arc<Hints>) -> Arc<Self> {
+        let slots = Slots::within(WAITING_MAX.get(), WAITING_BYTES_MAX.get());
+        let follow_ups = Arc::new(Self { context, hints, slots });
+        follow_ups.context.follow_ups.get_or_init(|| Arc::downgrade(&follow_ups) as _);
+        follow_ups
     }
 
     /// The memory held by follow-ups in progress.

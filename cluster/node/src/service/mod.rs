@@ -11,6 +11,7 @@
 //! |---|---|
 //! | `data.rs` | get, put, delete, conditional writes, scans, cells |
 //! | `batch.rs` | many gets or puts in one request |
+//! | `transactions.rs` | transactions, change feeds |
 //! | `monitor.rs`, `system_tables.rs`, `catalog_tables.rs` | status, health, hot keys, system tables |
 //! | `admin.rs` | metadata commands, repair, compaction, scrubbing |
 //! | `backups.rs` | online backups |
@@ -30,6 +31,7 @@ mod replicas;
 mod router;
 mod statistics;
 mod system_tables;
+mod transactions;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -86,7 +88,7 @@ impl<W: ClusterWorld> Service<W> {
         workers: &WorkerStatus<W>,
         migrations: Arc<Migrations>,
     ) -> Self {
-        let follow_ups = Arc::new(FollowUps::new(context.clone(), workers.hints.clone()));
+        let follow_ups = FollowUps::new(context.clone(), workers.hints.clone());
         let handlers = Handlers::new(&context, &admission, workers, migrations, follow_ups.clone());
         Self { context, admission, handlers, follow_ups, auditor: audit::Auditor::default() }
     }
@@ -105,6 +107,9 @@ impl<W: ClusterWorld> Service<W> {
             // The node that the client called counts a forwarded request.
             started = (!is_forwarded).then(|| self.handlers.monitor.statistics.begin(&self.context, &decoded));
             self.authorize(&caller, &decoded)?;
+            if !is_forwarded {
+                decoded.check_no_internal_keyspace()?;
+            }
             let slot = self.admission.admit(decoded.class(), &self.context.metrics)?;
             let timeout = self.context.timeout(timeout_micros);
             Ok((decoded, Call { caller, client, request, timeout, is_forwarded }, slot))
@@ -157,6 +162,7 @@ impl<W: ClusterWorld> Service<W> {
     fn authorize(&self, caller: &Caller, request: &Request) -> Result<(), Error> {
         let access = &self.context.access;
         request.with_rule(|name, need| access.authorize(caller, need, name))?;
+        request.item_needs().try_for_each(|need| access.authorize(caller, need, "transact"))?;
         if caller.is_anonymous() {
             access.anonymous.fetch_add(1, Ordering::Relaxed);
         }

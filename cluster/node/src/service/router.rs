@@ -15,11 +15,13 @@ use super::data::DataService;
 use super::follow_up::FollowUps;
 use super::monitor::Monitor;
 use super::statistics::RequestStatistics;
+use super::transactions::TransactionService;
 use crate::access::Need;
-use crate::api::{Call, Handler, RegisterOperation, Reply, Request, Rpc};
+use crate::api::{Call, Handler, RegisterRequest, Reply, Request, Rpc};
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
-use crate::metadata::command;
+use crate::metadata::{command, is_internal};
+use crate::outcome::{Error, ErrorCode};
 use crate::workers::WorkerStatus;
 use crate::world::ClusterWorld;
 
@@ -44,15 +46,13 @@ impl Request {
             }
             Self::Change(change) => ("change", Need::ReadWrite(&change.keyspace)),
             Self::Register(request) => {
-                let keyspace = &request.keyspace;
-                let command = &request.command;
-                let is_conditional = command.condition.is_some() || command.revision.is_some();
-                match command.operation {
-                    RegisterOperation::Read => ("get", Need::Read(keyspace)),
-                    RegisterOperation::Write(_) if !is_conditional => ("change", Need::Write(keyspace)),
-                    RegisterOperation::Write(_) | RegisterOperation::Modify(_) => ("change", Need::ReadWrite(keyspace)),
-                }
+                (if request.command.is_write() { "change" } else { "get" }, need(request, false))
             }
+            // See `item_needs`.
+            Self::Transact(_) => ("transact", Need::Authentication),
+            Self::ReadFeed(read) => ("read_feed", Need::Read(&read.keyspace)),
+            // It lists the keys of duplicates, which its handler hides if need be.
+            Self::BuildStatus(status) => ("build_status", Need::Describe(&status.keyspace)),
             Self::IndexStatus(status) => ("index_status", Need::Describe(&status.keyspace)),
             // It lists the keys of unconverted documents, which its handler hides if need be.
             Self::MigrationReport(report) => ("migration_report", Need::Describe(&report.keyspace)),
@@ -64,6 +64,8 @@ impl Request {
             Self::Repair(_) => ("repair", Need::ClusterAdmin),
             Self::NodeBackup(_) | Self::ClusterBackup(_) => ("backup", Need::ClusterAdmin),
             Self::ExchangeMarks(_) => ("exchange_marks", Need::ClusterAdmin),
+            Self::AwaitTransaction(_) => ("await_transaction", Need::ClusterAdmin),
+            Self::BackupHold(_) => ("backup_hold", Need::ClusterAdmin),
             Self::Maintenance(_) => ("maintenance", Need::ClusterAdmin),
             Self::Metadata(request) => match &**request {
                 command::Request::Status => ("metadata_status", Need::Authentication),
@@ -82,8 +84,27 @@ impl Request {
         check(name, need)
     }
 
+    /// What each key of a transaction needs.
+    pub(super) fn item_needs(&self) -> impl Iterator<Item = Need<'_>> {
+        let transaction = if let Self::Transact(request) = self { Some(request) } else { None };
+        transaction.into_iter().flat_map(|request| request.items.iter().map(|item| need(item, request.returns_values)))
+    }
+
+    /// To a client, the internal keyspaces do not exist.
+    pub(super) fn check_no_internal_keyspace(&self) -> Result<(), Error> {
+        let own = self.operation().keyspace;
+        match self.item_needs().map(Need::keyspace).chain([own]).find(|name| is_internal(name)) {
+            Some(name) => {
+                Err(Error::invalid(ErrorCode::KeyspaceNotFound, format!("keyspace `{name:.255}` does not exist")))
+            }
+            None => Ok(()),
+        }
+    }
+
     pub(super) fn class(&self) -> Class {
         match self {
+            // Requests that hold slots wait for these.
+            Self::AwaitTransaction(_) | Self::BackupHold(_) => Class::Status,
             Self::NodeStatus(_) | Self::IndexStatus(_) | Self::SystemTable(_) | Self::ExchangeMarks(_) => Class::Status,
             Self::Hot(_) | Self::Repair(_) | Self::NodeBackup(_) | Self::ClusterBackup(_) | Self::Maintenance(_) => {
                 Class::Control
@@ -93,10 +114,19 @@ impl Request {
     }
 }
 
+fn need(RegisterRequest { keyspace, command, .. }: &RegisterRequest, returns_values: bool) -> Need<'_> {
+    match (command.is_write(), returns_values || command.reveals_value()) {
+        (false, _) => Need::Read(keyspace),
+        (true, false) => Need::Write(keyspace),
+        (true, true) => Need::ReadWrite(keyspace),
+    }
+}
+
 /// One handler for each group of requests.
 pub(crate) struct Handlers<W: ClusterWorld> {
     pub(super) data: Arc<DataService<W>>,
     batches: Batches<W>,
+    transactions: TransactionService<W>,
     pub(crate) monitor: Monitor<W>,
     pub(crate) backups: Arc<Backups<W>>,
     admin: Admin<W>,
@@ -115,6 +145,11 @@ impl<W: ClusterWorld> Handlers<W> {
         let data = Arc::new(DataService::new(context.clone(), statistics.clone()));
         Self {
             batches: Batches::new(context.clone(), admission.clone(), data.clone(), follow_ups, statistics.clone()),
+            transactions: TransactionService {
+                context: context.clone(),
+                data: data.clone(),
+                builds: workers.builds.clone(),
+            },
             data,
             monitor: Monitor {
                 context: context.clone(),
@@ -149,6 +184,11 @@ impl<W: ClusterWorld> Handlers<W> {
             Request::PutBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
             Request::WriteBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
             Request::Register(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::Transact(request) => Box::pin(dispatch(&self.transactions, call, request)).await,
+            Request::ReadFeed(request) => Box::pin(dispatch(&self.transactions, call, request)).await,
+            Request::BuildStatus(request) => Box::pin(dispatch(&self.transactions, call, request)).await,
+            Request::AwaitTransaction(request) => Box::pin(dispatch(&*self.admin.context, call, request)).await,
+            Request::BackupHold(request) => Box::pin(dispatch(&*self.backups, call, request)).await,
             Request::NodeStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::IndexStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::MigrationReport(request) => Box::pin(dispatch(&self.monitor, call, request)).await,

@@ -11,7 +11,7 @@ use engine::{Batch, Db, ScanLimits};
 use super::{Next, Worker};
 use crate::metadata::Group;
 use crate::replica::{
-    GcWatermarks, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace,
+    DroppedIds, GcWatermarks, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace,
 };
 use crate::ring::PartitionId;
 use crate::world::ClusterWorld;
@@ -23,12 +23,13 @@ const RETRY: Duration = Duration::from_secs(1);
 pub(crate) struct DroppedKeyspaces<W: ClusterWorld> {
     db: Db<W>,
     group: Group<W>,
+    dropped: DroppedIds,
     deleted: BTreeSet<u32>,
 }
 
 impl<W: ClusterWorld> DroppedKeyspaces<W> {
-    pub(crate) fn new(db: Db<W>, group: Group<W>) -> Self {
-        Self { db, group, deleted: BTreeSet::new() }
+    pub(crate) fn new(db: Db<W>, group: Group<W>, dropped: DroppedIds) -> Self {
+        Self { db, group, dropped, deleted: BTreeSet::new() }
     }
 }
 
@@ -38,6 +39,7 @@ impl<W: ClusterWorld> Worker for DroppedKeyspaces<W> {
     async fn step(&mut self) -> Next {
         let keyspaces = self.group.keyspaces();
         for keyspace in keyspaces.removed() {
+            self.dropped.insert(keyspace);
             if !self.deleted.contains(&keyspace) && forget(&self.db, keyspace).await.is_err() {
                 probe("keyspaces: a deletion is retried");
                 return Next::Sleep(RETRY);

@@ -174,8 +174,9 @@ fn document_keyspaces(keyspaces: &Keyspaces) -> impl Iterator<Item = u32> {
 impl<W: ClusterWorld> Pass<'_, W> {
     fn layout(&self) -> BTreeMap<u32, Content> {
         let rows = self.keyspaces.numbers().map(|(id, _)| id).chain([DATA_KEYSPACE]).map(|id| (id, Content::Rows(id)));
+        // Any named keyspace may have an agenda.
         let entries =
-            document_keyspaces(&self.keyspaces).map(|id| (Replica::<W>::index_prefix(id), Content::IndexEntries(id)));
+            self.keyspaces.numbers().map(|(id, _)| (Replica::<W>::index_prefix(id), Content::IndexEntries(id)));
         rows.chain(entries).chain([(SYSTEM_KEYSPACE, Content::System)]).collect()
     }
 

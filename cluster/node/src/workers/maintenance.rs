@@ -21,7 +21,6 @@ use crate::context::NodeContext;
 use crate::hints::Hints;
 use crate::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
 use crate::replica::Refusal;
-use crate::ring::has_partitioner;
 use crate::world::ClusterWorld;
 
 const RECLAIM_INTERVAL_MILLIS: Limit<u64> = Limit::new("milliseconds between reclaims of space", 5_000, 100);
@@ -260,7 +259,7 @@ impl<W: ClusterWorld> Worker for GcClockWriter<W> {
         let context = &self.0;
         let coordinator = self.0.coordinator();
         let replica = coordinator.replica();
-        let has_cells = context.keyspaces().numbers().any(|(id, _)| has_partitioner(id));
+        let has_cells = context.keyspaces().wide_ids().next().is_some();
         // Reading the GC clock advances it.
         replica.gc_micros();
         // Without the record, the next process waits longer.

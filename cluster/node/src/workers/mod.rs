@@ -13,10 +13,15 @@
 //! | `timekeeping.rs` | compares clocks after a jump, and stores the time reached |
 //! | `principal_check.rs` | confirms that no revocation was missed |
 //! | `dropped_keyspaces.rs` | deletes the data of dropped keyspaces |
+//! | `agenda.rs` | finishes abandoned transactions, and finds unpublished changes and expired rows |
+//! | `publisher.rs` | appends changes to feeds |
+//! | `builds.rs` | builds feeds and unique indexes over existing rows |
 //!
 //! The workers of a data model are in its folder below `kinds/`.
 
+mod agenda;
 mod anti_entropy;
+mod builds;
 mod disk_check;
 mod dropped_keyspaces;
 mod failure_detector;
@@ -26,6 +31,7 @@ mod incarnation;
 mod maintenance;
 pub(crate) mod placement_record;
 mod principal_check;
+mod publisher;
 mod recheck;
 mod release;
 mod streaming;
@@ -37,7 +43,9 @@ use std::time::Duration;
 
 use engine::world::{Clock, Tasks, World};
 
+pub(crate) use self::agenda::Agenda;
 pub(crate) use self::anti_entropy::{AntiEntropy, Repairs};
+pub(crate) use self::builds::{Builder, Builds};
 pub(crate) use self::disk_check::{CONFIRMATION_TIMEOUT, DiskCheck};
 pub(crate) use self::dropped_keyspaces::DroppedKeyspaces;
 pub(crate) use self::failure_detector::{FailureDetector, GossipInbox};
@@ -45,6 +53,7 @@ pub(crate) use self::hinted_handoff::{HintReplay, HintWriter};
 pub(crate) use self::maintenance::Maintenance;
 pub(crate) use self::placement_record::EpochKeeper;
 pub(crate) use self::principal_check::PrincipalCheck;
+pub(crate) use self::publisher::Publisher;
 pub(crate) use self::streaming::{Streaming, StreamingStatus};
 pub(crate) use self::timekeeping::{ClockComparison, TimeWriter};
 pub(crate) use self::witness::{MarkExchange, MarkWriter, begin_run};
@@ -105,13 +114,14 @@ pub(crate) struct WorkerStatus<W: ClusterWorld> {
     pub(crate) hints: Arc<Hints>,
     pub(crate) repairs: Arc<Repairs>,
     pub(crate) maintenance: Arc<Maintenance<W>>,
+    pub(crate) builds: Arc<Builds>,
 }
 
 impl<W: ClusterWorld> WorkerStatus<W> {
     pub(crate) fn new(context: &Arc<NodeContext<W>>) -> Self {
         let hints = Arc::<Hints>::default();
         let maintenance = Arc::new(Maintenance::new(context.clone(), hints.clone()));
-        Self { streaming: Arc::default(), hints, repairs: Arc::default(), maintenance }
+        Self { streaming: Arc::default(), hints, repairs: Arc::default(), maintenance, builds: Arc::default() }
     }
 
     /// The status entries of all workers.

@@ -5,12 +5,14 @@
 //!   options       the user's options, turned into metadata commands  pure
 //!   keyspaces     describe, create, alter, truncate                  I/O
 //!   documents     indexes, schemas and migrations                    I/O
+//!   builds        change feeds and unique indexes                    I/O
 //!   principals    grants and tokens                                  I/O
 //! ```
 //!
 //! A node that has not applied a drop or a truncation accepts writes that vanish, so truncating and reusing a name wait for all nodes.
 //! Nothing here retries a change.
 
+mod builds;
 mod description;
 mod documents;
 mod keyspaces;
@@ -29,6 +31,7 @@ use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use tokio::time::{Instant, sleep};
 
+pub use self::builds::{FeedStatus, UniqueStatus, feed_json, unique_index_json};
 pub use self::description::Description;
 pub use self::documents::schema;
 pub use self::options::{AlterStep, KeyspaceOptions, KindName};

@@ -7,17 +7,18 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use stormglass_node::client::{BatchPut, Condition};
+use stormglass_node::outcome::ErrorCode;
 use utoipa::ToSchema;
 
 use super::access::Rule;
 use super::endpoint::{Api, Endpoint, Media};
 use super::input::Input;
-use super::parameters::{CONSISTENCY, JSON_VALUES, KEEP_TTL, KEYSPACE, SCHEMA_VERSION, TIMEOUT, TTL};
+use super::parameters::{CONSISTENCY, IDEMPOTENCY_KEY, JSON_VALUES, KEEP_TTL, KEYSPACE, SCHEMA_VERSION, TIMEOUT, TTL};
 use super::problem::Problem;
 use super::response::{Reply, json, json_text};
 use super::{Shared, schemas};
 use crate::members::Dial;
-use crate::parse;
+use crate::parse::{self, one_of};
 use crate::render::{batch_entry_text, batch_write_json, object_of_key};
 
 /// Up to 1,000 keys.
@@ -90,7 +91,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     );
     let writes =
         endpoint("/v1/batch/put", "put_batch", "Write or delete many keys, not atomically").open_to(Rule::Write);
-    api.add(writes.takes(&[TTL, KEEP_TTL, SCHEMA_VERSION]).body(Media::json::<BatchWrites>()), put);
+    api.add(writes.takes(&[IDEMPOTENCY_KEY, TTL, KEEP_TTL, SCHEMA_VERSION]).body(Media::json::<BatchWrites>()), put);
 }
 
 async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
@@ -111,6 +112,11 @@ async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
         .await?;
     let written = input.client(&served).put_batch(&puts, input.level, input.timeout).await;
     let written = written.map_err(|failure| Problem::of(failure, None))?;
+    if let Some(reused) =
+        written.iter().find_map(|it| it.as_ref().err().filter(|it| it.code() == ErrorCode::IdempotencyKeyReused))
+    {
+        return Err(Problem::of(reused.clone(), None));
+    }
     let items = puts.iter().zip(&written).map(|(put, written)| batch_write_json(object_of_key(&put.key), written));
     Ok(json(json!({ "items": items.collect::<Value>() })))
 }
@@ -148,12 +154,4 @@ impl BatchWrite {
 fn each<I, T>(items: Vec<I>, convert: impl Fn(I) -> Result<T, String>) -> Result<Vec<T>, Problem> {
     let convert = |(position, item)| convert(item).map_err(|reason| format!("items[{position}]: {reason}"));
     items.into_iter().enumerate().map(convert).collect::<Result<_, _>>().map_err(Problem::bad_request)
-}
-
-fn one_of(name: &str, text: Option<String>, encoded: Option<String>) -> Result<Bytes, String> {
-    match (text, encoded) {
-        (Some(text), None) => Ok(text.into()),
-        (None, Some(encoded)) => parse::base64(&encoded).map_err(|error| format!("invalid `{name}_base64`: {error}")),
-        _ => Err(format!("expected exactly one of `{name}` and `{name}_base64`")),
-    }
 }

@@ -1,11 +1,13 @@
 //! `If-Match` and `If-None-Match` (RFC 9110, section 13). The entity tag of a key is its version.
 //!
 //! The cluster itself compares a key with one version, or with "no value". Any other precondition is evaluated here on a read, and the
-//! write is then conditional on what was read.
+//! write is then conditional on what was read. With an idempotency key the write is a transaction, which takes any precondition.
 
-use axum::http::header::{IF_MATCH, IF_NONE_MATCH};
+use axum::http::header::{ETAG, IF_MATCH, IF_NONE_MATCH};
 use axum::http::{HeaderMap, HeaderName};
-use stormglass_node::client::{Condition, Versioned};
+use stormglass_node::client::{Condition, Requirement, Versioned};
+use stormglass_node::coordinator::ConsistencyReport;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 
 use super::problem::Problem;
@@ -48,6 +50,18 @@ impl Preconditions {
         }
     }
 
+    /// The same for an item of a transaction.
+    pub(super) fn requirements(&self) -> impl Iterator<Item = Requirement> {
+        let one_of = self.one_of.iter().map(|tags| match tags {
+            Tags::Any => Requirement::Present,
+            Tags::Versions(versions) => Requirement::AnyVersion(versions.clone()),
+        });
+        one_of.chain(self.none_of.iter().map(|tags| match tags {
+            Tags::Any => Requirement::Absent,
+            Tags::Versions(versions) => Requirement::NoVersion(versions.clone()),
+        }))
+    }
+
     /// Whether `If-Match` holds. It can name the version of a deletion, which the 404 carries.
     pub(super) fn matches(&self, current: &Versioned) -> bool {
         self.one_of.as_ref().is_none_or(|tags| tags.cover(current))
@@ -66,6 +80,13 @@ impl Tags {
             Self::Versions(versions) => current.version.is_some_and(|version| versions.contains(&version)),
         }
     }
+}
+
+/// The 412 response for a failed condition, with the current version.
+pub(super) fn differs(current: &Versioned, report: Option<&ConsistencyReport>) -> Problem {
+    let problem = Problem::new(ErrorCode::ConditionFailed, "the condition does not hold: nothing was changed");
+    let problem = problem.with("version", current.version.map(|version| version.to_string())).with_report(report);
+    current.version.iter().fold(problem, |problem, version| problem.with_header(ETAG, &format!("\"{version}\"")))
 }
 
 fn tags(headers: &HeaderMap, name: HeaderName) -> Result<Option<Tags>, Problem> {

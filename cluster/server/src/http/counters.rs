@@ -8,11 +8,13 @@ use stormglass_node::client::Patched;
 use stormglass_node::coordinator::Completed;
 use stormglass_node::documents::Decimal;
 
+use super::conditions::differs;
 use super::documents::refused;
 use super::endpoint::{Api, Endpoint, Media};
 use super::input::Input;
-use super::keys::differs;
-use super::parameters::{COMMON, IN_KEYSPACE, JSON_VALUES, KEEP_TTL, KEY, Parameter, SCHEMA_VERSION, Shape, TTL};
+use super::parameters::{
+    COMMON, IDEMPOTENCY_KEY, IN_KEYSPACE, JSON_VALUES, KEEP_TTL, KEY, Parameter, SCHEMA_VERSION, Shape, TTL,
+};
 use super::problem::Problem;
 use super::response::{Reply, etag, json_text, written};
 use super::{Shared, schemas};
@@ -29,8 +31,10 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.tag = "counters";
     let summary = "Add to a number atomically; a missing one counts as 0";
     let endpoint = Endpoint::new(Method::POST, "/v1/counters/{keyspace}/{*key}", "increment", summary);
-    let endpoint =
-        endpoint.takes(&[IN_KEYSPACE, KEY, SCHEMA_VERSION, TTL, KEEP_TTL, JSON_VALUES]).takes(AMOUNT).takes(COMMON);
+    let endpoint = endpoint
+        .takes(&[IN_KEYSPACE, KEY, IDEMPOTENCY_KEY, SCHEMA_VERSION, TTL, KEEP_TTL, JSON_VALUES])
+        .takes(AMOUNT)
+        .takes(COMMON);
     api.add(endpoint.returns(200, "Applied.", [Media::json::<schemas::Written>()]), increment);
 }
 

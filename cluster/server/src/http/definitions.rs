@@ -4,8 +4,8 @@
 
 use axum::http::{Method, StatusCode};
 use serde::Deserialize;
+use serde_json::json;
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
 use stormglass_node::Feature;
 use stormglass_node::access::Need;
 use stormglass_node::documents::{IndexDefinition, Reshape};
@@ -20,9 +20,9 @@ use super::parameters::{IN_KEYSPACE, Parameter, Shape, TIMEOUT};
 use super::problem::Problem;
 use super::response::{Reply, json};
 use super::{Shared, schemas};
-use crate::admin::schema;
+use crate::admin::{schema, unique_index_json};
 use crate::members::Dial;
-use crate::render::{index_json, migration_json};
+use crate::render::migration_json;
 
 const INDEX: Parameter = Parameter::path("index", "The index's name.");
 
@@ -48,6 +48,9 @@ struct NewIndex {
     /// Index each element of the arrays on the path.
     #[serde(default)]
     each: bool,
+    /// No two documents may have the same value. Documents where it is missing or null are exempt.
+    #[serde(default)]
+    unique: bool,
 }
 
 /// A new migration.
@@ -119,9 +122,14 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
 }
 
 async fn list_indexes<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let (indexes, away) = input.admin(&served).indexes(&input.keyspace).await?;
+    let mut admin = input.admin(&served);
+    let (states, away) = admin.indexes(&input.keyspace).await?;
+    let mut indexes = Vec::new();
+    for state in &states {
+        indexes.push(unique_index_json(state, admin.uniqueness(&input.keyspace, &state.name).await?.as_ref()));
+    }
     let away: Vec<String> = away.iter().map(ToString::to_string).collect();
-    Ok(json(json!({ "indexes": indexes.iter().map(index_json).collect::<Value>(), "unreachable": away })))
+    Ok(json(json!({ "indexes": indexes, "unreachable": away })))
 }
 
 async fn get_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
@@ -131,11 +139,11 @@ async fn get_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
         let reason = format!("keyspace `{}` has no index `{name}`", input.keyspace);
         Problem::new(ErrorCode::IndexNotFound, reason).with_status(StatusCode::NOT_FOUND)
     })?;
-    Ok(json(index_json(index)))
+    Ok(json(unique_index_json(index, input.admin(&served).uniqueness(&input.keyspace, &name).await?.as_ref())))
 }
 
 async fn create_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let NewIndex { name, on, range, each } = input.json()?;
+    let NewIndex { name, on, range, each, unique } = input.json()?;
     let paths = match on {
         IndexPaths::One(path) => vec![path],
         IndexPaths::Several(paths) => paths,
@@ -144,8 +152,16 @@ async fn create_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     if on.is_compound() {
         input.admin(&served).require(Feature::CompoundIndexes).await?;
     }
-    let command = Command::CreateIndex { keyspace: input.keyspace.clone(), name: name.clone(), on: on.into() };
-    Ok(created(commit(&served, &input, command).await?, &[&input.keyspace, "indexes", &name]))
+    let mut admin = input.admin(&served);
+    let entry = match unique {
+        true => admin.create_unique_index(&input.keyspace, &name, on).await,
+        false => {
+            admin
+                .commit(Command::CreateIndex { keyspace: input.keyspace.clone(), name: name.clone(), on: on.into() })
+                .await
+        }
+    };
+    Ok(created(committed(&mut admin, &input, entry).await?, &[&input.keyspace, "indexes", &name]))
 }
 
 async fn drop_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {

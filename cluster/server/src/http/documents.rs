@@ -5,19 +5,22 @@ use axum::http::header::{ETAG, LOCATION};
 use axum::http::{HeaderName, Method, StatusCode};
 use axum::response::IntoResponse;
 use bytes::Bytes;
-use stormglass_node::client::{Changed, Client, Condition, Patched};
+use stormglass_node::client::{Changed, Client, Condition, Item, Patched, Requirement};
 use stormglass_node::coordinator::{Completed, Failure};
 use stormglass_node::documents::{DocumentError, Patch, check};
 use tokio::time::Instant;
 
-use super::conditions::Preconditions;
+use super::conditions::{Preconditions, differs};
 use super::endpoint::{Api, Endpoint, Media};
 use super::headers::media_type;
 use super::input::Input;
-use super::keys::{change, differs, overtaken, read};
-use super::parameters::{COMMON, CONDITIONS, IF_MATCH, IN_KEYSPACE, KEEP_TTL, KEY, SCHEMA_VERSION, TTL};
+use super::keys::{change, overtaken, read};
+use super::parameters::{
+    COMMON, CONDITIONS, IDEMPOTENCY_KEY, IF_MATCH, IN_KEYSPACE, KEEP_TTL, KEY, SCHEMA_VERSION, TTL,
+};
 use super::problem::Problem;
 use super::response::{JSON, Reply, etag, header, json, segment, written};
+use super::transactions::write_once;
 use super::{Shared, schemas};
 use crate::admin::Description;
 use crate::members::Dial;
@@ -35,7 +38,9 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
         Endpoint::new(method, "/v1/documents/{keyspace}/{*key}", name, summary).takes(&[IN_KEYSPACE, KEY]).takes(COMMON)
     };
     let applied = || [Media::json::<schemas::Written>()];
-    let write = |method, name, summary| of_one(method, name, summary).returns(200, "Applied.", applied());
+    let write = |method, name, summary| {
+        of_one(method, name, summary).takes(&[IDEMPOTENCY_KEY]).returns(200, "Applied.", applied())
+    };
     api.add(
         of_one(Method::GET, "get_document", "Read a document as it was written")
             .takes(CONDITIONS)
@@ -65,7 +70,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(
         of_all(Method::POST, "post_document", "Store a document under a generated key")
             .takes(COMMON)
-            .takes(&[SCHEMA_VERSION, TTL, KEEP_TTL])
+            .takes(&[IDEMPOTENCY_KEY, SCHEMA_VERSION, TTL, KEEP_TTL])
             .body(Media::any_json())
             .returns(201, "Stored, at the path in `Location`.", applied()),
         post,
@@ -91,14 +96,20 @@ async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 async fn post<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     check(&input.body).map_err(refused)?;
     let (key, mut client) = (Bytes::from(served.new_identity()), input.client(&served));
+    let created = |key: &Bytes, version, report, warnings| {
+        let place = header(&format!("/v1/documents/{}/{}", segment(input.keyspace.as_bytes()), segment(key)));
+        let fields = written(key, version, report, warnings);
+        Ok((StatusCode::CREATED, [(LOCATION, place), (ETAG, etag(version))], json(fields)).into_response())
+    };
+    if input.idempotency_key.is_some() {
+        let item = Item::put(&input.keyspace, key, input.body.clone()).when(Requirement::Absent).with_generated_key();
+        let (version, item) = Box::pin(write_once(&served, &input, item, &Preconditions::of(&input.headers)?)).await?;
+        return created(&item.key, version, None, item.warnings);
+    }
     let Completed { result, report } =
         client.put_if(key.clone(), input.body.clone(), Condition::Absent, input.level, input.timeout).await;
     match result.map_err(|failure| Problem::of(failure, report.as_ref()))? {
-        Changed::Made(version) => {
-            let fields = written(&key, version, report.filter(|_| input.wants_report), client.take_warnings());
-            let place = header(&format!("/v1/documents/{}/{}", segment(input.keyspace.as_bytes()), segment(&key)));
-            Ok((StatusCode::CREATED, [(LOCATION, place), (ETAG, etag(version))], json(fields)).into_response())
-        }
+        Changed::Made(version) => created(&key, version, report.filter(|_| input.wants_report), client.take_warnings()),
         Changed::Differs(current) => Err(differs(&current, None)),
     }
 }
@@ -121,6 +132,13 @@ async fn patch<W: Dial>(served: Shared<W>, input: Input) -> Reply {
             client.patch(key.clone(), &patch, Some(version), input.level, input.timeout).await
         }
         _ if preconditions.is_empty() => client.patch(key.clone(), &patch, None, input.level, input.timeout).await,
+        _ if input.idempotency_key.is_some() => {
+            let item = Item::patch(&input.keyspace, key.clone(), patch.clone());
+            let (version, item) = Box::pin(write_once(&served, &input, item, &preconditions)).await?;
+            let mut fields = written(&key, version, None, item.warnings);
+            fields.insert("cost".to_string(), patch_cost_json(&patch, &item.value.unwrap_or_default(), 0));
+            return Ok(([(ETAG, etag(version))], json(fields)).into_response());
+        }
         _ => patch_as_read(&mut client, (&key, &patch), &preconditions, &input).await,
     };
     let patched = result.map_err(|failure| Problem::of(failure, report.as_ref()))?;

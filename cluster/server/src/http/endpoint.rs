@@ -25,9 +25,9 @@ use utoipa::openapi::{
 use super::Shared;
 use super::access::Rule;
 use super::input::Input;
-use super::parameters::{Parameter, Place};
+use super::parameters::{IDEMPOTENCY_KEY, Parameter, Place};
 use super::response::{JSON, OCTETS, Reply};
-use super::schemas;
+use super::{idempotency, schemas};
 use crate::members::Dial;
 
 /// The name of the security scheme in the OpenAPI document.
@@ -145,6 +145,10 @@ impl Endpoint {
         self.parameters.iter().filter(move |parameter| parameter.place == place)
     }
 
+    pub(super) fn takes_idempotency_key(&self) -> bool {
+        self.declared(Place::Header).any(|header| header.name == IDEMPOTENCY_KEY.name)
+    }
+
     /// The statuses of its problem documents.
     fn failures(&self) -> Vec<u16> {
         let mut statuses = vec![400, 403, 404, 503];
@@ -159,6 +163,12 @@ impl Endpoint {
         }
         if self.declared(Place::Header).any(|header| header.name == "If-Match") {
             statuses.push(412);
+        }
+        if self.takes_idempotency_key() {
+            statuses.push(422);
+        }
+        if self.rule == Rule::Read && self.method == Method::GET {
+            statuses.extend([409, 410]);
         }
         statuses
     }
@@ -189,6 +199,9 @@ impl<W: Dial> Api<W> {
         let (path, endpoint, served) = (endpoint.path, Arc::new(endpoint), self.served.clone());
         let handle = move |request: Request| async move {
             let response = match Input::read(&endpoint, request, &served).await {
+                Ok(input) if idempotency::is_asked(&endpoint, &input) => {
+                    Box::pin(idempotency::serve(&endpoint, served.clone(), input, handler)).await
+                }
                 Ok(input) => handler(served.clone(), input).await.into_response(),
                 Err(problem) => problem.into_response(),
             };

@@ -14,7 +14,7 @@ use axum::http::{HeaderMap, StatusCode, Uri};
 use bytes::Bytes;
 use percent_encoding::percent_decode_str;
 use serde::de::DeserializeOwned;
-use stormglass_node::client::{Client, Expiry};
+use stormglass_node::client::{Client, Expiry, Item};
 use stormglass_node::coordinator::Level;
 use stormglass_node::limits::{MAX_SCAN_ROWS, MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};
 use stormglass_node::outcome::ErrorCode;
@@ -52,6 +52,8 @@ pub(super) struct Input {
     schema_version: Option<u32>,
     expiry: Option<Expiry>,
     keeps_expiry: bool,
+    /// Set if it is honoured.
+    pub(super) idempotency_key: Option<Bytes>,
     /// Whether values that are JSON are returned as such, instead of as strings.
     pub(super) wants_json_values: bool,
     pub(super) body: Bytes,
@@ -107,6 +109,7 @@ impl Input {
             schema_version,
             expiry,
             keeps_expiry,
+            idempotency_key: None,
             wants_json_values,
             body,
             _memory,
@@ -120,7 +123,14 @@ impl Input {
         client.set_schema_version(self.schema_version);
         client.set_expiry(self.expiry);
         client.set_keeps_expiry(self.keeps_expiry);
+        client.set_idempotency_key(self.idempotency_key.clone());
         client
+    }
+
+    /// Gives an item of a transaction the options that `client` gives a write.
+    pub(super) fn with_options(&self, item: Item) -> Item {
+        let item = item.at_level(self.level).with_schema_version(self.schema_version);
+        item.with_expiry(self.expiry).with_kept_expiry(self.keeps_expiry)
     }
 
     pub(super) fn admin<W: Dial>(&self, served: &Served<W>) -> Admin<W> {

@@ -9,23 +9,25 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::IntoResponse;
 use bytes::Bytes;
 
-use stormglass_node::client::{Changed, Client, Condition, Entry, Rows, Search, Values, Versioned};
-use stormglass_node::coordinator::{Completed, ConsistencyReport, Failure, FailureKind};
+use stormglass_node::client::{Changed, Client, Condition, Entry, Item, Rows, Search, Values, Versioned};
+use stormglass_node::coordinator::{Completed, Failure, FailureKind};
 use stormglass_node::documents::check;
 use stormglass_node::outcome::ErrorCode;
 use tokio::time::Instant;
 
-use super::conditions::Preconditions;
+use super::conditions::{Preconditions, differs};
 use super::endpoint::{Api, Endpoint, Media};
 use super::headers::{prefers_json, single};
 use super::input::Input;
 use super::parameters::{
-    COMMON, CONDITIONS, CONSISTENCY, CONTEXT, JSON_VALUES, KEEP_TTL, KEY, KEYSPACE, PAGING, RANGE, TIMEOUT, TTL,
+    COMMON, CONDITIONS, CONSISTENCY, CONTEXT, IDEMPOTENCY_KEY, JSON_VALUES, KEEP_TTL, KEY, KEYSPACE, PAGING, RANGE,
+    TIMEOUT, TTL,
 };
 use super::problem::Problem;
 use super::response::{
     JSON, OCTETS, Reply, continuation, etag, header, in_ascii, json, json_text, link, page, written,
 };
+use super::transactions::write_once;
 use super::{Served, Shared, schemas};
 use crate::admin::Description;
 use crate::members::Dial;
@@ -47,7 +49,11 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
         Endpoint::new(method, "/v1/keys/{*key}", name, summary).takes(&[KEY, KEYSPACE]).takes(COMMON).takes(CONDITIONS)
     };
     let write = |method, name, summary| {
-        of_key(method, name, summary).takes(&[CONTEXT]).returns(200, "Applied.", [Media::json::<schemas::Written>()])
+        of_key(method, name, summary).takes(&[CONTEXT, IDEMPOTENCY_KEY]).returns(
+            200,
+            "Applied.",
+            [Media::json::<schemas::Written>()],
+        )
     };
     let fields = Media::json::<schemas::KeyValues>;
     api.add(
@@ -164,6 +170,13 @@ pub(super) async fn change<W: Dial>(served: &Served<W>, input: &Input, value: Op
         return Err(Problem::bad_request("a conditional header cannot be combined with Stormglass-Context"));
     } else if let Some(condition) = preconditions.as_condition() {
         client.put_or_delete_if(key.clone(), value, condition, input.level, input.timeout).await
+    } else if input.idempotency_key.is_some() {
+        let item = match value {
+            Some(value) => Item::put(&input.keyspace, key.clone(), value),
+            None => Item::delete(&input.keyspace, key.clone()),
+        };
+        let (version, item) = Box::pin(write_once(served, input, item, &preconditions)).await?;
+        return Ok(([(ETAG, etag(version))], json(written(&key, version, None, item.warnings))).into_response());
     } else {
         change_as_read(&mut client, (&key, value), &preconditions, input).await
     };
@@ -208,11 +221,4 @@ async fn change_as_read<W: Dial>(
 /// The failure of a conditional write that other writers kept overtaking.
 pub(super) fn overtaken() -> Failure {
     Failure::not_applied(FailureKind::Timeout, "timed out between reading the key and writing it; try again")
-}
-
-/// The 412 response for a failed condition, with the current version.
-pub(super) fn differs(current: &Versioned, report: Option<&ConsistencyReport>) -> Problem {
-    let problem = Problem::new(ErrorCode::ConditionFailed, "the condition does not hold: nothing was changed");
-    let problem = problem.with("version", current.version.map(|version| version.to_string())).with_report(report);
-    current.version.iter().fold(problem, |problem, version| problem.with_header(ETAG, &format!("\"{version}\"")))
 }

@@ -11,6 +11,7 @@ mod accept;
 mod access;
 mod batch;
 mod cells;
+mod changes;
 mod conditions;
 mod connection;
 mod counters;
@@ -19,6 +20,7 @@ mod definitions;
 mod documents;
 mod endpoint;
 mod headers;
+mod idempotency;
 mod input;
 mod keys;
 mod keyspaces;
@@ -28,6 +30,7 @@ mod problem;
 mod queries;
 mod response;
 mod schemas;
+mod transactions;
 mod typed_target;
 
 use std::collections::BTreeMap;
@@ -42,7 +45,7 @@ use stormglass_node::node::Node;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use tokio::net::TcpListener;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 
 use self::dashboard::Console;
 use self::endpoint::Api;
@@ -74,6 +77,8 @@ struct Served<W: Dial> {
     /// The OpenAPI document, set once all routes are declared.
     openapi: OnceLock<String>,
     responses: Responses,
+    /// Ends the streams of events.
+    stopping: watch::Sender<bool>,
 }
 
 type Shared<W> = Arc<Served<W>>;
@@ -137,7 +142,9 @@ pub async fn serve<W: Dial>(
     fixed: BTreeMap<NodeId, String>,
     stop: impl Future<Output = ()>,
 ) {
+    let stopping = watch::Sender::new(false);
     let served = Served {
+        stopping: stopping.clone(),
         node: node.clone(),
         security: site.security.clone(),
         bodies: Arc::new(Semaphore::new(BODIES_BYTES_MAX)),
@@ -148,6 +155,10 @@ pub async fn serve<W: Dial>(
         responses: Responses::default(),
     };
     let security = site.security.clone();
+    let stop = async {
+        stop.await;
+        stopping.send_replace(true);
+    };
     accept::run(socket, connections_max, security, router(Arc::new(served), site), stop).await;
 }
 
@@ -159,6 +170,8 @@ fn router<W: Dial>(served: Shared<W>, site: Site) -> Router {
         queries::routes,
         counters::routes,
         batch::routes,
+        transactions::routes,
+        changes::routes,
         cells::routes,
         keyspaces::routes,
         definitions::routes,

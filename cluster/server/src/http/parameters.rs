@@ -45,7 +45,7 @@ impl Parameter {
         Self { name, place: Place::Query, shape: Shape::Text, is_required: false, meaning }
     }
 
-    const fn header(name: &'static str, meaning: &'static str) -> Self {
+    pub(super) const fn header(name: &'static str, meaning: &'static str) -> Self {
         Self { place: Place::Header, ..Self::query(name, meaning) }
     }
 
@@ -147,6 +147,12 @@ pub(super) const IF_NONE_MATCH: Parameter =
         .of(TAGS);
 
 pub(super) const CONDITIONS: &[Parameter] = &[IF_MATCH, IF_NONE_MATCH];
+
+pub(super) const IDEMPOTENCY_KEY: Parameter = Parameter::header(
+    "Idempotency-Key",
+    "1 to 255 bytes. In a linearizable keyspace, a repeat within ten minutes returns the first result. The response header \
+     `Stormglass-Idempotency` says `honoured` or `not-honoured`.",
+);
 
 pub(super) const CONTEXT: Parameter = Parameter::header(
     "Stormglass-Context",

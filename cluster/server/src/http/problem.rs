@@ -18,13 +18,16 @@ use stormglass_node::coordinator::{ConsistencyReport, Failure, FailureKind};
 use stormglass_node::outcome::ErrorCode;
 
 use crate::Error;
-use crate::render::report_json;
+use crate::render::{report_json, with_member};
 
 /// The status of a request that was not applied.
 fn status_of(code: ErrorCode) -> StatusCode {
     match code {
         ErrorCode::KeyspaceNotFound | ErrorCode::NotFound => StatusCode::NOT_FOUND,
         ErrorCode::AlreadyExists | ErrorCode::InvalidState => StatusCode::CONFLICT,
+        ErrorCode::UniqueViolation | ErrorCode::TransactionCancelled => StatusCode::CONFLICT,
+        ErrorCode::CursorExpired => StatusCode::GONE,
+        ErrorCode::IdempotencyKeyReused => StatusCode::UNPROCESSABLE_ENTITY,
         ErrorCode::Unauthenticated => StatusCode::UNAUTHORIZED,
         ErrorCode::PermissionDenied => StatusCode::FORBIDDEN,
         ErrorCode::ConditionFailed => StatusCode::PRECONDITION_FAILED,
@@ -42,6 +45,8 @@ pub(super) struct Problem {
     detail: String,
     is_unknown: bool,
     more: Map<String, Value>,
+    /// The items of a cancelled transaction, as JSON text.
+    items: Option<Box<str>>,
     headers: Vec<(HeaderName, HeaderValue)>,
 }
 
@@ -54,6 +59,7 @@ impl Problem {
             detail: detail.into(),
             is_unknown: false,
             more: Map::new(),
+            items: None,
             headers: Vec::new(),
         }
     }
@@ -116,6 +122,24 @@ impl Problem {
         Self { status, ..self }
     }
 
+    pub(super) fn with_items(self, items: String) -> Self {
+        Self { items: Some(items.into()), ..self }
+    }
+
+    /// The body, on one line.
+    pub(super) fn into_json(self) -> String {
+        let Self { code, status, detail, is_unknown, more: mut fields, items, .. } = self;
+        fields.insert("title".to_string(), status.canonical_reason().unwrap_or("failed").into());
+        fields.insert("status".to_string(), status.as_u16().into());
+        fields.insert("code".to_string(), code.as_str().into());
+        fields.insert("detail".to_string(), detail.into());
+        fields.insert("outcome".to_string(), if is_unknown { "unknown" } else { "not_applied" }.into());
+        match items {
+            Some(items) => with_member(fields, "items", &items),
+            None => Value::Object(fields).to_string(),
+        }
+    }
+
     /// Adds an extension field.
     pub(super) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.more.insert(name.to_string(), value.into());
@@ -133,14 +157,9 @@ impl From<Error> for Problem {
 }
 
 impl IntoResponse for Problem {
-    fn into_response(self) -> Response {
-        let Self { code, status, detail, is_unknown, more: mut fields, headers: more_headers } = self;
-        fields.insert("title".to_string(), status.canonical_reason().unwrap_or("failed").into());
-        fields.insert("status".to_string(), status.as_u16().into());
-        fields.insert("code".to_string(), code.as_str().into());
-        fields.insert("detail".to_string(), detail.into());
-        fields.insert("outcome".to_string(), if is_unknown { "unknown" } else { "not_applied" }.into());
-        let mut response = Response::new(Body::from(Value::Object(fields).to_string() + "\n"));
+    fn into_response(mut self) -> Response {
+        let (status, more_headers) = (self.status, std::mem::take(&mut self.headers));
+        let mut response = Response::new(Body::from(self.into_json() + "\n"));
         *response.status_mut() = status;
         let headers = response.headers_mut();
         headers.extend(more_headers);

@@ -25,6 +25,96 @@ pub(super) struct Problem {
     /// The Raft log index of the last step that an alteration applied before it failed.
     entry: Option<u64>,
     report: Option<Report>,
+    /// Every item of a cancelled transaction.
+    items: Option<Vec<TransactionOutcome>>,
+}
+
+/// A committed transaction.
+#[derive(ToSchema)]
+pub(super) struct Transacted {
+    committed: bool,
+    /// What its changes carry in a feed. It may be null if nothing was written.
+    id: Option<String>,
+    /// Whether this is the stored result of an earlier request with the same `Idempotency-Key`.
+    replayed: bool,
+    items: Vec<TransactionOutcome>,
+}
+
+/// A key after a transaction.
+#[derive(ToSchema)]
+struct TransactionOutcome {
+    keyspace: String,
+    key: String,
+    key_base64: Option<String>,
+    version: Option<String>,
+    /// Null if the key has none. A put or a delete has the field only with `return_values`.
+    value: Option<String>,
+    value_base64: Option<String>,
+    /// The value, if it is JSON and the request has `json_values`.
+    document: Option<Value>,
+    old: Option<OldValue>,
+    expires: Option<String>,
+    warnings: Option<Vec<String>>,
+    /// Why this item has cancelled the transaction, as a stable error code.
+    code: Option<String>,
+    error: Option<String>,
+}
+
+/// The value that a write has replaced.
+#[derive(ToSchema)]
+struct OldValue {
+    value: Option<String>,
+    value_base64: Option<String>,
+    document: Option<Value>,
+}
+
+/// A keyspace's change feed.
+#[derive(ToSchema)]
+pub(super) struct Feed {
+    retention: String,
+    /// Whether it covers the rows from before it.
+    is_built: bool,
+    rows_seen: u64,
+    /// Why the build is waiting.
+    obstacle: Option<String>,
+}
+
+#[derive(ToSchema)]
+pub(super) struct ChangePage {
+    changes: Vec<Change>,
+    /// The cursor after this page.
+    after: String,
+    /// The path and query of the next page.
+    next: String,
+    /// Whether nothing more had been published.
+    is_at_end: bool,
+}
+
+/// One committed change of a key.
+#[derive(ToSchema)]
+struct Change {
+    /// `insert`, `update`, `delete` or `expire`.
+    r#type: String,
+    key: String,
+    key_base64: Option<String>,
+    version: String,
+    shard: u16,
+    /// It rises within the shard, with gaps.
+    sequence: u64,
+    value: Option<String>,
+    value_base64: Option<String>,
+    /// The value, if it is JSON and the request has `json_values`.
+    document: Option<Value>,
+    old: Option<OldValue>,
+    expires: Option<String>,
+    /// The id of the transaction that made it.
+    transaction: Option<String>,
+}
+
+#[derive(ToSchema)]
+struct DuplicateKey {
+    key: String,
+    key_base64: Option<String>,
 }
 
 /// A node that can be stopped.
@@ -285,7 +375,13 @@ pub(super) struct Index {
     on: String,
     range: bool,
     each: bool,
+    unique: bool,
     is_built: bool,
+    /// The documents that block the build of a unique index, and the first of them, each after the one that has its value.
+    documents_duplicate: Option<u64>,
+    duplicates: Option<Vec<Vec<DuplicateKey>>>,
+    /// Why that build is waiting.
+    obstacle: Option<String>,
     partitions_built: u32,
     partitions_to_build: u32,
     pages_read: u64,

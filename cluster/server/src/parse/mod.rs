@@ -4,6 +4,7 @@
 mod cells;
 mod query;
 mod time;
+mod transaction;
 
 use std::str::FromStr;
 
@@ -13,10 +14,13 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use stormglass_node::cells::{Family, check_family_name};
 use stormglass_node::config::parse_duration;
+use stormglass_node::metadata::Feed;
 
 pub use self::cells::{CellFilter, column, column_of_cell, deletion, place};
 pub use self::query::{condition, refinement};
 pub use self::time::{moment, timeout, timestamp, ttl};
+pub(crate) use self::transaction::NewTransaction;
+pub use self::transaction::transaction;
 use crate::render::BASE64;
 
 /// Parses a switch. One that is given without a value is on.
@@ -112,6 +116,23 @@ pub fn token(text: &str) -> Result<Bytes, String> {
 /// Decodes base64, with or without padding.
 pub fn base64(text: &str) -> Result<Bytes, String> {
     BASE64.decode(text).map(Bytes::from).map_err(|error| error.to_string())
+}
+
+/// Bytes that are given as text in the field `name`, or in `name_base64`.
+pub(crate) fn one_of(name: &str, text: Option<String>, encoded: Option<String>) -> Result<Bytes, String> {
+    match (text, encoded) {
+        (Some(text), None) => Ok(text.into()),
+        (None, Some(encoded)) => base64(&encoded).map_err(|error| format!("invalid `{name}_base64`: {error}")),
+        _ => Err(format!("expected exactly one of `{name}` and `{name}_base64`")),
+    }
+}
+
+/// Parses how long a change feed keeps its changes.
+pub fn retention(text: &str) -> Result<std::time::Duration, String> {
+    let is_allowed = |time: &_| (Feed::RETENTION_MIN..=Feed::RETENTION_MAX).contains(time);
+    Some(parse_duration(text)?)
+        .filter(is_allowed)
+        .ok_or_else(|| format!("invalid retention `{text}`: expected 1s to 365d"))
 }
 
 #[cfg(test)]

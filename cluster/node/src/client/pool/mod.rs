@@ -6,14 +6,16 @@
 //!   Client ─┘           links.rs      └─▶ n3
 //! ```
 //!
-//! A request goes to another node only if that is safe: it is a read, or the node has said that it was not applied.
+//! A request goes to another node only if that is safe: it is a read, the node has said that it was not applied, or it has an
+//! idempotency key or a request number (`retries.rs`).
 
 mod links;
+mod retries;
 mod routes;
 
 use std::collections::BTreeMap;
 use std::pin::pin;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
@@ -24,12 +26,14 @@ use tokio::sync::Notify;
 
 use self::links::Link;
 use self::routes::Routes;
+pub(super) use self::routes::placement_of;
 use super::Client;
 use crate::api::{self, Encoding};
 use crate::context::Access;
 use crate::message::{EncodedReply, EncodedRequest, Header, Message};
 use crate::metadata::command;
 use crate::outcome::{Error, ErrorCode, Reported};
+use crate::rpc::RequestNumbers;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// A node is down after three of these without a frame, and so after 300 to 450 ms.
@@ -82,6 +86,9 @@ struct Shared<W: ClusterWorld> {
     /// The newest epoch that a reply has named.
     epoch: AtomicU64,
     is_outdated: AtomicBool,
+    numbers: Arc<RequestNumbers>,
+    /// The cluster's time minus this machine's, once a node has told it.
+    clock_offset_micros: AtomicI64,
     task: Mutex<Option<<W::Tasks as Tasks>::Handle<()>>>,
 }
 
@@ -110,6 +117,8 @@ impl<W: ClusterWorld> Pool<W> {
             turn: AtomicUsize::new(0),
             epoch: AtomicU64::new(0),
             is_outdated: AtomicBool::new(true),
+            numbers: Arc::new(RequestNumbers::of_client(crate::rpc::new_origin(&world))),
+            clock_offset_micros: AtomicI64::new(0),
             task: Mutex::default(),
         });
         let task = world.tasks().spawn("pool", maintain(world.clone(), Arc::downgrade(&shared)));
@@ -130,9 +139,31 @@ impl<W: ClusterWorld> Pool<W> {
         timeout_micros: u64,
         asked: &mut NodeId,
     ) -> Reported<api::Reply> {
+        match request {
+            api::Request::Register(request)
+                if request.command.is_write()
+                    && request.command.idempotency_key.is_none()
+                    && self.numbers_writes(&request.keyspace) =>
+            {
+                let timeout = Duration::from_micros(timeout_micros.min(crate::limits::MAX_TIMEOUT_MICROS));
+                Box::pin(self.execute_numbered(*request, timeout, asked)).await
+            }
+            request => self.execute_as_given(kind, request, timeout_micros, asked).await,
+        }
+    }
+
+    async fn execute_as_given(
+        &self,
+        kind: api::Kind,
+        request: api::Request,
+        timeout_micros: u64,
+        asked: &mut NodeId,
+    ) -> Reported<api::Reply> {
         let shared = &*self.0;
         let operation = request.operation();
-        let is_read = operation.access == Some(Access::Read);
+        let has_key = request.has_idempotency_key();
+        let is_read = operation.access == Some(Access::Read) || has_key;
+        let mut is_in_doubt = false;
         let keyspace = operation.keyspace.to_string();
         let key = operation.key.cloned();
         let _changing = match &request {
@@ -153,8 +184,10 @@ impl<W: ClusterWorld> Pool<W> {
             let may_leave = chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
             let reply = shared.call(node, &request, may_leave, is_read).await;
             silent = reply.is_none().then_some(node);
+            is_in_doubt |= has_key && reply.is_none();
             if let Some(reply) = reply {
                 completed = Reported::decode(kind, request.encoding(), reply);
+                is_in_doubt |= has_key && completed.result.as_ref().is_err_and(Error::is_unknown);
                 if !completed.result.as_ref().is_err_and(|error| may_fail_over(error, is_read)) {
                     break;
                 }
@@ -162,6 +195,7 @@ impl<W: ClusterWorld> Pool<W> {
             probe("pool: a request fails over");
             tried.push(node);
         }
+        completed.result = completed.result.map_err(|error| error.unknown_if(is_in_doubt));
         completed
     }
 }

@@ -2,25 +2,36 @@
 //!
 //! Only nodes in a data centre of the pool's seeds are used, because the coordinator decides what `local_quorum` means.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::kinds;
-use crate::metadata::Metadata;
+use crate::metadata::{Conflict, Metadata};
 use crate::ring::Placement;
 use crate::world::NodeId;
+use crate::{Feature, kinds};
 
 /// A copy of the placement. It may be outdated, because any node can coordinate any request.
 #[derive(Debug, Default)]
 pub(super) struct Routes {
     /// By keyspace name, which is empty for the default keyspace.
     placements: BTreeMap<String, Placement>,
+    /// The keyspaces whose writes may have request numbers.
+    numbered: BTreeSet<String>,
     /// The nodes that may coordinate.
     pub(super) nodes: Vec<NodeId>,
 }
 
+/// Where the keys of a named keyspace are.
+pub(in crate::client) fn placement_of(metadata: &Metadata, name: &str) -> Option<Placement> {
+    let catalog = metadata.keyspaces();
+    let keyspace = catalog.get(name)?;
+    let model = kinds::model_of(&catalog.kind(name), catalog.model(name), &[])?;
+    let placement = metadata.placement()?.of_keyspace(keyspace.id, keyspace.replication).ok()?;
+    Some(placement.partitioned_by(model.partitioner()))
+}
+
 impl Routes {
     pub(super) fn of_seeds(seeds: &[NodeId]) -> Self {
-        Self { placements: BTreeMap::new(), nodes: seeds.to_vec() }
+        Self { nodes: seeds.to_vec(), ..Self::default() }
     }
 
     pub(super) fn of(metadata: &Metadata, seeds: &[NodeId]) -> Self {
@@ -28,15 +39,17 @@ impl Routes {
         let is_near = |node: &&NodeId| seeds.iter().any(|seed| placement.is_near(**node, *seed));
         let nodes: Vec<NodeId> = placement.members().iter().filter(is_near).copied().collect();
         let catalog = metadata.keyspaces();
-        let named = catalog.names().filter_map(|name| {
-            let keyspace = catalog.get(name)?;
-            let model = kinds::model_of(&catalog.kind(name), catalog.model(name), &[])?;
-            let placement = placement.of_keyspace(keyspace.id, keyspace.replication).ok()?;
-            Some((name.to_string(), placement.partitioned_by(model.partitioner())))
-        });
+        let named = catalog.names().filter_map(|name| Some((name.to_string(), placement_of(metadata, name)?)));
         let mut placements: BTreeMap<String, Placement> = named.collect();
+        let is_linearizable = |name: &&str| catalog.get(name).is_some_and(|it| it.conflict == Conflict::Linearizable);
+        let names = catalog.names().filter(|_| placement.supports(Feature::ClientRequestNumbers));
+        let numbered = names.filter(is_linearizable).map(str::to_string).collect();
         placements.insert(String::new(), placement);
-        Self { placements, nodes: if nodes.is_empty() { seeds.to_vec() } else { nodes } }
+        Self { placements, numbered, nodes: if nodes.is_empty() { seeds.to_vec() } else { nodes } }
+    }
+
+    pub(super) fn numbers_writes(&self, keyspace: &str) -> bool {
+        self.numbered.contains(keyspace)
     }
 
     pub(super) fn knows(&self, keyspace: &str) -> bool {

@@ -11,7 +11,6 @@ use bytes::Bytes;
 use engine::world::{Clock, probe};
 
 use crate::context::NodeContext;
-use crate::ring::has_partitioner;
 use crate::workers::{Next, Repairs, Worker};
 use crate::world::ClusterWorld;
 
@@ -47,7 +46,7 @@ impl<W: ClusterWorld> CellReclaimer<W> {
     /// One pass over all cells of this node.
     async fn reclaim_all(&self) {
         let (context, keyspaces) = (&self.context, self.context.keyspaces());
-        for (keyspace, _) in keyspaces.numbers().filter(|(number, _)| has_partitioner(*number)) {
+        for keyspace in keyspaces.wide_ids() {
             let Some(coordinator) = context.coordinator_for(keyspace) else { continue };
             for partition in coordinator.placement().held_by(context.config.node) {
                 // With a wrong clock, cells could be removed before they expire.

@@ -22,7 +22,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::compound::{self, PATHS_MAX};
 use super::json::{self, Json, Work};
-use super::ordered::{kind, ordered};
+use super::ordered::{is_null, kind, ordered};
 use super::pointer::{Pointer, place as place_in_array};
 use super::summary::{may_hold, may_reach, summarise};
 use super::{DocumentError, IndexOn, check, excerpt};
@@ -122,6 +122,18 @@ impl IndexDefinition {
         }
     }
 
+    /// The value that no other document may have if the index is unique. As in SQL, a missing or null part exempts a document.
+    pub(crate) fn unique_value(&self, document: &[u8]) -> Option<Vec<u8>> {
+        let mut root = Json::of(json::text(document).ok()?);
+        let mut parts = Vec::new();
+        for pointer in self.pointers().ok()? {
+            let mut found = BTreeSet::new();
+            let _ = collect(&mut root, pointer.steps(), false, &mut Work::default(), &mut found);
+            parts.push(Some(found.pop_first().filter(|value| !is_null(value))?));
+        }
+        compound::value(parts)
+    }
+
     fn place(&self, value: &[u8]) -> Vec<u8> {
         match self.range {
             true => value[..value.len().min(PLACE_BYTES_MAX)].to_vec(),
@@ -177,7 +189,7 @@ fn collect(
 }
 
 /// Builds an entry: the escaped place, a terminator that it cannot contain, and the key.
-fn entry(place: &[u8], key: &[u8]) -> Bytes {
+pub(crate) fn entry(place: &[u8], key: &[u8]) -> Bytes {
     [&escaped(place)[..], &END, key].concat().into()
 }
 

@@ -37,7 +37,7 @@ pub use self::conversion::Conversion;
 pub(crate) use self::conversion::{Inferred, Side, are_same};
 pub use self::decimal::Decimal;
 pub use self::index::IndexDefinition;
-pub(crate) use self::index::{Query, key_of};
+pub(crate) use self::index::{Query, entry, key_of};
 pub use self::json::check;
 use self::json::{Json, Work};
 pub(crate) use self::modification::Modification;

@@ -55,6 +55,10 @@ pub(super) fn ordered(json: &str) -> Result<Option<Vec<u8>>, Unordered> {
     }))
 }
 
+pub(super) fn is_null(ordered: &[u8]) -> bool {
+    ordered == [NULL]
+}
+
 /// The range of tag bytes for this value's type.
 pub(super) fn kind(ordered: &[u8]) -> RangeInclusive<u8> {
     match ordered.first() {

@@ -42,6 +42,11 @@ pub(crate) struct RequestId {
     pub(crate) deadline: u64,
 }
 
+impl RequestId {
+    /// A client that numbers its own write leaves this many attempts to each node that it asks.
+    pub(crate) const ATTEMPTS_OF_NODE: u32 = 1 << 16;
+}
+
 /// The result of an applied write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Applied {

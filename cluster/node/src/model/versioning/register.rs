@@ -1,5 +1,5 @@
 //! CASPaxos metadata in the row of a linearizable register (`register`): the ballot's epoch and promise, the version of the write, the
-//! versions of its recent predecessors, and receipts (`receipts.rs`).
+//! versions of its recent predecessors, receipts (`receipts.rs`), and any intent (`intent.rs`) or unpublished changes (`outbox.rs`).
 //!
 //! ```text
 //!   put "a"                    ballot 4, 7@n1      version 7@n1
@@ -13,7 +13,8 @@
 use bytes::Bytes;
 use prost::Message;
 
-use super::{Expires, MalformedRow, ReadRow, Receipts, Stamp};
+use super::intent::StoredIntent;
+use super::{Expires, Intent, MalformedRow, Outbox, ReadRow, Receipts, Stamp};
 use crate::world::NodeId;
 
 /// Limits on the predecessors that a row records: their number, and their age in hybrid time (ten seconds).
@@ -38,6 +39,17 @@ pub(crate) struct Agreed {
     pub(super) receipts: Bytes,
     /// The latest deadline of the receipts.
     pub(super) receipts_until: u64,
+    pub(super) attachments: Option<Box<Attachments>>,
+}
+
+/// What remains to be done for a row. Tombstone GC never removes a row that has any.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Attachments {
+    pub(super) intent: Option<Intent>,
+    /// The feed that awaits the outbox, or the expiry of the value; 0 for none.
+    pub(super) feed: u32,
+    /// An encoded [`Outbox`].
+    pub(super) outbox: Bytes,
 }
 
 /// A value with its schema version and expiry.
@@ -79,6 +91,12 @@ pub(super) struct StoredAgreed {
     receipts: Bytes,
     #[prost(fixed64, tag = "10")]
     receipts_until: u64,
+    #[prost(message, optional, boxed, tag = "11")]
+    intent: Option<Box<StoredIntent>>,
+    #[prost(uint32, tag = "12")]
+    feed: u32,
+    #[prost(bytes = "bytes", tag = "13")]
+    outbox: Bytes,
 }
 
 impl Agreed {
@@ -93,7 +111,26 @@ impl Agreed {
             earlier.truncate(EARLIER_MAX);
             since = earlier[EARLIER_MAX - 1].time;
         }
-        Self { epoch, version, earlier, since, migration: 0, promise: 0, receipts: Bytes::new(), receipts_until: 0 }
+        let receipts = Bytes::new();
+        Self {
+            epoch,
+            version,
+            earlier,
+            since,
+            migration: 0,
+            promise: 0,
+            receipts,
+            receipts_until: 0,
+            attachments: None,
+        }
+    }
+
+    pub(crate) fn with_attachments(self, intent: Option<Intent>, outbox: Option<(u32, &Outbox)>) -> Self {
+        let (feed, outbox) = outbox.map(|(feed, outbox)| (feed, outbox.encode_to_vec().into())).unwrap_or_default();
+        Self {
+            attachments: (intent.is_some() || feed != 0).then(|| Box::new(Attachments { intent, feed, outbox })),
+            ..self
+        }
     }
 
     pub(crate) fn with_migration(self, migration: u64) -> Self {
@@ -124,7 +161,11 @@ impl Agreed {
             times.extend_from_slice(&stamp.time.to_le_bytes());
             prost::encode_length_delimiter(stamp.node.0.into(), &mut nodes).expect("a vector has room for a varint");
         }
+        let attachments = self.attachments.as_deref();
         StoredAgreed {
+            intent: attachments.and_then(|it| it.intent.as_ref()).map(|intent| Box::new(intent.store())),
+            feed: attachments.map_or(0, |it| it.feed),
+            outbox: attachments.map(|it| it.outbox.clone()).unwrap_or_default(),
             epoch: self.epoch,
             time: self.version.time,
             node: u32::from(self.version.node.0),
@@ -153,7 +194,11 @@ impl Agreed {
         let version = stamp(stored.time, stored.node as usize)?;
         let StoredAgreed { epoch, since, migration, promise, receipts_until, .. } = *stored;
         let receipts = stored.receipts.clone();
-        Ok(Self { epoch, version, earlier, since, migration, promise, receipts, receipts_until })
+        let attachments = (stored.intent.is_some() || stored.feed != 0).then(|| {
+            let intent = stored.intent.as_deref().map(Intent::read);
+            Box::new(Attachments { intent, feed: stored.feed, outbox: stored.outbox.clone() })
+        });
+        Ok(Self { epoch, version, earlier, since, migration, promise, receipts, receipts_until, attachments })
     }
 }
 

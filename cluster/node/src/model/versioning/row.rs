@@ -8,9 +8,9 @@ use std::num::NonZeroU64;
 use bytes::Bytes;
 use prost::Message;
 
-use super::register::{Agreed, StoredAgreed, Tagged};
+use super::register::{Agreed, Attachments, StoredAgreed, Tagged};
 use super::siblings::{Siblings, StoredSiblings};
-use super::{Expires, Stamp};
+use super::{Expires, Intent, Outbox, Stamp};
 use crate::world::NodeId;
 
 /// A key's state at one version.
@@ -134,8 +134,11 @@ impl ReadRow {
     }
 
     /// The hybrid time from which the row is only a tombstone: the latest of its stamp, its expiry and the deadlines of its receipts.
-    /// `None` if it never is.
+    /// `None` if it never is, or if a transaction or a feed still needs it.
     pub(crate) fn deleted_at(&self) -> Option<u64> {
+        if self.attachments().is_some() {
+            return None;
+        }
         let expires = self.expires.map(|micros| Stamp::time_of_wall(micros.get()));
         let receipts_until = self.agreed.as_ref().map_or(0, |agreed| agreed.receipts_until);
         self.row
@@ -143,6 +146,31 @@ impl ReadRow {
             .as_ref()
             .map_or(Some(0), |_| expires)
             .map(|time| time.max(self.row.stamp.time).max(receipts_until))
+    }
+
+    fn attachments(&self) -> Option<&Attachments> {
+        self.agreed.as_ref()?.attachments.as_deref()
+    }
+
+    pub(crate) fn intent(&self) -> Option<&Intent> {
+        self.attachments()?.intent.as_ref()
+    }
+
+    /// The changes that this feed lacks. Those for an earlier feed of the keyspace are ignored.
+    pub(crate) fn outbox(&self, feed: u32) -> Outbox {
+        let stored = self.attachments().filter(|attachments| attachments.feed == feed);
+        stored.and_then(|stored| Outbox::decode(stored.outbox.clone()).ok()).unwrap_or_default()
+    }
+
+    /// When a feed needs the row, in microseconds since 1970: 0 if it has changes, and otherwise at its expiry.
+    pub(crate) fn due_for_feed(&self) -> Option<u64> {
+        let attachments = self.attachments().filter(|attachments| attachments.feed != 0)?;
+        if attachments.outbox.is_empty() { self.expires.map(NonZeroU64::get) } else { Some(0) }
+    }
+
+    /// The value, and the one that its intent would write. Indexes hold both.
+    pub(crate) fn images(&self) -> impl Iterator<Item = &Bytes> {
+        self.row.value.iter().chain(self.intent().and_then(Intent::value).map(|staged| &staged.value))
     }
 
     /// The promise under which the row was proposed: that of its partition, or else its own stamp.

@@ -39,6 +39,14 @@ pub enum ErrorCode {
     AlreadyExists,
     /// The condition of a conditional change does not hold.
     ConditionFailed,
+    /// Another document has the same value in a unique index.
+    UniqueViolation,
+    /// One or more items of a transaction failed. Each has a code of its own.
+    TransactionCancelled,
+    /// The idempotency key was recently used for a different request.
+    IdempotencyKeyReused,
+    /// The change feed no longer has all changes after the cursor.
+    CursorExpired,
     /// The command is not allowed until the operator changes something else, such as draining a node before removing it.
     InvalidState,
     /// Concurrent changes prevented the operation. A retry may succeed.
@@ -80,6 +88,10 @@ impl ErrorCode {
         Self::NotFound,
         Self::AlreadyExists,
         Self::ConditionFailed,
+        Self::UniqueViolation,
+        Self::TransactionCancelled,
+        Self::IdempotencyKeyReused,
+        Self::CursorExpired,
         Self::InvalidState,
         Self::Conflict,
         Self::UpgradeRequired,
@@ -111,6 +123,10 @@ impl ErrorCode {
             Self::NotFound => "not_found",
             Self::AlreadyExists => "already_exists",
             Self::ConditionFailed => "condition_failed",
+            Self::UniqueViolation => "unique_violation",
+            Self::TransactionCancelled => "transaction_cancelled",
+            Self::IdempotencyKeyReused => "idempotency_key_reused",
+            Self::CursorExpired => "cursor_expired",
             Self::InvalidState => "invalid_state",
             Self::Conflict => "conflict",
             Self::UpgradeRequired => "upgrade_required",

@@ -52,6 +52,9 @@ pub(crate) struct Handover {
     /// Absent at cluster version 3. Older clients reject a placement with a further document, but ignore a further field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     cluster_version: Option<u32>,
+    /// The epoch that began with the latest change feed or unique index. A node proposes only once it has applied that change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) tracking_epoch: Option<u64>,
 }
 
 impl Handover {

@@ -18,6 +18,7 @@ mod join;
 mod lineage;
 mod memory_budget;
 mod recent;
+mod request_numbers;
 mod slots;
 
 pub(crate) use duplicates::{Duplicates, WINDOW as DUPLICATES_WINDOW};
@@ -27,4 +28,5 @@ pub(crate) use join::together;
 pub(crate) use lineage::{Contact, Lineage};
 pub(crate) use memory_budget::MemoryBudget;
 pub(crate) use recent::RecentRequests;
+pub(crate) use request_numbers::{Numbered, RequestNumbers, new_origin};
 pub(crate) use slots::{Slot, Slots};

@@ -158,8 +158,7 @@ impl<W: World> Replica<W> {
             let mut batch = Batch::new().require(catalogue.key.clone(), catalogue.at);
             for (row_key, entry) in page.entries {
                 let user_key = row_key.slice(PREFIX_BYTES..);
-                let Some(document) = self.decode(entry.value)?.row.value else { continue };
-                let entries = index.on.entries(&user_key, &document);
+                let entries = index.entries(&user_key, &self.decode(entry.value)?);
                 if !entries.is_empty() {
                     batch = batch.require(row_key, Expected::At(entry.sequence));
                 }

@@ -11,6 +11,7 @@ use engine::ScanLimits;
 use engine::world::World;
 use engine::world::{invariant, observer};
 
+use super::agenda::AGENDA;
 use super::{ENTRIES, Stage, prefix};
 use super::{KeptIndex, catalogue_key};
 use crate::replica::{PREFIX_BYTES, Refusal, Replica, keys_of};
@@ -59,9 +60,8 @@ impl<W: World> Replica<W> {
         key: &[u8],
         row: &Bytes,
     ) -> Result<Vec<Bytes>, Refusal> {
-        let Some(document) = self.decode(row.clone())?.row.value else { return Ok(Vec::new()) };
         let prefix = prefix(self.placement.keyspace(), partition, index.id);
-        let entries = index.on.entries(&key[PREFIX_BYTES..], &document);
+        let entries = index.entries(&key[PREFIX_BYTES..], &self.decode(row.clone())?);
         Ok(entries.keys().map(|entry| Bytes::from([&prefix, &entry[..]].concat())).collect())
     }
     /// Returns the number of entries checked and the faults found, or `None` while an index is being built, swept or dropped. For tests and
@@ -83,7 +83,9 @@ impl<W: World> Replica<W> {
                 }
             }
             let entries = self.db.scan(keys_of(keyspace | ENTRIES, partition, &[], &[]), all, &snapshot).await;
-            found.extend(entries.map_err(|error| Refusal::of_read(&error))?.entries.into_iter().map(|(key, _)| key));
+            let keys = entries.map_err(|error| Refusal::of_read(&error))?.entries.into_iter().map(|(key, _)| key);
+            let agenda = prefix(keyspace, partition, AGENDA);
+            found.extend(keys.filter(|key| !key.starts_with(&agenda)));
         }
         // After the scans, so that corruption which blocks a sweep is reported as such.
         if indexes.iter().any(|index| !index.unswept.is_empty()) {

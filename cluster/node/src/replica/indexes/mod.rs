@@ -11,6 +11,7 @@
 //! Each replica has its own catalogue, because nodes learn of a new index at different times. Once the catalogue lists an index, every
 //! write maintains it; only then are older rows backfilled (`build.rs`).
 
+mod agenda;
 mod build;
 mod check;
 mod query;
@@ -31,6 +32,7 @@ use crate::documents::IndexDefinition;
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
 
+pub(crate) use agenda::Due;
 pub(crate) use build::Work;
 pub(crate) use usage::IndexUsage;
 
@@ -50,6 +52,18 @@ pub(crate) struct KeptIndex {
     /// Partitions that may hold entries of rows which were rebuilt (`recover.rs`). Older builds ignore it.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     unswept: BTreeSet<PartitionId>,
+}
+
+impl KeptIndex {
+    /// The entries of a row. One with an intent has those of both its values, so that a query finds it whichever counts.
+    fn entries(&self, key: &[u8], row: &ReadRow) -> BTreeMap<Bytes, Bytes> {
+        let mut all = BTreeMap::<Bytes, Bytes>::new();
+        for (entry, summary) in row.images().flat_map(|document| self.on.entries(key, document)) {
+            // An empty summary excludes nothing.
+            all.entry(entry).and_modify(Bytes::clear).or_insert(summary);
+        }
+        all
+    }
 }
 
 /// The lifecycle stage of an index.
@@ -128,6 +142,7 @@ impl<W: World> Replica<W> {
         held: Option<&ReadRow>,
         new: Option<&ReadRow>,
     ) -> Result<Batch, Refusal> {
+        let batch = self.with_agenda(batch, key, held, new);
         if !self.model.has_indexes() {
             return Ok(batch);
         }
@@ -148,10 +163,7 @@ impl<W: World> Replica<W> {
         let partition = self.placement.partition_of(key);
         let row_bytes = key.len() + new.map_or(0, |new| new.stored.len());
         for index in indexes.iter().filter(|index| index.stage != Stage::Dropped) {
-            let entries = |row: Option<&ReadRow>| -> BTreeMap<Bytes, Bytes> {
-                let document = row.and_then(|row| row.row.value.as_ref());
-                document.map(|document| index.on.entries(key, document)).unwrap_or_default()
-            };
+            let entries = |row: Option<&ReadRow>| row.map(|row| index.entries(key, row)).unwrap_or_default();
             let before = entries(held);
             let now = entries(new);
             let prefix = prefix(self.placement.keyspace(), partition, index.id);

@@ -71,7 +71,7 @@ impl<W: World> Replica<W> {
         for (entry, _) in std::mem::take(&mut page.rows) {
             let Some((key, row)) = self.row_of_entry(&entry, &snapshot).await? else { continue };
             // The document may also have an entry for another of its values.
-            if !row.row.value.as_ref().is_some_and(|document| query.finds(&entry, document)) {
+            if !row.images().any(|document| query.finds(&entry, document)) {
                 continue;
             }
             bytes += entry.len() + row.stored.len();
@@ -121,7 +121,7 @@ impl<W: World> Replica<W> {
     }
 
     async fn add_position(&self, entry: Bytes, search: &mut Search<'_>) -> Result<(), Refusal> {
-        let mut position = Some(entry.clone());
+        let mut positions = vec![entry.clone()];
         if search.query.is_displaced(&entry) {
             let Some((key, row)) = self.row_of_entry(&entry, search.snapshot).await? else { return Ok(()) };
             search.examined_bytes += row.stored.len();
@@ -132,10 +132,10 @@ impl<W: World> Replica<W> {
                     EXAMINED_BYTES_MAX >> 20
                 )));
             }
-            position = row.row.value.and_then(|document| search.query.place(&key, &document));
+            positions = row.images().filter_map(|document| search.query.place(&key, document)).collect();
         }
         let (from, until) = &search.wanted;
-        if let Some(position) = position.filter(|position| position >= from && (until.is_empty() || position < until)) {
+        for position in positions.into_iter().filter(|it| it >= from && (until.is_empty() || it < until)) {
             search.found.add(position, Bytes::new());
         }
         Ok(())

@@ -52,13 +52,12 @@ impl<W: World> Replica<W> {
         indexes.retain(|index| index.stage != Stage::Dropped);
         let rows = self.db.iterate(keys_of(keyspace, partition, &[], &[]), Direction::Forward, &snapshot);
         let mut rows = rows.map_err(|error| Refusal::of_read(&error))?;
-        while !indexes.is_empty()
-            && let Some((key, row)) = rows.next().await.map_err(|error| Refusal::of_read(&error))?
-        {
-            let Some(document) = self.decode(row.value)?.row.value else { continue };
+        while let Some((key, row)) = rows.next().await.map_err(|error| Refusal::of_read(&error))? {
+            let row = self.decode(row.value)?;
+            derived.extend(self.agenda_entry(&key[PREFIX_BYTES..], Some(&row)).filter(|key| range.contains(key)));
             for index in &indexes {
                 let prefix = prefix(keyspace, partition, index.id);
-                let entries = index.on.entries(&key[PREFIX_BYTES..], &document).into_keys();
+                let entries = index.entries(&key[PREFIX_BYTES..], &row).into_keys();
                 let keys = entries.map(|entry| Bytes::from([&prefix, &entry[..]].concat()));
                 derived.extend(keys.filter(|key| range.contains(key)));
             }
@@ -116,11 +115,11 @@ impl<W: World> Replica<W> {
             let entry = entry_key.slice(prefix_bytes..);
             let Some(key) = key_of(&entry) else { continue };
             let row_key = engine_key(self.placement.keyspace(), partition, &key);
-            let (document, unchanged) = match self.db.get(&row_key).await.map_err(of_read)? {
-                Some(row) => (self.decode(row.value)?.row.value, Expected::At(row.sequence)),
+            let (row, unchanged) = match self.db.get(&row_key).await.map_err(of_read)? {
+                Some(row) => (Some(self.decode(row.value)?), Expected::At(row.sequence)),
                 None => (None, Expected::Absent),
             };
-            let is_stale = document.is_none_or(|document| !index.on.entries(&key, &document).contains_key(&entry));
+            let is_stale = row.is_none_or(|row| !index.entries(&key, &row).contains_key(&entry));
             // A client write may have deleted the entry since the snapshot.
             if is_stale && self.db.get(&entry_key).await.map_err(of_read)?.is_some() {
                 probe("index: a stale entry is swept");

@@ -47,10 +47,11 @@ struct History {
     chosen: BTreeSet<Ballot>,
     /// The highest proposal that tombstone GC may remove.
     last_deletion: Option<Ballot>,
-    /// The proposals that applied each request, by its origin and number.
-    applied: BTreeMap<(u64, u64), Vec<Ballot>>,
-    /// The requests that were reported as not applied.
-    declined: BTreeSet<(u64, u64)>,
+    /// The proposals that applied each request, by its origin and number, each with its attempt.
+    applied: BTreeMap<(u64, u64), Vec<(Ballot, u32)>>,
+    /// The requests that were reported as not applied, each with the last attempt that this covers. A pool that has given a node up does
+    /// not hear its reply, and sends later attempts through another.
+    declined: BTreeMap<(u64, u64), u32>,
 }
 
 impl History {
@@ -90,7 +91,10 @@ impl History {
 
     fn check_declined(&self) -> Result<(), String> {
         let Some(chosen) = self.chosen.last() else { return Ok(()) };
-        let mut proposals = self.declined.iter().filter_map(|request| self.applied.get(request)).flatten();
+        let mut proposals = self.declined.iter().flat_map(|(request, last)| {
+            let applied = self.applied.get(request).into_iter().flatten();
+            applied.filter(move |(_, attempt)| attempt <= last).map(|(proposal, _)| proposal)
+        });
         match proposals.find(|proposal| self.builds_on(*chosen, **proposal) == Some(true)) {
             Some(proposal) => Err(format!("{} has applied it", proposal.stamp)),
             None => Ok(()),
@@ -99,8 +103,9 @@ impl History {
 
     fn note_applied(&mut self, ballot: Ballot, id: &RequestId) -> Result<(), String> {
         let mut ballots = self.applied.remove(&(id.origin, id.number)).unwrap_or_default();
-        let first = ballots.iter().copied().find(|earlier| self.builds_on(ballot, *earlier) == Some(true));
-        ballots.push(ballot);
+        let first =
+            ballots.iter().map(|(earlier, _)| *earlier).find(|earlier| self.builds_on(ballot, *earlier) == Some(true));
+        ballots.push((ballot, id.attempt));
         self.applied.insert((id.origin, id.number), ballots);
         match first {
             Some(first) => Err(format!("{} repeats the write of {}", ballot.stamp, first.stamp)),
@@ -168,7 +173,8 @@ impl<W: World> Replica<W> {
     /// This node is about to tell its client that a write was not applied.
     pub(crate) fn check_declined(&self, key: &[u8], id: &RequestId) {
         self.check_history(STAYS_DECLINED, key, |history| {
-            history.declined.insert((id.origin, id.number));
+            let last = history.declined.entry((id.origin, id.number)).or_default();
+            *last = (id.attempt | (RequestId::ATTEMPTS_OF_NODE - 1)).max(*last);
             history.check_declined()
         });
     }
@@ -210,8 +216,9 @@ mod tests {
     #[test]
     fn a_declined_write_may_be_only_on_a_branch_that_was_not_chosen() {
         for (parent, is_allowed) in [(4, true), (7, false)] {
-            let mut history = History { declined: [(0, 0)].into(), chosen: [ballot(12)].into(), ..history(parent) };
-            history.applied.insert((0, 0), vec![ballot(7)]);
+            let mut history =
+                History { declined: [((0, 0), 0)].into(), chosen: [ballot(12)].into(), ..history(parent) };
+            history.applied.insert((0, 0), vec![(ballot(7), 0)]);
             assert_eq!(history.check_declined().is_ok(), is_allowed);
         }
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use engine::world::Instant;
 
-use crate::backup::{BackupReply, BackupRequest};
+use crate::backup::{BackupReply, BackupRequest, HoldStage};
 
 /// A checkpoint is released when the client has been silent for this long.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(60);
@@ -35,11 +35,13 @@ pub(super) struct Job {
     asked_at: Instant,
     done: Option<Stage>,
     failure: Option<BackupReply>,
+    /// What the other nodes are told.
+    pub(super) hold: HoldStage,
 }
 
 impl Job {
     pub(super) fn new(id: u64, now: Instant) -> Self {
-        Self { id, asked: Stage::Checkpoint, asked_at: now, done: None, failure: None }
+        Self { id, asked: Stage::Checkpoint, asked_at: now, done: None, failure: None, hold: HoldStage::Begun }
     }
 
     pub(super) fn id(&self) -> u64 {
@@ -58,7 +60,7 @@ impl Job {
     }
 
     pub(super) fn fail(&mut self, reply: BackupReply) {
-        self.failure = Some(reply);
+        (self.failure, self.hold) = (Some(reply), HoldStage::Failed);
     }
 
     /// Whether it has work to do in the backup folder. Otherwise a new job may replace it.

@@ -1,16 +1,19 @@
-//! Numbers the linearizable writes that this node coordinates, and knows which of them are unanswered (see `versioning/receipts.rs`).
+//! Numbers the linearizable writes of a coordinator or of a client, and knows which of them are unanswered (see `versioning/receipts.rs`).
 //!
 //! The floor is kept for each key. One floor for the node would let a single slow request fill every hot row with receipts.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use xxhash_rust::xxh3::xxh3_64;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::versioning::RequestId;
 
+/// Set in the origins of clients.
+const OF_CLIENT: u64 = 1;
+
 #[derive(Debug)]
-pub(super) struct RequestNumbers {
+pub(crate) struct RequestNumbers {
     origin: u64,
     state: Mutex<State>,
 }
@@ -33,11 +36,20 @@ pub(crate) struct Numbered {
 
 impl RequestNumbers {
     /// `origin` must be random, so that each start has its own.
-    pub(super) fn new(origin: u64) -> Self {
+    pub(crate) fn of_coordinator(origin: u64) -> Self {
+        Self { origin: origin & !OF_CLIENT, state: Mutex::default() }
+    }
+
+    pub(crate) fn of_client(origin: u64) -> Self {
         Self { origin, state: Mutex::default() }
     }
 
-    pub(super) fn next(self: &Arc<Self>, key: &[u8], deadline: u64) -> Numbered {
+    /// The id under which a row records a client's write. A client can thus void no write of a coordinator or of another principal.
+    pub(crate) fn adopt(id: RequestId, principal: &str) -> RequestId {
+        RequestId { origin: xxh3_64_with_seed(principal.as_bytes(), id.origin) | OF_CLIENT, ..id }
+    }
+
+    pub(crate) fn next(self: &Arc<Self>, key: &[u8], deadline: u64) -> Numbered {
         let key_hash = xxh3_64(key);
         let mut state = self.lock();
         state.last += 1;
@@ -59,13 +71,19 @@ impl Drop for Numbered {
     }
 }
 
+/// A number that no earlier node or pool has had. A world's random streams repeat for as long as its process runs.
+pub(crate) fn new_origin(world: &impl engine::world::World) -> u64 {
+    use engine::world::Clock;
+    world.rng("origin").fork(&format!("{:?}", world.clock().now())).next_u64()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn the_floor_is_the_lowest_unanswered_write_of_the_same_key() {
-        let numbers = Arc::new(RequestNumbers::new(7));
+        let numbers = Arc::new(RequestNumbers::of_coordinator(7));
         let [first, other, second] = [b"a", b"b", b"a"].map(|key| numbers.next(key, 0));
         assert_eq!([first.id.floor, other.id.floor, second.id.floor], [1, 2, 1]);
         drop(first);

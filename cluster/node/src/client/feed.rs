@@ -1,0 +1,216 @@
+//! Reads a keyspace's change feed, and how far the builds of a feed or a unique index have come.
+//!
+//! ```text
+//!   Start::AllRows   note the feed's end ─▶ scan all rows ─▶ follow from that end
+//! ```
+//!
+//! A change that the scan missed was committed after the note, and is therefore published after it.
+
+use std::num::NonZeroU64;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::WallTime;
+
+use super::pool::placement_of;
+use super::reads::wall_time;
+use super::{Client, Cursor, Row};
+use crate::api::{BuildStatus, FeedPage, ReadFeed, Sequenced, malformed};
+use crate::outcome::{Error, ErrorCode};
+use crate::ring::Placement;
+use crate::versioning::{Stamp, TransactionId};
+use crate::world::ClusterWorld;
+
+/// One committed change of a key. Values are as they are stored, so a migration's conversions appear as changes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Change {
+    /// The key's partition.
+    pub shard: u16,
+    /// It rises within the shard, with gaps.
+    pub sequence: u64,
+    /// The key.
+    pub key: Bytes,
+    /// The version that the write returned.
+    pub version: Stamp,
+    /// `None` if the key had no value.
+    pub old_value: Option<Bytes>,
+    /// `None` for a deletion.
+    pub value: Option<Bytes>,
+    /// When the new value expires.
+    pub expires: Option<WallTime>,
+    /// The transaction that made it.
+    pub transaction: Option<TransactionId>,
+    /// Whether it deletes a value whose TTL has passed.
+    pub is_expiry: bool,
+}
+
+impl Cursor {
+    /// Continues after a change. That lets a reader store its place in the middle of a page.
+    pub fn advance(&mut self, change: &Change) {
+        self.seek(change.shard, change.sequence + 1);
+    }
+}
+
+/// Where a [`Watch`] begins.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Start {
+    /// With the changes that are published from its first page on.
+    Now,
+    /// With the oldest changes that the feed has.
+    Oldest,
+    /// With every row, and then all changes since before the first was read. A change whose version is not above its row's is in that row.
+    AllRows,
+    /// Where an earlier one has stopped.
+    After(Cursor),
+}
+
+/// A reader's place in a feed.
+#[derive(Debug, Clone)]
+pub struct Watch {
+    start: Start,
+    cursor: Option<Cursor>,
+    /// Where the scan continues, until it is done.
+    rows_from: Option<Bytes>,
+    shard: Option<u16>,
+    /// Tells the shard of a row, if only one is wanted.
+    placement: Option<Arc<Placement>>,
+}
+
+impl Watch {
+    /// Pass it to [`Client::watch`].
+    pub fn new(start: Start) -> Self {
+        let cursor = if let Start::After(cursor) = &start { Some(cursor.clone()) } else { None };
+        Self { rows_from: (start == Start::AllRows).then(Bytes::new), cursor, start, shard: None, placement: None }
+    }
+
+    /// Returns only the rows and changes of one shard, so that several readers can share a feed.
+    #[must_use]
+    pub fn of_shard(self, shard: u16) -> Self {
+        Self { shard: Some(shard), ..self }
+    }
+
+    /// The place after the last page. `None` before the first, and until all rows have been read.
+    pub fn cursor(&self) -> Option<&Cursor> {
+        self.cursor.as_ref().filter(|_| self.rows_from.is_none())
+    }
+}
+
+/// One page of a [`Watch`]. It may be empty, and never has both rows and changes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Events {
+    /// Only after [`Start::AllRows`].
+    pub rows: Vec<Row>,
+    /// In order for each shard, and so for each key.
+    pub changes: Vec<Change>,
+    /// Whether nothing more had been published. Pause before the next page.
+    pub is_at_end: bool,
+}
+
+/// How far the build of a change feed or a unique index has come.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BuildProgress {
+    /// The rows that the current pass has seen.
+    pub rows_seen: u64,
+    /// The documents of the last complete pass whose values another has too. They block the build.
+    pub duplicates: u64,
+    /// The keys of the first of them, each after the key of the other document. Empty without the read grant.
+    pub examples: Vec<(Bytes, Bytes)>,
+    /// Why the build is waiting, such as for a replica that is down.
+    pub obstacle: Option<String>,
+}
+
+impl<W: ClusterWorld> Client<W> {
+    /// Reads the next page of up to `limit` rows or changes of this client's keyspace. After an error `watch` is unchanged.
+    ///
+    /// ```
+    /// # use stormglass_node as cluster;
+    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
+    /// # use std::time::Duration;
+    /// use cluster::client::{Start, Watch};
+    ///
+    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
+    /// let mut watch = Watch::new(Start::Oldest);
+    /// loop {
+    ///     let events = client.watch(&mut watch, 100, timeout).await?;
+    ///     events.changes.iter().for_each(|change| println!("{:?} is {:?}", change.key, change.value));
+    ///     if events.is_at_end {
+    ///         return Ok(());
+    ///     }
+    /// }
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`ErrorCode::CursorExpired`] if changes would be missed, and [`ErrorCode::InvalidState`] if the keyspace has no feed.
+    pub async fn watch(&mut self, watch: &mut Watch, limit: usize, timeout: Duration) -> Result<Events, Error> {
+        if let Some(from) = watch.rows_from.clone().filter(|_| watch.cursor.is_some()) {
+            if watch.shard.is_some() && watch.placement.is_none() {
+                let metadata = self.topology(timeout, true).await.map_err(|failure| of_read(failure.into()))?;
+                watch.placement = Some(Arc::new(placement_of(&metadata, &self.keyspace).ok_or_else(malformed)?));
+            }
+            let mut page = self.read_range(from, Bytes::new(), limit, None, timeout).await.result.map_err(of_read)?;
+            watch.rows_from = page.next;
+            page.rows.retain(|row| watch.placement.as_ref().map(|it| it.partition_of(&row.key).0) == watch.shard);
+            return Ok(Events { rows: page.rows, ..Events::default() });
+        }
+        let request = ReadFeed {
+            keyspace: self.keyspace.clone(),
+            after: watch.cursor.clone(),
+            is_from_oldest: watch.start == Start::Oldest,
+            limit: u32::try_from(limit).unwrap_or(u32::MAX),
+            shard: watch.shard.map(Into::into),
+        };
+        let FeedPage { changes, next, is_at_end, is_built } =
+            self.execute(request, timeout).await.result.map_err(of_read)?;
+        if watch.rows_from.is_some() && !is_built {
+            let reason = "the change feed is still being built; see `stormglass keyspace feed status`";
+            return Err(Error::not_applied(ErrorCode::Unavailable, reason));
+        }
+        watch.cursor = Some(next);
+        let change = |Sequenced { shard, sequence, change }| Change {
+            shard: shard as u16,
+            sequence,
+            version: change.version(),
+            key: change.key,
+            old_value: change.old,
+            value: change.new,
+            expires: wall_time(NonZeroU64::new(change.expires_micros)),
+            transaction: change.transaction,
+            is_expiry: change.is_expiry,
+        };
+        let is_at_end = is_at_end && watch.rows_from.is_none();
+        Ok(Events { rows: Vec::new(), changes: changes.into_iter().map(change).collect(), is_at_end })
+    }
+
+    /// The progress of a unique index of a keyspace, or with `None` of its feed.
+    ///
+    /// # Errors
+    ///
+    /// The metadata leader cannot be reached.
+    pub async fn build_progress(
+        &mut self,
+        keyspace: &str,
+        index: Option<&str>,
+        timeout: Duration,
+    ) -> Result<BuildProgress, Error> {
+        let request = BuildStatus { keyspace: keyspace.to_string(), index: index.map(str::to_string) };
+        let report = self.execute(request, timeout).await.result.map_err(of_read)?;
+        let examples = report.examples.into_iter().map(|keys| (keys.first, keys.second)).collect();
+        Ok(BuildProgress {
+            rows_seen: report.rows_seen,
+            duplicates: report.duplicates,
+            examples,
+            obstacle: report.obstacle,
+        })
+    }
+}
+
+fn of_read(error: Error) -> Error {
+    Error { outcome: crate::outcome::Outcome::NotApplied, ..error }
+}

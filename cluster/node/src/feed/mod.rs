@@ -1,0 +1,151 @@
+//! A keyspace's change feed: one shard for each partition, in registers of an internal keyspace.
+//!
+//! ```text
+//!   write ─▶ the row's outbox ─▶ the shard's head ─▶ a segment, once the head is full ─▶ deleted after the retention
+//!
+//!   publish   read the head ─▶ trim its last changes from their outboxes ─▶ read outboxes ─▶ append by compare-and-set ─▶ trim
+//! ```
+//!
+//! Any node may publish. An outbox that is read after the trim holds nothing that this head has, and the append fails on any other head.
+//! A change's sequence number is its segment times 10,000, plus its place there. The numbers of a shard rise, with gaps.
+//!
+//! This module does no I/O; `replication/feed` does. `explore.rs` checks the rules.
+
+mod cursor;
+#[cfg(test)]
+mod explore;
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use engine::world::Limit;
+use prost::Message;
+
+pub use self::cursor::{Cursor, NotACursor};
+use crate::versioning::{Stamp, StoredChange};
+
+/// The sequence numbers of one segment.
+const SPAN: u64 = 10_000;
+
+/// The most changes of one append. Together with those of a head that is not full, they fit a segment.
+pub(crate) const APPEND_MAX: Limit<usize> = Limit::new("changes in an append to a feed", 4_096, 1);
+
+/// A head is rewritten by every append, so it is kept small.
+const HEAD_BYTES: Limit<usize> = Limit::new("bytes in the head of a feed shard", 8 << 10, 1);
+
+/// Consecutive changes of a shard.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub(crate) struct Segment {
+    #[prost(message, repeated, tag = "1")]
+    pub(crate) changes: Vec<StoredChange>,
+    /// When the last was appended, in microseconds since 1970.
+    #[prost(uint64, tag = "2")]
+    pub(crate) appended_micros: u64,
+}
+
+/// The end of a shard.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub(crate) struct Head {
+    /// The number of the open segment.
+    #[prost(uint64, tag = "1")]
+    pub(crate) number: u64,
+    #[prost(message, required, tag = "2")]
+    pub(crate) open: Segment,
+    /// Whether it takes no more. Every publisher then stores the same segment before it begins the next.
+    #[prost(bool, tag = "3")]
+    pub(crate) is_full: bool,
+    /// How many changes the last append added. They may still be in their outboxes.
+    #[prost(uint32, tag = "4")]
+    untrimmed: u32,
+    /// The position after the last change that retention has removed.
+    #[prost(uint64, tag = "5")]
+    pub(crate) horizon: u64,
+    /// The segments up to this one have been deleted.
+    #[prost(uint64, tag = "6")]
+    pub(crate) deleted: u64,
+}
+
+/// Where the change at a position is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Location {
+    /// The shard has lost it, or has never come that far.
+    Gone,
+    /// With its place in that segment, which may be the end.
+    Segment(u64, usize),
+}
+
+/// The position of a place in a segment.
+pub(crate) fn position(segment: u64, place: usize) -> u64 {
+    segment * SPAN + place as u64
+}
+
+impl Head {
+    /// `None` if it is malformed.
+    pub(crate) fn read(value: Option<Bytes>) -> Option<Self> {
+        value.map_or(Some(Self { number: 1, ..Self::default() }), |value| Self::decode(value).ok())
+    }
+
+    /// The position of the next change, unless that begins a segment.
+    pub(crate) fn end(&self) -> u64 {
+        position(self.number, self.open.changes.len())
+    }
+
+    /// The oldest segment that readers may use.
+    pub(crate) fn first(&self) -> u64 {
+        self.horizon / SPAN + 1
+    }
+
+    pub(crate) fn locate(&self, position: u64) -> Location {
+        match position {
+            _ if position == self.horizon => Location::Segment(self.first(), 0),
+            _ if position / SPAN < self.first() || position > self.end() => Location::Gone,
+            _ => Location::Segment(position / SPAN, (position % SPAN) as usize),
+        }
+    }
+
+    /// The keys of the last append, each with its last version there.
+    pub(crate) fn untrimmed(&self) -> BTreeMap<Bytes, Stamp> {
+        let last = &self.open.changes[self.open.changes.len().saturating_sub(self.untrimmed as usize)..];
+        last.iter().map(|change| (change.key.clone(), change.version())).collect()
+    }
+
+    /// The head with further changes. If this one is full, its segment must have been stored.
+    pub(crate) fn append(&self, changes: Vec<StoredChange>, now_micros: u64) -> Self {
+        let mut next = if self.is_full { self.without_segment() } else { self.clone() };
+        next.untrimmed = changes.len() as u32;
+        next.open.changes.extend(changes);
+        next.open.appended_micros = now_micros;
+        assert!((next.open.changes.len() as u64) < SPAN, "a segment has more changes than sequence numbers");
+        next.is_full = next.open.encoded_len() >= HEAD_BYTES.get();
+        next
+    }
+
+    /// The head after retention has removed its oldest segment, which has this many changes.
+    pub(crate) fn without_oldest(&self, changes: usize) -> Self {
+        let next = if self.first() == self.number { self.without_segment() } else { self.clone() };
+        Self { horizon: position(self.first(), changes), ..next }
+    }
+
+    fn without_segment(&self) -> Self {
+        Self { number: self.number + 1, horizon: self.horizon, deleted: self.deleted, ..Self::default() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reader_that_has_everything_outlasts_the_retention_and_no_other_does() {
+        let head = Head::read(None).unwrap().append(vec![StoredChange::default(); 3], 0);
+        assert_eq!(
+            [0, 10_003, 10_004].map(|position| head.locate(position)),
+            [Location::Segment(1, 0), Location::Segment(1, 3), Location::Gone]
+        );
+        let head = head.without_oldest(3).append(vec![StoredChange::default()], 0);
+        assert_eq!(
+            [0, 10_002, 10_003, 20_001].map(|position| head.locate(position)),
+            [Location::Gone, Location::Gone, Location::Segment(2, 0), Location::Segment(2, 1)]
+        );
+    }
+}

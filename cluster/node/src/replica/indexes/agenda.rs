@@ -1,0 +1,80 @@
+//! The agenda: a local index of the rows that need background work, ordered by when they do.
+//!
+//! ```text
+//!   at once        a transaction record, and a row with an outbox
+//!   at its expiry  a row with a TTL in a keyspace with a change feed
+//! ```
+//!
+//! It is the index with number 0. An entry follows from its row alone, so the agenda needs no catalogue and no build.
+
+use std::ops::Bound;
+
+use bytes::Bytes;
+use engine::world::{World, probe};
+use engine::{Batch, Expected, ScanLimits};
+
+use super::prefix;
+use crate::documents::{entry, key_of};
+use crate::internal_keys;
+use crate::replica::{Refusal, Replica, engine_key};
+use crate::ring::PartitionId;
+use crate::versioning::{ReadRow, Stamp};
+
+/// The number of a secondary index is a log index, and never 0.
+pub(super) const AGENDA: u64 = 0;
+
+/// A row whose time has come.
+pub(crate) struct Due {
+    pub(crate) key: Bytes,
+    pub(crate) stamp: Stamp,
+    pub(crate) is_expiry: bool,
+}
+
+impl<W: World> Replica<W> {
+    /// The engine key of a row's entry, if it has one.
+    pub(super) fn agenda_entry(&self, key: &[u8], row: Option<&ReadRow>) -> Option<Bytes> {
+        let row = row.filter(|row| row.agreed.is_some())?;
+        let is_record = || self.model.is_internal() && internal_keys::transaction_of(key).is_some();
+        let micros = row.due_for_feed().or_else(|| (row.row.value.is_some() && is_record()).then_some(0))?;
+        Some(self.agenda_key(self.placement.partition_of(key), micros, key))
+    }
+
+    fn agenda_key(&self, partition: PartitionId, micros: u64, key: &[u8]) -> Bytes {
+        [prefix(self.placement.keyspace(), partition, AGENDA), entry(&micros.to_be_bytes(), key)].concat().into()
+    }
+
+    /// Adds the change of the agenda to a batch that replaces the row `held` with `new`.
+    pub(super) fn with_agenda(&self, batch: Batch, key: &[u8], held: Option<&ReadRow>, new: Option<&ReadRow>) -> Batch {
+        let (before, after) = (self.agenda_entry(key, held), self.agenda_entry(key, new));
+        if before == after {
+            return batch;
+        }
+        after.into_iter().fold(before.into_iter().fold(batch, Batch::delete), |batch, entry| batch.put(entry, []))
+    }
+
+    /// Up to `limit` rows of a partition that are due at this time. It deletes the entries that their rows no longer have.
+    pub(crate) async fn due(&self, partition: PartitionId, now_micros: u64, limit: usize) -> Result<Vec<Due>, Refusal> {
+        let of_read = |error| Refusal::of_read(&error);
+        let start = prefix(self.placement.keyspace(), partition, AGENDA);
+        let range = (Bound::Included(start.clone()), Bound::Excluded(self.agenda_key(partition, now_micros, &[])));
+        let snapshot = self.db.snapshot();
+        let page = self.db.scan(range, ScanLimits { entries: limit, bytes: 1 << 20 }, &snapshot).await;
+        let mut due = Vec::new();
+        for (entry, _) in page.map_err(of_read)?.entries {
+            let Some(key) = key_of(&entry.slice(start.len()..)) else { continue };
+            let row_key = engine_key(self.placement.keyspace(), partition, &key);
+            let stored = self.db.get_at(&row_key, &snapshot).await.map_err(of_read)?;
+            let unchanged = stored.as_ref().map_or(Expected::Absent, |stored| Expected::At(stored.sequence));
+            let row = stored.map(|stored| self.decode(stored.value)).transpose()?;
+            match row.filter(|row| self.agenda_entry(&key, Some(row)).as_ref() == Some(&entry)) {
+                Some(row) => due.push(Due { key, stamp: row.row.stamp, is_expiry: row.due_for_feed() > Some(0) }),
+                None => {
+                    probe("agenda: the entry of a removed row is deleted");
+                    // After a failure, the next call tries again.
+                    let _ = self.db.write(Batch::new().delete(entry).require(row_key, unchanged)).await;
+                }
+            }
+        }
+        Ok(due)
+    }
+}

@@ -1,0 +1,164 @@
+//! Reads one page of a feed: from each shard, the rest of the segment in which the cursor stands.
+//!
+//! A shard that cannot be read holds up no other. Its failure is returned once they have nothing more.
+
+use engine::world::{Instant, probe};
+use prost::Message;
+
+use super::super::Store;
+use super::{head, segment};
+use crate::api::{FeedPage, ReadFeed, Sequenced};
+use crate::context::{NodeContext, Target};
+use crate::feed::{Cursor, Location, position};
+use crate::limits::MAX_SCAN_ROWS;
+use crate::outcome::{Error, ErrorCode};
+use crate::replica::PAGE_BYTES;
+use crate::rpc::together;
+use crate::versioning::StoredChange;
+use crate::world::ClusterWorld;
+
+/// The shards that are read at a time.
+const AT_ONCE: usize = 16;
+
+/// Consecutive changes of a shard.
+struct Run {
+    first: u64,
+    changes: Vec<StoredChange>,
+    /// The position after them, if the shard has a later segment.
+    following: Option<u64>,
+}
+
+fn expired(why: &str) -> Error {
+    probe("feed: a cursor has expired");
+    Error::invalid(ErrorCode::CursorExpired, format!("{why}; read all rows again, and follow from there"))
+}
+
+fn gone() -> Error {
+    expired("the cursor's feed is gone: it was disabled, or its keyspace was truncated or dropped")
+}
+
+pub(crate) async fn read<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    target: &Target<W>,
+    request: ReadFeed,
+    deadline: Instant,
+) -> Result<FeedPage, Error> {
+    let placement = target.coordinator.placement();
+    if let Some(shard) = request.shard.filter(|shard| *shard >= placement.partitions()) {
+        return Err(Error::invalid_request(format!(
+            "invalid shard {shard}: expected 0 to {}",
+            placement.partitions() - 1
+        )));
+    }
+    if let Some(after) = &request.after {
+        if after.cluster != placement.cluster() || after.positions.len() != placement.partitions() as usize {
+            return Err(expired("the cursor is of another cluster, or from before a restore or a recovery"));
+        }
+        // This also waits for a node that is behind.
+        Store::numbered(context, after.feed, Some(deadline)).await?.ok_or_else(gone)?;
+    }
+    let rules = target.current_rules(context, deadline).await?;
+    let disabled = || {
+        let name = &target.keyspace;
+        let reason = format!("keyspace `{name}` has no change feed; run `stormglass keyspace feed enable {name}`");
+        Error::invalid(ErrorCode::InvalidState, reason)
+    };
+    let settings = rules.tracking(placement.keyspace()).and_then(|it| it.feed).ok_or_else(disabled)?;
+    let feed = Store::numbered(context, settings.store.ok_or_else(disabled)?, Some(deadline)).await?;
+    let feed = feed.ok_or_else(gone)?;
+    let shards = Vec::from_iter(placement.all().map(|partition| partition.0));
+    let Some(after) = request.after else {
+        let positions = ends(&feed, &shards, request.is_from_oldest).await?;
+        let next = Cursor { cluster: placement.cluster(), feed: feed.id(), positions };
+        return Ok(FeedPage {
+            changes: Vec::new(),
+            next,
+            is_at_end: !request.is_from_oldest,
+            is_built: settings.is_built,
+        });
+    };
+    if after.feed != feed.id() {
+        // It may have been truncated just now.
+        return Err(match Store::numbered(context, after.feed, Some(deadline)).await? {
+            None => gone(),
+            Some(_) => Error::invalid_request("the cursor belongs to the feed of another keyspace"),
+        });
+    }
+    let limit = request.limit as usize;
+    if !(1..=MAX_SCAN_ROWS).contains(&limit) {
+        return Err(Error::invalid_request(format!(
+            "invalid page size {limit}: expected 1 to {MAX_SCAN_ROWS} changes"
+        )));
+    }
+    let shards = match request.shard {
+        Some(shard) => vec![shard as u16],
+        None => in_turn(shards, &after),
+    };
+    let page = FeedPage { changes: Vec::new(), next: after, is_at_end: true, is_built: settings.is_built };
+    fill(&feed, page, &shards, limit).await
+}
+
+/// Each page begins at another shard, so that a busy one does not starve the others.
+fn in_turn(mut shards: Vec<u16>, cursor: &Cursor) -> Vec<u16> {
+    let turn = xxhash_rust::xxh3::xxh3_64(&cursor.encode_to_vec()) as usize % shards.len();
+    shards.rotate_left(turn);
+    shards
+}
+
+async fn ends<W: ClusterWorld>(feed: &Store<'_, W>, shards: &[u16], is_oldest: bool) -> Result<Vec<u64>, Error> {
+    let mut positions = Vec::new();
+    for shards in shards.chunks(AT_ONCE) {
+        for read in together(shards.iter().map(|shard| Box::pin(head(feed, *shard))).collect()).await {
+            let (head, _) = read?;
+            positions.push(if is_oldest { head.horizon } else { head.end() });
+        }
+    }
+    Ok(positions)
+}
+
+async fn fill<W: ClusterWorld>(
+    feed: &Store<'_, W>,
+    mut page: FeedPage,
+    shards: &[u16],
+    limit: usize,
+) -> Result<FeedPage, Error> {
+    let (mut bytes, mut failure) = (0, None);
+    for shards in shards.chunks(AT_ONCE) {
+        let from = |shard: &u16| Box::pin(read_run(feed, *shard, page.next.positions[usize::from(*shard)]));
+        for (shard, run) in shards.iter().zip(together(shards.iter().map(from).collect()).await) {
+            let Run { first, changes, following } = match run {
+                Ok(run) => run,
+                Err(error) if error.code.is_caller_error() => return Err(error),
+                Err(error) => {
+                    (failure, page.is_at_end) = (failure.or(Some(error)), false);
+                    continue;
+                }
+            };
+            let next = &mut page.next.positions[usize::from(*shard)];
+            for (sequence, change) in (first..).zip(changes) {
+                bytes += change.encoded_len();
+                if page.changes.len() == limit || (bytes > PAGE_BYTES && !page.changes.is_empty()) {
+                    return Ok(FeedPage { is_at_end: false, ..page });
+                }
+                page.changes.push(Sequenced { shard: (*shard).into(), sequence, change });
+                *next = sequence + 1;
+            }
+            *next = following.unwrap_or(*next);
+            page.is_at_end &= following.is_none();
+        }
+    }
+    failure.filter(|_| page.changes.is_empty()).map_or(Ok(page), Err)
+}
+
+async fn read_run<W: ClusterWorld>(feed: &Store<'_, W>, shard: u16, from: u64) -> Result<Run, Error> {
+    let too_old = || expired("the feed no longer has the changes after the cursor");
+    let (head, _) = head(feed, shard).await?;
+    let Location::Segment(number, place) = head.locate(from) else { return Err(too_old()) };
+    let following = (number < head.number).then(|| position(number + 1, 0));
+    let mut changes = match following {
+        Some(_) => segment(feed, shard, number).await?.ok_or_else(too_old)?.changes,
+        None => head.open.changes,
+    };
+    changes.drain(..place.min(changes.len()));
+    Ok(Run { first: position(number, place), changes, following })
+}

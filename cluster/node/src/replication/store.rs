@@ -1,0 +1,122 @@
+//! The registers of one linearizable keyspace, for the node's own protocols.
+//! Every operation takes the way of a client's, through the key's proposer, in the current epoch.
+
+use std::pin::Pin;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+
+use super::linearizable::unexpected;
+use super::routing;
+use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply};
+use crate::context::{Access, NodeContext, Route, Target};
+use crate::outcome::{Error, ErrorCode, Level};
+use crate::register::{Condition, Upkeep};
+use crate::versioning::Stamp;
+use crate::world::ClusterWorld;
+
+/// Boxed, because an operation that meets an intent runs further ones.
+type Running<'a> = Pin<Box<dyn Future<Output = Result<RegisterReply, Error>> + Send + 'a>>;
+
+pub(crate) struct Store<'a, W: ClusterWorld> {
+    context: &'a NodeContext<W>,
+    pub(crate) target: Target<W>,
+    /// `None` gives each operation the default timeout.
+    deadline: Option<Instant>,
+}
+
+pub(super) fn out_of_time() -> Error {
+    Error::not_applied(ErrorCode::Timeout, "timed out competing with concurrent transactions; try again")
+}
+
+impl<'a, W: ClusterWorld> Store<'a, W> {
+    pub(crate) fn of(context: &'a NodeContext<W>, target: Target<W>, deadline: Option<Instant>) -> Self {
+        Self { context, target, deadline }
+    }
+
+    /// At quorum.
+    pub(crate) async fn named(
+        context: &'a NodeContext<W>,
+        name: &str,
+        deadline: Option<Instant>,
+    ) -> Result<Self, Error> {
+        let timeout = time_left(context, deadline);
+        let level = Level::Quorum.to_wire();
+        let route = Route { caller: (0, 0), keyspace: name.to_string(), level, timeout, access: Access::Write };
+        Ok(Self::of(context, context.resolve(route).await?, deadline))
+    }
+
+    /// The keyspace with this id; `None` if it was dropped or truncated.
+    pub(crate) async fn numbered(
+        context: &'a NodeContext<W>,
+        id: u32,
+        deadline: Option<Instant>,
+    ) -> Result<Option<Self>, Error> {
+        let is_known = || context.keyspaces().name_of(id).is_some() || context.keyspaces().is_removed(id);
+        context.wait_until(context.world.clock().now() + time_left(context, deadline), is_known).await?;
+        let catalog = context.keyspaces();
+        let Some(name) = catalog.name_of(id) else { return Ok(None) };
+        Ok(Some(Self::named(context, name, deadline).await?).filter(|store| store.id() == id))
+    }
+
+    pub(crate) fn id(&self) -> u32 {
+        self.target.coordinator.placement().keyspace()
+    }
+
+    pub(crate) fn run(&self, mut command: RegisterCommand) -> Running<'_> {
+        Box::pin(async move {
+            let timeout = time_left(self.context, self.deadline);
+            if timeout.is_zero() {
+                return Err(out_of_time());
+            }
+            let mut target = self.target.clone();
+            target.timeout = timeout;
+            target.coordinator = self.context.successor(target.coordinator.placement())?;
+            command.keyspace_id = Some(self.id());
+            self.context.detach(routing::route(self.context, &target, &command).await).result
+        })
+    }
+
+    pub(crate) async fn get(&self, key: Bytes) -> Result<GetReply, Error> {
+        match self.run(RegisterCommand::new(key, RegisterOperation::Read)).await? {
+            RegisterReply::Current(current) => Ok(current),
+            _ => Err(unexpected()),
+        }
+    }
+
+    /// Writes, or with `None` deletes. Returns the new version; `None` if the condition fails.
+    pub(crate) async fn write(
+        &self,
+        key: Bytes,
+        value: Option<Bytes>,
+        condition: Option<Condition>,
+    ) -> Result<Option<Stamp>, Error> {
+        let command = RegisterCommand::new(key, RegisterOperation::Write(value));
+        // As a `condition`, absence would be read first.
+        match self.run(RegisterCommand { requirements: Vec::from_iter(condition.map(Into::into)), ..command }).await? {
+            RegisterReply::Applied(written, _) => Ok(Some(written.version)),
+            RegisterReply::Current(_) => Ok(None),
+            _ => Err(unexpected()),
+        }
+    }
+
+    /// Like `write`, if the key is still as it was read.
+    pub(crate) async fn replace(
+        &self,
+        key: Bytes,
+        read: &GetReply,
+        value: Option<Bytes>,
+    ) -> Result<Option<Stamp>, Error> {
+        let version = read.version.filter(|_| read.value.is_some());
+        self.write(key, value, Some(version.map_or(Condition::Absent, Condition::Version))).await
+    }
+
+    pub(crate) async fn upkeep(&self, key: Bytes, upkeep: Upkeep) -> Result<(), Error> {
+        self.run(RegisterCommand::upkeep(key, upkeep)).await.map(drop)
+    }
+}
+
+fn time_left<W: ClusterWorld>(context: &NodeContext<W>, deadline: Option<Instant>) -> Duration {
+    deadline.map_or_else(|| context.timeout(0), |deadline| deadline.saturating_since(context.world.clock().now()))
+}

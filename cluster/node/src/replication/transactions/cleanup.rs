@@ -1,0 +1,109 @@
+//! Ends a decided transaction: resolves every key, and only then deletes the record.
+//!
+//! Its coordinator does that after the reply. If it fails or dies, the record's replicas find the record in their agendas.
+
+use std::collections::BTreeMap;
+
+use engine::world::{Clock, Instant, Limit, TaskHandle, Tasks, linger, probe};
+
+use super::super::Store;
+use super::super::intents::{ask_coordinator, consult_record};
+use super::AT_ONCE;
+use crate::api::AwaitTransaction;
+use crate::context::NodeContext;
+use crate::internal_keys;
+use crate::metadata::TRANSACTIONS;
+use crate::outcome::Error;
+use crate::register::Upkeep;
+use crate::rpc::together;
+use crate::transaction::{KeyOf, Phase, Running};
+use crate::versioning::TransactionId;
+use crate::world::ClusterWorld;
+
+/// While a node has more attempts than this, each is cleaned up before its reply, which slows the clients down.
+const BEHIND_MAX: Limit<usize> = Limit::new("transactions cleaned up after their replies", 1_024, 1);
+
+/// What an attempt has left.
+pub(super) struct Leftovers {
+    pub(super) running: Running,
+    pub(super) keys: Vec<KeyOf>,
+    /// When an intent that is still on its way can no longer arrive.
+    pub(super) settled_at: Option<Instant>,
+}
+
+impl Leftovers {
+    pub(super) async fn spawn<W: ClusterWorld>(self, context: &NodeContext<W>) {
+        let is_behind = context.transactions.count() > BEHIND_MAX.get();
+        let is_awaited = is_behind && self.running.phase() == Phase::Committed;
+        let shared = context.shared();
+        let task = context.world.tasks().spawn("transaction cleanup", async move {
+            if self.clean_up(&shared).await.is_err() {
+                probe("transaction: its coordinator cannot clean up");
+            }
+        });
+        if is_awaited {
+            tokio::select! {
+                biased;
+                _ = task.join() => {}
+                () = context.sleep(AwaitTransaction::WAIT) => {}
+            }
+        }
+    }
+
+    async fn clean_up<W: ClusterWorld>(self, context: &NodeContext<W>) -> Result<(), Error> {
+        linger(&context.world, "a transaction waits before it is resolved").await;
+        let records = Store::named(context, TRANSACTIONS, None).await?;
+        let phase = match self.running.phase() {
+            Phase::Unknown => consult_record(&records, self.running.id, true).await?.state(),
+            phase => phase,
+        };
+        if let Some(time) = self.settled_at {
+            context.world.clock().sleep_until(time).await;
+        }
+        finish(context, &records, (self.running.id, phase), &self.keys).await
+    }
+}
+
+/// Ends a transaction whose record this node's replica holds, unless its coordinator is at work.
+pub(crate) async fn finish_abandoned<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    id: TransactionId,
+) -> Result<(), Error> {
+    if ask_coordinator(context, AwaitTransaction { id, wounds: false, waits: false }).await != Phase::Unknown {
+        return Ok(());
+    }
+    let records = Store::named(context, TRANSACTIONS, None).await?;
+    let record = consult_record(&records, id, true).await?;
+    if record.state() == Phase::Unknown {
+        // This replica has missed the deletion.
+        return records.upkeep(internal_keys::record(id), Upkeep::Rewrite).await;
+    }
+    if record.state() == Phase::Committed {
+        probe("transaction: a worker finishes a committed one");
+    }
+    finish(context, &records, (id, record.state()), &record.keys).await
+}
+
+async fn finish<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    records: &Store<'_, W>,
+    (id, phase): (TransactionId, Phase),
+    keys: &[KeyOf],
+) -> Result<(), Error> {
+    let mut stores = BTreeMap::new();
+    for KeyOf { keyspace, .. } in keys {
+        if !stores.contains_key(keyspace) {
+            stores.insert(*keyspace, Store::numbered(context, *keyspace, None).await?);
+        }
+    }
+    let resolve = Upkeep::Resolve((id, phase == Phase::Committed));
+    let mut results = Vec::new();
+    for keys in keys.chunks(AT_ONCE) {
+        // The keys of a keyspace that is gone need nothing.
+        let resolving =
+            keys.iter().filter_map(|it| Some(stores[&it.keyspace].as_ref()?.upkeep(it.key.clone(), resolve)));
+        results.extend(together(resolving.map(Box::pin).collect()).await);
+    }
+    results.into_iter().collect::<Result<(), Error>>()?;
+    records.write(internal_keys::record(id), None, None).await.map(drop)
+}

@@ -1,0 +1,100 @@
+//! Coordinates transactions (see `transaction` for the protocol).
+//!
+//! | file | job |
+//! |---|---|
+//! | `attempt.rs` | one attempt, from its record to its commit |
+//! | `claims.rs` | unique indexes: one more key for each new value |
+//! | `idempotency.rs` | one more key, with the reply |
+//! | `cleanup.rs` | resolves the keys and deletes the record, also for a dead coordinator |
+//! | `snapshot.rs` | a transaction that only reads needs none of that |
+
+mod attempt;
+pub(crate) mod claims;
+mod cleanup;
+mod idempotency;
+mod snapshot;
+
+use engine::world::{Clock, Instant, probe};
+
+pub(crate) use self::cleanup::finish_abandoned;
+pub(crate) use self::idempotency::Idempotency;
+use super::Store;
+use super::linearizable::unexpected;
+use crate::api::{RegisterCommand, RegisterReply, TransactReply};
+use crate::context::{NodeContext, Target};
+use crate::metadata::TRANSACTIONS;
+use crate::metadata::command::{Command, Request};
+use crate::outcome::Error;
+use crate::world::ClusterWorld;
+
+/// The keys of one transaction that are worked on at a time. It bounds the memory for their values.
+const AT_ONCE: usize = 25;
+
+/// A validated transaction.
+pub(crate) struct Plan<W: ClusterWorld> {
+    /// No key occurs twice.
+    pub(crate) items: Vec<(Target<W>, RegisterCommand)>,
+    pub(crate) idempotency: Option<Idempotency>,
+    pub(crate) never_waits: bool,
+    pub(crate) returns_values: bool,
+    pub(crate) deadline: Instant,
+}
+
+/// An error has an unknown outcome only if the transaction had begun to commit.
+pub(crate) async fn run<W: ClusterWorld>(context: &NodeContext<W>, plan: &Plan<W>) -> Result<TransactReply, Error> {
+    if plan.idempotency.is_none()
+        && let Some(reply) = snapshot::read(context, plan).await.map_err(not_applied)?
+    {
+        return Ok(reply);
+    }
+    let records = records(context, plan.deadline).await.map_err(not_applied)?;
+    if let Some(idempotency) = &plan.idempotency
+        && let Some(reply) = idempotency.look_up(&records).await.map_err(not_applied)?
+    {
+        return Ok(reply);
+    }
+    // It keeps its age across attempts, so in the end it is the oldest, and no other aborts it.
+    let since = records.target.coordinator.hybrid_time();
+    let reply = loop {
+        match attempt::run(context, plan, &records, since).await? {
+            Some(reply) => break reply,
+            None => probe("transaction: an aborted one is attempted again"),
+        }
+    };
+    match &plan.idempotency {
+        Some(idempotency) if !reply.is_committed && !reply.is_replay => {
+            idempotency.keep(&records, reply, plan.never_waits).await.map_err(not_applied)
+        }
+        _ => Ok(reply),
+    }
+}
+
+/// Runs a single write as a transaction, for its idempotency key or its claims.
+pub(crate) async fn run_one<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    item: (Target<W>, RegisterCommand),
+    idempotency: Option<Idempotency>,
+    deadline: Instant,
+) -> Result<RegisterReply, Error> {
+    let never_waits = item.1.never_waits;
+    let plan = Plan { items: vec![item], idempotency, never_waits, returns_values: false, deadline };
+    run(context, &plan).await?.items.pop().ok_or_else(unexpected)?.into_single()
+}
+
+/// Only the commit can apply a transaction, whatever became of the other writes.
+pub(crate) fn not_applied(error: Error) -> Error {
+    Error { outcome: crate::outcome::Outcome::NotApplied, ..error }
+}
+
+/// The keyspace of the records, which the first transaction of a cluster creates.
+pub(crate) async fn records<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    deadline: Instant,
+) -> Result<Store<'_, W>, Error> {
+    if let Some(group) = context.group.as_ref().filter(|group| group.keyspaces().get(TRANSACTIONS).is_none()) {
+        let left = deadline.saturating_since(context.world.clock().now());
+        let client = xxhash_rust::xxh3::xxh3_64(&context.transactions.begin(|_| 0).id.to_bytes());
+        Box::pin(group.execute(Request::Change(Command::EnableTransactions), (client, 1), left)).await?;
+    }
+    Store::named(context, TRANSACTIONS, Some(deadline)).await
+}

@@ -1,0 +1,137 @@
+//! Handles transactions, reads of a change feed, and the status of builds.
+//!
+//! A transaction is checked as a whole before any key is touched. An error names the first item that is at fault.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use engine::world::Clock;
+
+use super::data::{DataService, require, route};
+use super::{Call, Handler};
+use crate::Feature;
+use crate::access::Need;
+use crate::api::{
+    BuildReport, BuildStatus, FeedPage, Payload, ReadFeed, RegisterCommand, RegisterOperation, RegisterRequest,
+    TransactReply, TransactRequest,
+};
+use crate::context::{Access, NodeContext, Outcome, Target};
+use crate::limits::{self, MAX_TRANSACTION_BYTES, MAX_TRANSACTION_ITEMS};
+use crate::metadata::Conflict;
+use crate::outcome::{Error, ErrorCode, Level};
+use crate::replication::feed;
+use crate::replication::transactions::{self, Idempotency, Plan, not_applied};
+use crate::workers::Builds;
+use crate::world::ClusterWorld;
+
+pub(super) struct TransactionService<W: ClusterWorld> {
+    pub(super) context: Arc<NodeContext<W>>,
+    pub(super) data: Arc<DataService<W>>,
+    pub(super) builds: Arc<Builds>,
+}
+
+/// The idempotency key of a request, with a digest of what it asks for. Its level and timeout may differ in a repeat.
+pub(super) fn idempotency(call: &Call, request: &TransactRequest) -> Result<Option<Idempotency>, Error> {
+    let Some(key) = &request.idempotency_key else { return Ok(None) };
+    let item = |RegisterRequest { keyspace, command, .. }: RegisterRequest| {
+        let key = if command.is_key_generated { Bytes::new() } else { command.key.clone() };
+        let command = RegisterCommand { key, idempotency_key: None, never_waits: false, ..command };
+        RegisterRequest { keyspace, level: 0, command }
+    };
+    let items = request.items.iter().cloned().map(item).collect();
+    let asked = TransactRequest { items, returns_values: request.returns_values, ..TransactRequest::default() };
+    Idempotency::new(call.caller.name(), key, &asked.into_bytes()).map(Some)
+}
+
+impl<W: ClusterWorld> TransactionService<W> {
+    async fn resolve(&self, call: &Call, item: RegisterRequest) -> Result<(Target<W>, RegisterCommand), Error> {
+        let RegisterRequest { keyspace, level, mut command } = item;
+        limits::check_key(&command.key)?;
+        command.check_requirements()?;
+        if command.is_only_for_nodes() || command.id.is_some() || command.idempotency_key.is_some() {
+            return Err(Error::invalid_request("malformed item"));
+        }
+        if let RegisterOperation::Modify(modification) = &command.operation {
+            modification.check().map_err(|error| Error::invalid(ErrorCode::InvalidDocument, error))?;
+        }
+        let access = if command.is_write() { Access::Write } else { Access::Read };
+        if access == Access::Read && command.options != Default::default() {
+            return Err(Error::invalid_request("a TTL or a schema version needs an item that writes"));
+        }
+        let target = self.context.resolve(route(call, keyspace, level, access)).await?;
+        if target.conflict != Conflict::Linearizable {
+            let reason = "a transaction needs keyspaces created with `--conflict linearizable`";
+            return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
+        }
+        require(&target, Feature::Transactions)?;
+        command.options = self.data.settle_options(&target, command.options).await?;
+        self.data.statistics.record_access(&target, &command.key, access);
+        Ok((target, command))
+    }
+}
+
+impl<W: ClusterWorld> Handler<TransactRequest, W> for TransactionService<W> {
+    async fn handle(&self, call: Call, request: TransactRequest) -> Result<Outcome<TransactReply, W>, Error> {
+        let clock = self.context.world.clock();
+        let deadline = clock.now() + call.timeout;
+        if !(1..=MAX_TRANSACTION_ITEMS).contains(&request.items.len()) {
+            return Err(Error::invalid_request(format!("a transaction has 1 to {MAX_TRANSACTION_ITEMS} items")));
+        }
+        if request.items.iter().map(|item| item.command.bytes()).sum::<usize>() > MAX_TRANSACTION_BYTES {
+            let reason = format!("the values of a transaction are limited to {MAX_TRANSACTION_BYTES} bytes in all");
+            return Err(Error::invalid(ErrorCode::ValueTooLarge, reason));
+        }
+        let idempotency = idempotency(&call, &request)?;
+        let TransactRequest { items: asked, never_waits, returns_values, .. } = request;
+        let (mut items, mut keys) = (Vec::new(), BTreeSet::new());
+        for (position, item) in asked.into_iter().enumerate() {
+            let named =
+                |error: Error| not_applied(Error { message: format!("items[{position}]: {}", error.message), ..error });
+            if !keys.insert((item.keyspace.clone(), item.command.key.clone())) {
+                return Err(named(Error::invalid_request("an earlier item has the same key; combine them")));
+            }
+            let call = Call { timeout: deadline.saturating_since(clock.now()), ..call.clone() };
+            items.push(self.resolve(&call, item).await.map_err(named)?);
+        }
+        let plan = Plan { items, idempotency, never_waits, returns_values, deadline };
+        Ok(Outcome::of(transactions::run(&self.context, &plan).await))
+    }
+}
+
+impl<W: ClusterWorld> Handler<ReadFeed, W> for TransactionService<W> {
+    async fn handle(&self, call: Call, request: ReadFeed) -> Result<Outcome<FeedPage, W>, Error> {
+        let deadline = self.context.world.clock().now() + call.timeout;
+        let route = route(&call, request.keyspace.clone(), Level::OF_KEYSPACE, Access::Read);
+        let target = self.context.resolve(route).await?;
+        if target.conflict != Conflict::Linearizable {
+            let reason = "a change feed needs a keyspace created with `--conflict linearizable`";
+            return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
+        }
+        Ok(Outcome::of(feed::read(&self.context, &target, request, deadline).await.map_err(not_applied)))
+    }
+}
+
+impl<W: ClusterWorld> Handler<BuildStatus, W> for TransactionService<W> {
+    async fn handle(&self, call: Call, request: BuildStatus) -> Result<Outcome<BuildReport, W>, Error> {
+        let (context, catalog) = (&self.context, self.context.keyspaces());
+        let leader = context.group.as_ref().and_then(|group| group.view().status.leader);
+        let mut report = match leader.filter(|leader| *leader != context.config.node && !call.is_forwarded) {
+            Some(leader) => {
+                let silent = || Error::not_applied(ErrorCode::Timeout, format!("timed out waiting for {leader}"));
+                context.call_node(leader, request.clone(), call.timeout).await.ok_or_else(silent)?.result?
+            }
+            None => {
+                let store = match &request.index {
+                    Some(index) => catalog.uniqueness(&request.keyspace, index).map(|it| it.store),
+                    None => catalog.feed(&request.keyspace).and_then(|it| it.store),
+                };
+                store.map(|store| self.builds.report(store)).unwrap_or_default()
+            }
+        };
+        if !call.caller.may(Need::Read(&request.keyspace)) {
+            report.examples.clear();
+        }
+        Ok(Outcome::of(Ok(report)))
+    }
+}

@@ -1,0 +1,87 @@
+//! Transactions over linearizable keys: the record that decides one, and what a request does about an intent.
+//!
+//! ```text
+//!   create the record, pending ─▶ an intent on every key ─▶ pending to committed ─▶ reply ─▶ resolve every key ─▶ delete the record
+//!                                                           any node may change it to aborted instead
+//! ```
+//!
+//! Each step is one write of a register, and no record is created twice. A request that meets an intent asks its coordinator, which
+//! knows first and may give it up for an older request (wound-wait). If the coordinator is silent, the record decides.
+//!
+//! This module does no I/O; `replication/transactions` does. `explore.rs` checks the rules.
+
+#[cfg(test)]
+mod explore;
+#[cfg(test)]
+mod explore_claims;
+mod running;
+#[cfg(test)]
+pub(crate) mod search;
+
+use bytes::Bytes;
+use prost::Message;
+
+pub(crate) use self::running::{Running, Transactions};
+use crate::register::Current;
+use crate::versioning::Intent;
+
+/// How far a transaction has come, by its coordinator's knowledge or by its record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
+#[repr(i32)]
+pub(crate) enum Phase {
+    /// The coordinator does not know it, or it has no record. Without a record, an intent that is still there has been aborted.
+    Unknown = 0,
+    Pending = 1,
+    /// The coordinator has begun to change the record, and can no longer give up.
+    Committing = 2,
+    Committed = 3,
+    Aborted = 4,
+}
+
+/// A key of any keyspace.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Message)]
+pub(crate) struct KeyOf {
+    #[prost(uint32, tag = "1")]
+    pub(crate) keyspace: u32,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub(crate) key: Bytes,
+}
+
+/// See the module.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct Record {
+    #[prost(enumeration = "Phase", tag = "1")]
+    phase: i32,
+    /// The keys that may have intents. Only a committed record is sure to list all claims.
+    #[prost(message, repeated, tag = "2")]
+    pub(crate) keys: Vec<KeyOf>,
+}
+
+impl Record {
+    pub(crate) fn new(phase: Phase, keys: Vec<KeyOf>) -> Self {
+        Self { phase: phase.into(), keys }
+    }
+
+    /// A missing record has the phase `Unknown`. `None` if it is malformed.
+    pub(crate) fn read(value: Option<Bytes>) -> Option<Self> {
+        Self::decode(value.unwrap_or_default()).ok()
+    }
+
+    pub(crate) fn to_bytes(&self) -> Bytes {
+        self.encode_to_vec().into()
+    }
+
+    pub(crate) fn state(&self) -> Phase {
+        self.phase()
+    }
+}
+
+/// What a reader returns that has found `intent` on `current`, and has then learned its phase. `None` if it must read again: the
+/// transaction may have committed, and have been resolved and forgotten, in between.
+pub(crate) fn visible(current: Current, intent: Intent, phase: Phase) -> Option<Current> {
+    match (phase, intent.write) {
+        (Phase::Unknown | Phase::Committing, _) => None,
+        (Phase::Committed, Some((version, value))) => Some(Current { value, version: Some(version) }),
+        _ => Some(current),
+    }
+}

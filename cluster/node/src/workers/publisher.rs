@@ -1,0 +1,50 @@
+//! Publishes the changes that this node's proposals have left in outboxes, with one task for each shard.
+//! It pauses between rounds, so that an append carries many changes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use engine::world::{Limit, Tasks, probe};
+use tokio::sync::Semaphore;
+
+use super::{Next, Worker};
+use crate::context::NodeContext;
+use crate::replication::feed::publish;
+use crate::world::ClusterWorld;
+
+const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between appends to a feed", 100, 2);
+
+/// The shards that are published at a time.
+const SHARDS_MAX: usize = 32;
+
+pub(crate) struct Publisher<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    tasks: Arc<Semaphore>,
+}
+
+impl<W: ClusterWorld> Publisher<W> {
+    pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
+        Self { context, tasks: Arc::new(Semaphore::new(SHARDS_MAX)) }
+    }
+}
+
+impl<W: ClusterWorld> Worker for Publisher<W> {
+    const NAME: &str = "feed publisher";
+
+    async fn step(&mut self) -> Next {
+        let coordinator = self.context.coordinator();
+        coordinator.has_unpublished().await;
+        for shard in coordinator.waiting_shards() {
+            let Ok(permit) = self.tasks.clone().acquire_owned().await else { return Next::Stop };
+            let (context, mut backlog) = (self.context.clone(), coordinator.begin_publishing(shard));
+            drop(self.context.world.tasks().spawn("a feed shard", async move {
+                if publish(&context, shard, &mut backlog).await.is_err() {
+                    probe("feed: publishing fails");
+                }
+                context.coordinator().end_publishing(shard, backlog.trimmed);
+                drop(permit);
+            }));
+        }
+        Next::Sleep(Duration::from_millis(PAUSE_MILLIS.get()))
+    }
+}

@@ -1,0 +1,210 @@
+//! A keyspace's change feed: its settings, its changes in pages, and the same as server-sent events.
+//!
+//! ```text
+//!   id: CURSOR                    a client that reconnects sends it as `Last-Event-ID`
+//!   event: change                 or row, cursor, and before the end failure
+//!   data: {"type":"insert",…}
+//! ```
+
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::http::{HeaderName, Method};
+use axum::response::IntoResponse;
+use bytes::Bytes;
+use hyper::body::Frame;
+use serde_json::Map;
+use stormglass_node::client::{Client, Cursor, Start, Watch};
+use stormglass_node::outcome::Error;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use super::access::Rule;
+use super::endpoint::{Api, Endpoint, Media};
+use super::headers::single;
+use super::input::Input;
+use super::keyspaces::{changing, committed, reading};
+use super::parameters::{IN_KEYSPACE, JSON_VALUES, LIMIT, Parameter, Shape, TIMEOUT};
+use super::problem::Problem;
+use super::response::{Reply, json, link, page};
+use super::{Shared, schemas};
+use crate::admin::feed_json;
+use crate::follow::{self, Event, Follower};
+use crate::members::Dial;
+use crate::parse;
+use crate::render::event_json;
+
+const EVENT_STREAM: &str = "text/event-stream";
+
+/// An idle stream gets a comment this often, so that proxies keep it open and a vanished client is noticed.
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+const PLACE: &[Parameter] = &[
+    IN_KEYSPACE,
+    Parameter::query("after", "A cursor. It takes precedence over `start`."),
+    Parameter::query("shard", "Only the changes of this shard.").of(Shape::Pattern("^[0-9]{1,4}$")),
+    JSON_VALUES,
+    TIMEOUT,
+];
+
+pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+    api.tag = "changes";
+    let path = "/v1/keyspaces/{keyspace}/feed";
+    let one = [Media::json::<schemas::Feed>()];
+    api.add(reading(path, "get_feed", "Show the change feed").returns(200, "Its state.", one), get);
+    let retention =
+        Parameter::query("retention", "How long changes are kept, from `1s` to `365d`. A new feed's default is `1d`.");
+    api.add(changing(Method::PUT, path, "enable_feed", "Enable the change feed").takes(&[retention]), enable);
+    api.add(changing(Method::DELETE, path, "disable_feed", "Disable the change feed, and delete its changes"), disable);
+    let read = |path, name, summary| Endpoint::new(Method::GET, path, name, summary).open_to(Rule::Read).takes(PLACE);
+    let start = Parameter::query("start", "Where to begin: `now`, which is the default, or `oldest`.");
+    api.add(
+        read("/v1/changes/{keyspace}", "list_changes", "Read one page of changes")
+            .takes(&[start.of(Shape::Pattern("^(now|oldest)$")), LIMIT])
+            .returns(200, "One page.", [Media::json::<schemas::ChangePage>()]),
+        list,
+    );
+    let start = Parameter::query("start", "Where to begin: `now`, which is the default, `oldest`, or with all `rows`.");
+    let last = Parameter::header("Last-Event-ID", "A cursor. It takes precedence over `after`.");
+    api.add(
+        read("/v1/changes/{keyspace}/events", "follow_changes", "Follow the changes as server-sent events")
+            .takes(&[start.of(Shape::Pattern("^(now|oldest|rows)$")), last])
+            .returns(200, "The events `row`, `change`, `cursor` and `failure`.", [Media::text(EVENT_STREAM)]),
+        stream,
+    );
+}
+
+async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    Ok(json(feed_json(&input.admin(&served).feed(&input.keyspace).await?)))
+}
+
+async fn enable<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let mut admin = input.admin(&served);
+    let entry = admin.enable_feed(&input.keyspace, input.parameters.parsed("retention", parse::retention)?).await;
+    committed(&mut admin, &input, entry).await
+}
+
+async fn disable<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let mut admin = input.admin(&served);
+    let entry = admin.set_feed(&input.keyspace, None).await;
+    committed(&mut admin, &input, entry).await
+}
+
+/// Where a request begins, and its shard.
+fn place(input: &Input, last_event: Option<&str>) -> Result<(Start, Option<u16>), Problem> {
+    let cursor = |text: &str| text.parse::<Cursor>().map_err(|error| error.to_string());
+    let last_event = last_event.filter(|id| !id.is_empty()).map(cursor).transpose().map_err(Problem::bad_request)?;
+    let after = last_event.or(input.parameters.parsed("after", cursor)?);
+    let start = input.parameters.parsed("start", follow::start)?.unwrap_or(Start::Now);
+    let shard = input.parameters.parsed("shard", |text| text.parse().map_err(|_| format!("invalid shard `{text}`")))?;
+    Ok((after.map_or(start, Start::After), shard))
+}
+
+fn not_read(error: Error) -> Problem {
+    Problem::of_read(error.into(), None)
+}
+
+async fn list<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (start, shard) = place(&input, None)?;
+    if start == Start::AllRows {
+        return Err(Problem::bad_request(
+            "`start=rows` needs `/events`; or take a cursor with `start=now`, and then scan",
+        ));
+    }
+    let is_from_oldest = start == Start::Oldest;
+    let mut watch = shard.into_iter().fold(Watch::new(start), Watch::of_shard);
+    let (mut client, limit) = (input.client(&served), input.parameters.page_size()?);
+    let mut events = client.watch(&mut watch, limit, input.timeout).await.map_err(not_read)?;
+    // The first request only finds the place.
+    if is_from_oldest {
+        events = client.watch(&mut watch, limit, input.timeout).await.map_err(not_read)?;
+    }
+    let after = watch.cursor().map(ToString::to_string).unwrap_or_default();
+    let fields = Map::from_iter([
+        ("next".to_string(), link(&input.uri, "after", after.as_bytes()).into()),
+        ("after".to_string(), after.into()),
+        ("is_at_end".to_string(), events.is_at_end.into()),
+    ]);
+    let change = |change| event_json(&Event::Change(change), input.wants_json_values);
+    Ok(page(fields, "changes", events.changes.into_iter().map(change)))
+}
+
+async fn stream<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (start, shard) = place(&input, single(&input.headers, HeaderName::from_static("last-event-id"))?)?;
+    let (mut follower, mut client) = (Follower::new(start, shard), input.client(&served));
+    // A failure of the first page gets its own status.
+    let first = next_text(&mut follower, &mut client, &input).await.map_err(not_read)?;
+    let (sender, receiver) = mpsc::channel(1);
+    let mut stopping = served.stopping.subscribe();
+    tokio::spawn(async move {
+        tokio::select! {
+            biased;
+            _ = stopping.wait_for(|is_stopping| *is_stopping) => {}
+            () = sender.closed() => {}
+            _ = send_events(&sender, first, (follower, client), &input) => {}
+        }
+    });
+    Ok(([(CONTENT_TYPE, EVENT_STREAM), (CACHE_CONTROL, "no-store")], Body::new(Events(receiver))).into_response())
+}
+
+/// Ends when the client is gone, or when repeating a read cannot help.
+async fn send_events<W: Dial>(
+    sender: &mpsc::Sender<String>,
+    mut text: String,
+    (mut follower, mut client): (Follower, Client<W>),
+    input: &Input,
+) -> Option<()> {
+    let mut sent = Instant::now();
+    loop {
+        if !text.is_empty() || sent.elapsed() >= KEEP_ALIVE {
+            sender.send(if text.is_empty() { ":\n\n".to_string() } else { text }).await.ok()?;
+            sent = Instant::now();
+        }
+        text = match next_text(&mut follower, &mut client, input).await {
+            Err(error) if error.code.is_caller_error() => {
+                return sender.send(format!("event: failure\ndata: {}\n\n", not_read(error).into_json())).await.ok();
+            }
+            text => text.unwrap_or_default(),
+        };
+    }
+}
+
+/// The next page as events. Every change has its own cursor, because a connection can break after any.
+async fn next_text<W: Dial>(follower: &mut Follower, client: &mut Client<W>, input: &Input) -> Result<String, Error> {
+    let (mut cursor, mut text) = (follower.cursor().cloned(), String::new());
+    for event in follower.next(client, input.timeout).await? {
+        let name = match &event {
+            Event::Change(change) => {
+                cursor.iter_mut().for_each(|cursor| cursor.advance(change));
+                "change"
+            }
+            Event::Cursor(after) => {
+                cursor = Some(after.clone());
+                event.name()
+            }
+            Event::Row(_) => event.name(),
+        };
+        text.extend(cursor.iter().map(|cursor| format!("id: {cursor}\n")));
+        text += &format!("event: {name}\ndata: {}\n\n", event_json(&event, input.wants_json_values));
+    }
+    Ok(text)
+}
+
+/// A response body that ends with its sender.
+struct Events(mpsc::Receiver<String>);
+
+impl hyper::body::Body for Events {
+    type Data = Bytes;
+    type Error = Infallible;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        self.0.poll_recv(context).map(|text| text.map(|text| Ok(Frame::data(text.into()))))
+    }
+}
