@@ -26,6 +26,7 @@ pub static TOPICS: &[Topic] = &[
     Topic { name: "hints", title: "Hinted handoff" },
     Topic { name: "repair", title: "Read repair and anti-entropy" },
     Topic { name: "tombstone", title: "Deletes and tombstone GC" },
+    Topic { name: "transactions", title: "Transactions, unique indexes and change feeds" },
     Topic { name: "rebuild", title: "Rebuilding a lost disk" },
     Topic { name: "rollback", title: "Disk copies and snapshots" },
     Topic { name: "rebalance", title: "Rebalancing and placement epochs" },

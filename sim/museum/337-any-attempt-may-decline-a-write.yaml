@@ -8,6 +8,6 @@ campaign: storm fuzz swarm
 edits:
   - item: Routed::on_reply
     replace: |-
-      is_latest || is_read || matches!(reply, RegisterReply::Applied(..))
+      is_latest || is_read || reply.is_applied()
     with: |-
-      true || matches!(reply, RegisterReply::Applied(..))
+      true || reply.is_applied()

@@ -30,12 +30,13 @@ expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 
 #[test]
 fn every_site_fires_in_some_run_and_every_run_holds() {
-    // Some sites are reached only with documents, cells, wiped disks or writes without a sync.
+    // Some sites are reached only with documents, cells, wiped disks, writes without a sync or transactions.
     let documents = SCENARIO.replace("clients: 8,", "clients: 8, target: documents,");
     let cells = SCENARIO.replace("clients: 8,", "clients: 8, target: cells,").replace("linearizable: true, ", "");
     let cells = cells.replace("faults: [", "faults: [{ at: 1s, wipe: { node: any, down: 100ms } }, ");
     let unsynced = SCENARIO.replace("nodes: 3,", "nodes: 3, durability: none,").replace("power: lost", "power: kept");
-    let texts = [SCENARIO.to_string(), documents, cells, unsynced];
+    let transactions = format!("{SCENARIO}models: [transactions]\n");
+    let texts = [SCENARIO.to_string(), documents, cells, unsynced, transactions];
     // A limit does not fire, and this scenario does not reach them all.
     let mut silent = &sites() - &names(limits_in);
     assert!(silent.len() >= 15, "only {silent:?} were found");

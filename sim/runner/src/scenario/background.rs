@@ -20,12 +20,18 @@ pub enum DataModel {
     Documents,
     Cells,
     Counters,
+    Transactions,
 }
 
 impl DataModel {
     /// With their names in scenario files.
-    pub const ALL: [(&'static str, Self); 4] =
-        [("keys", Self::Keys), ("documents", Self::Documents), ("cells", Self::Cells), ("counters", Self::Counters)];
+    pub const ALL: [(&'static str, Self); 5] = [
+        ("keys", Self::Keys),
+        ("documents", Self::Documents),
+        ("cells", Self::Cells),
+        ("counters", Self::Counters),
+        ("transactions", Self::Transactions),
+    ];
 
     pub fn name(self) -> &'static str {
         Self::ALL[self as usize].0

@@ -21,6 +21,7 @@ pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
     small::draw_settings(&mut plan, &mut rng.fork("background"));
     draw_activity(&mut plan, &mut rng.fork("activity"));
+    super::transactions::draw(&mut plan, &mut rng.fork("transactions"));
     versions::draw(&mut plan, &mut rng.fork("versions"));
     plan
 }

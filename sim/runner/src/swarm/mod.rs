@@ -34,6 +34,7 @@ mod setting;
 mod size;
 mod small;
 mod themes;
+mod transactions;
 mod versions;
 
 pub use compat::{draw, is_generated};
@@ -59,6 +60,7 @@ impl Scenario {
     pub fn generate(seed: u64) -> Self {
         let rng = Rng::from_seed(seed).fork("small");
         match Size::of(seed) {
+            _ if seed >= transactions::FIRST_SEED => transactions::generate(seed),
             Size::Component(component) => complete(components::draw(seed, component, &rng)),
             Size::Small => complete(small::draw(seed, &rng)),
             Size::Medium => complete(medium::draw(seed, &rng)),

@@ -42,6 +42,7 @@ pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     if plan.workload.target == WorkloadKind::Registers && plan.cluster.replication == 3 {
         proposers::draw(&mut plan, &mut rng.fork("proposers"));
     }
+    super::transactions::draw(&mut plan, &mut rng.fork("transactions"));
     versions::draw(&mut plan, &mut rng.fork("versions"));
     plan
 }

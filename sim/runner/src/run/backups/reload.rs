@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use cluster::client::Client;
 use cluster::coordinator::Level;
+use cluster::outcome::ErrorCode;
 use cluster::restore::{Existing, Options, RestoreError, Source, restore};
 use cluster::world::{ClientId, NodeId};
 use engine::world::{Disk, DiskError, File, World};
@@ -24,6 +25,8 @@ use crate::scenario::{DataModel, KeyspaceKind};
 use crate::world::{ClientWorld, DiskSettings, SoloMachine};
 
 pub(super) const KEYSPACE: &str = "reloaded";
+/// The copies of the transaction model's keyspaces.
+pub(super) const BANKS: [&str; 2] = ["reloaded-bank", "reloaded-bank-2"];
 const FIRST_CLIENT: u64 = 9 << 44;
 
 /// A restore that fails is repeated, as its error message asks, for this long.
@@ -65,6 +68,9 @@ impl Keeper {
         if self.plan.models.contains(&DataModel::Documents) {
             copies.push((models::keyspace_name(DataModel::Documents), "reloaded-model"));
         }
+        if self.plan.models.contains(&DataModel::Transactions) {
+            copies.extend(models::transactions::keyspaces().into_iter().zip(BANKS));
+        }
         for (keyspace, copy) in copies {
             let mut options = options(&keyspace);
             options.rename = Some(copy.to_string());
@@ -100,6 +106,21 @@ impl Keeper {
                 Ok(read) if read.values.contains(&newer) => return Ok(()),
                 Ok(_) => return Err(format!("a restore that keeps existing rows has replaced {}", key_name(0))),
                 Err(failure) => self.pause_before_retry(deadline, &failure).await?,
+            }
+        }
+    }
+
+    /// No transfer may be in a backup in part.
+    pub(super) async fn check_sum(&mut self, keyspaces: [String; 2]) -> Result<(), String> {
+        let deadline = self.simulator.now_micros() + PATIENCE_MICROS;
+        loop {
+            let place = self.rng.below(self.clients.len() as u64) as usize;
+            let client = self.clients.values_mut().nth(place).expect("there is a client for each node");
+            match models::transactions::check_sum(client, &keyspaces).await {
+                Ok(result) => return result,
+                // The backup is from before the upgrade.
+                Err(error) if error.code == ErrorCode::UpgradeRequired => return Ok(()),
+                Err(error) => self.pause_before_retry(deadline, &error).await?,
             }
         }
     }

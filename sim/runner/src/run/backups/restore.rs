@@ -20,8 +20,8 @@ use crate::run::nodes::LOOK_MICROS;
 use crate::run::setup::config;
 use crate::run::workloads;
 use crate::run::workloads::values::key_name;
-use crate::run::{Injected, Observed, cold};
-use crate::scenario::Fault;
+use crate::run::{Injected, Observed, cold, models};
+use crate::scenario::{DataModel, Fault};
 use crate::world::{NodeWorld, SimulatedTask, Survival};
 
 /// The backup directory, with one subdirectory per node.
@@ -154,6 +154,10 @@ impl Keeper {
         // A node with a permanently wrong clock rejects writes.
         let may_reload =
             self.plan.cluster.metadata && self.plan.workload.target.kind().is_some() && self.plan.clocks_in_step();
+        let Made { ended_micros, excluded, replicas_lost, .. } = &restored.made;
+        let has_quorums = (excluded.len() + replicas_lost) * 2 < usize::from(self.plan.model_replication());
+        let is_one_backup = numbers.len() == 1 && ended_micros.is_some();
+        let has_bank = self.plan.models.contains(&DataModel::Transactions) && has_quorums && is_one_backup;
         let mut workstation = None;
         if may_reload
             && damaged.is_empty()
@@ -188,6 +192,12 @@ impl Keeper {
         // A node with a permanently wrong clock rejects writes.
         if self.plan.clocks_in_step() {
             self.write_through_each(deadline).await?;
+        }
+        if has_bank && self.plan.clocks_in_step() {
+            Box::pin(self.check_sum(models::transactions::keyspaces())).await?;
+        }
+        if has_bank && workstation.is_some() {
+            Box::pin(self.check_sum(super::reload::BANKS.map(str::to_string))).await?;
         }
         if let Some(workstation) = &mut workstation {
             Box::pin(self.restore_in_place(workstation, deadline)).await?;

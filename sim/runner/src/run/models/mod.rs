@@ -5,8 +5,9 @@
 //! | `keys`, `documents` | `documents.rs`, `lifecycle.rs`, `migrations.rs`, `queries.rs` | `records.rs` (states and TTLs), `structure.rs` (JSON) |
 //! | `cells` | `cells.rs` | `columns.rs` (versions, deletes and retention) |
 //! | `counters` | `counters.rs` | each client's own count |
+//! | `transactions` | `transactions/` | invariants, and the transaction checker |
 //!
-//! Except for `counters`, one client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
+//! Except for the last two, one client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
 //! with the database.
 
 mod cells;
@@ -19,6 +20,7 @@ mod queries;
 mod records;
 mod session;
 mod structure;
+pub(super) mod transactions;
 
 use cluster::metadata::{Command, Conflict, Keyspace, Kind};
 use engine::world::{Rng, TaskHandle as _};
@@ -28,6 +30,7 @@ use self::cells::Cells;
 use self::counters::Counters;
 use self::documents::Documents;
 use self::session::Session;
+use self::transactions::Transactions;
 use super::nodes::Cluster;
 use crate::scenario::{DataModel, Scenario};
 use crate::world::{SimulatedTask, Simulator};
@@ -48,6 +51,7 @@ enum Driver {
     Documents(Box<Documents>),
     Cells(Box<Cells>),
     Counters(Box<Counters>),
+    Transactions(Box<Transactions>),
 }
 
 pub(super) fn keyspace_name(model: DataModel) -> String {
@@ -61,6 +65,7 @@ impl Driver {
         match model {
             DataModel::Cells => Self::Cells(Box::new(Cells::draw(rng, plan))),
             DataModel::Counters => Self::Counters(Box::new(Counters::draw(rng, plan))),
+            DataModel::Transactions => Self::Transactions(Box::new(Transactions::draw(rng, plan))),
             _ => Self::Documents(Box::new(Documents::draw(rng, model == DataModel::Documents))),
         }
     }
@@ -71,12 +76,21 @@ pub(super) fn create_keyspaces(simulator: &Simulator, plan: &Scenario) -> Vec<Co
         let (kind, conflict) = match Driver::draw(simulator, plan, model) {
             Driver::Documents(documents) => documents.keyspace(),
             Driver::Cells(cells) => cells.keyspace(),
-            Driver::Counters(_) => (Kind::Document, Conflict::Linearizable),
+            Driver::Counters(_) | Driver::Transactions(_) => (Kind::Document, Conflict::Linearizable),
         };
         let keyspace = Keyspace { replication: plan.model_replication().into(), conflict, ..Keyspace::default() };
-        Command::CreateKeyspaceOfKind { name: keyspace_name(model), keyspace, kind }
+        let names = if model == DataModel::Transactions {
+            transactions::keyspaces().into()
+        } else {
+            vec![keyspace_name(model)]
+        };
+        names.into_iter().map(move |name| Command::CreateKeyspaceOfKind {
+            name,
+            keyspace: keyspace.clone(),
+            kind: kind.clone(),
+        })
     };
-    plan.models.iter().copied().map(create).collect()
+    plan.models.iter().copied().flat_map(create).collect()
 }
 
 /// One task for each model.
@@ -93,6 +107,7 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, z
                     Driver::Documents(documents) => Box::pin(documents.step(&mut session)).await,
                     Driver::Cells(cells) => Box::pin(cells.step(&mut session)).await,
                     Driver::Counters(counters) => Box::pin(counters.step(&mut session)).await,
+                    Driver::Transactions(transactions) => Box::pin(transactions.step(&mut session)).await,
                 }
             }
             (driver, session)
@@ -108,6 +123,7 @@ impl Drivers {
         for task in self.0 {
             let (driver, mut session) = task.join().await.expect("drivers are not cancelled");
             match driver {
+                Driver::Transactions(mut transactions) => Box::pin(transactions.finish(&mut session, is_healthy)).await,
                 _ if !is_healthy => {}
                 Driver::Documents(mut documents) => Box::pin(documents.finish(&mut session)).await,
                 Driver::Cells(mut cells) => Box::pin(cells.finish(&mut session)).await,

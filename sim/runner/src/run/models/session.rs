@@ -147,6 +147,23 @@ impl Session {
         self.clients.get_mut(&self.node).expect("every node has a client")
     }
 
+    /// Sends requests to another keyspace.
+    pub(super) async fn in_keyspace<T>(
+        &mut self,
+        keyspace: &str,
+        requests: impl AsyncFnOnce(&mut Client<ClientWorld>) -> T,
+    ) -> T {
+        let mut client = self.clients.remove(&self.node).expect("every node has a client").in_keyspace(keyspace);
+        let result = requests(&mut client).await;
+        self.clients.insert(self.node, client.in_keyspace(&self.keyspace));
+        result
+    }
+
+    /// When the workload ends.
+    pub(super) fn end(&self) -> u64 {
+        self.end
+    }
+
     pub(super) fn now(&self) -> u64 {
         self.clients[&self.node].timestamp()
     }

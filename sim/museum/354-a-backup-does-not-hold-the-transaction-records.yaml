@@ -1,0 +1,13 @@
+title: a backup does not hold the transaction records
+origin: >-
+  this design: transactions
+mechanism: >-
+  A transaction commits between two checkpoints, and is restored in part.
+check: reference models
+campaign: storm fuzz swarm
+edits:
+  - item: Backups::checkpoint_with_all
+    replace: |-
+      self.context.keyspaces().internal_names().next().is_none()
+    with: |-
+      true

@@ -1,0 +1,54 @@
+//! Makes a world one in which transactions are interrupted, and their coordinators and publishers compete.
+//!
+//! Otherwise a coordinator must be silent for longer than most faults of a small world last.
+
+use cluster::Feature;
+use engine::world::Rng;
+
+use crate::scenario::{DataModel, Scenario};
+
+/// Every seed from this one on generates a scenario with transactions.
+pub(super) const FIRST_SEED: u64 = 1_000_000_000_000_000;
+
+const SITES: [&str; 12] = [
+    "a publisher waits before it appends",
+    "a publisher waits before it trims",
+    "a request goes to another proposer",
+    "a transaction waits before it is resolved",
+    "a transaction waits before its commit",
+    "a transaction waits before its intents",
+    "a transaction's coordinator is taken for dead",
+    "bytes in the head of a feed shard",
+    "changes in an append to a feed",
+    "changes in an outbox",
+    "milliseconds between appends to a feed",
+    "milliseconds between passes over the agenda",
+];
+
+/// The scenario of some lower seed that has transactions, under the name of this one.
+pub(super) fn generate(seed: u64) -> Scenario {
+    let mut rng = Rng::from_seed(seed).fork("transactions");
+    let reaches_them = |plan: &Scenario| {
+        let last = plan.version.as_ref().map(|it| it.upgrades.last().map_or(it.start, |upgrade| upgrade.to));
+        plan.models.contains(&DataModel::Transactions) && last.is_none_or(|last| Feature::Transactions.is_in(last))
+    };
+    let plans = std::iter::repeat_with(|| Scenario::generate(rng.below(FIRST_SEED)));
+    let plan = { plans }.find(reaches_them).expect("the sequence has no end");
+    Scenario { name: super::named(seed).0, seed, ..plan }
+}
+
+pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
+    if plan.models.is_empty() && rng.chance(1, 6) {
+        plan.models.insert(DataModel::Transactions);
+    }
+    if !plan.models.contains(&DataModel::Transactions) {
+        return;
+    }
+    if let Some(sites) = &mut plan.buggify_sites {
+        sites.extend(SITES.iter().filter(|_| rng.chance(1, 2)).map(ToString::to_string));
+    }
+    // A restore needs the nodes as the workload left them.
+    if !plan.operator.disasters && rng.chance(1, 4) {
+        plan.operator.backups = Some(true);
+    }
+}
