@@ -39,3 +39,4 @@ mod security;
 mod strange_messages;
 mod support;
 mod three_nodes;
+mod transactions;

@@ -18,8 +18,9 @@ const VALUES: &[(&[&str], &[&str])] = &[
     (&["at", "since", "before"], &["2026-12-22T12:00:00.25+02:00", "5m", "@1797940800ms", "1797940800000000", "0"]),
     (&["column"], &["f", "f:q", "f:", "f:a,f:b", ":", "g"]),
     (&["on", "index", "path", "field"], &["a", "i", "c", "a.b", "/a/0", "a[].b"]),
+    (&["start"], &["now", "oldest", "rows"]),
     (&["where"], &["a>=1", "a.b!=x", "b=null", "a<[1]"]),
-    (&["limit", "latest", "by", "schema_version"], &["0", "1", "2", "1000", "-1", "9223372036854775807"]),
+    (&["limit", "latest", "by", "schema_version", "shard"], &["0", "1", "2", "1000", "-1", "9223372036854775807"]),
     (&["report", "reverse", "count", "refuse"], &["", "true", "false"]),
     (&["after", "Stormglass-Context"], &["", "AA==", "CgFr", "CgMBAgMQ/////w8=", "/////w=="]),
     (&["If-Match", "If-None-Match"], &["*", "\"1790000000.000007+2@n1\"", "W/\"x\", \"y\"", "\"\""]),
@@ -34,7 +35,8 @@ fn start() -> Served {
         served.must(&format!("keyspace {words}"));
     }
     served.keyspace("r", "linearizable");
-    for index in ["i --on a --range", "c --on b --on a --range"] {
+    served.must("keyspace feed enable d");
+    for index in ["u --on a.b --unique", "i --on a --range", "c --on b --on a --range"] {
         served.must(&format!("keyspace index create d {index}"));
     }
     crate::support::wait_until("the indexes are built", || {
@@ -68,7 +70,20 @@ fn body(inputs: &mut Inputs, path: &str) -> Vec<u8> {
             names.into_iter().map(|name| (name, String::from_utf8_lossy(&value(inputs, name)).into_owned())),
         )
     };
-    let body = if path.contains("/batch/") {
+    let step = |inputs: &mut Inputs| {
+        let mut item = json!({ "keyspace": inputs.pick(&["d", "d", "r", "s"]), "key": inputs.pick(OTHER_VALUES) });
+        let name = inputs.pick(&["document", "merge", "patch", "increment", "if", "if_absent", "if_value", "delete"]);
+        item[name] = match name {
+            "increment" => json!({ "path": inputs.pick(&["", "a", "/a/0"]), "by": inputs.value(0) }),
+            "if" => json!([String::from_utf8_lossy(&value(inputs, "where"))]),
+            "if_absent" | "delete" => true.into(),
+            _ => inputs.document(),
+        };
+        item
+    };
+    let body = if path.ends_with("/transactions") {
+        json!({ "items": inputs.several::<_, Value>(3, step) })
+    } else if path.contains("/batch/") {
         json!({ "items": inputs.several::<_, Value>(3, item) })
     } else {
         inputs.document()
@@ -84,6 +99,8 @@ pub(crate) fn parameters(inputs: &mut Inputs) {
             paths.flat_map(|(path, item)| item.as_object().unwrap().iter().map(move |(method, it)| (path, method, it)));
         let operations: Vec<_> =
             operations.filter(|(path, method, _)| *method == "get" || !path.starts_with("/v1/keyspaces")).collect();
+        // A stream of events does not end.
+        let operations = Vec::from_iter(operations.into_iter().filter(|(path, ..)| !path.ends_with("/events")));
         let (template, method, operation) = inputs.pick(&operations);
         let (mut path, mut query, mut headers) = (template.clone(), Vec::new(), String::new());
         for parameter in operation["parameters"].as_array().into_iter().flatten() {

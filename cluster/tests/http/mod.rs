@@ -5,6 +5,7 @@ mod expiry;
 mod input;
 mod pages;
 pub(crate) mod served;
+mod transactions;
 
 use std::net::TcpStream;
 use std::path::Path;
@@ -16,7 +17,12 @@ use served::Served;
 
 use crate::support::{STORMGLASS, lacks, stormglass, wait_until};
 
-const MANUAL: &str = concat!(include_str!("../../docs/http.md"), include_str!("../../docs/documents.md"));
+const MANUAL: &str = concat!(
+    include_str!("../../docs/http.md"),
+    include_str!("../../docs/documents.md"),
+    include_str!("../../docs/transactions.md"),
+    include_str!("../../docs/change-feed.md")
+);
 
 /// Masks versions, which differ between runs.
 fn without_versions(text: &str) -> String {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cluster::client::{BatchPut, Client};
+use cluster::client::{BatchPut, Client, Item, Start, Transaction, Watch};
 use cluster::world::real::RealClusterWorld;
 
 use super::requests::{code, connect, guard, requests};
@@ -50,12 +50,15 @@ async fn every_type_of_request_is_counted() {
         code(&network, number, &body).await;
         assert_eq!(all(), before + 3 + number, "{body:?}");
     }
+    let _ = client.transact(&Transaction::new([Item::get("kv", "k")]), PATIENCE).await;
+    let _ = client.watch(&mut Watch::new(Start::Now), 1, PATIENCE).await;
+    let _ = client.build_progress("kv", None, PATIENCE).await;
     let metrics = secured.curl_with(&token, "/metrics").1;
     let counted = metrics.lines().filter_map(|line| line.strip_prefix("stormglass_requests_total{operation=\""));
     let counted = BTreeSet::from_iter(counted.map(|rest| rest.split('"').next().unwrap().replace('_', "")));
     let types = TABLE.split_once("codec::table! {").unwrap().1.lines().filter_map(|line| line.trim().split_once(": "));
-    // Only nodes exchange marks.
-    let types = Vec::from_iter(types.map(|(name, _)| name).filter(|name| *name != "ExchangeMarks"));
+    let between_nodes = ["ExchangeMarks", "AwaitTransaction", "BackupHold"];
+    let types = Vec::from_iter(types.map(|(name, _)| name).filter(|name| !between_nodes.contains(name)));
     assert!(types.len() > 20, "{types:?}");
     for name in types {
         let operation = OPERATIONS.iter().find(|(other, _)| *other == name).map_or(name, |(_, operation)| operation);
@@ -83,7 +86,7 @@ fn every_route_is_counted_and_those_of_data_have_a_latency() {
         secured.curl(path, &options);
         let after = series.map(|series| count(&secured, &token, series));
         assert!(after[0] > before[0], "{request}");
-        let is_of_data = ["keys", "documents", "counters", "batch", "cells", "why"]
+        let is_of_data = ["keys", "documents", "counters", "batch", "cells", "why", "transactions", "changes"]
             .contains(&path.split(['/', '?']).nth(2).unwrap_or(""));
         assert_eq!(after[1] - before[1], u64::from(is_of_data), "{request}");
     }
