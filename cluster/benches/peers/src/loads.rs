@@ -48,6 +48,12 @@ pub(crate) enum Load {
     Get,
     /// All clients put one key of a linearizable keyspace.
     HotKey,
+    /// Puts of random keys in a linearizable keyspace, without a change feed and with one.
+    LinearizablePut,
+    FeedPut,
+    /// Transactions that put two random keys, without a change feed and with one.
+    Transaction,
+    FeedTransaction,
     /// Puts of random keys on one node.
     SinglePut,
     /// Gets of random keys on one node.
@@ -64,7 +70,12 @@ impl Load {
 
     pub(crate) fn systems(self) -> &'static [System] {
         match self {
-            Self::QuorumPut | Self::QuorumGet => &[System::Cluster, System::Etcd, System::Mongo],
+            Self::QuorumPut
+            | Self::QuorumGet
+            | Self::LinearizablePut
+            | Self::FeedPut
+            | Self::Transaction
+            | Self::FeedTransaction => &[System::Cluster, System::Etcd, System::Mongo],
             Self::HttpPut | Self::Put | Self::Get | Self::HotKey => &[System::Cluster, System::Etcd],
             Self::SinglePut | Self::SingleGet => &[System::Single, System::Valkey],
         }
@@ -72,6 +83,10 @@ impl Load {
 
     pub(crate) fn is_read(self) -> bool {
         matches!(self, Self::QuorumGet | Self::Get | Self::SingleGet)
+    }
+
+    pub(crate) fn is_transaction(self) -> bool {
+        matches!(self, Self::Transaction | Self::FeedTransaction)
     }
 
     /// The key that a client uses, given a random number.

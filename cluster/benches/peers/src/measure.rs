@@ -98,6 +98,9 @@ async fn send(
         let key = load.key(client, rng.next_u64());
         if load.is_read() {
             session.get(&key).await?
+        } else if load.is_transaction() {
+            let other = std::iter::repeat_with(|| load.key(client, rng.next_u64())).find(|other| *other != key);
+            session.put_both([&key, &other.unwrap_or_default()], &value(rng.next_u64())).await?
         } else {
             session.put(&key, &value(rng.next_u64())).await?
         }

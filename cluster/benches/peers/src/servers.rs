@@ -14,7 +14,7 @@ use tokio::sync::OnceCell;
 
 use crate::Failure;
 use crate::loads::{Load, System};
-use crate::session::{LINEARIZABLE, Session};
+use crate::session::{LINEARIZABLE, Session, WITH_FEED};
 
 const START: Duration = Duration::from_secs(60);
 
@@ -140,7 +140,13 @@ impl Servers {
         }
         if self.system == System::Cluster {
             let node = &self.addresses[0];
-            output(&self.program, &["keyspace", "create", LINEARIZABLE, "--conflict", "linearizable", "--node", node])?;
+            for name in [LINEARIZABLE, WITH_FEED] {
+                output(&self.program, &["keyspace", "create", name, "--conflict", "linearizable", "--node", node])?;
+            }
+            // An earlier release has no feeds, and can still run the other loads.
+            if output(&self.program, &["--help"])?.contains("watch") {
+                output(&self.program, &["keyspace", "feed", "enable", WITH_FEED, "--node", node])?;
+            }
         }
         Ok(())
     }

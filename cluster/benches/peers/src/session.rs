@@ -5,17 +5,19 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cluster::client::Client;
+use cluster::client::{Client, Item, Transaction};
 use cluster::coordinator::Level;
 use cluster::metadata::{Answer, Command, Request};
 use cluster::world::ClientId;
 use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use engine::world::World;
 use engine::world::real::RealWorld;
+use etcd_client::{Txn, TxnOp};
 use http_body_util::BodyExt;
 use hyper::client::conn::http1::{self, SendRequest};
 use mongodb::Collection;
 use mongodb::bson::{Document, doc};
+use mongodb::error::TRANSIENT_TRANSACTION_ERROR;
 use redis::AsyncCommands;
 use redis::aio::MultiplexedConnection;
 use tokio::net::TcpStream;
@@ -27,10 +29,14 @@ use crate::servers::Servers;
 /// The name of the linearizable keyspace.
 pub(crate) const LINEARIZABLE: &str = "linearizable";
 
+/// The name of one with a change feed.
+pub(crate) const WITH_FEED: &str = "with-feed";
+
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(crate) enum Session {
-    Keys(Box<Client<RealClusterWorld>>),
+    /// With its keyspace.
+    Keys(Box<Client<RealClusterWorld>>, &'static str),
     Settings(Box<Client<RealClusterWorld>>),
     /// With the node's address.
     Http(SendRequest<String>, String),
@@ -57,14 +63,20 @@ impl Session {
                 Self::Http(sender, servers.others[member].clone())
             }
             (_, Load::Put | Load::Get) => Self::Settings(Box::new(connect(address).await?)),
-            (_, Load::HotKey) => Self::Keys(Box::new(connect(address).await?.in_keyspace(LINEARIZABLE))),
-            _ => Self::Keys(Box::new(connect(address).await?)),
+            _ => {
+                let keyspace = match load {
+                    Load::HotKey | Load::LinearizablePut | Load::Transaction => LINEARIZABLE,
+                    Load::FeedPut | Load::FeedTransaction => WITH_FEED,
+                    _ => "",
+                };
+                Self::Keys(Box::new(connect(address).await?.in_keyspace(keyspace)), keyspace)
+            }
         })
     }
 
     pub(crate) async fn put(&mut self, key: &str, value: &str) -> Result<(), Failure> {
         match self {
-            Self::Keys(client) => {
+            Self::Keys(client, _) => {
                 client.put(key.to_string().into(), value.to_string().into(), Level::Quorum, TIMEOUT).await.result?;
             }
             Self::Settings(client) => {
@@ -90,10 +102,46 @@ impl Session {
         Ok(())
     }
 
+    /// Writes two keys in one transaction.
+    pub(crate) async fn put_both(&mut self, keys: [&str; 2], value: &str) -> Result<(), Failure> {
+        match self {
+            Self::Keys(client, keyspace) => {
+                let items = keys.map(|key| Item::put(*keyspace, key.to_string(), value.to_string()));
+                client.transact(&Transaction::new(items), TIMEOUT).await?.committed()?;
+            }
+            Self::Etcd(client) => {
+                drop(client.txn(Txn::new().and_then(keys.map(|key| TxnOp::put(key, value, None)))).await?)
+            }
+            Self::Mongo(collection) => {
+                let mut session = collection.client().start_session().await?;
+                loop {
+                    session.start_transaction().await?;
+                    let mut written = Ok(());
+                    for key in keys {
+                        let put = collection.replace_one(doc! { "_id": key }, doc! { "value": value }).upsert(true);
+                        if written.is_ok() {
+                            written = put.session(&mut session).await.map(drop);
+                        }
+                    }
+                    match written {
+                        Ok(()) => break session.commit_transaction().await?,
+                        // It has met another transaction.
+                        Err(error) if error.contains_label(TRANSIENT_TRANSACTION_ERROR) => {
+                            session.abort_transaction().await?
+                        }
+                        Err(error) => return Err(error.into()),
+                    }
+                }
+            }
+            _ => unreachable!("no other system runs transactions"),
+        }
+        Ok(())
+    }
+
     /// Reads a key, which must have a value.
     pub(crate) async fn get(&mut self, key: &str) -> Result<(), Failure> {
         let is_found = match self {
-            Self::Keys(client) => {
+            Self::Keys(client, _) => {
                 client.get(key.to_string().into(), Level::Quorum, TIMEOUT).await.result?.value.is_some()
             }
             Self::Settings(client) => {
