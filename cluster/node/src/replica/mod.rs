@@ -352,7 +352,8 @@ impl<W: World> Replica<W> {
             return Ok(());
         }
         let written = self.db.snapshot().sequence();
-        self.db.sync().await.map_err(|error| Refusal::of_write(&error))?;
+        // The caller's write is in the log already, even if the engine refuses the sync.
+        self.db.sync().await.map_err(|error| Refusal { may_have_applied: true, ..Refusal::of_write(&error) })?;
         self.acknowledged.raise(written.0);
         Ok(())
     }
