@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use engine::world::{Limit, World};
 use engine::{Batch, Db};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Notify};
 
 /// Size limits of a batch and of a snapshot piece, well below the engine's limits.
 const BATCH_BYTES: Limit<usize> = Limit::new("bytes in a batch of the metadata store", 4 << 20, 64);
@@ -60,16 +60,20 @@ impl Steps {
     }
 
     /// Writes the batches in order, syncing each, and holds `between_batches` if there are several. They may use the disk's reserve,
-    /// because freeing space takes a metadata change.
+    /// because freeing space takes a metadata change. `progress` is notified before each batch but the first.
     pub(super) fn write<W: World>(
         mut self,
         db: Db<W>,
         between_batches: Arc<Mutex<()>>,
+        progress: Arc<Notify>,
     ) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
         self.next();
         async move {
             let _held = if self.before.len() > 1 { Some(between_batches.lock().await) } else { None };
-            for batch in self.before {
+            for (number, batch) in self.before.into_iter().enumerate() {
+                if number > 0 {
+                    progress.notify_one();
+                }
                 db.write_using_reserve(batch).await?;
             }
             Ok(())

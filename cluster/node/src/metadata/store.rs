@@ -24,7 +24,7 @@ use bytes::{Buf, Bytes};
 use engine::world::{Limit, World, probe};
 use engine::{Batch, Db, Options, ScanLimits};
 use prost::Message as _;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Notify};
 
 use super::listened::Listened;
 use super::state::Metadata;
@@ -137,6 +137,8 @@ pub(super) struct Store<W: World> {
     db: Db<W>,
     /// Held during a write of several batches, so that no checkpoint has only some of them.
     pub(super) between_batches: Arc<Mutex<()>>,
+    /// Notified when such a write has completed a batch, and goes on.
+    pub(super) progress: Arc<Notify>,
     /// The half-open range of stored log indexes.
     entries: (u64, u64),
     /// The snapshot index and its number of pieces.
@@ -171,14 +173,21 @@ impl<W: World> Store<W> {
             return Err(unreadable("log", "entries are missing").into());
         }
         Ok((
-            Self { db, between_batches: Arc::default(), entries: (first, next), pieces: found.pieces, is_restored },
+            Self {
+                db,
+                between_batches: Arc::default(),
+                progress: Arc::default(),
+                entries: (first, next),
+                pieces: found.pieces,
+                is_restored,
+            },
             found,
         ))
     }
 
     /// Persists `write`, with one sync unless it is large. Do not call again until the future completes.
     pub(super) fn write(&mut self, write: Write) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
-        self.steps(write).write(self.db.clone(), self.between_batches.clone())
+        self.steps(write).write(self.db.clone(), self.between_batches.clone(), self.progress.clone())
     }
 
     fn steps(&mut self, write: Write) -> Steps {
@@ -226,7 +235,7 @@ impl<W: World> Store<W> {
         put_history(&mut steps, history);
         self.put_head(&mut steps, snapshot, snapshot.index);
         put_documents(&mut steps, documents);
-        steps.write(self.db.clone(), self.between_batches.clone())
+        steps.write(self.db.clone(), self.between_batches.clone(), self.progress.clone())
     }
 
     /// Makes the snapshot current and deletes the entries up to `last`.

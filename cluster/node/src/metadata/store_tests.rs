@@ -58,7 +58,7 @@ async fn interrupted(most: usize) -> (usize, Found) {
     let mut large = metadata(200);
     let mut steps = store.steps(everything(&mut large, 201, entries(202..208, 1 << 20)));
     let count = steps.keep(most);
-    steps.write(store.db.clone(), Default::default()).await.unwrap();
+    steps.write(store.db.clone(), Default::default(), Default::default()).await.unwrap();
     store.close().await.unwrap();
     drop(store);
     let (store, found) = Store::open(RealWorld::new(), folder.path()).await.unwrap();

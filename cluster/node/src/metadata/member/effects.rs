@@ -114,9 +114,11 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    /// Waits for the write in flight; never completes if there is none. Cancel safe.
+    /// Waits for the next batch of the write in flight; never completes if there is none. Cancel safe.
     pub(in crate::metadata) async fn written(&mut self) -> Result<(), engine::Error> {
-        let Promised { mark, replies } = self.writer.finished().await?;
+        let Some(Promised { mark, replies }) = self.writer.advanced(self.local.world.clock()).await? else {
+            return Ok(());
+        };
         self.send(replies);
         // A member that rejoins keeps its former log on disk until it has the leader's snapshot.
         if self.local.outputs.persist.is_none() && !self.local.is_identity_unsaved && !self.successors.is_joining {
@@ -130,7 +132,10 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     pub(super) async fn finish_write(&mut self) -> Result<(), engine::Error> {
-        if self.writer.is_busy() { self.written().await } else { Ok(()) }
+        while self.writer.is_busy() {
+            self.written().await?;
+        }
+        Ok(())
     }
 
     fn unsaved_history(&self) -> StoredHashes {

@@ -8,7 +8,7 @@
 use std::pin::Pin;
 use std::time::Duration;
 
-use engine::world::Instant;
+use engine::world::{Clock, Instant};
 
 use super::TICK;
 use super::contacts::Contacts;
@@ -17,7 +17,7 @@ use crate::metadata::store::{Store, StoredHashes, Write};
 use crate::raft::{Mark, Message};
 use crate::world::ClusterWorld;
 
-/// A write that takes longer blocks the member. A leader that cannot write must stop sending heartbeats, so that the others elect
+/// A batch that takes longer blocks the member. A leader that cannot write must stop sending heartbeats, so that the others elect
 /// one that can.
 const WRITE_TIMEOUT: Duration = TICK.saturating_mul(2);
 
@@ -38,6 +38,7 @@ pub(super) struct Promised {
 struct InFlight {
     done: Pin<Box<dyn Future<Output = Result<(), engine::Error>> + Send>>,
     promised: Promised,
+    /// When its current batch began.
     began: Instant,
 }
 
@@ -68,13 +69,21 @@ impl<W: ClusterWorld> Writer<W> {
         self.in_flight = Some(InFlight { done: Box::pin(self.store.write(write)), promised, began: now });
     }
 
-    /// Waits for the write in flight; never completes if there is none. Cancel safe.
-    pub(super) async fn finished(&mut self) -> Result<Promised, engine::Error> {
+    /// Waits for a batch of the write in flight, and returns the promises if it was the last. Never completes without a write. Cancel safe.
+    pub(super) async fn advanced(&mut self, clock: &impl Clock) -> Result<Option<Promised>, engine::Error> {
         let Some(write) = &mut self.in_flight else { return std::future::pending().await };
-        let done = write.done.as_mut().await;
+        let done = tokio::select! {
+            biased;
+            done = write.done.as_mut() => done,
+            () = self.store.progress.notified() => {
+                // A member that were blocked for a whole snapshot would be left behind, and sent the next one.
+                write.began = clock.now();
+                return Ok(None);
+            }
+        };
         // Clear a failed write too, so that `close` does not await it again.
         let write = self.in_flight.take().expect("a write is in flight");
-        done.map(|()| write.promised)
+        done.map(|()| Some(write.promised))
     }
 
     /// Whether the log has grown too long.
