@@ -49,7 +49,7 @@ struct Progress {
     round: u32,
     from: Bytes,
     due: Instant,
-    /// The time that the current pass has taken.
+    /// The time that the successful pages of the current pass have taken.
     worked: Duration,
     /// What it has found so far.
     found: BuildReport,
@@ -129,7 +129,8 @@ impl<W: ClusterWorld> Builder<W> {
         let (began, retry) = (clock.now(), Duration::from_millis(RETRY_MILLIS.get()));
         let next = self.page(of, job, progress).await;
         let took = clock.now().saturating_since(began);
-        progress.worked += took;
+        // Otherwise an outage of an hour would be followed by a rest of eight.
+        progress.worked += if next.is_ok() { took } else { Duration::ZERO };
         progress.report.rows_seen = progress.found.rows_seen;
         progress.report.obstacle = next.as_ref().err().map(|error| without_advice(&error.message));
         let pause = match next {

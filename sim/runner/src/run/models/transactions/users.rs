@@ -155,7 +155,9 @@ pub(super) async fn finish(worker: &mut Worker, session: &mut Session) {
             write_finally(worker, user, None).await?;
         }
         if !was_built {
-            return Err(not_yet("the unique index is not built"));
+            let keyspace = worker.keyspaces[0].clone();
+            let progress = worker.client(0).build_progress(&keyspace, Some(INDEX), TIMEOUT).await;
+            return Err(not_yet(&format!("the unique index is not built: {progress:?}")));
         }
         for (user, address) in (0..USERS).zip((0..ADDRESSES).cycle()) {
             let document = document(worker, address);
