@@ -102,6 +102,10 @@ pub struct ServeConfig {
     pub http: Option<String>,
     /// The origins whose pages may use it.
     pub http_origins: Vec<String>,
+    /// The `host:port` of the DynamoDB endpoint.
+    pub dynamodb: Option<String>,
+    /// The file from which the secrets of its access keys are derived.
+    pub dynamodb_key: Option<PathBuf>,
     /// The directory for backups.
     pub backups: Option<PathBuf>,
     /// The hint quota for each other node, in bytes.
@@ -255,6 +259,7 @@ impl ServeConfig {
             field(name, error.to_string())
         })?;
         raw.http.as_deref().map(check_address).transpose().map_err(|reason| field("http", reason))?;
+        raw.dynamodb.as_deref().map(check_address).transpose().map_err(|reason| field("dynamodb", reason))?;
         let security = raw.security.map(|security| security.validate(folder));
         Ok(Self {
             node: config,
@@ -268,6 +273,8 @@ impl ServeConfig {
             is_advertised,
             http: raw.http,
             http_origins: raw.http_origins.unwrap_or_default(),
+            dynamodb: raw.dynamodb,
+            dynamodb_key: raw.dynamodb_key.map(|file| folder.join(file)),
             backups: raw.backups.map(|backups| folder.join(backups)),
             hints: raw.hints.map(|size| size.0),
             end_with_input: raw.end_with_input.unwrap_or(false),

@@ -89,6 +89,11 @@ pub(crate) trait DataModel: Any + Send + Sync {
         false
     }
 
+    /// Whether a linearizable keyspace lets one replica answer a read at the level `one`.
+    fn has_stale_reads(&self) -> bool {
+        false
+    }
+
     /// Whether it is a keyspace of `metadata/internal.rs`.
     fn is_internal(&self) -> bool {
         false

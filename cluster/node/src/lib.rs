@@ -5,7 +5,7 @@
 //! ```text
 //!   entry points   client, node (wiring), embedded (the engine without a cluster), restore
 //!   requests       service (admission, handlers, replies), api (typed requests)
-//!   data models    kinds (documents, wide columns)
+//!   data models    kinds (documents, wide columns, tables)
 //!   background     workers (streaming, anti-entropy, hinted handoff, failure detection, scrubbing)
 //!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model (the trait that kinds implement)
@@ -64,7 +64,7 @@ mod witness;
 mod workers;
 pub mod world;
 
-pub use model::{cells, documents, limits, versioning};
+pub use model::{cells, documents, limits, tables, versioning};
 use model::{internal_keys, order};
 pub use protocol::{Feature, outcome, replica_set, ring, wire};
 use protocol::{message, rpc};

@@ -312,7 +312,8 @@ impl<W: ClusterWorld> Node<W> {
         self.context().config.node
     }
 
-    pub(crate) fn world(&self) -> &W {
+    /// Its clock, disk and network, for a front end in its process.
+    pub fn world(&self) -> &W {
         &self.context().world
     }
 

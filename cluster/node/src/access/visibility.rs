@@ -19,7 +19,7 @@ impl<'k> Need<'k> {
             }
             folder if folder.starts_with("place") => Self::Authentication,
             "keyspace" | "kind" | "model" | "retention" | "index" | "schema" | "migration" | "origin" | "removed"
-            | "feed" | "unique" => Self::Describe(segments.next().unwrap_or_default()),
+            | "feed" | "unique" | "table" => Self::Describe(segments.next().unwrap_or_default()),
             _ => Self::ClusterAdmin,
         }
     }

@@ -24,6 +24,8 @@ pub(crate) struct TransactRequest {
     pub(crate) idempotency_key: Option<Bytes>,
     pub(crate) never_waits: bool,
     pub(crate) returns_values: bool,
+    /// What a repeat must match, instead of the items.
+    pub(crate) purpose: Option<Bytes>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -36,6 +38,8 @@ struct EncodedRequest {
     never_waits: bool,
     #[prost(bool, tag = "4")]
     returns_values: bool,
+    #[prost(bytes = "bytes", optional, tag = "5")]
+    purpose: Option<Bytes>,
 }
 
 impl TransactRequest {
@@ -46,17 +50,18 @@ impl TransactRequest {
 
 impl Payload for TransactRequest {
     fn into_bytes(self) -> Bytes {
-        let Self { items, idempotency_key, never_waits, returns_values } = self;
+        let Self { items, idempotency_key, never_waits, returns_values, purpose } = self;
         let items = items.into_iter().map(|item| Box::new(item).into_bytes()).collect();
-        EncodedRequest { items, idempotency_key, never_waits, returns_values }.into_bytes()
+        EncodedRequest { items, idempotency_key, never_waits, returns_values, purpose }.into_bytes()
     }
 
     fn from_bytes(bytes: Bytes) -> Option<Self> {
-        let EncodedRequest { items, idempotency_key, never_waits, returns_values } = EncodedRequest::from_bytes(bytes)?;
+        let EncodedRequest { items, idempotency_key, never_waits, returns_values, purpose } =
+            EncodedRequest::from_bytes(bytes)?;
         // One more than the limit is enough to refuse it, and a decoded item is large.
         let items = items.into_iter().take(crate::limits::MAX_TRANSACTION_ITEMS + 1);
         let items = items.map(|item| Some(*Box::<RegisterRequest>::from_bytes(item)?)).collect::<Option<_>>()?;
-        Some(Self { items, idempotency_key, never_waits, returns_values })
+        Some(Self { items, idempotency_key, never_waits, returns_values, purpose })
     }
 }
 

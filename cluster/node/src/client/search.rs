@@ -41,6 +41,12 @@ impl Search {
         Self { index: Some(wanted), ..Self::default() }
     }
 
+    /// The items of a table between two positions in one of its indexes (see [`crate::tables::position`]).
+    #[doc(hidden)]
+    pub fn positions(index: &str, from: Bytes, until: Bytes) -> Self {
+        Self { range: (from, until), ..Self::index(Wanted { on: index.to_string(), ..Wanted::default() }) }
+    }
+
     /// Filters the rows, or returns only some of their fields.
     #[must_use]
     pub fn refined(self, refinement: Refinement) -> Self {

@@ -112,6 +112,13 @@ impl Transaction {
         self
     }
 
+    /// For a transaction that is computed from reads, and computed again when it is cancelled. A repeat with its idempotency key must have
+    /// the same `purpose`, but may have other items. Only a commit is remembered, and a replay has no results for the items.
+    pub fn for_purpose(mut self, purpose: impl Into<Bytes>) -> Self {
+        self.0.purpose = Some(purpose.into());
+        self
+    }
+
     /// Cancels it with [`ErrorCode::Conflict`] if another transaction holds a key, instead of waiting.
     pub fn without_waiting(mut self) -> Self {
         self.0.never_waits = true;
@@ -211,9 +218,13 @@ impl<W: ClusterWorld> Client<W> {
         check_size(&request)?;
         let asked = Vec::from_iter(request.items.iter().map(|item| (item.keyspace.clone(), item.command.key.clone())));
         let is_read = !request.is_write();
+        let has_purpose = request.purpose.is_some();
         let reply = self.execute(request, timeout).await.result;
         let reply =
             reply.map_err(|error| if is_read { Error::not_applied(error.code, error.message) } else { error })?;
+        if has_purpose && reply.is_replay {
+            return Ok(Transacted { is_committed: true, id: reply.id, is_replay: true, items: Vec::new() });
+        }
         if reply.items.len() != asked.len() {
             return Err(malformed());
         }

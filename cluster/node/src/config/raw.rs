@@ -15,7 +15,7 @@ use super::security::{self, RawSecurity};
 /// The prefix of the environment variables that override keys.
 pub const VARIABLE_PREFIX: &str = "STORMGLASS_SERVE_";
 
-const KEYS: [&str; 22] = [
+const KEYS: [&str; 24] = [
     "node",
     "data",
     "cluster",
@@ -33,6 +33,8 @@ const KEYS: [&str; 22] = [
     "request_timeout",
     "http",
     "http_origins",
+    "dynamodb",
+    "dynamodb_key",
     "backups",
     "hints",
     "end_with_input",
@@ -65,6 +67,8 @@ pub(super) struct RawConfig {
     pub(super) request_timeout: Option<String>,
     pub(super) http: Option<String>,
     pub(super) http_origins: Option<Vec<String>>,
+    pub(super) dynamodb: Option<String>,
+    pub(super) dynamodb_key: Option<PathBuf>,
     pub(super) backups: Option<PathBuf>,
     pub(super) hints: Option<Size>,
     pub(super) end_with_input: Option<bool>,
@@ -102,7 +106,7 @@ impl RawConfig {
         let other: Self = serde_yaml::from_str(&text).map_err(|error| crate::text::yaml_fault(&text, &error).1)?;
         overlay!(self, other, node data cluster listen advertise nodes replication partitions durability wal_segment_bytes);
         overlay!(self, other, memory_bytes memtable_bytes compaction max_clock_offset request_timeout);
-        overlay!(self, other, http http_origins backups hints end_with_input json);
+        overlay!(self, other, http http_origins dynamodb dynamodb_key backups hints end_with_input json);
         if let Some(other) = other.security {
             let own = self.security.get_or_insert_default();
             overlay!(own, other, certs ca certificate key mode admin_certificates revocation_timeout audit_log);

@@ -74,7 +74,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             && self.replica.epochs().lineage().divergence().is_none()
     }
 
-    async fn serve_until(&self, request: ReplicaRequest, deadline: Instant) -> Option<ReplicaReply> {
+    pub(super) async fn serve_until(&self, request: ReplicaRequest, deadline: Instant) -> Option<ReplicaReply> {
         tokio::select! {
             biased;
             reply = serve_replica(&self.replica, request) => Some(reply),

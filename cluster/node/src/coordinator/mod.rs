@@ -20,6 +20,7 @@ mod hedging;
 mod last_replies;
 mod leaderships;
 mod outbox;
+mod own_replica;
 mod partition_proposer;
 mod proposal_queue;
 mod proposers;

@@ -1,6 +1,6 @@
 //! Cluster-wide scans. Partitions are merged in either key order, the consistency level applies per key, and there is no snapshot.
 //!
-//! The coordinator requests a page from every node. Once each partition has R responding replicas, it merges the pages up to the earliest
+//! The coordinator requests a page from every node, or from the replicas of a range that lies in few partitions. Once each partition has R responding replicas, it merges the pages up to the earliest
 //! page end. A key on which replicas disagree is re-read individually at the requested level, which writes the newest version back. A
 //! scan therefore gives each key the same guarantee as a read.
 //!
@@ -30,6 +30,7 @@ use crate::order::Order;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::register::Current;
 use crate::replica::PAGE_BYTES;
+use crate::ring::{PartitionId, Placement};
 use crate::rpc::together;
 use crate::versioning::{self, ReadRow, Siblings, Stamp, Tagged};
 use crate::world::{ClusterWorld, NodeId};
@@ -102,7 +103,7 @@ struct NodePage {
 
 impl Listing {
     /// The user key of the row at this scan position.
-    fn key(&self, at: &Bytes) -> Bytes {
+    pub(super) fn key(&self, at: &Bytes) -> Bytes {
         self.by.as_ref().map_or_else(|| at.clone(), |by| by.key_at(at))
     }
 
@@ -112,12 +113,17 @@ impl Listing {
     }
 
     /// Whether a page that ends at `next` covers this position.
-    fn covers(&self, position: &Bytes, next: Option<&Bytes>) -> bool {
+    pub(crate) fn covers(&self, position: &Bytes, next: Option<&Bytes>) -> bool {
         let (from, until) = self.order.up_to((self.from.clone(), self.until.clone()), next);
         from <= *position && (until.is_empty() || *position < until)
     }
 
-    fn ask(&self) -> ReplicaRequest {
+    /// The partitions that it reads.
+    pub(super) fn partitions(&self, placement: &Placement) -> impl Iterator<Item = PartitionId> + Clone + use<> {
+        if self.by.is_some() { placement.of_range(&[], &[]) } else { placement.of_range(&self.from, &self.until) }
+    }
+
+    pub(super) fn ask(&self) -> ReplicaRequest {
         ReplicaRequest::Scan(ScanRequest {
             from: self.from.clone(),
             until: self.until.clone(),
@@ -204,7 +210,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         // A linearizable keyspace needs at least a quorum.
         let level = if listing.is_agreed && is_lower { Level::Quorum } else { level };
         let through = Through { placement: &self.placement, level, node: self.node };
-        for partition in self.placement.all() {
+        for partition in listing.partitions(&self.placement) {
             wanted(&self.placement, self.placement.replicas(partition), level, self.node)?;
         }
         let started = self.world.clock().now();
@@ -309,7 +315,15 @@ impl<W: ClusterWorld> Coordinator<W> {
     ) -> Result<BTreeMap<NodeId, NodePage>, Error> {
         let mut exchange = self.exchanges.open();
         let is_asked = |node: &NodeId| through.level != Level::LocalQuorum || self.placement.is_near(*node, self.node);
-        let members: Vec<NodeId> = self.placement.members().iter().copied().filter(is_asked).collect();
+        let partitions = listing.partitions(&self.placement);
+        let is_whole = partitions.clone().count() == self.placement.partitions() as usize;
+        let is_needed =
+            |node: &NodeId| is_whole || partitions.clone().any(|it| self.placement.is_retained_by(it, *node));
+        let members: Vec<NodeId> =
+            self.placement.members().iter().copied().filter(is_asked).filter(is_needed).collect();
+        if members.is_empty() && partitions.clone().next().is_none() {
+            return Ok(BTreeMap::new());
+        }
         self.ask(&exchange, &members, &listing.ask());
         let deadline = self.world.clock().sleep_until(self.world.clock().now() + timeout);
         tokio::pin!(deadline);
@@ -334,7 +348,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 return Err(Error::not_applied(ErrorCode::Unavailable, reason));
             }
             heard.hear(node, decode_page(reply));
-            if covers(through, &heard.pages) {
+            if partitions.clone().all(|partition| through.covers(partition, &heard.pages)) {
                 return Ok(heard.pages);
             }
             if heard.pages.len() + heard.refused.len() == members.len() {
@@ -393,10 +407,6 @@ fn decode_page(reply: ReplicaReply) -> Result<NodePage, String> {
     Ok(NodePage { rows, complete_until, undecided })
 }
 
-fn covers(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>) -> bool {
-    through.placement.all().all(|partition| through.covers(partition, pages))
-}
-
 fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Listing) -> (Vec<Merged>, Option<Bytes>) {
     let placement = through.placement;
     let order = listing.order;
@@ -452,8 +462,11 @@ fn has_all_siblings(newest: &ReadRow, held: &[Option<&ReadRow>]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ring::Placement;
     use crate::versioning::Row;
+
+    fn covers(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>) -> bool {
+        through.placement.all().all(|partition| through.covers(partition, pages))
+    }
 
     fn page(rows: &[(&str, u64)], complete_until: Option<&str>) -> NodePage {
         let rows = rows.iter().map(|(key, time)| {

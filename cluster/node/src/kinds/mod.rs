@@ -3,6 +3,7 @@
 
 pub(crate) mod documents;
 mod internal;
+pub(crate) mod tables;
 pub(crate) mod wide;
 
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use std::time::Duration;
 use crate::cells::Former;
 use crate::data_model::{DataModel, KeyValue};
 use crate::metadata::command::Command;
-use crate::metadata::{Feed, INTERNAL_MODEL, Kind};
+use crate::metadata::{Feed, INTERNAL_MODEL, Kind, TABLE_MODEL};
 use crate::outcome::Error;
 use crate::ring::Placement;
 
@@ -44,10 +45,12 @@ pub fn registered_models() -> impl Iterator<Item = &'static str> {
 /// The data model of a keyspace. `None` if `named` is a model that this build lacks.
 pub(crate) fn model_of(kind: &Kind, named: Option<&str>, history: &[Former]) -> Option<Arc<dyn DataModel>> {
     let name = named.unwrap_or(kind.model_name());
-    if name == INTERNAL_MODEL {
-        return Some(Arc::new(internal::Internal));
+    // These two have commands of their own.
+    match name {
+        INTERNAL_MODEL => Some(Arc::new(internal::Internal)),
+        TABLE_MODEL => Some(Arc::new(tables::Table)),
+        _ => REGISTERED.iter().find(|model| model.name == name).map(|model| (model.new)(kind, history)),
     }
-    REGISTERED.iter().find(|model| model.name == name).map(|model| (model.new)(kind, history))
 }
 
 /// Lets every model reject a command before it reaches the metadata log.

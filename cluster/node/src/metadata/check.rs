@@ -53,6 +53,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             "migration" => is::<Migration>(document),
             "origin" => is::<MigrationOrigin>(document),
             "schema" => is::<KeyspaceSchema>(document),
+            "table" => is::<super::tables::TableDefinition>(document),
             "setting" => is::<Setting>(document),
             "principal" => is::<crate::access::Principal>(document),
             "gate" => is::<u64>(document),

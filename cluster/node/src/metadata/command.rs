@@ -11,6 +11,7 @@ use super::handover::SetSources;
 use super::kinds::{KeyspaceSchema, Kind};
 use super::migrations::MigrationStep;
 use super::records::{Answer, Balance, ExpectedSetting, Founding, Keyspace};
+use super::tables::TableDefinition;
 use crate::Feature;
 use crate::access::Principal;
 use crate::cells::Family;
@@ -81,6 +82,8 @@ pub enum Command {
     CreateKeyspaceOfKind { name: String, keyspace: Keyspace, kind: Kind },
     /// Creates a keyspace with a data model that the metadata knows only by name.
     CreateKeyspaceOfModel { name: String, keyspace: Keyspace, model: String },
+    /// Creates a table, or replaces its definition. `has_feed` enables or disables its change feed.
+    DefineTable { name: String, table: TableDefinition, replication: Option<usize>, has_feed: Option<bool> },
     /// Adds column families to a wide keyspace, or changes their retention. The former limits apply until `at_micros`.
     AlterFamilies { keyspace: String, families: BTreeMap<String, Family>, at_micros: Option<u64> },
     /// Creates a secondary index on every replica, covering existing documents too.
@@ -139,6 +142,7 @@ impl Command {
             Self::MakeUnique { .. } | Self::FinishBuild { .. } => Some(Feature::UniqueIndexes),
             Self::SetFeed { .. } => Some(Feature::ChangeFeeds),
             Self::EnableTransactions => Some(Feature::Transactions),
+            Self::DefineTable { .. } => Some(Feature::Tables),
             _ => None,
         }
     }
@@ -149,6 +153,7 @@ impl Command {
             Self::CreateKeyspace { name, .. }
             | Self::CreateKeyspaceOfKind { name, .. }
             | Self::CreateKeyspaceOfModel { name, .. }
+            | Self::DefineTable { name, .. }
             | Self::AlterKeyspace { name, .. }
             | Self::DropKeyspace { name } => Some(name),
             Self::AlterFamilies { keyspace, .. }

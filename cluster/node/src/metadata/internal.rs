@@ -204,7 +204,9 @@ impl Metadata {
         let index = index.ok_or_else(|| Refused::NoSuchIndex(keyspace.to_string(), name.to_string()))?;
         let document = format!("unique/{keyspace}/{name}");
         let count = self.keyspaces().tracking(id).map_or(0, |tracking| tracking.unique.len());
-        if index.on.each {
+        if self.keyspaces().table(keyspace).is_some() {
+            return Err(Refused::NotDocuments(keyspace.to_string()));
+        } else if index.on.each {
             return Err(Refused::BadPath(index.on.path));
         } else if !self.table.has(&document) && count >= crate::limits::MAX_UNIQUE_INDEXES {
             return Err(Refused::TooManyIndexes(count));

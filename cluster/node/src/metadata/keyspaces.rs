@@ -10,6 +10,7 @@
 //! accept writes for the old keyspace. `removed/users/2` keeps the id of a released or truncated keyspace.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::internal::{Feed, INTERNAL_MODEL, Tracking, Uniqueness, is_internal};
 use super::kinds::{Index, KeyspaceSchema, Kind};
@@ -20,6 +21,7 @@ use super::replication::check_levels;
 use super::state::{Metadata, check_name};
 use super::succession::Cluster;
 use super::table::Table;
+use super::tables::TableDefinition;
 use crate::Feature;
 use crate::cells::Former;
 use crate::ring::PlacementError;
@@ -42,6 +44,7 @@ pub struct Keyspaces {
     names_by_id: BTreeMap<u32, String>,
     /// By keyspace id.
     tracking: BTreeMap<u32, Tracking>,
+    tables: BTreeMap<String, Arc<TableDefinition>>,
 }
 
 impl Keyspaces {
@@ -79,6 +82,9 @@ impl Keyspaces {
             former_limits: former.collect(),
             names_by_id,
             tracking: Tracking::of_all(table),
+            tables: (table.scan("table/", ""))
+                .filter_map(|(name, _)| Some((last(name), Arc::new(table.get(name)?))))
+                .collect(),
         }
     }
 
@@ -95,6 +101,16 @@ impl Keyspaces {
     /// The name of the keyspace's data model, if it is none of [`Kind`].
     pub fn model(&self, name: &str) -> Option<&str> {
         if is_internal(name) { Some(INTERNAL_MODEL) } else { self.models.get(name).map(String::as_str) }
+    }
+
+    /// `None` unless the keyspace is a table.
+    #[doc(hidden)]
+    pub fn table(&self, name: &str) -> Option<&Arc<TableDefinition>> {
+        self.tables.get(name)
+    }
+
+    pub(crate) fn can_have_indexes(&self, name: &str) -> bool {
+        self.kind(name) == Kind::Document || self.table(name).is_some()
     }
 
     /// `None` for a keyspace that has no unique index, and has never had a feed.

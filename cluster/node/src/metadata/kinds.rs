@@ -234,6 +234,9 @@ impl Metadata {
         if !self.keyspaces().indexes(keyspace).iter().any(|(known, _)| known == name) {
             return Err(Refused::NoSuchIndex(keyspace.to_string(), name.to_string()));
         }
+        if self.keyspaces().table(keyspace).is_some() {
+            return Err(Refused::NotDocuments(keyspace.to_string()));
+        }
         self.table.remove(&format!("index/{keyspace}/{name}"));
         self.forget_uniqueness(keyspace, name);
         Ok(Done::IndexRemoved(keyspace.to_string(), name.to_string()))
@@ -247,6 +250,9 @@ impl Metadata {
         self.table.remove(&format!("schema/{keyspace}"));
         self.table.remove(&format!("migration/{keyspace}"));
         self.table.remove(&format!("origin/{keyspace}"));
+        if self.keyspaces().table(keyspace).is_some() {
+            self.table.remove(&format!("table/{keyspace}"));
+        }
         for (index, _) in self.keyspaces().clone().indexes(keyspace) {
             self.table.remove(&format!("index/{keyspace}/{index}"));
         }

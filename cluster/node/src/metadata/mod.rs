@@ -15,6 +15,7 @@
 //!   principals   users, their grants and token digests      command      commands, requests and responses
 //!   succession   the cluster id, and recovery               shrink       removal of dead or needed nodes
 //!   internal     the keyspaces of transactions, change feeds and unique indexes
+//!   tables       the definitions of DynamoDB tables
 //! ```
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
@@ -47,6 +48,7 @@ mod store;
 mod stored_text;
 mod succession;
 mod table;
+mod tables;
 mod version;
 mod voters;
 mod zones;
@@ -74,6 +76,8 @@ pub(crate) use state::{Rejection, placement};
 pub use store::OpenError;
 pub(crate) use store::{FOLDER, mark_restored};
 pub use table::Unreadable;
+pub(crate) use tables::TABLE_MODEL;
+pub use tables::TableDefinition;
 pub use version::CLUSTER_VERSION;
 
 pub use crate::compat::metadata::{Applied, Command, NotDone, Proposal, Reply, Request, Stranger};

@@ -342,6 +342,9 @@ impl Metadata {
             Command::CreateKeyspaceOfModel { name, keyspace, model } => {
                 self.create_keyspace_of_model(index, name, keyspace, model)
             }
+            Command::DefineTable { name, table, replication, has_feed } => {
+                self.define_table(index, name, table, (*replication, *has_feed))
+            }
             Command::AlterFamilies { keyspace, families, at_micros: None } => self.alter_families(keyspace, families),
             Command::AlterFamilies { keyspace, families, at_micros: Some(at) } => {
                 self.alter_families_at(keyspace, families, *at)
@@ -565,6 +568,7 @@ fn adds_data(command: &Command) -> bool {
             | Command::CreateKeyspaceOfKind { .. }
             | Command::AlterFamilies { at_micros: None, .. }
             | Command::CreateIndex { .. }
+            | Command::DefineTable { .. }
             | Command::SetSchema { schema: Some(_), .. }
             | Command::Set { value: Some(_), .. }
     )

@@ -1,4 +1,4 @@
-//! What is stored: row versions, JSON documents, wide-column cells and their size limits.
+//! What is stored: row versions, JSON documents, wide-column cells, the items of tables, and their size limits.
 //! Everything here is a pure function of its arguments; nothing performs I/O.
 
 pub mod cells;
@@ -6,4 +6,6 @@ pub mod documents;
 pub(crate) mod internal_keys;
 pub mod limits;
 pub(crate) mod order;
+#[doc(hidden)]
+pub mod tables;
 pub mod versioning;

@@ -97,6 +97,13 @@ impl<W: ClusterWorld> Node<W> {
         self.context().coordinator().placement().supports(feature)
     }
 
+    /// The time by which values expire: one that the clocks of most nodes have reached.
+    pub async fn expiry_time(&self, timeout: std::time::Duration) -> engine::world::WallTime {
+        let coordinator = self.context().coordinator();
+        coordinator.refresh_clocks(engine::world::Clock::now(self.world().clock()) + timeout).await;
+        coordinator.time_of_most()
+    }
+
     /// This node's member of the metadata group, if the cluster has one.
     pub fn group(&self) -> Option<&Group<W>> {
         self.context().group.as_ref()

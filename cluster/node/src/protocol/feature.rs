@@ -106,6 +106,8 @@ features! {
     UniqueIndexes = 4, "a unique index";
     /// Rows hold their changes until those are in the keyspace's feed.
     ChangeFeeds = 4, "a change feed";
+    /// Keyspaces can be the tables of the DynamoDB endpoint.
+    Tables = 4, "a DynamoDB table";
 }
 
 impl Feature {

@@ -62,10 +62,11 @@ impl<W: World> Replica<W> {
         let page_bytes = self.page_bytes();
         let mut page = Merged::new(limit, page_bytes, *order);
         let snapshot = self.db.snapshot();
-        let held = self.placement.held_by(self.node).count();
+        let is_held = |partition: &_| self.placement.replicas(*partition).contains(&self.node);
+        let held = self.placement.of_range(from, until).filter(is_held);
         // All partitions together fill about one page; each gives at least one row.
-        let bytes = (page_bytes / held.max(1)).max(1);
-        for partition in self.placement.held_by(self.node) {
+        let bytes = (page_bytes / held.clone().count().max(1)).max(1);
+        for partition in held {
             let limits = ScanLimits { entries: limit, bytes };
             let (from, until) = order.up_to((from.clone(), until.clone()), page.complete_until());
             let keys = keys_of(self.placement.keyspace(), partition, &from, &until);

@@ -17,7 +17,9 @@ use crate::cells::Retention;
 use crate::data_model;
 use crate::documents::{Reshape, Side};
 use crate::kinds::documents::SchemaVersions;
-use crate::metadata::{Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep, command};
+use crate::metadata::{
+    Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep, TableDefinition, command,
+};
 use crate::outcome::Level;
 use crate::ring::DATA_KEYSPACE;
 
@@ -40,6 +42,7 @@ pub(super) struct Definition {
     /// The names of the unique indexes.
     unique: Vec<String>,
     feed_retention: Option<Duration>,
+    table: Option<TableDefinition>,
 }
 
 impl Definition {
@@ -56,6 +59,7 @@ impl Definition {
                 .filter(|index| keyspaces.uniqueness(name, index).is_some())
                 .collect(),
             feed_retention: keyspaces.feed(name).and_then(|feed| feed.retention()),
+            table: keyspaces.table(name).map(|table| TableDefinition::clone(table)),
             partitions: plan.partitions,
             kind: keyspaces.kind(name),
             retention: match keyspaces.kind(name) {
@@ -111,6 +115,9 @@ impl Definition {
 
     /// Checks that this keyspace can hold the rows of `source`.
     fn check_accepts(&self, source: &Self) -> Result<(), String> {
+        if self.table.as_ref().zip(source.table.as_ref()).is_some_and(|(own, wanted)| own.key != wanted.key) {
+            return Err("is a table with another key; restore under a new name with `--as`".into());
+        }
         match (&self.kind, &source.kind) {
             (Kind::Wide(own), Kind::Wide(wanted)) => {
                 let missing = wanted.families.keys().find(|family| !own.families.contains_key(*family));
@@ -279,7 +286,7 @@ impl Plan {
         let record = record.resume(found).map_err(refused)?;
         if record.stage == Stage::Done {
             notices.push("was already restored from this backup; pass `--existing` to load it again".into());
-        } else if !record.creates && source.kind != Kind::Kv {
+        } else if !record.creates && (source.kind != Kind::Kv || source.table.is_some()) {
             notices.push("exists and keeps its own definition; only rows are restored".into());
         } else if let Some(Err(error)) = source.migration.as_ref().map(|open| Reshape::check_new(&open.changes)) {
             notices.push(format!("gets migrated documents, but its migration cannot be reopened: {error}"));
@@ -334,6 +341,10 @@ impl Plan {
     pub(super) fn next_command(&self, current: Option<&Definition>) -> Option<command::Command> {
         let Some(current) = current else {
             let (name, keyspace) = (self.name.clone(), self.settings.clone());
+            if let Some(table) = &self.source.table {
+                let (table, replication) = (TableDefinition { id: 0, ..table.clone() }, Some(keyspace.replication));
+                return Some(command::Command::DefineTable { name, table, replication, has_feed: None });
+            }
             let create = match (self.source.kind.clone(), &self.source.model) {
                 (_, Some(model)) => Command::create_keyspace_of_model(&name, keyspace, model),
                 (Kind::Kv, None) => Command::CreateKeyspace { name, keyspace },

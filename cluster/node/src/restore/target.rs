@@ -184,7 +184,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
         let mut documents = BTreeMap::new();
         if !name.is_empty() {
             for document in
-                ["keyspace", "kind", "model", "migration", "origin"].map(|prefix| format!("{prefix}/{name}"))
+                ["keyspace", "kind", "model", "migration", "origin", "table"].map(|prefix| format!("{prefix}/{name}"))
             {
                 documents.extend(self.page(&document, "").await?.remove_entry(&document));
             }

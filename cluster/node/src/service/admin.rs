@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::{Call, Handler};
+use super::{Call, Handler, names};
 use crate::Feature;
 use crate::access::Need;
 use crate::context::{NodeContext, Outcome};
@@ -30,6 +30,11 @@ impl<W: ClusterWorld> Handler<Box<Request>, W> for Admin<W> {
         };
         if let Request::Change(command) = &request {
             kinds::check_command(command, &group.placement())?;
+        }
+        if let Request::Change(Command::DefineTable { name, table, .. }) = &request
+            && table.id == 0
+        {
+            Box::pin(names::release((&self.context, group), &call, name)).await?;
         }
         let coordinator = self.context.coordinator();
         if let Request::Change(Command::AlterFamilies { at_micros: at_micros @ None, .. }) = &mut request

@@ -25,11 +25,12 @@ use crate::coordinator::vote_failures::outlived_by_ballots;
 use crate::coordinator::{Listing, ScanOrder};
 use crate::data_model::Definition;
 use crate::kinds::documents::IndexScan;
+use crate::kinds::tables::StaleReads;
 use crate::kinds::wide::{CellsFound, read_cells};
 use crate::limits;
 use crate::metadata::Conflict;
 use crate::order::Order;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Error, ErrorCode, Level};
 use crate::register::Condition;
 use crate::replication::transactions::{self, Idempotency};
 use crate::replication::{self, Read, Write};
@@ -49,11 +50,18 @@ pub(super) struct DataService<W: ClusterWorld> {
     /// Memory for the replicas' responses to reads, and to scans.
     rows: MemoryBudget,
     pages: MemoryBudget,
+    stale: StaleReads,
 }
 
 impl<W: ClusterWorld> DataService<W> {
     pub(super) fn new(context: Arc<NodeContext<W>>, statistics: Arc<RequestStatistics>) -> Self {
-        Self { context, statistics, rows: MemoryBudget::default(), pages: MemoryBudget::default() }
+        Self {
+            context,
+            statistics,
+            rows: MemoryBudget::default(),
+            pages: MemoryBudget::default(),
+            stale: StaleReads::default(),
+        }
     }
 
     /// The memory reserved by reads in progress.
@@ -201,8 +209,10 @@ impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
         let replicas = target.coordinator.placement().replication();
         let _memory = self.reserve(&mut target, &self.rows, replicas).await?;
         self.statistics.record_access(&target, &key, Access::Read);
-        let outcome = replication::read(&self.context, &target, read).await;
-
+        let outcome = match may_be_stale(&target) {
+            true => Box::pin(self.stale.read(&self.context, &target, read)).await,
+            false => replication::read(&self.context, &target, read).await,
+        };
         if let Ok(found @ GetReply { version: Some(_), .. }) = &outcome.completed.result {
             self.rows.note(found.bytes());
         }
@@ -280,7 +290,11 @@ impl<W: ClusterWorld> Handler<ReadPage, W> for DataService<W> {
         };
         let members = target.coordinator.placement().members().len();
         let _memory = self.reserve(&mut target, &self.pages, members).await?;
-        Ok(replication::scan(&self.context, &target, &listing).await.map(|page| {
+        let outcome = match may_be_stale(&target) {
+            true => Box::pin(self.stale.scan(&self.context, &target, &listing)).await,
+            false => replication::scan(&self.context, &target, &listing).await,
+        };
+        Ok(outcome.map(|page| {
             let rules = target.rules(&self.context);
             let cost = index.map(|index| index.cost(&page));
             let serve = |(key, (value, version)): (Bytes, (Tagged, Stamp))| {
@@ -319,6 +333,11 @@ pub(super) fn route(call: &Call, keyspace: String, level: u32, access: Access) -
 pub(super) fn require<W: ClusterWorld>(target: &Target<W>, feature: Feature) -> Result<(), Error> {
     let is_supported = target.coordinator.placement().supports(feature);
     if is_supported { Ok(()) } else { Err(Error::not_applied(ErrorCode::UpgradeRequired, feature.needs_upgrade())) }
+}
+
+/// With one replica, a linearizable read costs no more.
+fn may_be_stale<W: ClusterWorld>(Target { level, coordinator, .. }: &Target<W>) -> bool {
+    *level == Level::ONE && coordinator.replica().model().has_stale_reads() && coordinator.placement().replication() > 1
 }
 
 fn session_token(token: Option<Version>) -> Result<Option<Stamp>, Error> {

@@ -27,6 +27,7 @@ mod catalog_tables;
 mod data;
 mod follow_up;
 mod monitor;
+mod names;
 mod replicas;
 mod router;
 mod statistics;

@@ -34,6 +34,9 @@ pub(super) struct TransactionService<W: ClusterWorld> {
 /// The idempotency key of a request, with a digest of what it asks for. Its level and timeout may differ in a repeat.
 pub(super) fn idempotency(call: &Call, request: &TransactRequest) -> Result<Option<Idempotency>, Error> {
     let Some(key) = &request.idempotency_key else { return Ok(None) };
+    if let Some(purpose) = &request.purpose {
+        return Idempotency::for_purpose(call.caller.name(), key, purpose).map(Some);
+    }
     let item = |RegisterRequest { keyspace, command, .. }: RegisterRequest| {
         let key = if command.is_key_generated { Bytes::new() } else { command.key.clone() };
         let command = RegisterCommand { key, idempotency_key: None, never_waits: false, ..command };

@@ -24,7 +24,7 @@ use crate::healing::{Content, region, sources};
 use crate::hints::Hints;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Answer, Conflict, Group, Keyspaces, Kind, Plan};
+use crate::metadata::{Answer, Conflict, Group, Keyspaces, Plan};
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::rebuild::{Candidates, Replacement};
 use crate::replica::{
@@ -127,7 +127,7 @@ impl Healer {
             return;
         }
         let mut is_swept = true;
-        for keyspace in document_keyspaces(&group.keyspaces()) {
+        for keyspace in indexed_keyspaces(&group.keyspaces()) {
             is_swept &= match context.coordinator_for(keyspace) {
                 Some(coordinator) => coordinator.replica().sweep_entries().await == Ok(true),
                 None => false,
@@ -166,8 +166,8 @@ impl Healer {
     }
 }
 
-fn document_keyspaces(keyspaces: &Keyspaces) -> impl Iterator<Item = u32> {
-    let names = keyspaces.names().filter(|name| keyspaces.kind(name) == Kind::Document);
+fn indexed_keyspaces(keyspaces: &Keyspaces) -> impl Iterator<Item = u32> {
+    let names = keyspaces.names().filter(|name| keyspaces.can_have_indexes(name));
     names.filter_map(|name| Some(keyspaces.get(name)?.id))
 }
 
@@ -323,7 +323,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
         records.extend(placement.all().map(|partition| (generation::key(partition), generation.clone())));
         records.push((system_key(b"owner"), ownership::of_group(self.context.config.node).into()));
         let mut candidates: Candidates = records.into_iter().map(|(key, value)| (key, vec![value])).collect();
-        let catalogues = document_keyspaces(&self.keyspaces).map(|keyspace| (catalogue_key(keyspace), keyspace));
+        let catalogues = indexed_keyspaces(&self.keyspaces).map(|keyspace| (catalogue_key(keyspace), keyspace));
         let catalogues: BTreeMap<_, _> = catalogues.filter(|(key, _)| range.contains(key)).collect();
         candidates.extend(catalogues.keys().map(|key| (key.clone(), Vec::new())));
         let reset_indexes = |key: &Bytes, batch| match catalogues.get(key) {

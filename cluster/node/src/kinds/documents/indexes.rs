@@ -17,10 +17,11 @@ use crate::coordinator::{Listed, ScanOrder};
 use crate::data_model::Definition;
 use crate::documents::{Query, key_of};
 use crate::message::IndexRange;
-use crate::metadata::{Group, Index, Kind};
+use crate::metadata::{Group, Index};
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
 use crate::ring::Placement;
+use crate::tables;
 use crate::wire::{IndexQuery, IndexState, QueryCost};
 use crate::workers::{Next, Worker};
 use crate::world::ClusterWorld;
@@ -64,7 +65,19 @@ impl IndexScan {
             return Err(Error::invalid(ErrorCode::IndexNotFound, reason));
         };
         let [equals, from, until] = [&query.equals, &query.from, &query.until].map(Option::as_deref);
-        let query = Query::new(index.on.definition(), equals, from, until).map_err(Error::invalid_request)?;
+        let query = match catalog.table(keyspace) {
+            None => Query::new(index.on.definition(), equals, from, until).map_err(Error::invalid_request)?,
+            // A range of its index is given by positions.
+            Some(_) if equals.or(from).or(until).is_none() => {
+                Query::of(index.on.definition(), tables::all_index_values())
+            }
+            Some(_) => {
+                return Err(Error::invalid(
+                    ErrorCode::UnsupportedOperation,
+                    "query a table through the DynamoDB endpoint",
+                ));
+            }
+        };
         let in_value_order = placement.supports(Feature::IndexValueOrder);
         Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order })
     }
@@ -140,7 +153,7 @@ impl<W: ClusterWorld> Worker for IndexBuilder<W> {
         let mut has_failed = false;
         for (name, keyspace) in keyspaces.names().filter_map(|name| Some((name, keyspaces.get(name)?))) {
             let Ok(coordinator) = self.context.coordinator_of(keyspace.id, keyspace.replication) else { continue };
-            if keyspaces.kind(name) == Kind::Document {
+            if keyspaces.can_have_indexes(name) {
                 let wanted = keyspaces.indexes(name).iter().map(|(_, index)| (index.id, index.on.definition()));
                 let work = coordinator.replica().keep_indexes(&wanted.collect::<Vec<_>>()).await;
                 is_more |= work == Ok(IndexWork::More);

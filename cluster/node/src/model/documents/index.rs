@@ -26,6 +26,7 @@ use super::ordered::{is_null, kind, ordered};
 use super::pointer::{Pointer, place as place_in_array};
 use super::summary::{may_hold, may_reach, summarise};
 use super::{DocumentError, IndexOn, check, excerpt};
+use crate::tables;
 
 /// Size limit for all entries of one document, in bytes. With 64 indexes, a row still fits in one engine batch.
 const ENTRIES_BYTES_MAX: usize = 64 << 10;
@@ -108,7 +109,16 @@ impl IndexDefinition {
 
     /// The document's indexed values, in order-preserving encoding. Values that cannot be queried are omitted.
     pub(super) fn values(&self, document: &[u8]) -> BTreeSet<Vec<u8>> {
-        let (Ok(pointers), Ok(text)) = (self.pointers(), json::text(document)) else { return BTreeSet::new() };
+        let Ok(pointers) = self.pointers() else { return BTreeSet::new() };
+        // In an item of a table, each path is a name and a type.
+        if document.first() == Some(&tables::ITEM) {
+            let key = pointers.iter().map(|pointer| match pointer.steps() {
+                [name, kind] => (name.as_str(), kind.bytes().next().unwrap_or_default()),
+                _ => ("", 0),
+            });
+            return tables::indexed(document, key).into_iter().collect();
+        }
+        let Ok(text) = json::text(document) else { return BTreeSet::new() };
         let mut root = Json::of(text);
         let mut at = |pointer: &Pointer| {
             let mut found = BTreeSet::new();

@@ -2,6 +2,7 @@
 //! A flag in the keyspace id stops a node that does not know the rule yet from applying the default one.
 
 use std::fmt::Debug;
+use std::ops::RangeInclusive;
 use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
@@ -14,6 +15,16 @@ const HAS_PARTITIONER: u32 = 1 << 28;
 pub(crate) trait Partitioner: Debug + Send + Sync + RefUnwindSafe {
     /// The partition of `key` in a ring of `partitions` partitions.
     fn partition_of(&self, key: &[u8], partitions: u32) -> PartitionId;
+
+    /// The partitions that can have keys from `from` to `until` (empty for no end); `None` if any can.
+    fn partitions_of_range(
+        &self,
+        _from: &[u8],
+        _until: &[u8],
+        _partitions: u32,
+    ) -> Option<RangeInclusive<PartitionId>> {
+        None
+    }
 }
 
 /// A partitioner as part of a placement. It is compared by identity.

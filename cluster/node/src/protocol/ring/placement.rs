@@ -384,6 +384,13 @@ impl Placement {
         range.map(|number| PartitionId(number as u16))
     }
 
+    /// The partitions that can have keys from `from` to `until` (empty for no end).
+    pub(crate) fn of_range(&self, from: &[u8], until: &[u8]) -> impl Iterator<Item = PartitionId> + Clone + use<> {
+        let range = self.partitioner.as_ref().and_then(|it| it.0.partitions_of_range(from, until, self.partitions()));
+        let (first, last) = range.map_or((0, (self.partitions() - 1) as u16), |it| (it.start().0, it.end().0));
+        (first..=last).map(PartitionId)
+    }
+
     /// Where `key` lives and why.
     pub fn explain(&self, key: &[u8]) -> KeyPlacement {
         let token = Token::of(key);

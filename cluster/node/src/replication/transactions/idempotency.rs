@@ -27,6 +27,7 @@ const KEPT: Duration = Duration::from_secs(600);
 pub(crate) struct Idempotency {
     pub(super) key: Bytes,
     digest: [u8; 16],
+    pub(super) keeps_cancellation: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -44,13 +45,22 @@ impl Idempotency {
             let reason = format!("invalid idempotency key: expected 1 to {MAX_IDEMPOTENCY_KEY_BYTES} bytes");
             return Err(Error::invalid_request(reason));
         }
-        Ok(Self { key: internal_keys::idempotency(principal, key), digest: xxh3_128(request).to_be_bytes() })
+        Ok(Self {
+            key: internal_keys::idempotency(principal, key),
+            digest: xxh3_128(request).to_be_bytes(),
+            keeps_cancellation: true,
+        })
+    }
+
+    /// For a request whose items may differ in a repeat. The first byte keeps it from matching an encoded request.
+    pub(crate) fn for_purpose(principal: &str, key: &[u8], purpose: &[u8]) -> Result<Self, Error> {
+        Ok(Self { keeps_cancellation: false, ..Self::new(principal, key, &[&[0], purpose].concat())? })
     }
 
     /// The key for one item of a batch. No client can choose it, because it is too long.
     pub(crate) fn of_item(&self, position: usize) -> Self {
         let name = [&self.key[..], &[0; MAX_IDEMPOTENCY_KEY_BYTES], &(position as u32).to_be_bytes()].concat();
-        Self { key: internal_keys::idempotency("", &name), digest: self.digest }
+        Self { key: internal_keys::idempotency("", &name), ..*self }
     }
 
     pub(super) async fn look_up<W: ClusterWorld>(

@@ -62,7 +62,7 @@ pub(crate) async fn run<W: ClusterWorld>(context: &NodeContext<W>, plan: &Plan<W
         }
     };
     match &plan.idempotency {
-        Some(idempotency) if !reply.is_committed && !reply.is_replay => {
+        Some(idempotency) if idempotency.keeps_cancellation && !reply.is_committed && !reply.is_replay => {
             idempotency.keep(&records, reply, plan.never_waits).await.map_err(not_applied)
         }
         _ => Ok(reply),
