@@ -15,6 +15,7 @@ mod corruption;
 mod demo;
 mod deployment;
 mod durability;
+mod dynamodb;
 mod embedded;
 mod experiments;
 mod fuzz;

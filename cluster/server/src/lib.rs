@@ -1,7 +1,7 @@
 //! The HTTP front end of a node, and the code that it shares with the command line. Its modules, from the outside in:
 //!
 //! ```text
-//!   http          routes for keys, documents, cells, keyspaces and the dashboard; their OpenAPI document
+//!   http          routes for keys, documents, cells, keyspaces and the dashboard; their OpenAPI document; the DynamoDB port
 //!   metrics       Prometheus metrics
 //!   diagnostics   the cluster overview, and the explanation of a slow read
 //!   admin         keyspace administration shared with the command line

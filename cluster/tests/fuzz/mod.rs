@@ -10,6 +10,7 @@
 //! `.ci/night` runs every target in the list.
 
 mod documents;
+mod dynamodb;
 mod http;
 mod inputs;
 mod migrations;
@@ -36,4 +37,6 @@ targets! {
     schemas: schemas::schemas, 1_000;
     http_parameters: http::parameters, 1_000;
     wire_messages: wire::messages, 20_000;
+    dynamodb_expressions: dynamodb::expressions, 1_500;
+    dynamodb_numbers: dynamodb::numbers, 500;
 }

@@ -3,6 +3,7 @@
 //! A new token is the only thing on standard output, so that it can be redirected to a file.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
@@ -11,7 +12,7 @@ use serde_json::json;
 use stormglass_node::access::{Grants, Policy, Principal, Token};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_server::Error;
-use stormglass_server::security::BearerToken;
+use stormglass_server::security::{AccessKeys, BearerToken};
 
 use crate::arguments::Asked;
 use crate::connection::admin;
@@ -62,13 +63,17 @@ pub(crate) enum Access {
         token: Vec<String>,
     },
     /// Create another token for a principal, and print it.
-    #[command(after_help = "Example:\n  stormglass access token shop --ttl 90d > shop.token")]
+    #[command(after_help = "Examples:\n  stormglass access token shop --ttl 90d > shop.token\n  \
+        stormglass access token shop --dynamodb-key dynamodb.key > shop.env")]
     Token {
         #[command(flatten)]
         of: Of,
         /// It expires after this time [default: never].
         #[arg(long, value_name = "TIME", value_parser = ttl)]
         ttl: Option<Duration>,
+        /// Print it as an access key of the DynamoDB endpoint. FILE is the nodes' `dynamodb_key`.
+        #[arg(long, value_name = "FILE")]
+        dynamodb_key: Option<PathBuf>,
     },
     /// Drop a principal. Its tokens and client certificates stop working.
     #[command(after_help = "Example:\n  stormglass access drop shop")]
@@ -175,7 +180,7 @@ pub(crate) async fn access(command: &Access, json: bool) -> Result<ExitCode, Fai
             return Err(Failed::usage("name a grant or a token; `stormglass access drop` removes the principal"));
         }
         Access::Create { of, token, ttl, .. } => (of, "created", token.then_some(*ttl)),
-        Access::Token { of, ttl } => (of, "changed", Some(*ttl)),
+        Access::Token { of, ttl, .. } => (of, "changed", Some(*ttl)),
         Access::Grant { of, .. } | Access::Revoke { of, .. } => (of, "changed", None),
         Access::Drop(of) => (of, "dropped", None),
     };
@@ -183,20 +188,33 @@ pub(crate) async fn access(command: &Access, json: bool) -> Result<ExitCode, Fai
     let secret = new_token.map(|_| BearerToken::generate());
     let record = Token::new(micros(now), new_token.flatten().map(|ttl| micros(now + ttl)));
     let digest = secret.as_ref().map(BearerToken::digest);
+    let key_file = if let Access::Token { dynamodb_key, .. } = command { dynamodb_key.as_deref() } else { None };
+    let keys = key_file.map(AccessKeys::load).transpose().map_err(Failed::usage)?;
+    let access_key = keys.zip(digest.as_deref()).map(|(keys, digest)| keys.of_token(digest));
     let change = |before| command.apply(name, before, digest.clone().map(|digest| (digest, record)));
     let mut admin = admin(asked).await?;
     let (entry, lagging) = admin.change_principal(name, change).await?;
     let id = digest.as_deref().map(Token::id);
     let lagging = Vec::from_iter(lagging.iter().map(ToString::to_string));
     if json {
-        let token = secret.as_ref().map(BearerToken::reveal);
-        print(&json!({ "entry": entry, "token": token, "token_id": id, "unconfirmed": lagging }).to_string());
+        let token = secret.as_ref().map(BearerToken::reveal).filter(|_| access_key.is_none());
+        let mut result = json!({ "entry": entry, "token": token, "token_id": id, "unconfirmed": lagging });
+        if let Some((key_id, secret)) = access_key {
+            (result["access_key_id"], result["secret_access_key"]) = (key_id.into(), secret.into());
+        }
+        print(&result.to_string());
         return Ok(ExitCode::SUCCESS);
     }
     match secret.zip(id) {
         Some((secret, id)) => {
             say(&format!("{done} principal `{name}`; its token {id} cannot be shown again"));
-            print(secret.reveal());
+            match access_key {
+                Some((key_id, secret)) => {
+                    print(&format!("AWS_ACCESS_KEY_ID={key_id}"));
+                    print(&format!("AWS_SECRET_ACCESS_KEY={secret}"));
+                }
+                None => print(secret.reveal()),
+            }
         }
         None => print(&format!("{done} principal `{name}` (metadata index {entry})")),
     }

@@ -53,6 +53,13 @@ pub(crate) struct Serve {
     /// than the node's own address are refused.
     #[arg(long, value_name = "ORIGIN")]
     pub(crate) http_origin: Vec<Origin>,
+    /// Also serve DynamoDB's protocol at this address, such as 127.0.0.1:8000. Without `security:`, anyone who can reach it can read
+    /// and change all tables.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(crate) dynamodb: Option<String>,
+    /// With `security:`, the file from which the secrets of access keys are derived. All nodes need the same one.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) dynamodb_key: Option<PathBuf>,
     /// Shut down, as on SIGTERM, when standard input closes. A parent process that holds the pipe then stops the node however it exits.
     #[arg(long)]
     pub(crate) end_with_input: bool,

@@ -12,19 +12,25 @@ use stormglass_node::config::{ServeConfig, check_address};
 use super::network::is_local;
 
 pub(super) fn refuse_impossible(config: &ServeConfig) -> Result<(), String> {
-    let Some(http) = &config.http else { return Ok(()) };
-    check_address(http).map_err(|reason| format!("http: {reason}"))?;
     // Only `localhost` means the same on every machine.
     let socket = |address: &str| address.replace("localhost:", "127.0.0.1:").parse::<SocketAddr>();
-    let is_same = match (socket(http), socket(&config.listen)) {
+    let is_same = |one: &str, other: &str| match (socket(one), socket(other)) {
+        _ if one.ends_with(":0") => false,
         (Ok(one), Ok(other)) if one.ip().is_unspecified() || other.ip().is_unspecified() => one.port() == other.port(),
         (Ok(one), Ok(other)) => one == other,
-        _ => *http == config.listen,
+        _ => one == other,
     };
-    if is_same && !http.ends_with(":0") {
-        return Err(format!("http: {http} is the node's own port; HTTP needs another"));
+    for (key, protocol, address) in [("http", "HTTP", &config.http), ("dynamodb", "DynamoDB", &config.dynamodb)] {
+        let Some(address) = address else { continue };
+        check_address(address).map_err(|reason| format!("{key}: {reason}"))?;
+        if is_same(address, &config.listen) {
+            return Err(format!("{key}: {address} is the node's own port; {protocol} needs another"));
+        }
     }
-    Ok(())
+    match config.dynamodb.as_ref().zip(config.http.as_ref()).filter(|(one, other)| is_same(one, other)) {
+        Some((address, _)) => Err(format!("dynamodb: {address} is the port of the HTTP API; DynamoDB needs another")),
+        None => Ok(()),
+    }
 }
 
 /// Why the node would not start on this machine now, or would not join the others.
@@ -33,7 +39,7 @@ pub(super) fn obstacles(config: &ServeConfig) -> Vec<String> {
     let audit_log = config.security.as_ref().and_then(|security| security.audit_log.as_deref());
     let mut found = Vec::from_iter(unusable(data, true).or_else(|| foreign_file(data)));
     found.extend(audit_log.and_then(|file| unusable(file, false)));
-    for address in [&config.listen].into_iter().chain(&config.http) {
+    for address in [&config.listen].into_iter().chain(&config.http).chain(&config.dynamodb) {
         match address.to_socket_addrs().map(|mut resolved| resolved.find(|socket| is_local(socket.ip()))) {
             Ok(Some(socket)) if *address == config.listen => found.extend(stranded(config, socket.ip())),
             Ok(Some(_)) => {}

@@ -28,8 +28,9 @@ use engine::Recovery;
 use stormglass_node::node::{Node, usual_backups_folder};
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::http;
 use stormglass_server::security::{AuditLog, NodeSecurity};
-use tokio::sync::oneshot;
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use self::arguments::Serve;
@@ -124,14 +125,14 @@ async fn open(
     };
     check::stranded(file, socket.ip()).into_iter().for_each(|warning| tracing::warn!("{warning}"));
     let world = network::listen(&config, (socket, connections_max), security.clone()).await?;
-    let http_server = match &file.http {
-        Some(address) => Some(
-            stormglass_server::http::listen(address, &settings.origins, security.clone())
-                .await?
-                .with_connections_max(connections_max),
-        ),
-        None => None,
-    };
+    let mut listeners = [None, None];
+    for (listener, address) in listeners.iter_mut().zip([&file.http, &file.dynamodb]) {
+        let Some(address) = address else { continue };
+        let bound = http::listen(address, &settings.origins, security.clone()).await?;
+        // The two ports share the descriptors that are meant for HTTP.
+        let ports = 1 + usize::from(file.http.is_some() && file.dynamodb.is_some());
+        *listener = Some(bound.with_connections_max(connections_max / ports));
+    }
     let node = tokio::select! {
         biased;
         signal = signals.stop() => return stopping(signal),
@@ -146,22 +147,29 @@ async fn open(
         tracing::info!("{name} advertises {address}");
     }
     tracing::info!("{name} serves on {listen}, data in {}; {}", data.display(), recovered(node.recovery()));
-    let mut watch = Watch::default();
-    let serving = async { tokio::join!(node.serve(), watch.run(&node)).0 };
+    let mut monitor = Watch::default();
+    let serving = async { tokio::join!(node.serve(), monitor.run(&node)).0 };
     tokio::pin!(serving);
-    let (stop, stopped) = oneshot::channel::<()>();
-    let http_server = http_server.map(|listener| {
-        let node = node.clone();
-        let world = world.clone();
-        tracing::info!(
-            "{name} serves {} on {}",
-            if security.is_some() { "HTTPS" } else { "HTTP" },
-            listener.local_addr().map_or_else(|_| "?".into(), |at| at.to_string())
-        );
-        tokio::spawn(async move {
-            stormglass_server::http::serve(listener, (&node, &world), fixed, async { drop(stopped.await) }).await
-        })
+    let stop = watch::Sender::new(());
+    let stopped = || {
+        let mut stop = stop.subscribe();
+        async move { drop(stop.changed().await) }
+    };
+    let announce = |protocol: &str, listener: &http::Listener| {
+        let address = listener.local_addr().map_or_else(|_| "?".into(), |at| at.to_string());
+        tracing::info!("{name} serves {protocol}{} on {address}", if security.is_some() { "S" } else { "" });
+    };
+    let [api, dynamodb] = listeners;
+    let api = api.map(|listener| {
+        announce("HTTP", &listener);
+        let (node, world, stopped) = (node.clone(), world.clone(), stopped());
+        tokio::spawn(async move { http::serve(listener, (&node, &world), fixed, stopped).await })
     });
+    let dynamodb = dynamodb.map(|listener| {
+        announce("DynamoDB over HTTP", &listener);
+        tokio::spawn(http::serve_dynamodb(listener, node.clone(), settings.access_keys.clone(), stopped()))
+    });
+    let servers = Vec::from_iter(api.into_iter().chain(dynamodb));
     let signal = tokio::select! {
         biased;
         signal = signals.stop() => signal,
@@ -169,7 +177,7 @@ async fn open(
         () = opening.until_reopening(&node) => {
             tracing::info!("the disk accepts writes again: {name} is reopening its data");
             // A failed engine closes with an error.
-            let closing = async { (end(&node, &world, serving, (stop, http_server)).await, node.release().await) };
+            let closing = async { (end(&node, &world, serving, (stop, servers)).await, node.release().await) };
             return tokio::select! {
                 biased;
                 _ = signals.stop() => Ok(Ended::Exit(ExitCode::from(4))),
@@ -184,7 +192,7 @@ async fn open(
             tracing::warn!("{signal} again: {name} is exiting immediately and will recover at the next start");
             Ok(Ended::Exit(ExitCode::from(4)))
         }
-        ended = end(&node, &world, serving, (stop, http_server)) => {
+        ended = end(&node, &world, serving, (stop, servers)) => {
             ended?;
             tracing::info!("{name} shut down cleanly");
             Ok(Ended::Exit(ExitCode::SUCCESS))
@@ -197,9 +205,9 @@ async fn end(
     node: &Node<RealClusterWorld>,
     world: &RealClusterWorld,
     serving: impl Future<Output = ()>,
-    (stop, http_server): (oneshot::Sender<()>, Option<JoinHandle<()>>),
+    (stop, servers): (watch::Sender<()>, Vec<JoinHandle<()>>),
 ) -> Result<(), Failed> {
-    let _ = stop.send(());
+    drop(stop);
     let left = tokio::select! {
         biased;
         left = node.finish_requests() => left,
@@ -216,8 +224,8 @@ async fn end(
     };
     // A client that does not read would block shutdown without this timeout.
     let _ = tokio::time::timeout(LAST_ANSWERS, sent).await;
-    if let Some(http_server) = http_server {
-        let _ = tokio::time::timeout(LAST_ANSWERS, http_server).await;
+    for server in servers {
+        let _ = tokio::time::timeout(LAST_ANSWERS, server).await;
     }
     Ok(node.close().await?)
 }

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 use stormglass_node::config::ServeConfig;
 use stormglass_server::http::Origin;
 use stormglass_server::members::dial_securely;
-use stormglass_server::security::{AuditLog, NodeSecurity};
+use stormglass_server::security::{AccessKeys, AuditLog, NodeSecurity};
 use stormglass_server::tls::{Role, Tls};
 
 use super::arguments::Serve;
@@ -22,6 +22,7 @@ const LOCAL_NODE: &str = "node: n1\ndata: stormglass-data\nnodes: { n1: '127.0.0
 pub(super) struct Settings {
     pub(super) config: ServeConfig,
     pub(super) origins: Vec<Origin>,
+    pub(super) access_keys: Option<AccessKeys>,
     tls: Option<Arc<Tls>>,
 }
 
@@ -32,18 +33,30 @@ impl Settings {
             None => parse_serve_config(Path::new("the default configuration"), LOCAL_NODE)?,
         };
         config.http = serve.http.clone().or(config.http);
+        config.dynamodb = serve.dynamodb.clone().or(config.dynamodb);
+        config.dynamodb_key = serve.dynamodb_key.clone().or(config.dynamodb_key);
         config.backups = serve.backups.clone().or(config.backups);
         config.hints = serve.hints.or(config.hints);
         config.end_with_input |= serve.end_with_input;
         let of_file: Result<Vec<Origin>, _> = config.http_origins.iter().map(|origin| origin.parse()).collect();
         let of_file = of_file.map_err(|reason| Failed::usage(format!("http_origins: {reason}")))?;
         let origins = if serve.http_origin.is_empty() { of_file } else { serve.http_origin.clone() };
-        if config.http.is_none() && !origins.is_empty() {
+        if config.http.is_none() && config.dynamodb.is_none() && !origins.is_empty() {
             return Err(Failed::usage("HTTP origins need an HTTP address: pass --http, or set `http`"));
         }
         super::check::refuse_impossible(&config).map_err(Failed::usage)?;
+        let access_keys = match (&config.dynamodb_key, config.dynamodb.is_some() && config.security.is_some()) {
+            (None, false) => Ok(None),
+            (Some(file), true) => AccessKeys::load(file).map(Some),
+            (Some(_), false) => Err("a DynamoDB key needs both `dynamodb` and `security:`".to_string()),
+            (None, true) => {
+                Err("with `security:`, the DynamoDB endpoint needs a key: pass --dynamodb-key, or set `dynamodb_key`"
+                    .to_string())
+            }
+        };
+        let access_keys = access_keys.map_err(Failed::usage)?;
         let tls = config.security.as_ref().map(|security| Tls::load(&security.files, Role::Node(config.node.node)));
-        Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins })
+        Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins, access_keys })
     }
 
     /// What an operator should know about a node that can start.
@@ -69,7 +82,11 @@ format!("a trusted CA expired at {expires}: most HTTP clients refuse the certifi
             }
             Some(_) => None,
             None => {
-                let address = [&self.config.listen].into_iter().chain(&self.config.http).find(is_remote)?;
+                let address = [&self.config.listen]
+                    .into_iter()
+                    .chain(&self.config.http)
+                    .chain(&self.config.dynamodb)
+                    .find(is_remote)?;
                 Some(format!("there is no `security:` section: anyone who reaches {address} {consequence}"))
             }
         }

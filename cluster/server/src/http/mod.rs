@@ -18,6 +18,7 @@ mod counters;
 mod dashboard;
 mod definitions;
 mod documents;
+mod dynamodb;
 mod endpoint;
 mod headers;
 mod idempotency;
@@ -48,6 +49,7 @@ use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, watch};
 
 use self::dashboard::Console;
+pub use self::dynamodb::serve_dynamodb;
 use self::endpoint::Api;
 use self::input::Input;
 pub use self::origin::Origin;

@@ -4,6 +4,7 @@
 //!   inbound.rs    accepts connections, and remembers each client's credential for the node
 //!   outbound.rs   connects to nodes            login.rs   the exchange that follows the protocol handshake
 //!   token.rs      bearer tokens                audit.rs   the audit log
+//!   signature.rs  access keys of the DynamoDB endpoint
 //! ```
 //!
 //! What a credential may do is decided in `stormglass_node::access`.
@@ -13,9 +14,12 @@ mod inbound;
 mod login;
 mod outbound;
 mod plaintext;
+mod signature;
 mod token;
 
 pub use self::audit::AuditLog;
 pub use self::inbound::{Attached, NodeSecurity};
 pub use self::outbound::ClientSecurity;
+pub use self::signature::AccessKeys;
+pub(crate) use self::signature::Signature;
 pub use self::token::BearerToken;

@@ -1,0 +1,116 @@
+//! The endpoint of one node: turns the target and the body of an HTTP request into a response.
+//!
+//! The caller owns the sockets, and has verified the request's signature.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use engine::world::Clock;
+use serde_json::Value as Json;
+use stormglass_node::access::{Credential, Origin};
+use stormglass_node::node::Node;
+use stormglass_node::world::ClusterWorld;
+
+use crate::error::{Error, ErrorKind, Result};
+use crate::operations::{self, Call, Shared, expiry};
+use crate::request::Members;
+use crate::store::{NodeStore, Store};
+use crate::value::NESTING_MESSAGE;
+
+/// The largest request.
+pub const BODY_BYTES_MAX: usize = 16 << 20;
+
+/// The pause between two searches for expired items.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(30);
+
+/// What the requests to one node share.
+#[derive(Default)]
+pub struct Endpoint {
+    shared: Shared,
+    responses: AtomicU64,
+}
+
+/// An HTTP response.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Response {
+    /// 200, 400, 500 or 503.
+    pub status: u16,
+    /// Names and values.
+    pub headers: [(&'static str, String); 3],
+    /// JSON.
+    pub body: Vec<u8>,
+}
+
+impl Endpoint {
+    /// Executes a request on `node`. `target` is its header `X-Amz-Target`.
+    pub async fn serve<W: ClusterWorld>(&self, node: &Node<W>, origin: Origin, target: &str, body: &[u8]) -> Response {
+        match NodeStore::new(node, origin) {
+            Ok(store) => self.serve_from(&store, target, body).await,
+            Err(error) => self.refuse(error),
+        }
+    }
+
+    /// Like [`Endpoint::serve`], on any store.
+    #[doc(hidden)]
+    pub async fn serve_from(&self, store: &dyn Store, target: &str, body: &[u8]) -> Response {
+        match self.execute(store, target, body).await {
+            Ok(reply) => self.respond(200, &reply),
+            Err(error) => self.refuse(error),
+        }
+    }
+
+    /// The response to a request that has failed.
+    pub fn refuse(&self, error: Error) -> Response {
+        self.respond(error.status(), &error.into_json())
+    }
+
+    /// Deletes the items whose time to live has passed, and never returns. Any number of nodes may do that at once.
+    pub async fn expire_items<W: ClusterWorld>(&self, node: &Node<W>) {
+        let clock = node.world().clock();
+        loop {
+            clock.sleep_until(clock.now() + SWEEP_INTERVAL).await;
+            self.sweep(node).await;
+        }
+    }
+
+    /// One round of [`Endpoint::expire_items`].
+    #[doc(hidden)]
+    pub async fn sweep<W: ClusterWorld>(&self, node: &Node<W>) {
+        let store = || NodeStore::new(node, Credential::Node.into());
+        for name in store().map(|store| store.table_names()).unwrap_or_default() {
+            let mut next = Some(None);
+            while let (Some(from), Ok(store)) = (next.take(), store()) {
+                match expiry::sweep_page(Call { store: &store, shared: &self.shared }, &name, from).await {
+                    Ok(boundary) => next = boundary.map(Some),
+                    Err(error) => tracing::debug!("cannot delete the expired items of `{name}` now: {}", error.message),
+                }
+            }
+        }
+    }
+
+    async fn execute(&self, store: &dyn Store, target: &str, body: &[u8]) -> Result<Json> {
+        let unknown = || Error::new(ErrorKind::UnknownOperation, "");
+        let (service, operation) = target.split_once('.').ok_or_else(unknown)?;
+        if !matches!(service, "DynamoDB_20120810" | "DynamoDBStreams_20120810") {
+            return Err(unknown());
+        }
+        let request: Json = serde_json::from_slice(body).map_err(|error| match error.to_string() {
+            reason if reason.starts_with("recursion limit") => Error::invalid(NESTING_MESSAGE),
+            _ => Error::new(ErrorKind::Serialization, ""),
+        })?;
+        operations::execute(Call { store, shared: &self.shared }, operation, Members::of(&request)?).await
+    }
+
+    fn respond(&self, status: u16, body: &Json) -> Response {
+        let body = serde_json::to_vec(body).expect("JSON values serialize");
+        let checksum = crc32fast::hash(&body);
+        let id = format!("{checksum:08X}{:044X}", self.responses.fetch_add(1, Ordering::Relaxed));
+        let headers = [
+            ("content-type", "application/x-amz-json-1.0".to_string()),
+            ("x-amz-crc32", checksum.to_string()),
+            ("x-amzn-requestid", id),
+        ];
+        Response { status, headers, body }
+    }
+}

@@ -1,0 +1,23 @@
+//! Conditions, updates and projections, parsed from expressions or built from the legacy parameters.
+//!
+//! ```text
+//!   text ─▶ tokens ─▶ a tree in which the placeholders are replaced ─▶ evaluated on an item
+//! ```
+//!
+//! An expression has at most 4 KiB and 300 levels of parentheses. Nothing here does I/O.
+
+mod condition;
+mod key_condition;
+pub(crate) mod legacy;
+mod parser;
+mod path;
+mod projection;
+mod scope;
+mod update;
+
+pub(crate) use self::condition::{Comparator, Condition, Operand};
+pub(crate) use self::key_condition::{KeyCondition, KeyTest};
+pub(crate) use self::path::Path;
+pub(crate) use self::projection::Projection;
+pub(crate) use self::scope::Scope;
+pub(crate) use self::update::Update;

@@ -1,0 +1,156 @@
+//! DescribeTable, DeleteTable and ListTables, and the description that they return.
+//! Item counts and sizes are 0: DynamoDB updates them only every six hours, and a node does not keep them.
+
+use serde_json::{Value as Json, json};
+use stormglass_node::access::Need;
+use stormglass_node::tables::index_name;
+
+use super::create::await_indexes;
+use super::schema::on_demand_json;
+use super::{Call, object};
+use crate::error::{Error, Result};
+use crate::request::{Constraints, Members};
+use crate::table::{Index, Table, Throughput};
+
+pub(super) const NO_TABLE_NAME: &str = "The parameter 'TableName' is required but was not present in the request";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Status {
+    Creating,
+    Active,
+    Updating,
+    Deleting,
+}
+
+/// The table of an operation on a table.
+pub(super) fn table_name(request: Members<'_>) -> Result<&str> {
+    let name = request.table_name()?.ok_or_else(|| Error::invalid(NO_TABLE_NAME))?;
+    if !(3..=255).contains(&name.len()) {
+        return Err(Error::invalid("TableName must be at least 3 characters long and at most 255 characters long"));
+    }
+    let mut constraints = Constraints::default();
+    constraints.name_letters("tableName", name);
+    constraints.finish().map(|()| name)
+}
+
+fn throughput_json(throughput: Throughput) -> Json {
+    object([
+        ("ReadCapacityUnits", Some(throughput.read.into())),
+        ("WriteCapacityUnits", Some(throughput.write.into())),
+        ("NumberOfDecreasesToday", Some(throughput.decreases.into())),
+        ("LastIncreaseDateTime", throughput.increased_seconds.map(Json::from)),
+        ("LastDecreaseDateTime", throughput.decreased_seconds.map(Json::from)),
+    ])
+}
+
+fn index_json(table: &Table, index: &Index, status: Status, unbuilt: &[String]) -> Json {
+    let projection = match index.included.as_deref() {
+        None => json!({ "ProjectionType": "ALL" }),
+        Some([]) => json!({ "ProjectionType": "KEYS_ONLY" }),
+        Some(names) => json!({ "ProjectionType": "INCLUDE", "NonKeyAttributes": names }),
+    };
+    let is_backfilling = unbuilt.contains(&index_name(&Vec::from_iter(index.key.attributes().cloned())));
+    let status = if is_backfilling || status == Status::Creating { "CREATING" } else { "ACTIVE" };
+    let if_global = |value: Json| (!index.is_local).then_some(value);
+    object([
+        ("IndexName", Some(index.name.as_str().into())),
+        ("IndexArn", Some(format!("{}/index/{}", table.arn(), index.name).into())),
+        ("KeySchema", Some(index.key.json())),
+        ("Projection", Some(projection)),
+        ("ItemCount", Some(0.into())),
+        ("IndexSizeBytes", Some(0.into())),
+        ("IndexStatus", if_global(status.into())),
+        ("Backfilling", if_global(true.into()).filter(|_| is_backfilling)),
+        ("ProvisionedThroughput", if_global(throughput_json(index.throughput))),
+        ("OnDemandThroughput", on_demand_json(index.on_demand)),
+    ])
+}
+
+/// `unbuilt` has the node's names of the indexes that it is building.
+pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String]) -> Json {
+    let description = &table.description;
+    let indexes = |is_local| {
+        let own = description.indexes.iter().filter(|index| index.is_local == is_local);
+        Some(Vec::from_iter(own.map(|index| index_json(table, index, status, unbuilt))))
+            .filter(|all| !all.is_empty())
+            .map(Json::from)
+    };
+    let definitions = description.defined.iter().filter_map(|name| description.attribute(name));
+    let definitions = definitions.map(|it| json!({ "AttributeName": it.name, "AttributeType": it.kind }));
+    let mode = |member: &str| {
+        let summary =
+            || json!({ member: "PAY_PER_REQUEST", "LastUpdateToPayPerRequestDateTime": description.created_seconds });
+        description.throughput.is_none().then(summary)
+    };
+    let (stream, enabled) = (description.stream.as_ref(), description.enabled_stream());
+    object([
+        ("TableName", Some(table.name.as_str().into())),
+        ("TableId", Some(description.id.as_str().into())),
+        ("TableArn", Some(table.arn().into())),
+        ("TableStatus", Some(format!("{status:?}").to_uppercase().into())),
+        ("CreationDateTime", Some(description.created_seconds.into())),
+        ("KeySchema", Some(description.key.json())),
+        ("AttributeDefinitions", Some(definitions.collect())),
+        ("ItemCount", Some(0.into())),
+        ("TableSizeBytes", Some(0.into())),
+        ("ProvisionedThroughput", Some(throughput_json(description.throughput.unwrap_or_default()))),
+        ("BillingModeSummary", mode("BillingMode")),
+        ("TableThroughputModeSummary", mode("TableThroughputMode")),
+        ("OnDemandThroughput", on_demand_json(description.on_demand)),
+        ("GlobalSecondaryIndexes", indexes(false)),
+        ("LocalSecondaryIndexes", indexes(true)),
+        ("StreamSpecification", enabled.map(|stream| json!({ "StreamEnabled": true, "StreamViewType": stream.view }))),
+        ("LatestStreamArn", stream.map(|stream| table.stream_arn(stream).into())),
+        ("LatestStreamLabel", stream.map(|stream| stream.label.as_str().into())),
+        ("TableClassSummary", description.class.as_ref().map(|class| json!({ "TableClass": class }))),
+        ("DeletionProtectionEnabled", Some(description.is_protected.into())),
+    ])
+}
+
+pub(super) async fn describe_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let table = call.latest_table(table_name(request)?).await?;
+    Ok(json!({ "Table": table_json(&table, Status::Active, &await_indexes(call, &table, 1).await) }))
+}
+
+pub(super) async fn delete_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let name = table_name(request)?;
+    call.store.authorize(Need::Admin(name))?;
+    let table = call.latest_table(name).await?;
+    if table.description.is_protected {
+        let reason = "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
+        return Err(Error::invalid(reason));
+    }
+    call.store.drop_table(name).await?;
+    Ok(json!({ "TableDescription": table_json(&table, Status::Deleting, &[]) }))
+}
+
+pub(super) async fn list_tables(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let mut constraints = Constraints::default();
+    let after =
+        request.text("ExclusiveStartTableName")?.map(|name| constraints.name("exclusiveStartTableName", Some(name)));
+    let limit = constraints.within("limit", request.integer("Limit")?, 1..=100).unwrap_or(100) as usize;
+    constraints.finish()?;
+    call.store.catch_up().await?;
+    let mut names = call.store.table_names();
+    names.retain(|name| Some(name.as_str()) > after);
+    let last = names.get(limit - 1).filter(|_| names.len() > limit).cloned();
+    names.truncate(limit);
+    Ok(object([("TableNames", Some(names.into())), ("LastEvaluatedTableName", last.map(Json::from))]))
+}
+
+/// DynamoDB's default quotas. Nothing here enforces them.
+pub(super) fn limits() -> Json {
+    json!({
+        "AccountMaxReadCapacityUnits": 80_000, "AccountMaxWriteCapacityUnits": 80_000,
+        "TableMaxReadCapacityUnits": 40_000, "TableMaxWriteCapacityUnits": 40_000,
+    })
+}
+
+/// Tools such as Terraform read this for every table.
+pub(super) async fn continuous_backups(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    call.latest_table(table_name(request)?).await?;
+    let recovery = json!({ "PointInTimeRecoveryStatus": "DISABLED" });
+    Ok(
+        json!({ "ContinuousBackupsDescription": { "ContinuousBackupsStatus": "DISABLED", "PointInTimeRecoveryDescription": recovery } }),
+    )
+}

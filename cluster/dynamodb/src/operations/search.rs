@@ -1,0 +1,307 @@
+//! Query and Scan.
+//!
+//! ```text
+//!   a range of positions ─▶ pages of the store ─▶ up to `Limit` items or 1 MiB ─▶ the filter ─▶ the projection
+//! ```
+
+use std::sync::Arc;
+
+use serde_json::Value as Json;
+use stormglass_node::limits::MAX_SCAN_ROWS;
+use stormglass_node::tables::index_name;
+
+use super::get::{require_attributes, shown};
+use super::{Call, object};
+use crate::capacity::Capacity;
+use crate::error::{Error, Result};
+use crate::expression::{Condition, KeyCondition, Path, Projection, Scope, legacy};
+use crate::request::{Constraints, Members};
+use crate::store::Range;
+use crate::table::{Bounds, Table, View};
+use crate::value::{self, Dialect, Item, decode, item_json, read_key};
+
+const PAGE_BYTES: usize = 1 << 20;
+const SEGMENTS_MAX: i64 = 1_000_000;
+const SELECTIONS: [&str; 4] = ["SPECIFIC_ATTRIBUTES", "COUNT", "ALL_ATTRIBUTES", "ALL_PROJECTED_ATTRIBUTES"];
+
+/// What a query and a scan have in common.
+struct Search<'r> {
+    index: Option<&'r str>,
+    select: Option<&'r str>,
+    limit: usize,
+    is_consistent: bool,
+    is_descending: bool,
+    start: Option<Item>,
+    filter: Option<Condition>,
+    projection: Option<Projection>,
+    /// The segment, and their number.
+    segment: Option<(u64, u64)>,
+}
+
+/// Checks the constraints of the API model, and returns the table's name.
+fn constrain<'r>(request: Members<'r>, is_scan: bool) -> Result<(&'r str, Capacity)> {
+    let mut constraints = Constraints::default();
+    let bounded = [("Limit", 1..=i64::MAX), ("Segment", 0..=SEGMENTS_MAX - 1), ("TotalSegments", 1..=SEGMENTS_MAX)];
+    for (member, range) in bounded.into_iter().take(if is_scan { 3 } else { 1 }) {
+        if let Some(rule) = request.integer(member)?.and_then(|value| Constraints::bound("value", value, range)) {
+            constraints.violate_unquoted(member, rule);
+        }
+    }
+    if request.table_name()? != Some("") {
+        constraints.finish()?;
+    }
+    let name = constraints.item_table(request)?;
+    let capacity = Capacity::asked(request, &mut constraints)?;
+    for (member, path) in
+        [("KeyConditions", "keyConditions"), ("QueryFilter", "queryFilter"), ("ScanFilter", "scanFilter")]
+    {
+        legacy::require_operators(request, member, path, &mut constraints)?;
+    }
+    require_attributes(request, &mut constraints)?;
+    constraints.finish()?;
+    constraints.one_of("select", request.text("Select")?, &SELECTIONS);
+    constraints.finish().map(|()| (name, capacity))
+}
+
+impl<'r> Search<'r> {
+    fn read(request: Members<'r>, scope: &mut Scope<'_>, legacy_filter: &str) -> Result<Self> {
+        let legacy_filter = legacy::filter(request, legacy_filter)?;
+        let search = Self {
+            index: request.text("IndexName")?,
+            select: request.text("Select")?,
+            limit: request.integer("Limit")?.map_or(usize::MAX, |limit| limit as usize),
+            is_consistent: request.flag("ConsistentRead")?.unwrap_or(false),
+            is_descending: false,
+            start: request.object("ExclusiveStartKey")?.map(|key| read_key(key, Dialect::Single)).transpose()?,
+            filter: scope.condition("FilterExpression")?.or(legacy_filter),
+            projection: scope.projection()?,
+            segment: None,
+        };
+        let member = if request.has("AttributesToGet") { "AttributesToGet" } else { "ProjectionExpression" };
+        let problem = match (search.select, &search.projection, search.index) {
+            (Some("SPECIFIC_ATTRIBUTES"), None, _) => {
+                "Must specify the AttributesToGet or ProjectionExpression when choosing to get SPECIFIC_ATTRIBUTES"
+                    .to_string()
+            }
+            (Some("ALL_PROJECTED_ATTRIBUTES"), None, None) => {
+                "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName".to_string()
+            }
+            (None | Some("SPECIFIC_ATTRIBUTES"), ..) | (_, None, _) => return Ok(search),
+            (Some("COUNT"), ..) => format!("Cannot specify the {member} when choosing to get only the Count"),
+            (Some(select), ..) => format!("Cannot specify the {member} when choosing to get {select}"),
+        };
+        Err(Error::constraints(&[problem]))
+    }
+
+    async fn table(&self, call: Call<'_>, name: &str) -> Result<Arc<Table>> {
+        let table = call.table(name).await?;
+        if self.index.is_none_or(|name| table.description.indexes.iter().any(|index| index.name == name)) {
+            return Ok(table);
+        }
+        // The index may be new.
+        call.store.catch_up().await?;
+        call.table(name).await
+    }
+
+    fn view<'t>(&self, table: &'t Table) -> Result<View<'t>> {
+        let Some(name) = self.index else { return Ok(View { table, index: None }) };
+        let index = table.description.indexes.iter().find(|index| index.name == name);
+        if self.is_consistent && index.is_none_or(|index| !index.is_local) {
+            return Err(Error::invalid("Consistent reads are not supported on global secondary indexes"));
+        }
+        let index =
+            index.ok_or_else(|| Error::invalid(format!("The table does not have the specified index: {name}")))?;
+        if self.select == Some("ALL_ATTRIBUTES") && !index.is_local && index.included.is_some() {
+            return Err(Error::parameter(format!(
+                "Select type ALL_ATTRIBUTES is not supported for global secondary index {name} because its projection type is not ALL"
+            )));
+        }
+        Ok(View { table, index: Some(index) })
+    }
+
+    fn filtered_paths(&self) -> Vec<&Path> {
+        self.filter.as_ref().map(Condition::paths).unwrap_or_default()
+    }
+
+    fn check_scalar_keys(&self, view: View<'_>) -> Result<()> {
+        for Path { attribute, .. } in self.filtered_paths().into_iter().filter(|path| !path.steps.is_empty()) {
+            let kind = if view.table.description.key.has(attribute) { "Key" } else { "IndexKey" };
+            if kind == "Key" || view.key().has(attribute) {
+                return Err(Error::invalid(format!(
+                    "Key attributes must be scalars; list random access '[]' and map lookup '.' are not allowed: {kind}: {attribute}"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether it reads a local index, and needs attributes that only the table has.
+    fn fetches(&self, view: View<'_>) -> bool {
+        let Some(index) = view.index.filter(|index| index.is_local && index.included.is_some()) else { return false };
+        let mut paths = self.projection.iter().flat_map(Projection::paths).chain(self.filtered_paths());
+        self.select == Some("ALL_ATTRIBUTES") || paths.any(|path| !view.table.is_projected(index, &path.attribute))
+    }
+
+    async fn run(&self, call: Call<'_>, view: View<'_>, mut bounds: Bounds, mut capacity: Capacity) -> Result<Json> {
+        let mut found = Found { fetches: self.fetches(view), ..Found::default() };
+        let mut last = None;
+        let is_cut = 'pages: loop {
+            if bounds.is_empty() {
+                break false;
+            }
+            let range = Range {
+                table: &view.table.name,
+                index: view.index.map(|index| index.key.attributes().cloned().collect()),
+                from: bounds.from.clone(),
+                until: bounds.until.clone(),
+                is_descending: self.is_descending,
+                limit: (self.limit - found.scanned).min(MAX_SCAN_ROWS),
+                is_consistent: self.is_consistent,
+            };
+            let page = match call.store.page(&range).await {
+                Ok(page) => page,
+                Err(error) if error.is_transient() && last.is_some() => break true,
+                Err(error) => return Err(explain(call, view, &range, error).await),
+            };
+            for (_, stored, _) in page.rows {
+                let item = last.insert(decode(&stored)?);
+                if self.segment.is_none_or(|(segment, total)| view.segment_of(item, total) == segment) {
+                    found.add(self, view, item);
+                }
+                if found.scanned == self.limit || found.bytes.max(found.fetched_bytes) >= PAGE_BYTES {
+                    break 'pages true;
+                }
+            }
+            match page.next {
+                None => break false,
+                Some(_) if last.is_some() && call.store.is_late() => break true,
+                Some(next) if self.is_descending => bounds.until = next,
+                Some(next) => bounds.from = next,
+            }
+        };
+        capacity.read(view.table, view.index, found.bytes, self.is_consistent);
+        if found.fetches {
+            capacity.read(view.table, None, found.fetched_bytes, self.is_consistent);
+        }
+        Ok(object([
+            ("Count", Some(found.count.into())),
+            ("ScannedCount", Some(found.scanned.into())),
+            ("Items", (self.select != Some("COUNT")).then(|| found.items.into())),
+            ("LastEvaluatedKey", last.filter(|_| is_cut).map(|last| item_json(&view.place_of(last)))),
+            ("ConsumedCapacity", capacity.of_one()),
+        ]))
+    }
+}
+
+/// The items of a response so far.
+#[derive(Default)]
+struct Found {
+    fetches: bool,
+    items: Vec<Json>,
+    count: usize,
+    scanned: usize,
+    bytes: usize,
+    fetched_bytes: usize,
+}
+
+impl Found {
+    fn add(&mut self, search: &Search<'_>, view: View<'_>, item: &Item) {
+        let projected =
+            view.index.filter(|index| index.included.is_some()).map(|index| view.table.project(index, item));
+        let projected = projected.as_ref().unwrap_or(item);
+        self.scanned += 1;
+        self.bytes += value::size(projected);
+        self.fetched_bytes += if self.fetches { value::size(item) } else { 0 };
+        let visible = if self.fetches { item } else { projected };
+        if search.filter.as_ref().is_none_or(|filter| filter.holds(visible)) {
+            self.count += 1;
+            match (search.select, &search.projection) {
+                (Some("COUNT"), _) => {}
+                (Some("ALL_ATTRIBUTES"), _) | (_, Some(_)) => {
+                    self.items.push(shown(visible, search.projection.as_ref()))
+                }
+                _ => self.items.push(item_json(projected)),
+            }
+        }
+    }
+}
+
+/// The error for a page that could not be read.
+async fn explain(call: Call<'_>, view: View<'_>, range: &Range<'_>, error: Error) -> Error {
+    if let Some((index, key)) =
+        view.index.zip(range.index.as_ref()).filter(|_| view.is_global() && error.is_transient())
+        && call.store.unbuilt_indexes(range.table).await.is_ok_and(|unbuilt| unbuilt.contains(&index_name(key)))
+    {
+        return Error::invalid(format!("Cannot read from backfilling global secondary index: {}", index.name));
+    }
+    error
+}
+
+pub(super) async fn query(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let (name, capacity) = constrain(request, false)?;
+    let legacy = ["AttributesToGet", "QueryFilter", "ConditionalOperator", "KeyConditions"];
+    let expressions = ["ProjectionExpression", "FilterExpression", "KeyConditionExpression"];
+    let mut scope = Scope::new(request, &legacy, &expressions, Dialect::Single)?;
+    let is_descending = request.flag("ScanIndexForward")? == Some(false);
+    let search = Search { is_descending, ..Search::read(request, &mut scope, "QueryFilter")? };
+    let condition = match scope.condition("KeyConditionExpression")? {
+        Some(condition) => KeyCondition::of_expression(condition),
+        None => KeyCondition::of_legacy(legacy::tests(request, "KeyConditions")?),
+    }?;
+    if condition.0.is_empty() {
+        return Err(Error::invalid(
+            "Either the KeyConditions or KeyConditionExpression parameter must be specified in the request.",
+        ));
+    }
+    scope.finish()?;
+    let table = search.table(call, name).await?;
+    let view = search.view(&table)?;
+    let position = search.start.as_ref().map(|start| view.position(start)).transpose()?;
+    let mut bounds = view.bounds(&condition)?;
+    if let Some((start, position)) = search.start.as_ref().zip(position) {
+        view.check_start(start, &condition)?;
+        bounds.pass(position, is_descending);
+    }
+    let filtered = search.filtered_paths().into_iter().map(|path| &path.attribute);
+    if let Some(attribute) = filtered.filter(|attribute| view.key().has(attribute)).min() {
+        let filter = if request.has("QueryFilter") { "QueryFilter" } else { "Filter Expression" };
+        return Err(Error::invalid(format!(
+            "{filter} can only contain non-primary key attributes: Primary key attribute: {attribute}"
+        )));
+    }
+    search.check_scalar_keys(view)?;
+    search.run(call, view, bounds, capacity).await
+}
+
+pub(super) async fn scan(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let (name, capacity) = constrain(request, true)?;
+    let legacy = ["AttributesToGet", "ScanFilter", "ConditionalOperator"];
+    let mut scope = Scope::new(request, &legacy, &["ProjectionExpression", "FilterExpression"], Dialect::Single)?;
+    let mut search = Search::read(request, &mut scope, "ScanFilter")?;
+    search.segment = match (request.integer("Segment")?, request.integer("TotalSegments")?) {
+        (None, None) => Ok(None),
+        (Some(segment), Some(total)) if segment < total => Ok(Some((segment as u64, total as u64))),
+        (Some(_), Some(_)) => Err("The Segment parameter is zero-based and must be less than parameter TotalSegments"),
+        (Some(_), None) => Err("The TotalSegments parameter is required but was not present in the request when Segment parameter is present"),
+        (None, Some(_)) => Err("The Segment parameter is required but was not present in the request when parameter TotalSegments is present"),
+    }
+    .map_err(Error::invalid)?;
+    scope.finish()?;
+    let table = search.table(call, name).await?;
+    let view = search.view(&table)?;
+    let mut bounds = search.segment.map(|(segment, total)| view.segment(segment, total)).unwrap_or_default();
+    if let Some(start) = &search.start {
+        view.check_types(start)?;
+        bounds.pass(view.position(start)?, false);
+        if let Some((segment, total)) =
+            search.segment.filter(|it| view.index.is_none() && view.segment_of(start, it.1) != it.0)
+        {
+            return Err(Error::invalid(format!(
+                "The provided starting key is invalid: Invalid ExclusiveStartKey. Please use ExclusiveStartKey with correct Segment. \
+                 TotalSegments: {total} Segment: {segment}"
+            )));
+        }
+    }
+    search.check_scalar_keys(view)?;
+    search.run(call, view, bounds, capacity).await
+}

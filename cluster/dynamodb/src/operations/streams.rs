@@ -1,0 +1,199 @@
+//! DynamoDB Streams, on the table's change feed. A stream has one shard for each partition, and no shard ever ends.
+//!
+//! ```text
+//!   iterator   the stream's ARN | shard | when it was issued | the feed's cursor        sequence number   1 │ position (20) │ shard (5)
+//! ```
+
+use serde_json::{Value as Json, json};
+use stormglass_node::client::{Change, Cursor, Start};
+
+use super::{Call, object};
+use crate::error::{Error, ErrorKind, Result};
+use crate::request::{Constraints, Members, table_of_arn};
+use crate::table::{REGION, Stream, Table, View};
+use crate::value::{self, decode, item_json};
+
+const ITERATOR_SECONDS: u64 = 15 * 60;
+const SHARD_PREFIX: &str = "shardId-00000000000000000001-";
+const ITERATOR_TYPES: [&str; 4] = ["AT_SEQUENCE_NUMBER", "LATEST", "AFTER_SEQUENCE_NUMBER", "TRIM_HORIZON"];
+
+fn shard_id(shard: usize) -> String {
+    format!("{SHARD_PREFIX}{shard:08x}")
+}
+
+fn sequence_number(shard: u16, position: u64) -> String {
+    format!("1{position:020}{shard:05}")
+}
+
+fn iterator(call: Call<'_>, arn: &str, shard: u16, cursor: &Cursor) -> String {
+    format!("{arn}|{shard}|{}|{cursor}", call.now_seconds())
+}
+
+async fn find(call: Call<'_>, arn: &str) -> Result<(std::sync::Arc<Table>, Stream)> {
+    let name =
+        table_of_arn(arn).filter(|_| arn.contains("/stream/")).ok_or_else(|| Error::invalid("Invalid StreamArn"))?;
+    let missing = || Error::not_found(Some(format!("Stream: {arn}")));
+    let of = |table: std::sync::Arc<Table>| {
+        let stream =
+            table.description.stream.clone().filter(|stream| arn.ends_with(&format!("/stream/{}", stream.label)))?;
+        Some((table, stream))
+    };
+    let if_missing = |error: Error| if error.kind == ErrorKind::ResourceNotFound { missing() } else { error };
+    match of(call.table(name).await.map_err(if_missing)?) {
+        Some(found) => Ok(found),
+        None => of(call.latest_table(name).await.map_err(if_missing)?).ok_or_else(missing),
+    }
+}
+
+pub(super) async fn list(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let mut constraints = Constraints::default();
+    let limit = constraints.within("limit", request.integer("Limit")?, 1..=i64::MAX).unwrap_or(100).min(100) as usize;
+    constraints.finish()?;
+    call.store.catch_up().await?;
+    let names = match request.table_name()? {
+        Some(name) => vec![call.latest_table(name).await?.name.clone()],
+        None => call.store.table_names(),
+    };
+    let after = request.text("ExclusiveStartStreamArn")?.and_then(table_of_arn);
+    let mut streams = Vec::new();
+    for name in names.iter().filter(|name| Some(name.as_str()) > after) {
+        let Some(table) = call.known_table(name)? else { continue };
+        let entry =
+            |stream| json!({ "StreamArn": table.stream_arn(stream), "StreamLabel": stream.label, "TableName": name });
+        streams.extend(table.description.stream.as_ref().map(entry));
+    }
+    let last = streams.get(limit - 1).filter(|_| streams.len() > limit).map(|last| last["StreamArn"].clone());
+    streams.truncate(limit);
+    Ok(object([("Streams", Some(streams.into())), ("LastEvaluatedStreamArn", last)]))
+}
+
+pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let mut constraints = Constraints::default();
+    let arn = constraints.required("streamArn", request.text("StreamArn")?).unwrap_or_default();
+    let limit = constraints.within("limit", request.integer("Limit")?, 1..=i64::MAX).unwrap_or(100).min(100) as usize;
+    constraints.finish()?;
+    let (table, stream) = find(call, arn).await?;
+    let after = request.text("ExclusiveStartShardId")?;
+    // No shard has children.
+    let count = if stream.is_enabled && !request.has("ShardFilter") { call.store.shards() } else { 0 };
+    let mut shards = Vec::from_iter((0..count).filter(|shard| Some(shard_id(*shard).as_str()) > after));
+    let last = shards.get(limit - 1).filter(|_| shards.len() > limit).map(|last| shard_id(*last).into());
+    shards.truncate(limit);
+    let shard = |shard: usize| json!({ "ShardId": shard_id(shard), "SequenceNumberRange": { "StartingSequenceNumber": sequence_number(shard as u16, 0) } });
+    let description = object([
+        ("StreamArn", Some(table.stream_arn(&stream).into())),
+        ("StreamLabel", Some(stream.label.as_str().into())),
+        ("StreamStatus", Some(if stream.is_enabled { "ENABLED" } else { "DISABLED" }.into())),
+        ("StreamViewType", Some(stream.view.as_str().into())),
+        ("CreationRequestDateTime", Some(stream.created_seconds.into())),
+        ("TableName", Some(table.name.as_str().into())),
+        ("KeySchema", Some(table.description.key.json())),
+        ("Shards", Some(shards.into_iter().map(shard).collect())),
+        ("LastEvaluatedShardId", last),
+    ]);
+    Ok(json!({ "StreamDescription": description }))
+}
+
+pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let mut constraints = Constraints::default();
+    let arn = constraints.required("streamArn", request.text("StreamArn")?).unwrap_or_default();
+    let id = constraints.required("shardId", request.text("ShardId")?).unwrap_or_default();
+    let kind = constraints.required("shardIteratorType", request.text("ShardIteratorType")?);
+    let kind = constraints.one_of("shardIteratorType", kind, &ITERATOR_TYPES).unwrap_or_default();
+    let sequence = request.text("SequenceNumber")?;
+    if let Some(rule) = sequence.and_then(|it| Constraints::bound("length", it.len() as i64, 21..=40)) {
+        constraints.violate_unquoted("sequenceNumber", rule);
+    }
+    constraints.finish()?;
+    let (table, stream) = find(call, arn).await?;
+    let shard = id.strip_prefix(SHARD_PREFIX).and_then(|number| u16::from_str_radix(number, 16).ok());
+    let shard = shard.filter(|shard| stream.is_enabled && usize::from(*shard) < call.store.shards());
+    let shard = shard
+        .ok_or_else(|| Error::new(ErrorKind::ResourceNotFound, "Requested resource not found: Shard does not exist"))?;
+    let position = match (kind.ends_with("SEQUENCE_NUMBER"), sequence) {
+        (false, None) => None,
+        (false, Some(_)) => return Err(Error::parameter("SequenceNumber should not be passed for this iterator type")),
+        (true, None) => return Err(Error::parameter("SequenceNumber is required for this iterator type")),
+        (true, Some(given)) => {
+            let position =
+                given.get(1..21).and_then(|it| it.parse().ok()).filter(|it| sequence_number(shard, *it) == given);
+            Some(position.ok_or_else(|| Error::invalid("Invalid SequenceNumber: it is not one of this shard"))?)
+        }
+    };
+    let (_, mut cursor) =
+        call.store.changes(&table.name, shard, if kind == "LATEST" { Start::Now } else { Start::Oldest }, 1).await?;
+    // Only this shard's place counts, and the others would make the iterator long.
+    for other in (0..cursor.shards() as u16).filter(|other| *other != shard) {
+        cursor.seek(other, 0);
+    }
+    // Position 0 stands for the start of the shard, whatever has been trimmed.
+    if let Some(position) =
+        position.map(|it: u64| it.saturating_add((kind == "AFTER_SEQUENCE_NUMBER").into())).filter(|it| *it > 0)
+    {
+        cursor.seek(shard, position);
+    }
+    Ok(json!({ "ShardIterator": iterator(call, arn, shard, &cursor) }))
+}
+
+/// `None` for a write that has changed nothing.
+fn record(table: &Table, stream: &Stream, change: &Change) -> Result<Option<Json>> {
+    let [old, new] = [&change.old_value, &change.value].map(|image| image.as_deref().map(decode).transpose());
+    let (old, new) = (old?, new?);
+    let (name, any) = match (&old, &new) {
+        (None, Some(item)) => ("INSERT", item),
+        (Some(item), None) => ("REMOVE", item),
+        (Some(item), Some(_)) if old != new => ("MODIFY", item),
+        _ => return Ok(None),
+    };
+    let keys = View { table, index: None }.place_of(any.clone());
+    let old = old.filter(|_| stream.view.contains("OLD"));
+    let new = new.filter(|_| stream.view.contains("NEW"));
+    let sequence = sequence_number(change.shard, change.sequence);
+    let id = xxhash_rust::xxh3::xxh3_128(format!("{}{sequence}", table.stream_arn(stream)).as_bytes());
+    let data = object([
+        ("ApproximateCreationDateTime", Some((change.version.wall_micros() / 1_000_000).into())),
+        ("SizeBytes", Some([&keys].into_iter().chain(&old).chain(&new).map(value::size).sum::<usize>().into())),
+        ("Keys", Some(item_json(&keys))),
+        ("OldImage", old.as_ref().map(item_json)),
+        ("NewImage", new.as_ref().map(item_json)),
+        ("SequenceNumber", Some(sequence.into())),
+        ("StreamViewType", Some(stream.view.as_str().into())),
+    ]);
+    Ok(Some(object([
+        ("eventID", Some(format!("{id:032x}").into())),
+        ("eventName", Some(name.into())),
+        ("eventVersion", Some("1.1".into())),
+        ("eventSource", Some("aws:dynamodb".into())),
+        ("awsRegion", Some(REGION.into())),
+        ("dynamodb", Some(data)),
+        (
+            "userIdentity",
+            change.is_expiry.then(|| json!({ "Type": "Service", "PrincipalId": "dynamodb.amazonaws.com" })),
+        ),
+    ])))
+}
+
+pub(super) async fn records(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let mut constraints = Constraints::default();
+    let given = constraints.required("shardIterator", request.text("ShardIterator")?).unwrap_or_default();
+    let limit = constraints.within("limit", request.integer("Limit")?, 1..=1_000).unwrap_or(1_000) as usize;
+    constraints.finish()?;
+    let parsed = match Vec::from_iter(given.splitn(5, '|'))[..] {
+        [arn, shard, issued, cursor] => {
+            Some(arn).zip(shard.parse().ok()).zip(issued.parse::<u64>().ok()).zip(cursor.parse().ok())
+        }
+        _ => None,
+    };
+    let (((arn, shard), issued), cursor) = parsed.ok_or_else(|| Error::invalid("Invalid ShardIterator"))?;
+    if call.now_seconds().saturating_sub(issued) > ITERATOR_SECONDS {
+        return Err(Error::new(
+            ErrorKind::ExpiredIterator,
+            "The shard iterator has expired: it is valid for 15 minutes",
+        ));
+    }
+    let (table, stream) = find(call, arn).await?;
+    let (changes, cursor) = call.store.changes(&table.name, shard, Start::After(cursor), limit).await?;
+    let records =
+        changes.iter().filter_map(|change| record(&table, &stream, change).transpose()).collect::<Result<Vec<_>>>()?;
+    Ok(json!({ "Records": records, "NextShardIterator": iterator(call, arn, shard, &cursor) }))
+}

@@ -1,0 +1,301 @@
+//! TransactGetItems and TransactWriteItems.
+//!
+//! ```text
+//!   read the items ─▶ decide ─▶ one transaction, on condition that they are unchanged ─┬─ committed
+//!        ▲                                                                             │
+//!        ╰──────────────────────────── one has changed ◀───────────────────────────────╯
+//! ```
+//!
+//! The node stores a `ClientRequestToken` with the commit. A repeat may find its own conditions false, so it asks before it is cancelled.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use serde_json::{Value as Json, json};
+use stormglass_node::limits::MAX_TRANSACTION_BYTES;
+use stormglass_node::versioning::Stamp;
+use stormglass_node::world::NodeId;
+
+use super::batch::metrics;
+use super::get::projection;
+use super::mutation::{Draft, Images, Mutation, Verb, back_off};
+use super::write::check_on_failure;
+use super::{Call, object};
+use crate::capacity::{Capacity, asks_for_metrics};
+use crate::error::{Error, ErrorKind, Result};
+use crate::request::{Constraints, Members};
+use crate::store::{Address, Effect, Stored, Token, Transacted, Write};
+use crate::table::Refusal;
+use crate::value::{self, Dialect, decode, item_json, read_key};
+
+const ACTIONS: [(&str, &str, Verb); 4] = [
+    ("Put", "put", Verb::Put),
+    ("Update", "update", Verb::Update),
+    ("Delete", "delete", Verb::Delete),
+    ("ConditionCheck", "conditionCheck", Verb::Check),
+];
+
+fn cancelled(faults: impl IntoIterator<Item = Option<Error>>) -> Error {
+    let reasons =
+        Vec::from_iter(faults.into_iter().map(|it| it.map_or_else(|| json!({ "Code": "None" }), Error::into_reason)));
+    let codes = Vec::from_iter(reasons.iter().filter_map(|reason| reason["Code"].as_str())).join(", ");
+    let message = format!("Transaction cancelled, please refer cancellation reasons for specific reasons [{codes}]");
+    Error::new(ErrorKind::TransactionCanceled, message).with("CancellationReasons", Some(reasons.into()))
+}
+
+fn conflict(count: usize, places: &[usize]) -> Error {
+    let reason = || Error::new(ErrorKind::TransactionConflict, "Transaction is ongoing for the item");
+    cancelled((0..count).map(|place| places.contains(&place).then(reason)))
+}
+
+fn entries(request: Members<'_>) -> Result<Vec<Members<'_>>> {
+    let mut constraints = Constraints::default();
+    let entries = constraints.required("transactItems", request.objects("TransactItems")?);
+    if let Some(count) = entries.as_ref().map(Vec::len) {
+        let shown = if count == 0 { "[]".to_string() } else { format!("[{count} items]") };
+        constraints.length("transactItems", shown, count, 1..=100);
+    }
+    constraints.finish().map(|()| entries.unwrap_or_default())
+}
+
+fn table_of<'r>(action: Members<'r>, prefix: &str, constraints: &mut Constraints) -> Result<&'r str> {
+    let path = format!("{prefix}tableName");
+    let name = constraints.required(&path, action.table_name()?);
+    if let Some(name) = name {
+        constraints.length(&path, name, name.len(), 3..=255);
+        constraints.name_letters(&path, name);
+    }
+    Ok(name.unwrap_or_default())
+}
+
+fn check_distinct<'a>(addresses: impl Iterator<Item = &'a Address>) -> Result<()> {
+    let mut seen = BTreeSet::new();
+    let is_distinct = addresses.into_iter().all(|address| seen.insert(address));
+    is_distinct
+        .then_some(())
+        .ok_or_else(|| Error::invalid("Transaction request cannot include multiple operations on one item"))
+}
+
+pub(super) async fn get(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let mut constraints = Constraints::default();
+    let mut gets = Vec::new();
+    for (place, entry) in (1..).zip(entries(request)?) {
+        gets.extend(constraints.required(&format!("transactItems.{place}.member.get"), entry.object("Get")?));
+    }
+    let mut capacity = Capacity::asked(request, &mut constraints)?;
+    constraints.finish()?;
+    let mut names = Vec::new();
+    for (place, get) in (1..).zip(&gets) {
+        let prefix = format!("transactItems.{place}.member.get.");
+        names.push(table_of(*get, &prefix, &mut constraints)?);
+        constraints.required(&format!("{prefix}key"), get.get("Key"));
+    }
+    constraints.finish()?;
+    let read = |get: &Members<'_>| {
+        let key = get.object("Key")?.map(|key| read_key(key, Dialect::Multiple)).transpose()?.unwrap_or_default();
+        Ok((key, projection(*get, Dialect::Multiple)?))
+    };
+    let gets = gets.iter().map(read).collect::<Result<Vec<_>>>()?;
+    let (mut tables, mut addresses) = (Vec::new(), Vec::new());
+    for (name, (key, _)) in names.into_iter().zip(&gets) {
+        let table = call.table(name).await?;
+        addresses.push(table.key(key).map(|key| Address { table: name.to_string(), key }).map_err(Error::from));
+        tables.push(table);
+    }
+    if addresses.iter().any(Result::is_err) {
+        return Err(cancelled(addresses.into_iter().map(Result::err)));
+    }
+    let addresses = Vec::from_iter(addresses.into_iter().flatten());
+    check_distinct(addresses.iter())?;
+    let stored = call.store.get_together(&addresses).await;
+    let stored =
+        stored.map_err(|it| if it.kind == ErrorKind::TransactionConflict { conflict(gets.len(), &[0]) } else { it })?;
+    capacity.begin_transaction(false);
+    let mut responses = Vec::new();
+    for ((table, (_, projection)), stored) in tables.iter().zip(&gets).zip(stored) {
+        let item = stored.map(|item| decode(&item)).transpose()?;
+        capacity.read(table, None, item.as_ref().map_or(0, value::size), true);
+        let item = item.map(|item| projection.as_ref().map(|it| it.apply(&item)).unwrap_or(item));
+        responses.push(object([("Item", item.filter(|item| !item.is_empty()).as_ref().map(item_json))]));
+    }
+    Ok(object([("Responses", Some(responses.into())), ("ConsumedCapacity", capacity.of_all())]))
+}
+
+/// A validated TransactWriteItems, before its tables are known.
+struct Writes<'r> {
+    drafts: Vec<(&'r str, Draft)>,
+    token: Option<Token>,
+    capacity: Capacity,
+    has_metrics: bool,
+}
+
+fn read_writes(request: Members<'_>) -> Result<Writes<'_>> {
+    let mut constraints = Constraints::default();
+    let mut entries_actions = Vec::new();
+    for (place, entry) in (1..).zip(entries(request)?) {
+        let mut actions = Vec::new();
+        for (member, path, verb) in ACTIONS {
+            let Some(action) = entry.object(member)? else { continue };
+            let prefix = format!("transactItems.{place}.member.{path}.");
+            check_on_failure(action, &prefix, &mut constraints)?;
+            actions.push((verb, action, prefix));
+        }
+        entries_actions.push(actions);
+    }
+    let token = request.text("ClientRequestToken")?;
+    token.into_iter().for_each(|token| constraints.length("clientRequestToken", token, token.chars().count(), 1..=36));
+    let capacity = Capacity::asked(request, &mut constraints)?;
+    let has_metrics = asks_for_metrics(request, &mut constraints)?;
+    constraints.finish()?;
+    let mut named = Vec::new();
+    for actions in &entries_actions {
+        let (verb, action, prefix) = match &actions[..] {
+            [only] => only,
+            [] => {
+                return Err(Error::invalid(
+                    "Invalid Request: TransactWriteRequest should contain Delete or Put or Update request",
+                ));
+            }
+            _ => return Err(Error::invalid("TransactItems can only contain one of Check, Put, Update or Delete")),
+        };
+        named.push((table_of(*action, prefix, &mut constraints)?, *verb, *action));
+        let expression = match verb {
+            Verb::Update => Some(("UpdateExpression", "updateExpression")),
+            Verb::Check => Some(("ConditionExpression", "conditionExpression")),
+            _ => None,
+        };
+        for (member, path) in [verb.subject()].into_iter().chain(expression) {
+            constraints.required(&format!("{prefix}{path}"), action.get(member));
+        }
+    }
+    constraints.finish()?;
+    let drafts =
+        named.into_iter().map(|(name, verb, action)| Ok((name, Draft::read(verb, action, Dialect::Multiple)?)));
+    let digest =
+        || xxhash_rust::xxh3::xxh3_128(request.0["TransactItems"].to_string().as_bytes()).to_be_bytes().to_vec();
+    let token = token.map(|token| (Bytes::from(token.to_string()), digest().into()));
+    Ok(Writes { drafts: drafts.collect::<Result<_>>()?, token, capacity, has_metrics })
+}
+
+fn too_large() -> Error {
+    Error::invalid(
+        "Collection size of items exceeded, which can also be caused by the aggregate size of the items in the transaction \
+         exceeding the 4MB limit",
+    )
+}
+
+/// The reason for which an action cancels its transaction. Some faults fail the request instead.
+fn reason<T>(result: std::result::Result<T, Refusal>) -> Result<Result<T>> {
+    match result {
+        Err(Refusal::Fatal(error)) => Err(error),
+        result => Ok(result.map_err(Error::from)),
+    }
+}
+
+pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> {
+    let Writes { drafts, token, mut capacity, has_metrics } = read_writes(request)?;
+    let bytes: usize = drafts.iter().map(|(_, draft)| value::size(&draft.given)).sum();
+    let mut actions = Vec::new();
+    for (name, draft) in drafts {
+        actions.push(reason(draft.on(call.table(name).await?))?);
+    }
+    check_distinct(actions.iter().flatten().map(|mutation| &mutation.address))?;
+    if bytes > MAX_TRANSACTION_BYTES {
+        return Err(too_large());
+    }
+    actions.iter().flatten().try_for_each(|mutation| call.store.authorize(mutation.need()))?;
+    let (is_replay, images) =
+        Attempts { call, actions: &actions, token, needs_old: capacity.is_wanted() }.run().await?;
+    let mutations = Vec::from_iter(actions.into_iter().flatten());
+    capacity.begin_transaction(!is_replay);
+    for (Mutation { table, .. }, Images { old, new }) in mutations.iter().zip(&images) {
+        match is_replay {
+            true => {
+                capacity.read(table, None, [old, new].into_iter().flatten().map(value::size).max().unwrap_or(0), true)
+            }
+            false => capacity.write(table, old.as_ref(), new.as_ref()),
+        }
+    }
+    Ok(object([
+        ("ConsumedCapacity", capacity.of_all()),
+        ("ItemCollectionMetrics", has_metrics.then(|| metrics(&mutations)).flatten()),
+    ]))
+}
+
+struct Attempts<'a> {
+    call: Call<'a>,
+    /// One with a wrong key is its reason already.
+    actions: &'a [Result<Mutation>],
+    token: Option<Token>,
+    needs_old: bool,
+}
+
+impl Attempts<'_> {
+    /// Returns whether an earlier request has committed it, and each item's images.
+    async fn run(&self) -> Result<(bool, Vec<Images>)> {
+        let store = self.call.store;
+        let addresses = Vec::from_iter(self.actions.iter().flatten().map(|mutation| mutation.address.clone()));
+        let _turn =
+            self.call.shared.locks.take(store, addresses).await.map_err(|_| conflict(self.actions.len(), &[0]))?;
+        let mut attempt = 0;
+        loop {
+            let mut pending = Vec::new();
+            for action in self.actions {
+                pending.push(self.decide(action));
+            }
+            let decided = join_all(pending).await.into_iter().collect::<Result<Vec<_>>>()?;
+            if decided.iter().any(Result::is_err) {
+                return match self.was_committed().await? {
+                    true => Ok((
+                        true,
+                        decided.into_iter().map(|it| it.map(|(images, _)| images).unwrap_or_default()).collect(),
+                    )),
+                    false => Err(cancelled(decided.into_iter().map(Result::err))),
+                };
+            }
+            let (images, writes): (Vec<Images>, Vec<Write>) = decided.into_iter().flatten().unzip();
+            if images.iter().filter(|it| it.old != it.new).flat_map(|it| &it.new).map(value::size).sum::<usize>()
+                > MAX_TRANSACTION_BYTES
+            {
+                return Err(too_large());
+            }
+            match store.transact(writes, self.token.clone()).await? {
+                Transacted::Committed => return Ok((false, images)),
+                Transacted::Replayed => return Ok((true, images)),
+                Transacted::Outdated(_) if !store.is_late() => back_off(self.call, attempt).await,
+                Transacted::Outdated(places) | Transacted::Conflict(places) => {
+                    return Err(conflict(images.len(), &places));
+                }
+            }
+            attempt += 1;
+        }
+    }
+
+    /// The inner error cancels the transaction.
+    async fn decide(&self, action: &Result<Mutation>) -> Result<Result<(Images, Write)>> {
+        let mutation = match action {
+            Ok(mutation) => mutation,
+            Err(reason) => return Ok(Err(reason.clone())),
+        };
+        let read: Option<Stored> = match mutation.reads() || self.needs_old {
+            true => Some(self.call.store.get(&mutation.address, true).await?),
+            false => None,
+        };
+        let decided = reason(mutation.decide(read.as_ref().unwrap_or(&None)))?;
+        Ok(decided.map(|images| {
+            let write = mutation.write(&images, read.as_ref());
+            (images, write)
+        }))
+    }
+
+    /// Asks with a transaction that cannot commit: no item has the version that it expects.
+    async fn was_committed(&self) -> Result<bool> {
+        let Some((token, first)) = self.token.clone().zip(self.actions.iter().flatten().find(|it| it.reads())) else {
+            return Ok(false);
+        };
+        let expected = Some(Some(Stamp { time: 1, node: NodeId(1) }));
+        let question = Write { address: first.address.clone(), effect: Effect::Keep, expected };
+        Ok(self.call.store.transact(vec![question], Some(token)).await? == Transacted::Replayed)
+    }
+}

@@ -1,0 +1,275 @@
+//! The store of a node, in any world. Each call is a request of an in-process client, so the node's service admits, authorizes and
+//! counts it. A call that was certainly not applied is repeated for a second, because a node may be a moment behind the others.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+use futures_util::future::BoxFuture;
+use stormglass_node::access::{Caller, Need, Origin};
+use stormglass_node::client::{
+    Change, Changed, Client, Condition, Cursor, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
+};
+use stormglass_node::metadata::command::{Command, Request};
+use stormglass_node::metadata::{Answer, TableDefinition};
+use stormglass_node::node::Node;
+use stormglass_node::outcome::{self, ErrorCode, Level};
+use stormglass_node::tables::index_name;
+use stormglass_node::world::ClusterWorld;
+
+use super::{Address, Effect, Page, Pending, Range, Store, Stored, Token, Transacted, Write};
+use crate::error::{Error, ErrorKind, Result};
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+const RETRY_FOR: Duration = Duration::from_secs(1);
+const POLL: Duration = Duration::from_millis(2);
+
+/// See the module.
+pub struct NodeStore<W: ClusterWorld> {
+    node: Node<W>,
+    origin: Origin,
+    caller: Caller,
+    began: Instant,
+    /// Of new tables, instead of the cluster's default.
+    pub replication: Option<usize>,
+}
+
+/// A read changes nothing, whatever became of it.
+fn of_read(error: impl Into<outcome::Error>) -> outcome::Error {
+    let error = error.into();
+    outcome::Error::not_applied(error.code, error.message)
+}
+
+fn level(is_consistent: bool) -> Level {
+    if is_consistent { Level::Quorum } else { Level::ONE }
+}
+
+impl<W: ClusterWorld> NodeStore<W> {
+    /// For one request of this client.
+    ///
+    /// # Errors
+    ///
+    /// The node does not accept its credential.
+    pub fn new(node: &Node<W>, origin: Origin) -> Result<Self> {
+        let caller = node.authenticate_from(&origin, "dynamodb")?;
+        Ok(Self { node: node.clone(), origin, caller, began: node.world().clock().now(), replication: None })
+    }
+
+    fn elapsed(&self) -> Duration {
+        self.node.world().clock().now().saturating_since(self.began)
+    }
+
+    async fn call<T, F>(
+        &self,
+        table: &str,
+        attempt: impl Fn(Client<W>, Duration) -> F,
+    ) -> std::result::Result<T, outcome::Error>
+    where
+        F: Future<Output = std::result::Result<T, outcome::Error>>,
+    {
+        let (until, mut pause) = ((self.elapsed() + RETRY_FOR).min(TIMEOUT / 2), POLL);
+        loop {
+            let Some(left) = TIMEOUT.checked_sub(self.elapsed()).filter(|left| *left > POLL) else {
+                return Err(outcome::Error::not_applied(ErrorCode::Timeout, "the request has timed out"));
+            };
+            let client = Client::within_for(&self.node, self.origin.clone()).without_session().in_keyspace(table);
+            match attempt(client, left).await {
+                Err(error) if error.code == ErrorCode::Unavailable && !error.is_unknown() && self.elapsed() < until => {
+                }
+                result => return result,
+            }
+            self.sleep(pause).await;
+            pause = (2 * pause).min(RETRY_FOR / 10);
+        }
+    }
+
+    /// Sends a request to the metadata group, and waits until this node has applied everything that it has seen or done.
+    async fn administer(&self, request: Request) -> std::result::Result<(), outcome::Error> {
+        let request = &request;
+        let answer =
+            self.call("", |mut client, left| async move { Ok(client.administer(request.clone(), left).await?) });
+        let (Answer::Changed { index } | Answer::Documents { applied: index, .. }) = answer.await? else {
+            return Ok(());
+        };
+        while self.node.group().is_some_and(|group| group.view().status.applied < index) {
+            if self.elapsed() > TIMEOUT {
+                return Err(outcome::Error::unknown(ErrorCode::Timeout, "this node is behind the metadata leader"));
+            }
+            self.sleep(POLL).await;
+        }
+        Ok(())
+    }
+}
+
+impl<W: ClusterWorld> Store for NodeStore<W> {
+    fn now_micros(&self) -> u64 {
+        self.node.world().clock().wall().micros
+    }
+
+    fn agreed_micros(&self) -> BoxFuture<'_, u64> {
+        Box::pin(async { self.node.expiry_time(RETRY_FOR).await.micros })
+    }
+
+    fn is_late(&self) -> bool {
+        self.elapsed() > TIMEOUT / 2
+    }
+
+    fn sleep(&self, time: Duration) -> BoxFuture<'_, ()> {
+        let clock = self.node.world().clock();
+        Box::pin(clock.sleep_until(clock.now() + time))
+    }
+
+    fn authorize(&self, need: Need<'_>) -> Result<()> {
+        Ok(self.node.authorize(&self.caller, need, "dynamodb")?)
+    }
+
+    fn catch_up(&self) -> Pending<'_, ()> {
+        let read = Request::Read { prefix: "rules".to_string(), after: String::new(), stale: false };
+        Box::pin(async { Ok(self.administer(read).await.map_err(of_read)?) })
+    }
+
+    fn table(&self, name: &str) -> Option<Arc<TableDefinition>> {
+        self.node.keyspaces().table(name).cloned()
+    }
+
+    fn table_names(&self) -> Vec<String> {
+        let catalog = self.node.keyspaces();
+        let is_shown = |name: &&str| catalog.table(name).is_some() && self.caller.may(Need::Describe(name));
+        catalog.names().filter(is_shown).map(str::to_string).collect()
+    }
+
+    fn define<'a>(&'a self, name: &'a str, table: TableDefinition, has_feed: Option<bool>) -> Pending<'a, bool> {
+        let command = Command::DefineTable { name: name.to_string(), table, replication: self.replication, has_feed };
+        Box::pin(async {
+            match self.administer(Request::Change(command)).await {
+                Err(error) if error.code == ErrorCode::Conflict && !error.is_unknown() => Ok(false),
+                result => Ok(result.map(|()| true)?),
+            }
+        })
+    }
+
+    fn drop_table<'a>(&'a self, name: &'a str) -> Pending<'a, ()> {
+        Box::pin(async {
+            Ok(self.administer(Request::Change(Command::DropKeyspace { name: name.to_string() })).await?)
+        })
+    }
+
+    fn unbuilt_indexes<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<String>> {
+        Box::pin(async move {
+            let states =
+                self.call(table, |mut client, left| async move { client.indexes(table, left).await.map_err(of_read) });
+            Ok(states.await?.into_iter().filter(|it| it.partitions_to_build > 0).map(|it| it.name).collect())
+        })
+    }
+
+    fn get<'a>(&'a self, Address { table, key }: &'a Address, is_consistent: bool) -> Pending<'a, Stored> {
+        Box::pin(async move {
+            let read = self.call(table, |mut client, left| async move {
+                client.read(key.clone(), level(is_consistent), left).await.result.map_err(of_read)
+            });
+            let entry = read.await?;
+            Ok(entry.values.into_iter().next().zip(entry.version))
+        })
+    }
+
+    fn get_together<'a>(&'a self, addresses: &'a [Address]) -> Pending<'a, Vec<Option<Bytes>>> {
+        Box::pin(async move {
+            let reads = &Transaction::new(addresses.iter().map(|it| Item::get(&it.table, it.key.clone())));
+            let items =
+                self.call("", |mut client, left| async move { client.transact(reads, left).await?.committed() });
+            Ok(items.await?.into_iter().map(|item| item.value).collect())
+        })
+    }
+
+    fn page<'a>(&'a self, range: &'a Range<'a>) -> Pending<'a, Page> {
+        Box::pin(async move {
+            let (from, until) = (range.from.clone(), range.until.clone());
+            let search = match &range.index {
+                Some(key) => Search::positions(&index_name(key), from, until),
+                None => Search::keys(from, until),
+            };
+            let search = &search.descending(range.is_descending);
+            let page = self.call(range.table, |mut client, left| async move {
+                let level = level(range.is_consistent);
+                client.search(search, Bytes::new(), range.limit, level, left).await.result.map_err(of_read)
+            });
+            let page = page.await?;
+            let rows = page.rows.into_iter().map(|row| Some((row.key, row.value, row.version?)));
+            Ok(Page { rows: rows.collect::<Option<_>>().ok_or_else(|| Error::corrupt("a page"))?, next: page.next })
+        })
+    }
+
+    fn write(&self, write: Write) -> Pending<'_, std::result::Result<(), Stored>> {
+        Box::pin(async move {
+            let Write { address, effect, expected } = &write;
+            let changed = self.call(&address.table, |mut client, left| async move {
+                let value =
+                    if let Effect::Put(item) | Effect::Expire(item) = effect { Some(item.clone()) } else { None };
+                client
+                    .set_expiry(matches!(effect, Effect::Expire(_)).then_some(Expiry::After(Duration::from_millis(1))));
+                let condition = expected.map(|version| version.map_or(Condition::Absent, Condition::Version));
+                Ok(client.put_or_delete_if(address.key.clone(), value, condition, Level::Quorum, left).await.result?)
+            });
+            Ok(match changed.await? {
+                Changed::Made(_) => Ok(()),
+                Changed::Differs(current) => Err(current.value.zip(current.version)),
+            })
+        })
+    }
+
+    fn transact(&self, writes: Vec<Write>, token: Option<Token>) -> Pending<'_, Transacted> {
+        let item = |Write { address: Address { table, key }, effect, expected }| {
+            let item = match effect {
+                Effect::Put(item) | Effect::Expire(item) => Item::put(table, key, item),
+                Effect::Delete => Item::delete(table, key),
+                Effect::Keep => Item::get(table, key),
+            };
+            let requirement = expected.map(|version| version.map_or(Requirement::Absent, Requirement::Version));
+            requirement.into_iter().fold(item, Item::when)
+        };
+        let mut transaction = Transaction::new(writes.into_iter().map(item));
+        if let Some((token, digest)) = token {
+            transaction = transaction.with_idempotency_key([b"dynamodb:", &token[..]].concat()).for_purpose(digest);
+        }
+        Box::pin(async move {
+            let transaction = &transaction;
+            let ended =
+                self.call("", |mut client, left| async move { client.transact(transaction, left).await }).await?;
+            if ended.is_committed {
+                return Ok(if ended.is_replay { Transacted::Replayed } else { Transacted::Committed });
+            }
+            let mut outdated = Vec::new();
+            for (place, reason) in ended.items.into_iter().enumerate().filter_map(|(at, it)| Some((at, it.reason?))) {
+                match reason.code {
+                    ErrorCode::ConditionFailed => outdated.push(place),
+                    ErrorCode::Conflict => return Ok(Transacted::Conflict(vec![place])),
+                    _ => return Err(reason.into()),
+                }
+            }
+            Ok(Transacted::Outdated(outdated))
+        })
+    }
+
+    fn shards(&self) -> usize {
+        self.node.group().map_or(0, |group| group.placement().partitions() as usize)
+    }
+
+    fn changes<'a>(
+        &'a self,
+        table: &'a str,
+        shard: u16,
+        start: Start,
+        limit: usize,
+    ) -> Pending<'a, (Vec<Change>, Cursor)> {
+        Box::pin(async move {
+            let start = &start;
+            let read = self.call(table, |mut client, left| async move {
+                let mut watch = Watch::new(start.clone()).of_shard(shard);
+                Ok((client.watch(&mut watch, limit, left).await?.changes, watch.cursor().cloned()))
+            });
+            let (changes, cursor) = read.await?;
+            Ok((changes, cursor.ok_or_else(|| Error::new(ErrorKind::InternalServerError, "the feed has no cursor"))?))
+        })
+    }
+}

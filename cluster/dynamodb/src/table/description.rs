@@ -1,0 +1,97 @@
+//! The stored description of a table. Its serde names are a format: add fields with a default, and rename none.
+//!
+//! Throughput, the billing mode and the table class are stored and reported, and limit nothing.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+use stormglass_node::tables::KeyAttribute;
+
+/// Only a global index has several attributes in a part.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct KeySchema {
+    pub(crate) hash: Vec<KeyAttribute>,
+    pub(crate) range: Vec<KeyAttribute>,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Throughput {
+    pub(crate) read: i64,
+    pub(crate) write: i64,
+    pub(crate) decreases: u32,
+    pub(crate) increased_seconds: Option<u64>,
+    pub(crate) decreased_seconds: Option<u64>,
+}
+
+/// The most read and write units.
+pub(crate) type OnDemand = [Option<i64>; 2];
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Index {
+    pub(crate) name: String,
+    pub(crate) is_local: bool,
+    pub(crate) key: KeySchema,
+    /// The attributes that it has besides all keys; `None` for all.
+    pub(crate) included: Option<Vec<String>>,
+    pub(crate) throughput: Throughput,
+    pub(crate) on_demand: OnDemand,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Stream {
+    pub(crate) label: String,
+    pub(crate) view: String,
+    pub(crate) created_seconds: u64,
+    pub(crate) is_enabled: bool,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Description {
+    pub(crate) id: String,
+    pub(crate) created_seconds: u64,
+    pub(crate) key: KeySchema,
+    /// The names of the key attributes, in the order in which they were defined.
+    pub(crate) defined: Vec<String>,
+    pub(crate) indexes: Vec<Index>,
+    /// `None` for `PAY_PER_REQUEST`.
+    pub(crate) throughput: Option<Throughput>,
+    pub(crate) on_demand: OnDemand,
+    pub(crate) class: Option<String>,
+    pub(crate) is_protected: bool,
+    /// The latest one.
+    pub(crate) stream: Option<Stream>,
+    /// The attribute with the time of expiry.
+    pub(crate) time_to_live: Option<String>,
+    pub(crate) tags: BTreeMap<String, String>,
+}
+
+impl KeySchema {
+    pub(crate) fn attributes(&self) -> impl Iterator<Item = &KeyAttribute> + Clone {
+        self.hash.iter().chain(&self.range)
+    }
+
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.attributes().any(|attribute| attribute.name == name)
+    }
+
+    pub(crate) fn json(&self) -> Json {
+        let kinds = self.hash.iter().map(|it| (it, "HASH")).chain(self.range.iter().map(|it| (it, "RANGE")));
+        kinds.map(|(attribute, kind)| json!({ "AttributeName": attribute.name, "KeyType": kind })).collect()
+    }
+}
+
+impl Description {
+    /// The key attribute of this name, of the table or of any index.
+    pub(crate) fn attribute(&self, name: &str) -> Option<&KeyAttribute> {
+        let of_indexes = self.indexes.iter().flat_map(|index| index.key.attributes());
+        self.key.attributes().chain(of_indexes).find(|attribute| attribute.name == name)
+    }
+
+    pub(crate) fn enabled_stream(&self) -> Option<&Stream> {
+        self.stream.as_ref().filter(|stream| stream.is_enabled)
+    }
+}

@@ -1,0 +1,64 @@
+//! A table as the operations see it.
+//!
+//! ```text
+//!   description   what CreateTable and UpdateTable have said; it is stored in the cluster's metadata
+//!   keys          checks keys and items against it          ranges   turns a key condition into a range of keys
+//! ```
+
+mod description;
+mod keys;
+mod ranges;
+
+use stormglass_node::metadata::TableDefinition;
+use stormglass_node::tables::KeyAttribute;
+
+pub(crate) use self::description::{Description, Index, KeySchema, OnDemand, Stream, Throughput};
+pub(crate) use self::keys::{Refusal, mismatch};
+pub(crate) use self::ranges::{Bounds, View};
+use crate::error::{Error, Result};
+
+/// All tables are in this region and account.
+pub(crate) const REGION: &str = "us-east-1";
+pub(crate) const ACCOUNT: &str = "000000000000";
+
+#[derive(Debug)]
+pub(crate) struct Table {
+    pub(crate) name: String,
+    /// Changes with every change of the description.
+    pub(crate) revision: u64,
+    pub(crate) description: Description,
+}
+
+impl Table {
+    pub(crate) fn of(name: &str, definition: &TableDefinition) -> Result<Self> {
+        let description =
+            serde_json::from_str(&definition.description).map_err(|_| Error::corrupt("the table's description"))?;
+        Ok(Self { name: name.to_string(), revision: definition.id, description })
+    }
+
+    /// What the node must know to store and index the items.
+    pub(crate) fn definition(&self) -> TableDefinition {
+        let description = &self.description;
+        let attributes = |key: &KeySchema| Vec::from_iter(key.attributes().cloned());
+        let indexes = description.indexes.iter().map(|index| attributes(&index.key));
+        TableDefinition {
+            id: self.revision,
+            key: attributes(&description.key),
+            indexes: indexes.chain(self.expiry_key().map(|attribute| vec![attribute])).collect(),
+            description: serde_json::to_string(description).expect("a description serializes to JSON"),
+        }
+    }
+
+    /// The key of the hidden index in which expired items are found.
+    pub(crate) fn expiry_key(&self) -> Option<KeyAttribute> {
+        self.description.time_to_live.clone().map(|name| KeyAttribute { name, kind: 'N' })
+    }
+
+    pub(crate) fn arn(&self) -> String {
+        format!("arn:aws:dynamodb:{REGION}:{ACCOUNT}:table/{}", self.name)
+    }
+
+    pub(crate) fn stream_arn(&self, stream: &Stream) -> String {
+        format!("{}/stream/{}", self.arn(), stream.label)
+    }
+}

@@ -1,0 +1,95 @@
+//! What happens to a table as a whole: a new index, its stream, expiry, a backup, and its deletion.
+//! Each test has a node of its own.
+
+use serde_json::{Value, json};
+
+use super::{Endpoint, definitions, item, key, key_schema, query, single, table, with};
+use crate::support::{ClusterFiles, wait_until};
+
+fn fill(node: &Endpoint) {
+    (0..20).for_each(|sort| drop(node.must("PutItem", json!({ "TableName": "things", "Item": item("a", sort) }))));
+}
+
+fn describe(node: &Endpoint, name: &str) -> Value {
+    node.must("DescribeTable", json!({ "TableName": name }))["Table"].take()
+}
+
+fn await_indexes(node: &Endpoint, name: &str) {
+    wait_until("the indexes are built", || {
+        describe(node, name)["GlobalSecondaryIndexes"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .all(|index| index["IndexStatus"] == "ACTIVE")
+    });
+}
+
+#[test]
+fn an_index_added_later_has_the_old_items_and_a_new_table_of_the_same_name_has_none() {
+    let (node, _folder) = single();
+    fill(&node);
+    let index = json!({ "IndexName": "later", "KeySchema": key_schema("g", "p"), "Projection": { "ProjectionType": "KEYS_ONLY" } });
+    let change = json!({ "TableName": "things", "AttributeDefinitions": definitions(), "GlobalSecondaryIndexUpdates": [{ "Create": index }] });
+    node.must("UpdateTable", change);
+    await_indexes(&node, "things");
+    assert_eq!(
+        node.all("Query", with(query("things", "g", "all"), json!({ "IndexName": "later", "Limit": 7 }))).len(),
+        20
+    );
+    node.refuses("ResourceInUseException", "CreateTable", table("things"));
+    node.must("DeleteTable", json!({ "TableName": "things" }));
+    node.refuses("ResourceNotFoundException", "GetItem", json!({ "TableName": "things", "Key": key("a", 1) }));
+    node.must("CreateTable", table("things"));
+    assert_eq!(node.all("Scan", json!({ "TableName": "things" })), [] as [Value; 0]);
+}
+
+#[test]
+fn the_stream_has_each_change_once_and_marks_an_expiry() {
+    let (node, _folder) = single();
+    let lifetime = json!({ "Enabled": true, "AttributeName": "expires" });
+    node.must("UpdateTimeToLive", json!({ "TableName": "things", "TimeToLiveSpecification": lifetime }));
+    let yesterday = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() - 86_400;
+    let expired = with(item("a", 1), json!({ "expires": { "N": yesterday.to_string() } }));
+    // A write that changes nothing has no record.
+    for item in [&item("a", 1), &item("a", 1), &expired] {
+        node.must("PutItem", json!({ "TableName": "things", "Item": item }));
+    }
+    let arn = describe(&node, "things")["LatestStreamArn"].take();
+    let shards = node.must("DescribeStream", json!({ "StreamArn": arn }))["StreamDescription"]["Shards"].take();
+    let start =
+        |shard: &Value| json!({ "StreamArn": arn, "ShardId": shard["ShardId"], "ShardIteratorType": "TRIM_HORIZON" });
+    let iterator = |shard| node.must("GetShardIterator", start(shard))["ShardIterator"].take();
+    let (mut iterators, mut records) = (Vec::from_iter(shards.as_array().unwrap().iter().map(iterator)), Vec::new());
+    wait_until("the item has expired", || {
+        std::thread::sleep(std::time::Duration::from_millis(500));
+        for iterator in &mut iterators {
+            let mut page = node.must("GetRecords", json!({ "ShardIterator": iterator }));
+            records.append(page["Records"].as_array_mut().unwrap());
+            *iterator = page["NextShardIterator"].take();
+        }
+        records.len() >= 3
+    });
+    assert_eq!(Vec::from_iter(records.iter().map(|record| &record["eventName"])), ["INSERT", "MODIFY", "REMOVE"]);
+    assert_eq!(
+        (&records[2]["dynamodb"]["OldImage"], &records[2]["userIdentity"]["Type"]),
+        (&expired, &json!("Service"))
+    );
+}
+
+#[test]
+fn a_backup_restores_a_table_with_its_index_into_another_cluster() {
+    let (node, folder) = single();
+    fill(&node);
+    node.command("cluster backup");
+    let other = tempfile::tempdir().unwrap();
+    let target = Endpoint::start(&ClusterFiles::new(other.path(), 1, ""), 1);
+    target.must("ListTables", json!({}));
+    let backups = folder.path().join("backups");
+    let words = ["cluster", "restore", "--into", &target.address, "--keyspace", "things", "--as", "copy", "--backups"];
+    let printed = crate::support::stormglass(&[&words[..], &[backups.to_str().unwrap()]].concat());
+    assert_eq!(printed.code, 0, "{printed:?}");
+    await_indexes(&target, "copy");
+    let by_index =
+        |node: &Endpoint, name| node.all("Query", with(query(name, "g", "all"), json!({ "IndexName": "by-g" })));
+    assert_eq!((by_index(&target, "copy"), 20), (by_index(&node, "things"), by_index(&target, "copy").len()));
+}
