@@ -12,6 +12,7 @@ mod campaigns;
 mod check_command;
 mod commands;
 mod determinism;
+mod dynamodb;
 mod features;
 mod full_runs;
 mod histories;

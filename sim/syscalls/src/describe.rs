@@ -7,7 +7,7 @@ use crate::disk::{Disk, Loss, Losses};
 use crate::history::{Change, Operation, SyncCall};
 
 /// Escapes the control characters that a terminal would act on, and the characters that XML cannot represent.
-pub(crate) fn printable(text: &str) -> String {
+pub fn printable(text: &str) -> String {
     let mut printable = String::new();
     for char in text.chars() {
         match char {

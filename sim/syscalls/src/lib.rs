@@ -52,6 +52,8 @@ mod replay;
 mod report;
 mod run;
 mod search;
+#[doc(hidden)]
+pub mod supervise;
 pub mod trace;
 mod tree;
 mod triage;

@@ -20,7 +20,7 @@ use super::source::{Source, package_of, paths};
 fn forbidden(package: &str) -> &'static [&'static str] {
     match package {
         "engine" => &["cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "reports", "madsim"],
-        "cluster/node" | "cluster/real-node" => {
+        "cluster/node" | "cluster/real-node" | "cluster/dynamodb" => {
             &["stormglass_server", "stormglass_commands", "stormglass_cli", "clap", "sim", "reports", "madsim"]
         }
         "cluster/server" => &["stormglass_commands", "stormglass_cli", "clap", "sim", "reports", "madsim"],
@@ -31,7 +31,7 @@ fn forbidden(package: &str) -> &'static [&'static str] {
         | "sim/harness" | "sim/syscalls" => {
             &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim"]
         }
-        "sim/node" | "sim/runner" | "sim/tools" => &["sim"],
+        "sim/dynamodb" | "sim/node" | "sim/runner" | "sim/tools" => &["sim"],
         _ => &[],
     }
 }

@@ -177,7 +177,7 @@ fn of_plan(plan: &Scenario) -> Vec<Feature> {
         DataModel::Keys => Feature::Ttl,
         DataModel::Documents => Feature::Documents,
         DataModel::Cells => Feature::Cells,
-        DataModel::Counters | DataModel::Transactions => Feature::Linearizable,
+        DataModel::Counters | DataModel::Transactions | DataModel::Tables => Feature::Linearizable,
     });
     keyspaces.chain(models).collect()
 }

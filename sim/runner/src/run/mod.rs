@@ -13,6 +13,8 @@ mod activity;
 mod addresses;
 mod agreement;
 #[doc(hidden)]
+pub mod application;
+#[doc(hidden)]
 pub mod arrivals;
 mod audit;
 mod backups;

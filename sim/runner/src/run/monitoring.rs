@@ -23,7 +23,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use cluster::client::Client;
 use cluster::coordinator::{Failure, FailureKind};
-use cluster::ring::Placement;
+use cluster::ring::{Placement, Token};
 use cluster::system::SYSTEM_TABLES;
 use cluster::wire::HotState;
 use cluster::world::{ClientId, NodeId};
@@ -328,8 +328,14 @@ impl Questioner {
     fn judge_hot(&mut self, node: NodeId, hot: &HotState) {
         for count in &hot.most {
             let Some(key) = &count.key else { continue };
+            // The key of a table's item begins with its token.
+            let token = key.first_chunk().filter(|_| count.keyspace.starts_with("model-tables"));
             let key = String::from_utf8_lossy(key);
-            let partition = u32::from(self.cluster.explain(&count.keyspace, &key).partition.0);
+            let partition = match token {
+                Some(token) => Token(u64::from_be_bytes(*token)).partition(self.cluster.placement().partitions()),
+                None => self.cluster.explain(&count.keyspace, &key).partition,
+            };
+            let partition = u32::from(partition.0);
             if count.partition != partition {
                 self.wrong(format!("{node} reports {key} in partition {}, but it is in {partition}", count.partition));
             }

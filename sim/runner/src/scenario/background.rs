@@ -21,10 +21,14 @@ pub enum DataModel {
     Cells,
     Counters,
     Transactions,
+    Tables,
 }
 
 impl DataModel {
-    /// With their names in scenario files.
+    /// Only `storm` has its workload, so only some seeds draw it.
+    pub const TABLES: (&'static str, Self) = ("tables", Self::Tables);
+
+    /// The others, with their names in scenario files.
     pub const ALL: [(&'static str, Self); 5] = [
         ("keys", Self::Keys),
         ("documents", Self::Documents),
@@ -34,7 +38,7 @@ impl DataModel {
     ];
 
     pub fn name(self) -> &'static str {
-        Self::ALL[self as usize].0
+        Self::ALL.get(self as usize).unwrap_or(&Self::TABLES).0
     }
 }
 

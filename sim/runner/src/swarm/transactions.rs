@@ -10,6 +10,9 @@ use crate::scenario::{DataModel, Scenario};
 /// Every seed from this one on generates a scenario with transactions.
 pub(super) const FIRST_SEED: u64 = 1_000_000_000_000_000;
 
+/// From this one on, the DynamoDB endpoint is used too, or instead.
+const FIRST_SEED_OF_TABLES: u64 = 2 * FIRST_SEED;
+
 const SITES: [&str; 12] = [
     "a publisher waits before it appends",
     "a publisher waits before it trims",
@@ -33,7 +36,13 @@ pub(super) fn generate(seed: u64) -> Scenario {
         plan.models.contains(&DataModel::Transactions) && last.is_none_or(|last| Feature::Transactions.is_in(last))
     };
     let plans = std::iter::repeat_with(|| Scenario::generate(rng.below(FIRST_SEED)));
-    let plan = { plans }.find(reaches_them).expect("the sequence has no end");
+    let mut plan = { plans }.find(reaches_them).expect("the sequence has no end");
+    if seed >= FIRST_SEED_OF_TABLES {
+        plan.models.insert(DataModel::Tables);
+        if rng.chance(2, 3) {
+            plan.models.remove(&DataModel::Transactions);
+        }
+    }
     Scenario { name: super::named(seed).0, seed, ..plan }
 }
 

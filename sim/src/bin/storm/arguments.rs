@@ -41,6 +41,8 @@ pub(crate) enum Command {
     Determinism(crate::determinism::Determinism),
     /// Show where two runs diverge.
     Diff(crate::diff::Diff),
+    /// Serve DynamoDB's protocol from a simulated cluster, and run an application's tests against its faults.
+    Dynamodb(crate::dynamodb::Dynamodb),
     /// Simulate power loss at every I/O boundary of the storage engine, and check recovery.
     Crashes(Crashes),
     /// Check an operation history from any database for linearizability.

@@ -14,6 +14,7 @@ mod coverage;
 mod crashes;
 mod determinism;
 mod diff;
+mod dynamodb;
 mod explain;
 mod fuzz;
 mod generate;
@@ -26,6 +27,7 @@ mod report;
 mod results;
 mod run;
 mod shrink;
+mod signals;
 mod syscalls;
 mod threads;
 mod transactions;
@@ -46,6 +48,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let json = arguments.json;
+    stormglass_sim_dynamodb::register();
     let done = match &arguments.command {
         Command::Run(run) => run::run(run, json),
         Command::Fuzz(fuzz) => fuzz::fuzz(fuzz, json),
@@ -53,6 +56,7 @@ fn main() -> ExitCode {
         Command::Explain(explain) => explain::explain(explain, json),
         Command::Determinism(determinism) => determinism::determinism(determinism, json),
         Command::Diff(diff) => diff::diff(diff, json),
+        Command::Dynamodb(dynamodb) => dynamodb::dynamodb(dynamodb, json),
         Command::Crashes(crashes) => crashes::crashes(crashes, json),
         Command::Check(arguments) => check::check(arguments, json),
         Command::Generate(arguments) => generate::generate(arguments, json),

@@ -6,8 +6,9 @@
 //! | `cells` | `cells.rs` | `columns.rs` (versions, deletes and retention) |
 //! | `counters` | `counters.rs` | each client's own count |
 //! | `transactions` | `transactions/` | invariants, and the transaction checker |
+//! | `tables` | the package `stormglass-sim-dynamodb`, through `application.rs` | invariants |
 //!
-//! Except for the last two, one client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
+//! Except for the last three, one client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
 //! with the database.
 
 mod cells;
@@ -31,6 +32,7 @@ use self::counters::Counters;
 use self::documents::Documents;
 use self::session::Session;
 use self::transactions::Transactions;
+use super::application::{self, Application, Stage};
 use super::nodes::Cluster;
 use crate::scenario::{DataModel, Scenario};
 use crate::world::{SimulatedTask, Simulator};
@@ -90,11 +92,20 @@ pub(super) fn create_keyspaces(simulator: &Simulator, plan: &Scenario) -> Vec<Co
             kind: kind.clone(),
         })
     };
-    plan.models.iter().copied().flat_map(create).collect()
+    own_models(plan).flat_map(create).collect()
+}
+
+/// The models whose drivers are in this package.
+fn own_models(plan: &Scenario) -> impl Iterator<Item = DataModel> {
+    plan.models.iter().copied().filter(|model| *model != DataModel::Tables)
 }
 
 /// One task for each model.
-pub(super) struct Drivers(Vec<SimulatedTask<(Driver, Session)>>);
+pub(super) struct Drivers {
+    own: Vec<SimulatedTask<(Driver, Session)>>,
+    /// It returns `None` in a program that lacks the workload.
+    tables: Option<SimulatedTask<Option<Box<dyn Application>>>>,
+}
 
 /// Sends requests until the workload ends.
 pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Drivers {
@@ -113,14 +124,29 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, z
             (driver, session)
         })
     };
-    Drivers(plan.models.iter().copied().map(spawn).collect())
+    let own = own_models(plan).map(spawn).collect();
+    let tables = plan.models.contains(&DataModel::Tables).then(|| {
+        let tables = application::tables(Stage::new(simulator, cluster, plan, zero));
+        simulator.spawn(async move {
+            let mut tables = tables?;
+            tables.run().await;
+            Some(tables)
+        })
+    });
+    Drivers { own, tables }
 }
 
 impl Drivers {
     /// Waits for the last requests. If the cluster is healthy, also finishes open migrations and compares all data.
     pub(super) async fn finish(self, is_healthy: bool) -> Findings {
         let mut all = Findings::default();
-        for task in self.0 {
+        if let Some(task) = self.tables {
+            (all.compared, all.wrong) = match task.join().await.expect("drivers are not cancelled") {
+                Some(mut tables) => tables.finish(is_healthy).await,
+                None => (0, vec!["this program lacks the model `tables`; run the scenario with `storm`".to_string()]),
+            };
+        }
+        for task in self.own {
             let (driver, mut session) = task.join().await.expect("drivers are not cancelled");
             match driver {
                 Driver::Transactions(mut transactions) => Box::pin(transactions.finish(&mut session, is_healthy)).await,

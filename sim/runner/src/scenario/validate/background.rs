@@ -34,7 +34,8 @@ impl Validator {
         if !names.is_empty() && !cluster.metadata {
             self.refuse(FieldPath::root().key("models"), Contradiction::NoMetadataGroup);
         }
-        names.iter().filter_map(|name| self.optional(&Some(name.clone()), |text| word(text, &DataModel::ALL))).collect()
+        let known = [&DataModel::ALL[..], &[DataModel::TABLES]].concat();
+        names.iter().filter_map(|name| self.optional(&Some(name.clone()), |text| word(text, &known))).collect()
     }
 
     pub(super) fn components(&mut self, names: &[Text]) -> BTreeSet<Component> {

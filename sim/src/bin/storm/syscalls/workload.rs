@@ -1,17 +1,17 @@
 //! `storm syscalls --workload`: crash-tests any program.
-//! The test itself is in `stormglass_syscalls`; this module has its flags, progress bar and signal handling.
+//! The test itself is in `stormglass_syscalls`; this module has its flags and its progress bar.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use stormglass_syscalls::{FileSystem, Model, Options, Sectors};
-use tokio::signal::unix::{SignalKind, signal};
 
 use super::Syscalls;
+use crate::signals::cancel_on_signals;
 use crate::{Failed, print, progress};
 
 #[derive(Debug, Args)]
@@ -91,19 +91,4 @@ pub(super) fn crash_test(options: &Options, json: bool) -> Result<ExitCode, Fail
         .map_err(|error| if error.is_environment() { Failed::environment(error) } else { Failed::usage(error) })?;
     print(&if json { report.json() } else { report.text() });
     Ok(ExitCode::from(report.verdict.exit_code()))
-}
-
-/// Sets `cancel` on a termination signal, for as long as the returned runtime lives. The user's commands run in process groups
-/// of their own, so they would outlive this process if it just died.
-fn cancel_on_signals(cancel: &Arc<AtomicBool>) -> std::io::Result<tokio::runtime::Runtime> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-    let _context = runtime.enter();
-    for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()] {
-        let (mut signals, cancel) = (signal(kind)?, Arc::clone(cancel));
-        runtime.spawn(async move {
-            signals.recv().await;
-            cancel.store(true, Ordering::Relaxed);
-        });
-    }
-    Ok(runtime)
 }

@@ -1,0 +1,73 @@
+//! One endpoint for each node of a simulated cluster. A request runs in its node's process, and so ends with a crash.
+//! The connection between an application and the node is not simulated.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use bytes::Bytes;
+use engine::world::{TaskHandle, Tasks, World};
+use stormglass_dynamodb::store::{NodeStore, Store};
+use stormglass_dynamodb::{Endpoint, Response};
+use stormglass_node::access::Credential;
+use stormglass_node::node::Node;
+use stormglass_node::world::NodeId;
+use stormglass_runner::run::application::Stage;
+use stormglass_runner::world::NodeWorld;
+
+/// How long a client waits for a response.
+const PATIENCE_MICROS: u64 = 7_000_000;
+
+#[derive(Clone)]
+pub(crate) struct Endpoints {
+    pub(crate) stage: Stage,
+    by_node: Arc<Mutex<BTreeMap<NodeId, Arc<Endpoint>>>>,
+}
+
+impl Endpoints {
+    pub(crate) fn new(stage: Stage) -> Self {
+        Self { stage, by_node: Arc::default() }
+    }
+
+    /// Runs `work` on one of the nodes that serve. `None` if there is none, if it dies, or if it takes too long.
+    async fn on_node<T, F>(&self, choice: u64, work: impl FnOnce(Arc<Endpoint>, Node<NodeWorld>) -> F) -> Option<T>
+    where
+        T: Send + 'static,
+        F: Future<Output = T> + Send + 'static,
+    {
+        let task = {
+            let serving = self.stage.serving();
+            let (id, node) = serving.get(choice.checked_rem(serving.len() as u64)? as usize)?;
+            let endpoint = self.by_node.lock().unwrap_or_else(PoisonError::into_inner).entry(*id).or_default().clone();
+            node.world().tasks().spawn("dynamodb request", work(endpoint, Node::clone(node)))
+        };
+        tokio::select! {
+            biased;
+            ended = task.join() => ended.ok(),
+            () = self.stage.simulator.sleep_micros(PATIENCE_MICROS) => None,
+        }
+    }
+
+    /// `wrap` may put faults between the endpoint and its node.
+    pub(crate) async fn send<S: Store + 'static>(
+        &self,
+        choice: u64,
+        (target, body): (String, Bytes),
+        wrap: impl FnOnce(NodeStore<NodeWorld>) -> S + Send + 'static,
+    ) -> Option<Response> {
+        let replication = Some(self.stage.replication);
+        let serve = move |endpoint: Arc<Endpoint>, node| async move {
+            let mut store = match NodeStore::new(&node, Credential::Node.into()) {
+                Ok(store) => store,
+                Err(error) => return endpoint.refuse(error),
+            };
+            store.replication = replication;
+            endpoint.serve_from(&wrap(store), &target, &body).await
+        };
+        self.on_node(choice, serve).await
+    }
+
+    /// Deletes the expired items.
+    pub(crate) async fn sweep(&self, choice: u64) {
+        self.on_node(choice, |endpoint, node| async move { endpoint.sweep(&node).await }).await;
+    }
+}
