@@ -1,0 +1,108 @@
+"""The known differences from dynoxide 3.2.0. Each names the page of AWS's documentation that decides it.
+
+"API" is the API Reference, and "Guide" the Developer Guide. Neither gives the wording of an error, nor says which of
+two mistakes is reported, so the last entries only require the same type of error.
+"""
+
+import json
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from servers import Json
+
+
+@dataclass
+class Case:
+    operation: str
+    request: Json
+    ours: Json
+    theirs: Json
+
+    def has_results(self) -> bool:
+        return "error" not in self.ours and "error" not in self.theirs
+
+    def differs_only_in(self, *members: str) -> bool:
+        return self.has_results() and without(self.ours, *members) == without(self.theirs, *members)
+
+    def only_we_refuse(self, pattern: str) -> bool:
+        """dynoxide executes the request, or fails later for another reason."""
+        is_refused = self.ours.get("error") == "ValidationException" and re.search(pattern, self.ours["message"])
+        return bool(is_refused) and self.theirs.get("error") != "ValidationException"
+
+    def both_refuse(self, their_pattern: str = "") -> bool:
+        kinds = {answer.get("error") for answer in (self.ours, self.theirs)}
+        is_same = kinds in ({"ValidationException"}, {"SerializationException"})
+        return is_same and re.search(their_pattern, self.theirs["message"]) is not None
+
+    def mentions(self, pattern: str) -> bool:
+        return re.search(pattern, json.dumps(self.request)) is not None
+
+
+def without(tree: Any, *members: str) -> Any:
+    """An object that is left empty goes too."""
+    if isinstance(tree, dict):
+        kept = {name: without(part, *members) for name, part in tree.items() if name not in members}
+        return {name: part for name, part in kept.items() if part != {}}
+    return [without(part, *members) for part in tree] if isinstance(tree, list) else tree
+
+
+RESULTS: dict[str, Callable[[Case], bool]] = {
+    "a projection in a transaction adds no keys (API: Get, ProjectionExpression)": lambda case: (
+        case.operation == "TransactGetItems" and case.mentions("Projection") and case.differs_only_in("p", "r")
+    ),
+    "an item that did not exist has no old values (API: UpdateItem, ReturnValues)": lambda case: (
+        case.request.get("ReturnValues") == "ALL_OLD"
+        and "Attributes" not in case.ours
+        and case.differs_only_in("p", "r")
+    ),
+    "only the updated elements of a list are returned (API: UpdateItem, ReturnValues)": lambda case: (
+        case.mentions(r'"UPDATED_') and case.mentions(r"l\[") and case.differs_only_in("l")
+    ),
+    "a table always says whether it is protected (API: TableDescription)": lambda case: case.differs_only_in(
+        "DeletionProtectionEnabled"
+    ),
+    "a scan of a local index is charged to it (API: ConsumedCapacity)": lambda case: (
+        (case.operation, case.request.get("IndexName")) == ("Scan", "by-o")
+        and case.differs_only_in("Table", "LocalSecondaryIndexes")
+    ),
+    "ExclusiveStartKey is excluded, also without a sort key (API: Query)": lambda case: (
+        (case.operation, case.request.get("TableName")) == ("Query", "plain")
+        and "ExclusiveStartKey" in case.request
+        and (case.ours.get("ScannedCount"), case.theirs.get("ScannedCount")) == (0, 1)
+    ),
+    "the members of a number set are equal by value (Guide: Data types)": lambda case: (
+        case.mentions(r'"NS": \[[^]]*"(1e3|007|2\.50|1e-130|9\.9e125)"')
+        and case.mentions("ADD|DELETE")
+        and (case.differs_only_in("NS") or "Input collection contains duplicates" in json.dumps(case.theirs))
+    ),
+    "equal keys of an index have no order (Guide: Global secondary indexes)": lambda case: (
+        case.has_results() and {"IndexName", "ExclusiveStartKey"} <= case.request.keys()
+    ),
+}
+
+REFUSALS = {
+    "BETWEEN needs ascending bounds of one type (API: Condition, BETWEEN)": "BETWEEN (operator|condition)",
+    "only numbers, strings and binaries are ordered (API: Condition)": "function: (<|>|BETWEEN)",
+    "a function's operands have fixed types (Guide: Condition expressions)": "function: [a-z]|Invalid attribute type",
+    "ADD takes numbers and sets, and DELETE sets (API: UpdateItem, UpdateExpression)": "operator: (ADD|DELETE)",
+    "a nested set is not empty and has no duplicates either (Guide: Data types)": "duplicates|set.* be empty",
+    "a key value is not empty (Guide: Data types)": "cannot contain an empty",
+    "an index key has the size limit of a key (Guide: Constraints)": "(hashkey|range keys) has exceeded",
+    "AttributesToGet has at least one name (API: Query, Scan)": "at 'attributesToGet'",
+    "document paths do not overlap (Guide: Expressions)": "paths (overlap|conflict)",
+    "a provisioned table needs its throughput (API: CreateTable)": "CapacityUnits must both be|ProvisionedThroughput",
+}
+
+
+def explanation(case: Case) -> str | None:
+    reasons = [reason for reason, applies in RESULTS.items() if applies(case)]
+    reasons += [f"refused: {reason}" for reason, pattern in REFUSALS.items() if case.only_we_refuse(pattern)]
+    if case.theirs.get("error") == "TransactionCanceledException" and case.only_we_refuse("Expression"):
+        reasons.append("refused: a malformed expression fails the request (API: TransactWriteItems, Errors)")
+    if case.both_refuse("missing field|at line 1 column"):
+        reasons.append("same error type: dynoxide quotes its JSON parser")
+    if case.both_refuse():
+        reasons.append("same error type: other words, or another of two mistakes")
+    return reasons[0] if reasons else None
