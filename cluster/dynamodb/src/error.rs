@@ -1,6 +1,6 @@
 //! DynamoDB's errors. Applications branch on their types and sometimes on their messages, so those are DynamoDB's, typos included.
 //!
-//! An error that a node reports keeps the node's message.
+//! An error that a node reports keeps the node's reason.
 
 use serde_json::{Map, Value as Json, json};
 use stormglass_node::outcome::{self, ErrorCode};
@@ -161,7 +161,8 @@ impl From<outcome::Error> for Error {
             code if code.is_caller_error() || code == ErrorCode::UpgradeRequired => ErrorKind::Validation,
             _ => ErrorKind::ServiceUnavailable,
         };
-        Self::new(kind, error.message)
+        // Advice about consistency levels is for the node's own clients.
+        Self::new(kind, error.message.split("; try again").next().unwrap_or_default())
     }
 }
 

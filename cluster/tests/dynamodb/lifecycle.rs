@@ -77,6 +77,23 @@ fn the_stream_has_each_change_once_and_marks_an_expiry() {
 }
 
 #[test]
+fn a_stream_whose_feed_is_replaced_has_another_arn() {
+    let (node, _folder) = single();
+    let arn = || describe(&node, "things")["LatestStreamArn"].take();
+    let first = arn();
+    node.command("keyspace truncate things");
+    let second = arn();
+    node.command("keyspace feed disable things");
+    assert_eq!(describe(&node, "things")["StreamSpecification"], Value::Null);
+    let stream = json!({ "StreamEnabled": true, "StreamViewType": "KEYS_ONLY" });
+    let third = node.must("UpdateTable", json!({ "TableName": "things", "StreamSpecification": stream }));
+    assert_eq!(third["TableDescription"]["LatestStreamArn"], arn());
+    for old in [first, second] {
+        node.refuses("ResourceNotFoundException", "DescribeStream", json!({ "StreamArn": old }));
+    }
+}
+
+#[test]
 fn a_backup_restores_a_table_with_its_index_into_another_cluster() {
     let (node, folder) = single();
     fill(&node);

@@ -176,6 +176,10 @@ impl Store for FaultyStore {
         self.node.table(name)
     }
 
+    fn feed(&self, name: &str) -> Option<u32> {
+        self.node.feed(name)
+    }
+
     fn table_names(&self) -> Vec<String> {
         self.node.table_names()
     }

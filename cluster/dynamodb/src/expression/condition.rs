@@ -195,18 +195,20 @@ impl Condition {
             let low = Operand::parse(parser)?;
             parser.expect("AND")?;
             let high = Operand::parse(parser)?;
-            require_ordered(parser, "BETWEEN", [&low, &high]);
             if let Some((low, high)) = low.constant().zip(high.constant()) {
                 let bounds =
                     || format!("lower bound operand: {}, upper bound operand: {}", low.quoted(), high.quoted());
                 let needed = match low.compare(high) {
-                    None => Some("same data type for lower and upper bounds"),
+                    None => {
+                        (low.type_name() != high.type_name()).then_some("same data type for lower and upper bounds")
+                    }
                     Some(order) => order.is_gt().then_some("upper bound to be greater than or equal to lower bound"),
                 };
                 needed
                     .into_iter()
                     .for_each(|it| parser.note(format!("The BETWEEN operator requires {it}; {}", bounds())));
             }
+            require_ordered(parser, "BETWEEN", [&low, &high]);
             return Ok(Self::Between(left, low, high));
         }
         if parser.take("IN") {

@@ -130,10 +130,8 @@ fn read(request: Members<'_>, now_micros: u64) -> Result<Table> {
         );
         return Err(Error::parameter(problem));
     }
-    let random = xxhash_rust::xxh3::xxh3_128_with_seed(name.as_bytes(), now_micros).to_be_bytes();
     let mut description = Description {
-        id: uuid::Builder::from_random_bytes(random).into_uuid().to_string(),
-        created_seconds: now_micros / 1_000_000,
+        created_micros: now_micros,
         key,
         defined: definitions.into_iter().map(|it| it.name).collect(),
         indexes,
@@ -141,7 +139,7 @@ fn read(request: Members<'_>, now_micros: u64) -> Result<Table> {
         on_demand: schema::read_on_demand(request)?,
         class,
         is_protected: request.flag("DeletionProtectionEnabled")?.unwrap_or(false),
-        stream: stream.filter(|(is_enabled, _)| *is_enabled).map(|(_, view)| schema::new_stream(view, now_micros)),
+        stream: stream.filter(|it| it.0).map(|(_, view)| schema::new_stream(view, now_micros)).transpose()?,
         ..Description::default()
     };
     check_all_used(&description)?;
@@ -153,7 +151,7 @@ fn read(request: Members<'_>, now_micros: u64) -> Result<Table> {
     schema::check_on_demand(description.on_demand, !is_on_demand, false)?;
     tags::add(&mut description, &tags::read(request)?)?;
     match is_on_demand || throughput.is_some() {
-        true => Ok(Table { name: name.to_string(), revision: 0, description }),
+        true => Ok(Table { name: name.to_string(), revision: 0, feed: None, description }),
         false => Err(no_throughput()),
     }
 }
@@ -178,6 +176,8 @@ pub(super) async fn create_table(call: Call<'_>, request: Members<'_>) -> Result
         ErrorKind::ResourceInUse => Error::new(error.kind, format!("Table already exists: {}", table.name)),
         _ => error,
     })?;
+    let feed = call.store.feed(&table.name);
+    let table = table.with_feed(feed);
     await_indexes(call, &table, 1_000).await;
     Ok(json!({ "TableDescription": table_json(&table, Status::Creating, &[]) }))
 }

@@ -77,18 +77,18 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String]) -> J
     };
     let definitions = description.defined.iter().filter_map(|name| description.attribute(name));
     let definitions = definitions.map(|it| json!({ "AttributeName": it.name, "AttributeType": it.kind }));
+    let created_seconds = description.created_micros / 1_000_000;
     let mode = |member: &str| {
-        let summary =
-            || json!({ member: "PAY_PER_REQUEST", "LastUpdateToPayPerRequestDateTime": description.created_seconds });
+        let summary = || json!({ member: "PAY_PER_REQUEST", "LastUpdateToPayPerRequestDateTime": created_seconds });
         description.throughput.is_none().then(summary)
     };
     let (stream, enabled) = (description.stream.as_ref(), description.enabled_stream());
     object([
         ("TableName", Some(table.name.as_str().into())),
-        ("TableId", Some(description.id.as_str().into())),
+        ("TableId", Some(table.id().into())),
         ("TableArn", Some(table.arn().into())),
         ("TableStatus", Some(format!("{status:?}").to_uppercase().into())),
-        ("CreationDateTime", Some(description.created_seconds.into())),
+        ("CreationDateTime", Some(created_seconds.into())),
         ("KeySchema", Some(description.key.json())),
         ("AttributeDefinitions", Some(definitions.collect())),
         ("ItemCount", Some(0.into())),

@@ -36,6 +36,7 @@ pub(super) async fn update(call: Call<'_>, request: Members<'_>) -> Result<Json>
             (Some(other), true) if other != attribute => {
                 "TimeToLive is already enabled with a different attribute name"
             }
+            (Some(other), false) if other != attribute => "TimeToLive is active on a different AttributeName",
             (Some(_), true) => "TimeToLive is already enabled",
             (None, false) => "TimeToLive is already disabled",
             _ => {

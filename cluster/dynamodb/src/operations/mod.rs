@@ -102,10 +102,11 @@ impl Call<'_> {
             tables.remove(name);
             return Ok(None);
         };
-        if let Some(table) = tables.get(name).filter(|table| table.revision == definition.id) {
+        let feed = self.store.feed(name);
+        if let Some(table) = tables.get(name).filter(|table| (table.revision, table.feed) == (definition.id, feed)) {
             return Ok(Some(table.clone()));
         }
-        let table = Arc::new(Table::of(name, &definition)?);
+        let table = Arc::new(Table::of(name, &definition)?.with_feed(feed));
         tables.retain(|other, _| self.store.table(other).is_some());
         tables.insert(name.to_string(), table.clone());
         Ok(Some(table))
@@ -137,12 +138,11 @@ impl Call<'_> {
         self.store.authorize(Need::Admin(name))?;
         loop {
             let before = self.latest_table(name).await?;
-            let mut after =
-                Table { name: name.to_string(), revision: before.revision, description: before.description.clone() };
+            let mut after = Table::clone(&before);
             change(&mut after.description)?;
             let [had_stream, has_stream] = [&*before, &after].map(|table| table.description.enabled_stream().is_some());
             if self.store.define(name, after.definition(), (had_stream != has_stream).then_some(has_stream)).await? {
-                return Ok((before, after));
+                return Ok((before, after.with_feed(self.store.feed(name))));
             }
         }
     }

@@ -176,15 +176,16 @@ pub(super) fn read_stream<'r>(
     )))
 }
 
-pub(super) fn new_stream(view: Option<&str>, now_micros: u64) -> Stream {
-    let now = jiff::Timestamp::from_microsecond(now_micros as i64).unwrap_or_default();
-    let label = now.strftime("%Y-%m-%dT%H:%M:%S%.3f").to_string();
-    Stream {
-        label,
-        view: view.unwrap_or("NEW_AND_OLD_IMAGES").to_string(),
+/// Its label depends on its feed, which does not exist yet.
+pub(super) fn new_stream(view: Option<&str>, now_micros: u64) -> Result<Stream> {
+    let view =
+        view.ok_or_else(|| Error::parameter("If StreamEnabled is true then StreamViewType must be specified as well"))?;
+    Ok(Stream {
+        label: String::new(),
+        view: view.to_string(),
         created_seconds: now_micros / 1_000_000,
         is_enabled: true,
-    }
+    })
 }
 
 /// Refuses the settings that would promise what a table here does not have.

@@ -63,6 +63,13 @@ fn constrain<'r>(request: Members<'r>, is_scan: bool) -> Result<(&'r str, Capaci
     constraints.finish().map(|()| (name, capacity))
 }
 
+fn read_start(key: Members<'_>) -> Result<Item> {
+    read_key(key, Dialect::Single).map_err(|error| match error.message.starts_with("Supplied AttributeValue") {
+        true => Error::invalid(format!("The provided starting key is invalid: {}", error.message)),
+        false => error,
+    })
+}
+
 impl<'r> Search<'r> {
     fn read(request: Members<'r>, scope: &mut Scope<'_>, legacy_filter: &str) -> Result<Self> {
         let legacy_filter = legacy::filter(request, legacy_filter)?;
@@ -72,7 +79,7 @@ impl<'r> Search<'r> {
             limit: request.integer("Limit")?.map_or(usize::MAX, |limit| limit as usize),
             is_consistent: request.flag("ConsistentRead")?.unwrap_or(false),
             is_descending: false,
-            start: request.object("ExclusiveStartKey")?.map(|key| read_key(key, Dialect::Single)).transpose()?,
+            start: request.object("ExclusiveStartKey")?.map(read_start).transpose()?,
             filter: scope.condition("FilterExpression")?.or(legacy_filter),
             projection: scope.projection()?,
             segment: None,
@@ -243,8 +250,9 @@ pub(super) async fn query(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     let expressions = ["ProjectionExpression", "FilterExpression", "KeyConditionExpression"];
     let mut scope = Scope::new(request, &legacy, &expressions, Dialect::Single)?;
     let is_descending = request.flag("ScanIndexForward")? == Some(false);
+    let condition = scope.condition("KeyConditionExpression")?;
     let search = Search { is_descending, ..Search::read(request, &mut scope, "QueryFilter")? };
-    let condition = match scope.condition("KeyConditionExpression")? {
+    let condition = match condition {
         Some(condition) => KeyCondition::of_expression(condition),
         None => KeyCondition::of_legacy(legacy::tests(request, "KeyConditions")?),
     }?;

@@ -28,6 +28,8 @@ pub(super) fn read(request: Members<'_>) -> Result<Vec<(&str, &str)>> {
         let (key, value) = (tag.text("Key")?.unwrap_or_default(), tag.text("Value")?.unwrap_or_default());
         if !(1..=128).contains(&key.chars().count()) {
             return Err(Error::parameter("Tag key must be between 1 and 128 characters"));
+        } else if key.starts_with("aws:") {
+            return Err(Error::parameter("Tag keys with the prefix aws: are reserved"));
         } else if value.chars().count() > 256 {
             return Err(Error::parameter("Tag value must be between 0 and 256 characters"));
         }

@@ -84,6 +84,11 @@ impl<'r> IndexChange<'r> {
                         other.name
                     )));
                 }
+                if description.throughput.is_some() && index.throughput.read == 0 {
+                    let problem =
+                        format!("Both ReadCapacityUnits and WriteCapacityUnits must be specified for index: {name}");
+                    return Err(Error::parameter(problem));
+                }
                 let new =
                     definitions.iter().filter(|it| index.key.has(&it.name) && !description.defined.contains(&it.name));
                 let new = Vec::from_iter(new.map(|it| it.name.clone()));
@@ -208,7 +213,7 @@ impl<'r> Changes<'r> {
         description.is_protected = self.is_protected.unwrap_or(description.is_protected);
         match (self.stream, description.stream.as_mut().filter(|stream| stream.is_enabled)) {
             (None, _) => {}
-            (Some((true, view)), None) => description.stream = Some(schema::new_stream(view, now_micros)),
+            (Some((true, view)), None) => description.stream = Some(schema::new_stream(view, now_micros)?),
             (Some((false, _)), Some(stream)) => stream.is_enabled = false,
             (Some((true, _)), Some(_)) => {
                 return Err(Error::invalid(format!("Table already has an enabled stream: TableName: {}", self.name)));

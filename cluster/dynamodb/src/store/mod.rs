@@ -118,6 +118,8 @@ pub trait Store: Send + Sync {
     fn catch_up(&self) -> Pending<'_, ()>;
     /// As far as this node knows.
     fn table(&self, name: &str) -> Option<Arc<TableDefinition>>;
+    /// The id of a table's change feed, as far as this node knows.
+    fn feed(&self, name: &str) -> Option<u32>;
     /// The tables that the caller may see, sorted.
     fn table_names(&self) -> Vec<String>;
     /// Creates a table or replaces its definition, and waits until this node knows. `false` if its definition has changed meanwhile.

@@ -133,6 +133,10 @@ impl<W: ClusterWorld> Store for NodeStore<W> {
         self.node.keyspaces().table(name).cloned()
     }
 
+    fn feed(&self, name: &str) -> Option<u32> {
+        self.node.keyspaces().feed(name)?.id()
+    }
+
     fn table_names(&self) -> Vec<String> {
         let catalog = self.node.keyspaces();
         let is_shown = |name: &&str| catalog.table(name).is_some() && self.caller.may(Need::Describe(name));

@@ -51,8 +51,7 @@ pub(crate) struct Stream {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Description {
-    pub(crate) id: String,
-    pub(crate) created_seconds: u64,
+    pub(crate) created_micros: u64,
     pub(crate) key: KeySchema,
     /// The names of the key attributes, in the order in which they were defined.
     pub(crate) defined: Vec<String>,

@@ -21,11 +21,13 @@ use crate::error::{Error, Result};
 pub(crate) const REGION: &str = "us-east-1";
 pub(crate) const ACCOUNT: &str = "000000000000";
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Table {
     pub(crate) name: String,
     /// Changes with every change of the description.
     pub(crate) revision: u64,
+    /// The change feed that holds its stream.
+    pub(crate) feed: Option<u32>,
     pub(crate) description: Description,
 }
 
@@ -33,7 +35,26 @@ impl Table {
     pub(crate) fn of(name: &str, definition: &TableDefinition) -> Result<Self> {
         let description =
             serde_json::from_str(&definition.description).map_err(|_| Error::corrupt("the table's description"))?;
-        Ok(Self { name: name.to_string(), revision: definition.id, description })
+        Ok(Self { name: name.to_string(), revision: definition.id, feed: None, description })
+    }
+
+    /// A restore, a truncation or an operator may replace the feed. Its stream then gets another ARN, so that no consumer resumes at a
+    /// sequence number that now means another change.
+    pub(crate) fn with_feed(mut self, feed: Option<u32>) -> Self {
+        if let Some(stream) = self.description.stream.as_mut().filter(|stream| stream.is_enabled) {
+            stream.is_enabled = feed.is_some();
+            // The other bits of an id are flags.
+            let milliseconds = stream.created_seconds * 1_000 + u64::from(feed.unwrap_or(0) & 0xff_ffff);
+            let time = jiff::Timestamp::from_millisecond(milliseconds as i64).unwrap_or_default();
+            stream.label = time.strftime("%Y-%m-%dT%H:%M:%S%.3f").to_string();
+        }
+        Self { feed, ..self }
+    }
+
+    /// A restored copy under another name has another.
+    pub(crate) fn id(&self) -> String {
+        let random = xxhash_rust::xxh3::xxh3_128_with_seed(self.name.as_bytes(), self.description.created_micros);
+        uuid::Builder::from_random_bytes(random.to_be_bytes()).into_uuid().to_string()
     }
 
     /// What the node must know to store and index the items.

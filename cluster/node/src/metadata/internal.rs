@@ -55,6 +55,11 @@ impl Feed {
     /// See [`Self::RETENTION_MIN`].
     pub const RETENTION_MAX: Duration = Duration::from_secs(365 * 86_400);
 
+    /// Changes whenever the sequence numbers begin again, as after a truncation; `None` if the feed is disabled.
+    pub fn id(&self) -> Option<u32> {
+        self.store
+    }
+
     /// How long changes are kept at least; `None` if the feed is disabled.
     pub fn retention(&self) -> Option<Duration> {
         self.store.map(|_| Duration::from_micros(self.retention_micros))
