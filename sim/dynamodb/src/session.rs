@@ -29,6 +29,8 @@ const SWEEP_EVERY: u64 = 50;
 pub struct Exchange {
     /// Counts all requests from 1.
     pub number: u64,
+    /// The time of its answer in the scenario.
+    pub virtual_micros: u64,
     /// Such as `GetItem`.
     pub operation: String,
     /// JSON.
@@ -81,6 +83,7 @@ async fn answer_all(stage: Stage, requests: Receiver<Request>, seed: u64, faults
     let (endpoints, injector) = (Endpoints::new(stage), Arc::new(Mutex::new(Injector::new())));
     // For each operation: its requests without the retries, and whether a fault has failed the last.
     let mut counts = BTreeMap::<String, (u64, bool)>::new();
+    let zero = endpoints.stage.simulator.now_micros();
     for number in 1.. {
         let Ok(Some((target, request, answer))) = requests.recv() else { return };
         endpoints.stage.simulator.sleep_micros(STEP_MICROS).await;
@@ -112,6 +115,7 @@ async fn answer_all(stage: Stage, requests: Receiver<Request>, seed: u64, faults
         *is_retry = struck.iter().any(|kind| kind.is_error());
         let faults =
             struck.into_iter().map(|kind| Fault { kind, operation: operation.clone(), number: *count }).collect();
-        drop(answer.send(Exchange { number, operation, request, response, faults }));
+        let virtual_micros = endpoints.stage.simulator.now_micros() - zero;
+        drop(answer.send(Exchange { number, virtual_micros, operation, request, response, faults }));
     }
 }

@@ -3,7 +3,7 @@
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::Router;
 use axum::body::{Body, Bytes};
@@ -27,7 +27,6 @@ pub(super) struct Listener {
 struct Served {
     session: Session,
     observe: Box<dyn Fn(&Exchange) + Send + Sync>,
-    requests: AtomicU64,
     has_failed: AtomicBool,
 }
 
@@ -43,8 +42,7 @@ impl Listener {
             |error| Failed::environment(format!("cannot listen on 127.0.0.1:{port}: {error}; choose another --port"));
         let socket = runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, port))).map_err(unusable)?;
         let url = format!("http://{}", socket.local_addr().map_err(unusable)?);
-        let served =
-            Arc::new(Served { session, observe: Box::new(observe), requests: 0.into(), has_failed: false.into() });
+        let served = Arc::new(Served { session, observe: Box::new(observe), has_failed: false.into() });
         let own = served.clone();
         let routes = get(async || "healthy").post(move |headers, body| async move { own.answer(headers, body).await });
         let router = Router::new().route("/", routes).layer(DefaultBodyLimit::max(BODY_BYTES_MAX));
@@ -57,15 +55,14 @@ impl Listener {
         self.served.has_failed.load(Ordering::Relaxed)
     }
 
-    /// Frees the port, and returns the number of requests.
-    pub(super) fn finish(self, runtime: &Runtime) -> Result<u64, Failed> {
+    /// Frees the port, and ends the simulation.
+    pub(super) fn finish(self, runtime: &Runtime) -> Result<(), Failed> {
         self.task.abort();
         drop(runtime.block_on(self.task));
         self.served
             .session
             .finish()
-            .map_err(|reason| Failed::environment(format!("the simulated cluster failed: {reason}")))?;
-        Ok(self.served.requests.load(Ordering::Relaxed))
+            .map_err(|reason| Failed::environment(format!("the simulated cluster failed: {reason}")))
     }
 }
 
@@ -76,7 +73,6 @@ impl Served {
             self.has_failed.store(true, Ordering::Relaxed);
             return StatusCode::SERVICE_UNAVAILABLE.into_response();
         };
-        self.requests.fetch_add(1, Ordering::Relaxed);
         (self.observe)(&exchange);
         let mut response = Response::new(Body::from(exchange.response.body));
         *response.status_mut() = StatusCode::from_u16(exchange.response.status).expect("the status is a constant");

@@ -108,12 +108,12 @@ fn serve(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
     let listener = Listener::start(&setting.runtime, arguments.port.unwrap_or(USUAL_PORT), session, show)?;
     print(&match json {
         true => serde_json::json!({ "endpoint": listener.url, "seed": seed }).to_string(),
-        false => format!("DynamoDB endpoint at {}, seed {seed}. Ctrl-C ends it, and its data.", listener.url),
+        false => format!("DynamoDB endpoint at {}, seed {seed}; Ctrl-C ends it", listener.url),
     });
     while !setting.cancel.load(Ordering::Relaxed) && !listener.has_failed() {
         std::thread::sleep(Duration::from_millis(50));
     }
-    listener.finish(&setting.runtime).map(|_| ExitCode::SUCCESS)
+    listener.finish(&setting.runtime).map(|()| ExitCode::SUCCESS)
 }
 
 fn test(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
@@ -121,7 +121,7 @@ fn test(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
     let (first, last) = arguments.seeds.unwrap_or((arguments.seed.unwrap_or(1), arguments.seed.unwrap_or(1)));
     let length = (last - first).checked_add(1);
     let bar = progress::bar(setting.json || arguments.seeds.is_none(), length, "{bar:30} {pos}/{len} seeds {msg}");
-    let mut report = Report::default();
+    let mut report = Report::new(arguments.scenario.is_some());
     for seed in first..=last {
         let plan = setting.plan(seed)?;
         let trial = Trial::run(setting, &plan, seed, arguments.faults.clone())?;

@@ -89,7 +89,7 @@ impl Failure {
             _ if count == 0 => "It fails without any injected fault.".to_string(),
             Shrinking::NotTried => "Its faults:".to_string(),
             Shrinking::Minimal => format!("It needs {count} of the seed's {from} faults:"),
-            Shrinking::OutOfTime => format!("{count} of the seed's {from} faults are enough (--shrink-time ran out):"),
+            Shrinking::OutOfTime => format!("--shrink-time ran out at {count} of the seed's {from} faults:"),
             Shrinking::NotRepeatable => {
                 "It passed with the same faults again, so its requests vary between runs:".to_string()
             }
@@ -128,15 +128,22 @@ pub(super) struct Report {
     seeds: u64,
     requests: u64,
     has_idle_run: bool,
+    /// With a scenario: how far the longest run has come in it.
+    virtual_micros: Option<u64>,
     faults: BTreeMap<&'static str, u64>,
     pub(super) failures: Vec<Failure>,
 }
 
 impl Report {
+    pub(super) fn new(has_scenario: bool) -> Self {
+        Self { virtual_micros: has_scenario.then_some(0), ..Self::default() }
+    }
+
     pub(super) fn count(&mut self, trial: &Trial) {
         self.seeds += 1;
         self.requests += trial.requests;
-        self.has_idle_run |= trial.requests == 0;
+        self.has_idle_run |= trial.requests == 0 && !trial.has_failed();
+        self.virtual_micros = self.virtual_micros.map(|longest| longest.max(trial.virtual_micros));
         for hit in &trial.hits {
             *self.faults.entry(hit.fault.kind.name()).or_default() += 1;
         }
@@ -158,6 +165,8 @@ impl Report {
             self.faults.values().sum::<u64>()
         )];
         lines.extend(self.faults.iter().map(|(kind, count)| format!("  {kind:<14}{count:>7}")));
+        let reach = |micros| format!("The longest run met the scenario's faults up to {:.1} s.", micros as f64 / 1e6);
+        lines.extend(self.virtual_micros.map(reach));
         if self.has_idle_run {
             lines.push("The command sent no request. Does its client read AWS_ENDPOINT_URL_DYNAMODB?".to_string());
         }
@@ -172,7 +181,14 @@ impl Report {
 
     pub(super) fn json(&self) -> String {
         let failures = Vec::from_iter(self.failures.iter().map(Failure::json));
-        json!({ "verdict": self.verdict(), "seeds": self.seeds, "requests": self.requests, "faults": self.faults, "failures": failures })
-            .to_string()
+        json!({
+            "verdict": self.verdict(),
+            "seeds": self.seeds,
+            "requests": self.requests,
+            "virtual_micros": self.virtual_micros,
+            "faults": self.faults,
+            "failures": failures,
+        })
+        .to_string()
     }
 }

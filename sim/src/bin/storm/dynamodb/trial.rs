@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use sim::scenario::Scenario;
-use stormglass_sim_dynamodb::{Faults, Session};
+use stormglass_sim_dynamodb::{Exchange, Faults, Session};
 use stormglass_syscalls::supervise;
 
 use super::Setting;
@@ -20,15 +20,21 @@ pub(super) struct Trial {
     /// The end of what it has printed.
     pub(super) output: String,
     pub(super) requests: u64,
+    pub(super) virtual_micros: u64,
     pub(super) hits: Vec<Hit>,
 }
 
 impl Trial {
     pub(super) fn run(setting: &Setting<'_>, plan: &Scenario, seed: u64, faults: Faults) -> Result<Self, Failed> {
         let arguments = setting.arguments;
-        let struck = Arc::new(Mutex::new(Vec::new()));
-        let shared = struck.clone();
-        let record = move |exchange: &_| shared.lock().unwrap_or_else(PoisonError::into_inner).extend(hits(exchange));
+        let observed = Arc::new(Mutex::new(Self::default()));
+        let shared = observed.clone();
+        let record = move |exchange: &Exchange| {
+            let mut trial = shared.lock().unwrap_or_else(PoisonError::into_inner);
+            trial.requests += 1;
+            trial.virtual_micros = trial.virtual_micros.max(exchange.virtual_micros);
+            trial.hits.extend(hits(exchange));
+        };
         let listener =
             Listener::start(&setting.runtime, arguments.port.unwrap_or(0), Session::start(plan, seed, faults), record)?;
         let mut program = Command::new(&arguments.command[0]);
@@ -38,10 +44,10 @@ impl Trial {
         command.stdin(Stdio::null());
         let is_shown = arguments.seeds.is_none() && !setting.json;
         let ended = supervise::run(&mut command, !is_shown, arguments.timeout, &setting.cancel);
-        let requests = listener.finish(&setting.runtime)?;
+        listener.finish(&setting.runtime)?;
         let (failure, output) = ended.map_err(Failed::environment)?;
-        let hits = std::mem::take(&mut *struck.lock().unwrap_or_else(PoisonError::into_inner));
-        Ok(Self { failure, output, requests, hits })
+        let observed = std::mem::take(&mut *observed.lock().unwrap_or_else(PoisonError::into_inner));
+        Ok(Self { failure, output, ..observed })
     }
 
     pub(super) fn has_failed(&self) -> bool {
