@@ -10,7 +10,7 @@ use crate::scenario::{DataModel, Scenario};
 /// Every seed from this one on generates a scenario with transactions.
 pub(super) const FIRST_SEED: u64 = 1_000_000_000_000_000;
 
-/// From this one on, the DynamoDB endpoint is used too, or instead.
+/// From this one on, the DynamoDB endpoint is used too.
 const FIRST_SEED_OF_TABLES: u64 = 2 * FIRST_SEED;
 
 const SITES: [&str; 12] = [
@@ -39,9 +39,6 @@ pub(super) fn generate(seed: u64) -> Scenario {
     let mut plan = { plans }.find(reaches_them).expect("the sequence has no end");
     if seed >= FIRST_SEED_OF_TABLES {
         plan.models.insert(DataModel::Tables);
-        if rng.chance(2, 3) {
-            plan.models.remove(&DataModel::Transactions);
-        }
     }
     Scenario { name: super::named(seed).0, seed, ..plan }
 }
