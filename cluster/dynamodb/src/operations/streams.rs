@@ -122,10 +122,6 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
     };
     let (_, mut cursor) =
         call.store.changes(&table.name, shard, if kind == "LATEST" { Start::Now } else { Start::Oldest }, 1).await?;
-    // Only this shard's place counts, and the others would make the iterator long.
-    for other in (0..cursor.shards() as u16).filter(|other| *other != shard) {
-        cursor.seek(other, 0);
-    }
     // Position 0 stands for the start of the shard, whatever has been trimmed.
     if let Some(position) =
         position.map(|it: u64| it.saturating_add((kind == "AFTER_SEQUENCE_NUMBER").into())).filter(|it| *it > 0)

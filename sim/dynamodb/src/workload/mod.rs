@@ -84,7 +84,12 @@ impl Tables {
     pub(crate) fn boxed(stage: Stage) -> Box<dyn Application> {
         let (rng, findings) = (stage.simulator.rng("model-tables"), sdk::Findings::default());
         let endpoints = Endpoints::new(stage);
-        let sdk = |name: &str| Sdk { endpoints: endpoints.clone(), rng: rng.fork(name), findings: findings.clone() };
+        let sdk = |name: &str| Sdk {
+            endpoints: endpoints.clone(),
+            rng: rng.fork(name),
+            findings: findings.clone(),
+            last_failure: String::new(),
+        };
         let client =
             |id: i64| Client { sdk: sdk(&id.to_string()), id, serial: id * 1_000_000, ledger: Ledger::default() };
         Box::new(Self {
@@ -189,7 +194,10 @@ impl Tables {
         let indexed = self.administrator.items("Scan", request, &[]).await.ok_or("the index cannot be scanned")?;
         let by_place = |items: Vec<Json>| BTreeMap::from_iter(items.into_iter().map(|item| (place_of(&item), item)));
         let (indexed, mut items) = (by_place(indexed), by_place(items));
-        let mut replayed = self.replay().await.ok_or("the stream cannot be read")?;
+        let mut replayed = self
+            .replay()
+            .await
+            .ok_or_else(|| format!("the stream cannot be read: {}", self.administrator.last_failure))?;
         // An item expires by the nodes' clocks, which may be wrong.
         [&mut items, &mut replayed].into_iter().for_each(|all| all.retain(|place, _| !place.contains("session")));
         if !indexed.iter().eq(items.iter().filter(|(_, item)| item["height"].is_object())) {

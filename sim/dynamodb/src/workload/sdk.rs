@@ -20,6 +20,8 @@ pub(super) struct Sdk {
     pub(super) endpoints: Endpoints,
     pub(super) rng: Rng,
     pub(super) findings: Findings,
+    /// The last call that has not succeeded, with its response.
+    pub(super) last_failure: String,
 }
 
 /// How a call has ended.
@@ -72,6 +74,9 @@ impl Sdk {
                 break;
             }
             self.pause(25_000 << attempt).await;
+        }
+        if !answer.is_ok() {
+            self.last_failure = format!("{operation} {request}: {}", answer.body);
         }
         answer
     }

@@ -66,9 +66,13 @@ pub(crate) async fn read<W: ClusterWorld>(
     let settings = rules.tracking(placement.keyspace()).and_then(|it| it.feed).ok_or_else(disabled)?;
     let feed = Store::numbered(context, settings.store.ok_or_else(disabled)?, Some(deadline)).await?;
     let feed = feed.ok_or_else(gone)?;
-    let shards = Vec::from_iter(placement.all().map(|partition| partition.0));
+    let is_wanted = |shard: &u16| request.shard.is_none_or(|wanted| wanted == u32::from(*shard));
+    let shards = Vec::from_iter(placement.all().map(|partition| partition.0).filter(is_wanted));
     let Some(after) = request.after else {
-        let positions = ends(&feed, &shards, request.is_from_oldest).await?;
+        let mut positions = vec![0; placement.partitions() as usize];
+        for (shard, end) in shards.iter().zip(ends(&feed, &shards, request.is_from_oldest).await?) {
+            positions[usize::from(*shard)] = end;
+        }
         let next = Cursor { cluster: placement.cluster(), feed: feed.id(), positions };
         return Ok(FeedPage {
             changes: Vec::new(),
@@ -90,10 +94,7 @@ pub(crate) async fn read<W: ClusterWorld>(
             "invalid page size {limit}: expected 1 to {MAX_SCAN_ROWS} changes"
         )));
     }
-    let shards = match request.shard {
-        Some(shard) => vec![shard as u16],
-        None => in_turn(shards, &after),
-    };
+    let shards = in_turn(shards, &after);
     let page = FeedPage { changes: Vec::new(), next: after, is_at_end: true, is_built: settings.is_built };
     fill(&feed, page, &shards, limit).await
 }
