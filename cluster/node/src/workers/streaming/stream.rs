@@ -94,8 +94,12 @@ impl<W: ClusterWorld> Stream<'_, W> {
         let mut ranges = BTreeSet::new();
         let mut from = Bytes::new();
         loop {
+            let is_first = from.is_empty();
             let ask = ReplicaRequest::Inventory { from };
-            let reply = self.round.coordinator.ask_one(self.source, &ask, TIMEOUT_MIN).await.ok_or(Setback::Silent)?;
+            let Some(reply) = self.round.coordinator.ask_one(self.source, &ask, TIMEOUT_MIN).await else {
+                // Over a lossy link, a long inventory that began again after each lost page would never end.
+                return if is_first { Err(Setback::Silent) } else { Ok(None) };
+            };
             if reply.refused.is_some() {
                 probe("streaming: a source refuses its inventory");
                 return Ok(None);
