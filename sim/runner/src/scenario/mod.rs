@@ -50,6 +50,7 @@ pub use compat::{
 pub use library::{LibraryEntry, library, library_at_hand};
 #[doc(hidden)]
 pub use plan::Scenario;
+pub(crate) use plan::data_centre;
 pub use plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Recoveries, Survival};
 pub use stormglass_harness::errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
 #[doc(hidden)]

@@ -243,7 +243,7 @@ impl Scenario {
     }
 }
 
-pub(super) fn data_centre(zones: &BTreeMap<NodeId, String>, node: NodeId) -> &str {
+pub(crate) fn data_centre(zones: &BTreeMap<NodeId, String>, node: NodeId) -> &str {
     let zone = zones.get(&node).map_or("", String::as_str);
     zone.split_once('/').map_or(zone, |(centre, _)| centre)
 }

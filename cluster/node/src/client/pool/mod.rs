@@ -299,7 +299,7 @@ impl<W: ClusterWorld> Shared<W> {
                 return failure.code() != ErrorCode::PermissionDenied;
             }
         };
-        let routes = Routes::of(&metadata, &self.seeds);
+        let routes = Routes::of(&metadata, &self.seeds, &self.routes.load().nodes);
         for (node, member) in metadata.members().into_iter().filter(|(node, _)| routes.nodes.contains(node)) {
             if !self.seeds.contains(&node) {
                 self.world.network().know(node, &member.address);

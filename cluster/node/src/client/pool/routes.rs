@@ -34,9 +34,13 @@ impl Routes {
         Self { nodes: seeds.to_vec(), ..Self::default() }
     }
 
-    pub(super) fn of(metadata: &Metadata, seeds: &[NodeId]) -> Self {
+    /// `before` are the nodes that were used so far. They stand for the data centre of a seed that has left the cluster.
+    pub(super) fn of(metadata: &Metadata, seeds: &[NodeId], before: &[NodeId]) -> Self {
         let Some(placement) = metadata.placement() else { return Self::of_seeds(seeds) };
-        let is_near = |node: &&NodeId| seeds.iter().any(|seed| placement.is_near(**node, *seed));
+        let known =
+            Vec::from_iter(seeds.iter().chain(before).copied().filter(|node| placement.members().contains(node)));
+        let known = if known.is_empty() { seeds } else { &known };
+        let is_near = |node: &&NodeId| known.iter().any(|other| placement.is_near(**node, *other));
         let nodes: Vec<NodeId> = placement.members().iter().filter(is_near).copied().collect();
         let catalog = metadata.keyspaces();
         let named = catalog.names().filter_map(|name| Some((name.to_string(), placement_of(metadata, name)?)));

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use cluster::client::{Client, Patched, Pool};
+use cluster::client::{Client, Patched};
 use cluster::coordinator::Failure;
 use cluster::documents::Patch;
 use cluster::outcome::ErrorCode;
@@ -70,7 +70,7 @@ impl Counters {
             let id = ClientId(FIRST_CLIENT + ((DataModel::Counters as u64) << 16) + (1 << 15) + number as u64);
             session.simulator.client(id, Some(session.node))
         };
-        let pool = Pool::new(world(CLIENTS), session.node, &[]);
+        let pool = session.pool(world(CLIENTS));
         std::array::from_fn(|number| {
             let client = if number % 2 == 0 { Client::new(world(number), session.node) } else { pool.client() };
             let expected = Expected { count: 0..=0, mark: 0, open_marks: BTreeSet::new(), turn: 0 };

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::Feature;
-use cluster::client::Client;
+use cluster::client::{Client, Pool};
 use cluster::coordinator::{Failure, Level};
 use cluster::metadata::Keyspaces;
 use cluster::metadata::command::{Command, Request};
@@ -18,7 +18,7 @@ use engine::world::Rng;
 
 use super::super::nodes::{Cluster, LOOK_MICROS};
 use super::{Findings, keyspace_name};
-use crate::scenario::{DataModel, Scenario};
+use crate::scenario::{DataModel, Scenario, data_centre};
 use crate::world::{ClientWorld, Simulator};
 
 pub(super) const LEVEL: Level = Level::Quorum;
@@ -52,6 +52,8 @@ pub(super) struct Session {
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     /// The node of the current request.
     pub(super) node: NodeId,
+    /// A node of each data centre. A pool uses only those of its seeds, and the operator may remove one as a whole.
+    seeds: Vec<NodeId>,
     is_current: IsCurrent,
     /// Whether a change of the definition may or may not have been applied. Nothing more can be compared then.
     is_uncertain: bool,
@@ -69,6 +71,7 @@ impl Session {
             (node, Client::new(world, node).in_keyspace(&keyspace).without_session())
         };
         let name = keyspace.clone();
+        let centres = BTreeMap::from_iter(cluster.nodes().map(|node| (data_centre(&plan.zones, node), node)));
         Self {
             simulator: simulator.clone(),
             cluster: cluster.clone(),
@@ -78,6 +81,7 @@ impl Session {
             is_backed_up: plan.operator.backups == Some(true),
             clients: cluster.machines().keys().copied().map(client).collect(),
             node: NodeId(1),
+            seeds: if centres.len() > 1 { centres.into_values().collect() } else { Vec::new() },
             is_current: Box::new(move |catalog| catalog.get(&name).is_some()),
             is_uncertain: false,
             rng: simulator.rng(&keyspace).fork("session"),
@@ -100,6 +104,11 @@ impl Session {
                 return true;
             }
         }
+    }
+
+    /// A pool that starts at the current node.
+    pub(super) fn pool(&self, world: ClientWorld) -> Pool<ClientWorld> {
+        Pool::new(world, self.node, &Vec::from_iter(self.seeds.iter().copied().filter(|seed| *seed != self.node)))
     }
 
     /// Allows more requests from now on.

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use cluster::client::{Client, Item, Pool, Transacted, Transaction};
+use cluster::client::{Client, Item, Transacted, Transaction};
 use cluster::coordinator::Failure;
 use cluster::outcome::{Error, ErrorCode};
 use cluster::world::{ClientId, NodeId};
@@ -47,8 +47,7 @@ impl Worker {
     pub(super) fn new(number: usize, mix: Mix, session: &Session, journal: &SharedJournal) -> Self {
         let id = ClientId(FIRST_CLIENT + ((DataModel::Transactions as u64) << 16) + (1 << 15) + number as u64);
         let world = session.simulator.client(id, Some(session.node));
-        let client =
-            if number == 1 { Pool::new(world, session.node, &[]).client() } else { Client::new(world, session.node) };
+        let client = if number == 1 { session.pool(world).client() } else { Client::new(world, session.node) };
         Self {
             number,
             mix,
