@@ -1,15 +1,16 @@
 # Every probe of the engine and the node, with how many of 10,000 generated seeds hit it. The search aims faults at the rare ones.
+# Those of transactions, feeds and unique indexes are counted in the seeds that have the `transactions` model.
 # A probe that a campaign cannot be expected to hit has the reason instead. To measure again:
 #
 #   storm fuzz swarm --seeds 1..5000 --out out/probes
 #   storm report campaign out/probes --update-probes sim/runner/src/world/probes.yaml
-"agenda: a row is proposed again for its feed": 500
-"agenda: the entry of a removed row is deleted": 500
+"agenda: a row is proposed again for its feed": 2333
+"agenda: the entry of a removed row is deleted": "it is too rare: none of 1,659 seeds with transactions hit it"
 "backfill: another pass begins": 1250
 "backfill: documents are converted": 1076
-"backup: a hold lapses": 500
+"backup: a hold lapses": 591
 "backup: restored metadata is marked": 387
-"backup: the internal keyspaces are held": 500
+"backup: the internal keyspaces are held": 2267
 "backup: the manifest is stored": 609
 "backup: the metadata is copied": 609
 "backup: the tables of a checkpoint are held": 2436
@@ -29,17 +30,18 @@
 "command: CreateKeyspace": 3629
 "command: CreateKeyspaceOfKind": 3852
 "command: CreateKeyspaceOfModel": "Every data model of this build has a kind of its own, so no keyspace is created by the name of a model."
+"command: DefineTable": "only the seeds from 2000000000000000 on have tables"
 "command: DiskFilled": 456
 "command: DiskRolledBack": 6
 "command: DiskStarted": 6761
 "command: DrainNode": 710
 "command: DropIndex": 860
 "command: DropKeyspace": 601
-"command: EnableTransactions": 500
-"command: FinishBuild": 500
+"command: EnableTransactions": 9808
+"command: FinishBuild": 8271
 "command: GiveUpMoving": 101
 "command: KnowDisk": 160
-"command: MakeUnique": 500
+"command: MakeUnique": 5612
 "command: Migrate": 1266
 "command: MoveNode": 153
 "command: MovePartitions": 815
@@ -55,7 +57,7 @@
 "command: ResumeNode": 633
 "command: Rules": 1432
 "command: Set": 651
-"command: SetFeed": 500
+"command: SetFeed": 6504
 "command: SetPrincipal": 48
 "command: SetReplication": 93
 "command: SetSchema": 1012
@@ -104,12 +106,12 @@
 "disk check: an unrecorded start is succeeded": 1658
 "disk check: storing an incarnation is retried": 15
 "disk check: the group confirms the disk": 6761
-"feed: a cursor has expired": 500
-"feed: a full head becomes a segment": 500
-"feed: a full outbox delays a write": 500
-"feed: another publisher has appended first": 500
-"feed: publishing fails": 500
-"feed: segments are deleted after their retention": 500
+"feed: a cursor has expired": 1568
+"feed: a full head becomes a segment": 2617
+"feed: a full outbox delays a write": 163
+"feed: another publisher has appended first": 1061
+"feed: publishing fails": 4666
+"feed: segments are deleted after their retention": 1309
 "flush: a failed attempt is retried": 2413
 "flush: a manifest edit fails": 1054
 "flush: a table cannot be opened": 1179
@@ -210,8 +212,8 @@
 "placement: storing an epoch is retried": 195
 "placement: the stored record is deleted": 387
 "pool: a request fails over": 90
-"pool: a write in doubt is sent again": 500
-"pool: a write is sent again with an idempotency key": 500
+"pool: a write in doubt is sent again": 507
+"pool: a write is sent again with an idempotency key": 3225
 "raft: a candidate becomes the leader": 6761
 "raft: a candidate loses an election": 253
 "raft: a candidate starts a term": 6761
@@ -268,9 +270,9 @@
 "replica: another disk is registered for the node": 28
 "replica: storing an epoch times out": 12
 "replica: the newest write is ahead of the clock": "One process must believe a forward step of its clock, store a write, believe the step back, and then coordinate a write of cells. No campaign has drawn all four."
-"request: AwaitTransaction": 500
-"request: BackupHold": 500
-"request: BuildStatus": 500
+"request: AwaitTransaction": 8885
+"request: BackupHold": 2164
+"request: BuildStatus": 6637
 "request: Cells": 1706
 "request: Change": 2198
 "request: ClusterBackup": 625
@@ -287,13 +289,13 @@
 "request: NodeStatus": 4829
 "request: Put": 9996
 "request: PutBatch": 812
-"request: ReadFeed": 500
+"request: ReadFeed": 6504
 "request: ReadPage": 1089
 "request: Register": 3090
 "request: Repair": 9704
 "request: Scan": 2125
 "request: SystemTable": 4831
-"request: Transact": 500
+"request: Transact": 10000
 "request: WriteBatch": 831
 "restore: a newer value is kept": 80
 "restore: a request fails for good": 14
@@ -328,22 +330,25 @@
 "table: a file is closed at the open-file limit": 3172
 "table: a quarantined block is released": 35
 "table: an open is retried with fewer files": 712
-"transaction: a concurrent repeat has committed first": 500
-"transaction: a pending record is aborted": 500
-"transaction: a read meets an intent": 500
-"transaction: a read of several keys takes intents": 500
-"transaction: a repeat gets the first reply": 500
-"transaction: a worker finishes a committed one": 500
-"transaction: a write meets an intent": 500
-"transaction: an aborted one is attempted again": 500
-"transaction: an item cancels it": 500
-"transaction: an older request aborts a younger one": 500
-"transaction: its commit is in doubt": 500
-"transaction: its coordinator cannot clean up": 500
-"transaction: its coordinator is silent": 500
-"unique: a duplicate blocks the build": 500
-"unique: a free claim is deleted": 500
-"unique: a write is refused": 500
+"table: one replica answers a read": "only the seeds from 2000000000000000 on have tables"
+"table: one replica answers a scan": "only the seeds from 2000000000000000 on have tables"
+"table: the name of a dropped one is released": "only the seeds from 2000000000000000 on have tables"
+"transaction: a concurrent repeat has committed first": 3804
+"transaction: a pending record is aborted": 7764
+"transaction: a read meets an intent": 8686
+"transaction: a read of several keys takes intents": 2032
+"transaction: a repeat gets the first reply": 5251
+"transaction: a worker finishes a committed one": 5642
+"transaction: a write meets an intent": 8922
+"transaction: an aborted one is attempted again": 5287
+"transaction: an item cancels it": 8596
+"transaction: an older request aborts a younger one": 5884
+"transaction: its commit is in doubt": 2454
+"transaction: its coordinator cannot clean up": 7403
+"transaction: its coordinator is silent": 2797
+"unique: a duplicate blocks the build": 441
+"unique: a free claim is deleted": 3231
+"unique: a write is refused": 5130
 "wal: a background rotation fails": 974
 "wal: a damaged copy is removed": 2
 "wal: a damaged copy is written again": "It needs damage to one file that exists only during an interrupted recovery. `engine/tests/storage/torn.rs` does that."
