@@ -106,10 +106,24 @@ fn in_turn(mut shards: Vec<u16>, cursor: &Cursor) -> Vec<u16> {
     shards
 }
 
+/// Reads the shards at once, and then those that were refused one at a time: replicas with little room would refuse every such burst.
+async fn read_each<T, F>(shards: &[u16], read: impl Fn(u16) -> F) -> Vec<Result<T, Error>>
+where
+    F: Future<Output = Result<T, Error>>,
+{
+    let mut results = together(shards.iter().map(|shard| Box::pin(read(*shard))).collect()).await;
+    for (shard, result) in shards.iter().zip(&mut results) {
+        if result.as_ref().is_err_and(|error| matches!(error.code, ErrorCode::Unavailable | ErrorCode::Overloaded)) {
+            *result = Box::pin(read(*shard)).await;
+        }
+    }
+    results
+}
+
 async fn ends<W: ClusterWorld>(feed: &Store<'_, W>, shards: &[u16], is_oldest: bool) -> Result<Vec<u64>, Error> {
     let mut positions = Vec::new();
     for shards in shards.chunks(AT_ONCE) {
-        for read in together(shards.iter().map(|shard| Box::pin(head(feed, *shard))).collect()).await {
+        for read in read_each(shards, |shard| head(feed, shard)).await {
             let (head, _) = read?;
             positions.push(if is_oldest { head.horizon } else { head.end() });
         }
@@ -125,8 +139,8 @@ async fn fill<W: ClusterWorld>(
 ) -> Result<FeedPage, Error> {
     let (mut bytes, mut failure) = (0, None);
     for shards in shards.chunks(AT_ONCE) {
-        let from = |shard: &u16| Box::pin(read_run(feed, *shard, page.next.positions[usize::from(*shard)]));
-        for (shard, run) in shards.iter().zip(together(shards.iter().map(from).collect()).await) {
+        let runs = read_each(shards, |shard| read_run(feed, shard, page.next.positions[usize::from(shard)])).await;
+        for (shard, run) in shards.iter().zip(runs) {
             let Run { first, changes, following } = match run {
                 Ok(run) => run,
                 Err(error) if error.code.is_caller_error() => return Err(error),
