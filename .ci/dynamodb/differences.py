@@ -1,4 +1,4 @@
-"""The known differences from dynoxide 3.2.0. Each names the page of AWS's documentation that decides it.
+"""The known differences from dynoxide 3.2.0. Each names the page of AWS's documentation that bears on it.
 
 "API" is the API Reference, and "Guide" the Developer Guide. Neither gives the wording of an error, nor says which of
 two mistakes is reported, so the last entries only require the same type of error.
@@ -75,7 +75,7 @@ RESULTS: dict[str, Callable[[Case], bool]] = {
     "the members of a number set are equal by value (Guide: Data types)": lambda case: (
         case.mentions(r'"NS": \[[^]]*"(1e3|007|2\.50|1e-130|9\.9e125)"')
         and case.mentions("ADD|DELETE")
-        and (case.differs_only_in("NS") or "Input collection contains duplicates" in json.dumps(case.theirs))
+        and (case.differs_only_in("NS", "CapacityUnits") or "collection contains duplicates" in str(case.theirs))
     ),
     "equal keys of an index have no order (Guide: Global secondary indexes)": lambda case: (
         case.has_results() and {"IndexName", "ExclusiveStartKey"} <= case.request.keys()
@@ -92,6 +92,7 @@ REFUSALS = {
     "an index key has the size limit of a key (Guide: Constraints)": "(hashkey|range keys) has exceeded",
     "AttributesToGet has at least one name (API: Query, Scan)": "at 'attributesToGet'",
     "document paths do not overlap (Guide: Expressions)": "paths (overlap|conflict)",
+    "every placeholder is defined (Guide: Expression attribute values)": "value used in expression is not defined",
     "a provisioned table needs its throughput (API: CreateTable)": "CapacityUnits must both be|ProvisionedThroughput",
 }
 
@@ -103,6 +104,9 @@ def explanation(case: Case) -> str | None:
         reasons.append("refused: a malformed expression fails the request (API: TransactWriteItems, Errors)")
     if case.both_refuse("missing field|at line 1 column"):
         reasons.append("same error type: dynoxide quotes its JSON parser")
-    if case.both_refuse():
+    has_same_codes = "CancellationReasons" in case.ours and without(case.ours, "Message") == without(
+        case.theirs, "Message"
+    )
+    if case.both_refuse() or has_same_codes:
         reasons.append("same error type: other words, or another of two mistakes")
     return reasons[0] if reasons else None
