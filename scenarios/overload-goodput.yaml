@@ -3,8 +3,8 @@ about: >-
   For twenty seconds the offered load exceeds the disks' capacity. If replicas admitted writes in arrival order, each
   would spend half its time on writes that fail elsewhere or have timed out, and at twice the load goodput would
   collapse, as at the start of a metastable failure. Instead, all replicas admit the same subset of writes, chosen by
-  timestamp, and reject the rest immediately so that clients can back off. Afterwards all writes are admitted again at
-  once.
+  timestamp, and reject the rest immediately so that clients can back off. Hints wait, because each would displace a
+  client's write. Afterwards all writes are admitted again at once.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 30000000, memory_bytes: 60000000, metadata: true }
 # A backup would go to the same disks, and take the capacity that the expectation counts on.
@@ -24,5 +24,5 @@ faults:
 expect:
   lost_writes: 0
   availability:
-    - { kind: write, during: 12s..24s, is: ">= 50%" }
+    - { kind: write, during: 12s..24s, is: ">= 65%" }
     - { kind: write, during: 26s..40s, is: ">= 99%" }

@@ -161,6 +161,15 @@ impl Load {
         Ok(Taken { share: self.share.clone(), began: now, is_alone, is_done: false, prepare: None })
     }
 
+    /// Refuses hints while writes are turned away. Each shed write returns as a hint, and would displace a client's write, which
+    /// would return as a hint too.
+    pub(crate) fn admit_hints(&self, now: Instant) -> Result<(), Refusal> {
+        match now < self.share.lock().unwrap_or_else(PoisonError::into_inner).congestion.until {
+            true => Err(Refusal::definite("the replica's disk is overloaded, and takes hints later")),
+            false => Ok(()),
+        }
+    }
+
     /// Like [`take`](Self::take), for a prepare. All prepares of one key count once towards [`QUEUE_LEAST`].
     pub(crate) fn take_prepare(&self, key: &[u8], stamp: Stamp, now: Instant) -> Result<Taken, Refusal> {
         let (mut taken, key_hash) = (self.take(stamp, now)?, xxh3_64(key));
@@ -351,6 +360,16 @@ mod tests {
         let shed = later.iter().filter(|write| write.is_err()).count() as u64;
         assert!(shed > 80);
         assert_eq!(load.metrics.replica_overloaded.load(std::sync::atomic::Ordering::Relaxed), shed);
+    }
+
+    #[test]
+    fn hints_wait_until_shedding_has_ended() {
+        let load = Load::new(Arc::default());
+        let admits_hints = |now| load.admit_hints(Instant::from_micros(now)).is_ok();
+        assert!(admits_hints(0));
+        let take = |now: u64| load.take(Stamp { time: now << 12, node: NodeId(1) }, Instant::from_micros(now));
+        let _stalled: Vec<_> = (0..=100).map(|write| take(write * 100_000)).collect();
+        assert_eq!([10_500_000, 11_000_000].map(admits_hints), [false, true]);
     }
 
     /// Offers writes for five seconds to a disk with syncs of 5 ms, none of which ends during `stalls`. Returns how many are shed.

@@ -224,6 +224,9 @@ fn preempted(Refused(ahead): Refused) -> ReplicaReply {
 /// Handles a repair or hint request on a replica.
 async fn answer_repair<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
     let are_hints = matches!(request, ReplicaRequest::Hints(_));
+    if are_hints {
+        replica.load().admit_hints(replica.world().clock().now())?;
+    }
     let (rows, compared) = match request {
         ReplicaRequest::Compare(ReplicaCompare { range: Some(range), root }) => {
             (Vec::new(), replica.compare(&range, root).await?)
