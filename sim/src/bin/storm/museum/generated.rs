@@ -1,7 +1,7 @@
 //! `storm museum --generated`: scores the generated campaign alone, and shows for each mutant where the chain to a detection breaks.
 //!
 //! ```text
-//!   baseline   the unchanged program tries seeds 1, 2, ... for the time limit, and notes which mutants' code each executes
+//!   baseline   the unchanged program tries one seed after another for the time limit, and notes which mutants' code each executes
 //!   a mutant   reached: those seeds ─▶ behaved differently: their traces changed ─▶ detected: one of them fails
 //! ```
 //!
@@ -39,6 +39,9 @@ pub(super) struct Score {
     source: String,
     /// The time limit, in CPU seconds.
     pub(super) limit: f64,
+    /// `None` stands for 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) first_seed: Option<u64>,
     /// The seeds tried within it, up to the first that fails; those that executed its code; and those whose traces differ.
     pub(super) seeds: u64,
     pub(super) reached: u64,
@@ -100,8 +103,9 @@ pub(super) fn run(
         mutants.iter().map(|mutant| Ok((*mutant, program_of(mutant)?))).collect::<Result<Vec<_>, Failed>>()?;
     let (source, limit) = (programs.source_hash(), arguments.time);
     bar.set_message("the baseline");
-    let baseline =
-        baseline(&control, limit, &programs.out().join(format!("baseline-{source}-{}s.json", limit.as_secs())))?;
+    let first_seed = arguments.first_seed;
+    let saved = programs.out().join(format!("baseline-{source}-{first_seed}-{}s.json", limit.as_secs()));
+    let baseline = baseline(&control, first_seed, limit, &saved)?;
     let file = programs.out().join(FILE);
     let scores = Mutex::new(read(&[&file])?);
     let locked = || scores.lock().unwrap_or_else(PoisonError::into_inner);
@@ -109,7 +113,7 @@ pub(super) fn run(
     let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
     let work = || {
         while let Some((mutant, (finders, is_switched))) = next() {
-            let blank = Score::blank(mutant, source, limit);
+            let blank = Score::blank(mutant, source, first_seed, limit);
             let earlier = locked().get(&mutant.name).filter(|score| score.answers(&blank)).cloned();
             let is_reached = |trial: &Trial| !is_switched || trial.reached.contains(&mutant.number);
             let score = earlier.map_or_else(|| score(blank, &finders, &baseline, is_reached), Ok)?;
@@ -147,13 +151,13 @@ fn trials(finders: &Finders, seeds: &str, limit: Duration, counts: bool) -> Resu
     }
 }
 
-fn baseline(control: &Finders, limit: Duration, file: &Path) -> Result<Vec<Trial>, Failed> {
+fn baseline(control: &Finders, first_seed: u64, limit: Duration, file: &Path) -> Result<Vec<Trial>, Failed> {
     if let Some(known) = std::fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
         return Ok(known);
     }
-    let (trials, has_died) = trials(control, &format!("1..{}", u64::MAX), limit, true)?;
+    let (trials, has_died) = trials(control, &format!("{first_seed}..{}", u64::MAX), limit, true)?;
     if has_died || trials.last().is_some_and(|trial| trial.failure.is_some()) {
-        let seed = trials.len() + usize::from(has_died);
+        let seed = trials.last().map_or(first_seed, |trial| trial.seed + u64::from(has_died));
         return Err(Failed { code: 1, message: format!("the control fails: storm run swarm --seed {seed}") });
     }
     replace(file, &json!(trials).to_string())?;
@@ -177,13 +181,16 @@ fn score(
 }
 
 impl Score {
-    fn blank(mutant: &Mutant, source: &str, limit: Duration) -> Self {
+    fn blank(mutant: &Mutant, source: &str, first_seed: u64, limit: Duration) -> Self {
         let (name, patch, source) = (mutant.name.clone(), mutant.hash(), source.to_string());
-        Self { name, patch, source, limit: limit.as_secs_f64(), seeds: 0, reached: 0, differed: 0, detected: None }
+        let first_seed = Some(first_seed).filter(|seed| *seed != 1);
+        let limit = limit.as_secs_f64();
+        Self { name, patch, source, limit, first_seed, seeds: 0, reached: 0, differed: 0, detected: None }
     }
 
     fn answers(&self, asked: &Self) -> bool {
-        (&self.patch, &self.source, self.limit) == (&asked.patch, &asked.source, asked.limit)
+        (&self.patch, &self.source, self.limit, self.first_seed)
+            == (&asked.patch, &asked.source, asked.limit, asked.first_seed)
     }
 
     /// Replays the campaign on paper: each seed costs what it took in the mutated program, or else in the baseline.
@@ -265,7 +272,7 @@ mod tests {
     /// Even seeds reach the mutant.
     fn counted(limit: u64, tried: &[Trial], died_at: Option<u64>) -> (u64, u64, u64, Option<f64>) {
         let baseline: Vec<Trial> = (1..=8).map(|seed| trial(seed, 0, None)).collect();
-        let blank = Score::blank(&Mutant::control(), "", Duration::from_secs(limit));
+        let blank = Score::blank(&Mutant::control(), "", 1, Duration::from_secs(limit));
         let score = blank.counted(&baseline, (tried, died_at), |trial| trial.seed.is_multiple_of(2));
         (score.seeds, score.reached, score.differed, score.detected.map(|detected| detected.cpu_seconds))
     }

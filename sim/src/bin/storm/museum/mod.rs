@@ -62,7 +62,7 @@ const RESULTS: &str = "results.jsonl";
     demands, a canary was missed, the control failed, or a recorded case no longer fails; 2: a mutant no longer applies or compiles."
 )]
 pub(crate) struct Museum {
-    /// Only mutants whose names match, with or without their numbers; `control` is the unchanged program.
+    /// Only mutants whose names match one of these comma-separated patterns, with or without their numbers; `control` is the unchanged program.
     #[arg(long, value_name = "GLOB", default_value = "*")]
     only: String,
     /// Only every Nth mutant, starting with the Ith (1 to N), for a CI matrix.
@@ -98,6 +98,9 @@ pub(crate) struct Museum {
     /// Search with `storm fuzz swarm` alone, once, and show whether each mutant was reached, behaved differently and was detected.
     #[arg(long, conflicts_with_all = ["check", "readme", "replay", "runs", "no_shrink"])]
     generated: bool,
+    /// The first seed of `--generated`. From 1000000000000000 on, every scenario has transactions.
+    #[arg(long, value_name = "SEED", default_value_t = 1, requires = "generated")]
+    first_seed: u64,
     /// Only this many of the mutants: always the same, chosen by a hash of their numbers.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     sample: Option<u16>,

@@ -79,9 +79,10 @@ impl Mutant {
     }
 
     /// Whether a glob matches its name, with or without the number.
-    pub(super) fn is_selected(&self, pattern: &str) -> bool {
+    pub(super) fn is_selected(&self, patterns: &str) -> bool {
         let unnumbered = self.name.split_once('-').map_or("", |(_, rest)| rest);
-        matches(pattern.as_bytes(), self.name.as_bytes()) || matches(pattern.as_bytes(), unnumbered.as_bytes())
+        let mut patterns = patterns.split(',').map(str::as_bytes);
+        patterns.any(|pattern| matches(pattern, self.name.as_bytes()) || matches(pattern, unnumbered.as_bytes()))
     }
 
     /// Whether missing it fails the whole run.

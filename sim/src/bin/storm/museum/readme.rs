@@ -40,7 +40,7 @@ its [time limits](../docs/benchmarks.md#mutation-score), and the results for [he
 const GENERATED: &str = "\
 ## Score of the generated campaign alone
 
-`storm museum --generated` gives each mutant the seeds of `storm fuzz swarm` from 1 on. A mutant is *reached* in a seed that executes the
+`storm museum --generated` gives each mutant the seeds of `storm fuzz swarm` from `--first-seed` on. A mutant is *reached* in a seed that executes the
 block around its edits, *behaves differently* if that seed's traces change, and is *detected* if the seed fails.
 
 ";
@@ -163,16 +163,17 @@ fn put(page: &mut String, line: &str) {
     writeln!(page, "{line}").expect("writing to a string cannot fail");
 }
 
-/// The totals for each time limit, and the mutants that were missed.
+/// The totals for each first seed and time limit, and the mutants that were missed.
 fn generated_alone(mutants: &[Mutant], scores: &BTreeMap<String, Score>) -> String {
     let scored: Vec<(&Mutant, &Score)> = mutants.iter().filter_map(|it| Some((it, scores.get(&it.name)?))).collect();
     if scored.is_empty() {
         return String::new();
     }
     let mut page = GENERATED.to_string();
-    for limit in scored.iter().map(|(_, score)| score.limit as u64).collect::<BTreeSet<_>>() {
-        let totals = Totals::of(scored.iter().map(|(_, score)| *score).filter(|score| score.limit as u64 == limit));
-        put(&mut page, &format!("- in {limit} CPU s each, {}", totals.text()));
+    let search = |score: &Score| (score.first_seed.unwrap_or(1), score.limit as u64);
+    for (seed, limit) in scored.iter().map(|(_, score)| search(score)).collect::<BTreeSet<_>>() {
+        let totals = Totals::of(scored.iter().map(|(_, score)| *score).filter(|score| search(score) == (seed, limit)));
+        put(&mut page, &format!("- from seed {seed}, in {limit} CPU s each, {}", totals.text()));
     }
     put(&mut page, "\n| missed | seeds | reached in | behaved differently in |\n|---|--:|--:|--:|");
     for (mutant, Score { seeds, reached, differed, .. }) in scored.iter().filter(|(_, score)| score.detected.is_none())
