@@ -35,7 +35,7 @@ fn every_site_fires_in_some_run_and_every_run_holds() {
     let cells = SCENARIO.replace("clients: 8,", "clients: 8, target: cells,").replace("linearizable: true, ", "");
     let cells = cells.replace("faults: [", "faults: [{ at: 1s, wipe: { node: any, down: 100ms } }, ");
     let unsynced = SCENARIO.replace("nodes: 3,", "nodes: 3, durability: none,").replace("power: lost", "power: kept");
-    let transactions = format!("{SCENARIO}models: [transactions]\n");
+    let transactions = format!("{SCENARIO}models: [transactions]\noperator: {{ backups: true }}\n");
     let texts = [SCENARIO.to_string(), documents, cells, unsynced, transactions];
     // A limit does not fire, and this scenario does not reach them all.
     let mut silent = &sites() - &names(limits_in);
@@ -123,7 +123,7 @@ fn probes_in(text: &str) -> Vec<String> {
 }
 
 fn sites_in(text: &str) -> Vec<String> {
-    first_strings(text, &[".fires(", ".fires_one_in(", "linger(", "Limit::new("])
+    first_strings(text, &[".fires(", ".fires_one_in(", "linger(", ".stall(", "Limit::new("])
 }
 
 fn limits_in(text: &str) -> Vec<String> {

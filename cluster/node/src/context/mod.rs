@@ -183,4 +183,14 @@ impl<W: ClusterWorld> NodeContext<W> {
     pub(crate) async fn sleep(&self, time: Duration) {
         self.world.clock().sleep_until(self.world.clock().now() + time).await;
     }
+
+    /// A buggify site that pauses more often than `linger`, and long enough for a whole transaction to pass.
+    pub(crate) async fn stall(&self, site: &'static str) {
+        let buggify = self.world.buggify();
+        if buggify.fires_one_in(4, site) {
+            // The longer pause outlasts another task's stall.
+            let millis = if buggify.fires_one_in(3, site) { 80 } else { 20 };
+            Box::pin(self.sleep(Duration::from_millis(millis))).await;
+        }
+    }
 }

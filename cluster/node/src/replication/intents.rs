@@ -103,6 +103,7 @@ pub(super) fn pass<'a, W: ClusterWorld>(
             }
             Ended::Covered(current, intent) => {
                 probe("transaction: a read meets an intent");
+                context.stall("a read stalls before it asks about an intent").await;
                 let id = intent.holder.transaction;
                 let has_expired =
                     |it: &Current| it.value.as_ref().is_some_and(|it| coordinator.has_expired(key, it.expires));
@@ -191,6 +192,7 @@ pub(super) async fn consult_record<W: ClusterWorld>(
         if record.state() != Phase::Pending || !aborts {
             return Ok(record);
         }
+        records.context.stall("a request stalls before it aborts a record").await;
         let aborted = Record::new(Phase::Aborted, record.keys);
         if records.replace(key.clone(), &read, Some(aborted.to_bytes())).await?.is_some() {
             probe("transaction: a pending record is aborted");

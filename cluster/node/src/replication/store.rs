@@ -20,7 +20,7 @@ use crate::world::ClusterWorld;
 type Running<'a> = Pin<Box<dyn Future<Output = Result<RegisterReply, Error>> + Send + 'a>>;
 
 pub(crate) struct Store<'a, W: ClusterWorld> {
-    context: &'a NodeContext<W>,
+    pub(super) context: &'a NodeContext<W>,
     pub(crate) target: Target<W>,
     /// `None` gives each operation the default timeout.
     deadline: Option<Instant>,

@@ -33,6 +33,9 @@ const AT_ONCE: usize = 32;
 const PAUSE_MIN: Duration = Duration::from_millis(2);
 const RETRY_MILLIS: Limit<u64> = Limit::new("milliseconds before a build tries again", 500, 50);
 
+/// The least pause between the sweeps of a simulation. Otherwise they are a GC grace period apart.
+const SWEEP_PAUSE_MIN: Duration = Duration::from_millis(50);
+
 /// A blocked build and a sweep rest this many times as long as they have worked.
 const THROTTLE: u32 = 8;
 
@@ -144,6 +147,9 @@ impl<W: ClusterWorld> Builder<W> {
                 let Progress { round, found, worked, .. } = std::mem::take(progress);
                 (progress.round, progress.report) = (round, found);
                 match job {
+                    Job::Sweep if self.context.world.buggify().fires_one_in(1, "claims are swept again soon") => {
+                        worked + SWEEP_PAUSE_MIN
+                    }
                     Job::Sweep => self.context.coordinator().replica().watermarks().kept().max(worked * THROTTLE),
                     _ if progress.report.duplicates > 0 => retry.max(worked * THROTTLE),
                     _ => {

@@ -28,7 +28,7 @@ use super::machine::{Machine, address};
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::operators;
 use super::setup::{config, settings};
-use crate::scenario::{Check, Metric, Scenario};
+use crate::scenario::{Check, DataModel, Metric, Scenario};
 use crate::world::{ClientWorld, SimulatedTask, Simulator};
 use stormglass_sim_node::Membership;
 
@@ -76,6 +76,8 @@ pub(super) struct Keeper {
     made: BTreeMap<u32, Made>,
     /// Whether a wipe has destroyed a part of the earlier backups.
     has_lost_backups: bool,
+    /// Whether one backup from amid the transactions is restored, in both ways. No other shows that they are restored whole.
+    aims_at_transactions: bool,
 }
 
 /// Takes backups until the workload ends, if the plan enables them. If the plan does not say, one run in four takes them, unless it
@@ -108,6 +110,8 @@ pub(super) fn begin(
         foreign: operator.foreign_node.then(|| client(start_foreign_node(simulator, cluster, plan))),
         made: BTreeMap::new(),
         has_lost_backups: false,
+        aims_at_transactions: plan.models.contains(&DataModel::Transactions)
+            && simulator.rng("backups amid transactions").chance(3, 4),
     };
     Some(simulator.spawn(keeper.keep_until(zero + plan.workload.duration_micros)))
 }
@@ -123,8 +127,12 @@ fn start_foreign_node(simulator: &Simulator, cluster: &Cluster, plan: &Scenario)
 
 impl Keeper {
     async fn keep_until(mut self, end: u64) -> Self {
+        let pause_micros_max = match self.aims_at_transactions {
+            true => self.plan.workload.duration_micros.clamp(1_000_000, 4_000_000),
+            false => 4_000_000,
+        };
         loop {
-            self.simulator.sleep_micros(self.rng.within(500_000..4_000_000)).await;
+            self.simulator.sleep_micros(self.rng.within(500_000..pause_micros_max)).await;
             if self.simulator.now_micros() >= end {
                 return self;
             }

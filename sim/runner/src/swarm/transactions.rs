@@ -13,10 +13,16 @@ pub(super) const FIRST_SEED: u64 = 1_000_000_000_000_000;
 /// From this one on, the DynamoDB endpoint is used too.
 const FIRST_SEED_OF_TABLES: u64 = 2 * FIRST_SEED;
 
-const SITES: [&str; 12] = [
+const SITES: [&str; 19] = [
+    "a backup stalls before its checkpoint",
     "a publisher waits before it appends",
     "a publisher waits before it trims",
+    "a read stalls before it asks about an intent",
     "a request goes to another proposer",
+    "a request stalls before it aborts a record",
+    "a sweep stalls before it deletes a claim",
+    "a transaction stalls before it resolves a key",
+    "a transaction stalls before one of its intents",
     "a transaction waits before it is resolved",
     "a transaction waits before its commit",
     "a transaction waits before its intents",
@@ -24,6 +30,7 @@ const SITES: [&str; 12] = [
     "bytes in the head of a feed shard",
     "changes in an append to a feed",
     "changes in an outbox",
+    "claims are swept again soon",
     "milliseconds between appends to a feed",
     "milliseconds between passes over the agenda",
 ];

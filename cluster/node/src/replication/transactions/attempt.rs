@@ -157,7 +157,12 @@ impl<W: ClusterWorld> Attempt<'_, W> {
         let keys =
             Vec::from_iter(commands.iter().map(|(store, it)| KeyOf { keyspace: store.id(), key: it.key.clone() }));
         let running = commands.into_iter().map(|(store, command)| {
-            Box::pin(store.run(RegisterCommand { staging, never_waits, id: None, idempotency_key: None, ..command }))
+            let staging =
+                store.run(RegisterCommand { staging, never_waits, id: None, idempotency_key: None, ..command });
+            Box::pin(async move {
+                store.context.stall("a transaction stalls before one of its intents").await;
+                staging.await
+            })
         });
         let mut all = Vec::new();
         for (key, result) in keys.into_iter().zip(together(running.collect()).await) {

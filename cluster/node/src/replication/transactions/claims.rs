@@ -75,6 +75,7 @@ impl<'a, W: ClusterWorld> Claims<'a, W> {
             && !self.holds(owner, &claim).await?
         {
             probe("unique: a free claim is deleted");
+            self.claims.context.stall("a sweep stalls before it deletes a claim").await;
             self.claims.replace(claim, &read, None).await?;
         }
         Ok(())

@@ -102,6 +102,10 @@ async fn finish<W: ClusterWorld>(
         // The keys of a keyspace that is gone need nothing.
         let resolving =
             keys.iter().filter_map(|it| Some(stores[&it.keyspace].as_ref()?.upkeep(it.key.clone(), resolve)));
+        let resolving = resolving.map(|resolution| async move {
+            context.stall("a transaction stalls before it resolves a key").await;
+            resolution.await
+        });
         results.extend(together(resolving.map(Box::pin).collect()).await);
     }
     results.into_iter().collect::<Result<(), Error>>()?;

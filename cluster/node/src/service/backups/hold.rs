@@ -14,6 +14,7 @@ use super::super::{Call, Handler};
 use super::Backups;
 use crate::backup::{BackupReply, HoldRequest, HoldStage, HoldState, Manifest, NodeCheckpoint};
 use crate::context::Outcome;
+use crate::metadata::TRANSACTIONS;
 use crate::outcome::Error;
 use crate::world::{ClusterWorld, NodeId};
 
@@ -35,7 +36,13 @@ impl<W: ClusterWorld> Handler<HoldRequest, W> for Backups<W> {
 impl<W: ClusterWorld> Backups<W> {
     pub(super) async fn checkpoint_with_all(&self, manifest: &Manifest) -> Result<NodeCheckpoint<W>, BackupReply> {
         let reach = |stage| _ = self.with_job(manifest.id, |job| job.hold = stage);
-        let checkpoint = async || self.checkpoint().await.map_err(|error| BackupReply::Failed(error.to_string()));
+        let checkpoint = async || {
+            // Only transactions depend on the time between the checkpoints.
+            if self.context.keyspaces().get(TRANSACTIONS).is_some() {
+                self.context.stall("a backup stalls before its checkpoint").await;
+            }
+            self.checkpoint().await.map_err(|error| BackupReply::Failed(error.to_string()))
+        };
         if self.context.keyspaces().internal_names().next().is_none() {
             reach(HoldStage::Checkpointed);
             return checkpoint().await;

@@ -57,7 +57,8 @@ pub(in crate::run) async fn restore(
     let mut keeper = keeping.join().await.expect("the task is not cancelled");
     // Few runs close a migration, and only at their end. So each of them restores a backup that has its schema version.
     let wants_latest = observed.models.has_closed_migration;
-    if rests && (wants_latest || keeper.simulator.rng("backup at rest").chance(1, 3)) {
+    let is_drawn = !keeper.aims_at_transactions && keeper.simulator.rng("backup at rest").chance(1, 3);
+    if rests && (wants_latest || is_drawn) {
         drop(keeper.back_up().await);
     }
     if rests
@@ -163,7 +164,7 @@ impl Keeper {
             && damaged.is_empty()
             && restored.made.ended_micros.is_some()
             && let [number] = Vec::from_iter(numbers)[..]
-            && (wants_latest || self.simulator.rng("reload").chance(1, 2))
+            && (wants_latest || self.aims_at_transactions || self.simulator.rng("reload").chance(1, 2))
         {
             let fetched = self.fetch(chosen.keys().copied().collect(), number).await?;
             Box::pin(self.restore_copies(workstation.insert(fetched))).await?;
@@ -278,7 +279,8 @@ impl Keeper {
         else {
             return Ok(BTreeMap::new());
         };
-        let are_apart = !self.cluster.forgets_deletions() && self.rng.chance(1, 2) && !wants_latest;
+        let are_apart =
+            !self.cluster.forgets_deletions() && self.rng.chance(1, 2) && !wants_latest && !self.aims_at_transactions;
         let choose = |(node, backups): (&NodeId, &BTreeMap<u32, Option<Manifest>>)| {
             let fits = backups.iter().filter(|(number, of)| {
                 have_same_replicas(of.as_ref(), manifest.as_ref()) && (are_apart || *number == latest)

@@ -137,6 +137,10 @@ async fn append(worker: &mut Worker, lists: &[u32], writes: usize, requirements:
             let broken = || format!("required {required:?}, and committed on {item:?}");
             worker.compared("a transaction", (holds.as_ref() == Some(required)).then_some(()).ok_or_else(broken));
         }
+        // This read races with the resolution of the intent.
+        if worker.rng.chance(1, 2) {
+            get(worker, lists[0]).await;
+        }
     }
 }
 

@@ -86,7 +86,8 @@ pub(super) struct Transactions {
 
 impl Transactions {
     pub(super) fn draw(mut rng: Rng, plan: &Scenario) -> Self {
-        let parts = rng.within(1..8);
+        // Only transfers show whether a backup has split a transaction.
+        let parts = if plan.operator.backups == Some(true) && rng.chance(1, 2) { 1 } else { rng.within(1..8) };
         let users = parts & 4 != 0;
         let mix = Mix {
             bank: parts & 1 != 0 || plan.operator.backups == Some(true),
