@@ -43,4 +43,5 @@ fn a_command_that_proves_nothing_does_not_pass() {
     let (code, report) = storm("--seed 1 --timeout 200ms", &["sleep", "60"]);
     assert_eq!((code, report["failures"][0]["outcome"].as_str()), (1, Some("did not finish in time")));
     assert_eq!(storm("--faults stale-red", &["true"]).0, 2);
+    assert_eq!(storm("--faults stale-read@GetItm.1", &["true"]).0, 2);
 }

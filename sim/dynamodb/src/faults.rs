@@ -9,6 +9,20 @@ use std::str::FromStr;
 
 use engine::world::Rng;
 
+/// The operations that a fault can hit.
+const OPERATIONS: [&str; 10] = [
+    "GetItem",
+    "PutItem",
+    "UpdateItem",
+    "DeleteItem",
+    "Query",
+    "Scan",
+    "BatchGetItem",
+    "BatchWriteItem",
+    "TransactGetItems",
+    "TransactWriteItems",
+];
+
 /// What DynamoDB may do to a correct request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultKind {
@@ -111,6 +125,9 @@ impl FromStr for Faults {
                 .map(|it| it.split_once('.').and_then(|(operation, number)| Some((operation, number.parse().ok()?))));
             match (&kinds[..], request) {
                 ([_, ..], None) => faults.kinds.extend(kinds),
+                ([_], Some(Some((operation, _)))) if !OPERATIONS.contains(&operation) => {
+                    return Err(format!("no fault hits `{operation}`: expected one of {}", OPERATIONS.join(", ")));
+                }
                 ([kind], Some(Some((operation, number @ 1..)))) => {
                     faults.single.insert(Fault { kind: *kind, operation: operation.to_string(), number });
                 }
