@@ -94,6 +94,24 @@ fn a_stream_whose_feed_is_replaced_has_another_arn() {
 }
 
 #[test]
+fn a_stream_keeps_its_arn_after_a_restart_but_not_after_a_restore_of_the_cluster() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = ClusterFiles::new(folder.path(), 1, "");
+    let node = Endpoint::start(&files, 1);
+    let arn = node.must("CreateTable", table("things"))["TableDescription"]["LatestStreamArn"].take();
+    node.command("cluster backup");
+    drop(node);
+    assert_eq!(describe(&Endpoint::start(&files, 1), "things")["LatestStreamArn"], arn);
+    std::fs::remove_dir_all(files.data(1)).unwrap();
+    let printed = crate::support::stormglass(&["cluster", "restore", files.config(1).to_str().unwrap()]);
+    assert_eq!(printed.code, 0, "{printed:?}");
+    let node = Endpoint::start(&files, 1);
+    let start = |arn| json!({ "StreamArn": arn, "ShardId": "shardId-00000000000000000001-00000000", "ShardIteratorType": "LATEST" });
+    node.refuses("ResourceNotFoundException", "GetShardIterator", start(arn));
+    node.must("GetShardIterator", start(describe(&node, "things")["LatestStreamArn"].take()));
+}
+
+#[test]
 fn a_backup_restores_a_table_with_its_index_into_another_cluster() {
     let (node, folder) = single();
     fill(&node);

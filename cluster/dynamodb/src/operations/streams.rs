@@ -122,6 +122,8 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
     };
     let (_, mut cursor) =
         call.store.changes(&table.name, shard, if kind == "LATEST" { Start::Now } else { Start::Oldest }, 1).await?;
+    // The feed may have been replaced meanwhile.
+    find(call, arn).await?;
     // Position 0 stands for the start of the shard, whatever has been trimmed.
     if let Some(position) =
         position.map(|it: u64| it.saturating_add((kind == "AFTER_SEQUENCE_NUMBER").into())).filter(|it| *it > 0)

@@ -118,7 +118,7 @@ pub trait Store: Send + Sync {
     fn catch_up(&self) -> Pending<'_, ()>;
     /// As far as this node knows.
     fn table(&self, name: &str) -> Option<Arc<TableDefinition>>;
-    /// The id of a table's change feed, as far as this node knows.
+    /// Identifies a table's change feed, as far as this node knows. A restore or a recovery of the cluster rewinds its feeds, and so changes this.
     fn feed(&self, name: &str) -> Option<u32>;
     /// The tables that the caller may see, sorted.
     fn table_names(&self) -> Vec<String>;

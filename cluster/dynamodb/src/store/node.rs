@@ -134,7 +134,8 @@ impl<W: ClusterWorld> Store for NodeStore<W> {
     }
 
     fn feed(&self, name: &str) -> Option<u32> {
-        self.node.keyspaces().feed(name)?.id()
+        let id = self.node.keyspaces().feed(name)?.id()?;
+        Some(id.wrapping_add(self.node.group()?.placement().cluster() as u32))
     }
 
     fn table_names(&self) -> Vec<String> {

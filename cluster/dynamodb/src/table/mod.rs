@@ -43,7 +43,7 @@ impl Table {
     pub(crate) fn with_feed(mut self, feed: Option<u32>) -> Self {
         if let Some(stream) = self.description.stream.as_mut().filter(|stream| stream.is_enabled) {
             stream.is_enabled = feed.is_some();
-            // The other bits of an id are flags.
+            // A label must look like a time, so it has room for only some of the bits.
             let milliseconds = stream.created_seconds * 1_000 + u64::from(feed.unwrap_or(0) & 0xff_ffff);
             let time = jiff::Timestamp::from_millisecond(milliseconds as i64).unwrap_or_default();
             stream.label = time.strftime("%Y-%m-%dT%H:%M:%S%.3f").to_string();
