@@ -87,6 +87,18 @@ fn deep_and_long_input_and_partiql_are_refused() {
     assert!(refusal.to_string().contains("PartiQL"), "{refusal}");
 }
 
+#[test]
+fn an_expression_has_at_most_300_operators_and_placeholders_of_255_bytes() {
+    let (node, _folder) = single();
+    let scan = |filter: String, placeholder: &str| json!({ "TableName": "things", "FilterExpression": filter, "ExpressionAttributeValues": { placeholder: { "N": "1" } } });
+    let tests = |count| vec!["a=:v"; count].join(" OR ");
+    node.must("Scan", scan(format!("NOT {}", tests(150)), ":v"));
+    node.refuses("ValidationException", "Scan", scan(tests(151), ":v"));
+    let [longest, too_long] = [254, 255].map(|letters| format!(":{}", "v".repeat(letters)));
+    node.must("Scan", scan(format!("a = {longest}"), &longest));
+    node.refuses("ValidationException", "Scan", scan(format!("a = {too_long}"), &too_long));
+}
+
 fn add(sort: u64, amount: i64) -> Value {
     let values = json!({ ":n": { "N": amount.to_string() } });
     json!({ "TableName": "things", "Key": key("account", sort), "UpdateExpression": "ADD n :n", "ExpressionAttributeValues": values })

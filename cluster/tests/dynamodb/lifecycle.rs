@@ -36,6 +36,18 @@ fn an_index_added_later_has_the_old_items_and_a_new_table_of_the_same_name_has_n
         node.all("Query", with(query("things", "g", "all"), json!({ "IndexName": "later", "Limit": 7 }))).len(),
         20
     );
+    let projected = |paths| json!({ "TableName": "things", "IndexName": "later", "ProjectionExpression": paths });
+    node.must("Scan", projected("g, r"));
+    node.refuses("ValidationException", "Scan", projected("g, unprojected"));
+    let both = ["later", "by-g"].map(|name| json!({ "Delete": { "IndexName": name } }));
+    node.refuses(
+        "LimitExceededException",
+        "UpdateTable",
+        json!({ "TableName": "things", "GlobalSecondaryIndexUpdates": both }),
+    );
+    let units = json!({ "ReadCapacityUnits": 1, "WriteCapacityUnits": 1 });
+    let only_of_table = json!({ "BillingMode": "PROVISIONED", "ProvisionedThroughput": units });
+    node.refuses("ValidationException", "CreateTable", with(table("other"), only_of_table));
     node.refuses("ResourceInUseException", "CreateTable", table("things"));
     node.must("DeleteTable", json!({ "TableName": "things" }));
     node.refuses("ResourceNotFoundException", "GetItem", json!({ "TableName": "things", "Key": key("a", 1) }));

@@ -136,9 +136,9 @@ impl Condition {
         let joined =
             |mut parts: Vec<Self>, join: fn(_) -> Self| if parts.len() == 1 { parts.remove(0) } else { join(parts) };
         let mut any = Vec::new();
-        while any.is_empty() || parser.take("OR") {
+        while any.is_empty() || parser.take_operator("OR") {
             let mut all = Vec::new();
-            while all.is_empty() || parser.take("AND") {
+            while all.is_empty() || parser.take_operator("AND") {
                 all.push(Self::parse_test(parser)?);
             }
             any.push(joined(all, Self::All));
@@ -147,7 +147,7 @@ impl Condition {
     }
 
     fn parse_test(parser: &mut Parser<'_, '_>) -> Parsed<Self> {
-        if parser.take("NOT") {
+        if parser.take_operator("NOT") {
             return parser.nested(Self::parse_test).map(|inner| Self::Not(Box::new(inner)));
         }
         if parser.take("(") {
@@ -191,7 +191,7 @@ impl Condition {
 
     fn parse_comparison(parser: &mut Parser<'_, '_>) -> Parsed<Self> {
         let left = Operand::parse(parser)?;
-        if parser.take("BETWEEN") {
+        if parser.take_operator("BETWEEN") {
             let low = Operand::parse(parser)?;
             parser.expect("AND")?;
             let high = Operand::parse(parser)?;
@@ -211,7 +211,7 @@ impl Condition {
             require_ordered(parser, "BETWEEN", [&low, &high]);
             return Ok(Self::Between(left, low, high));
         }
-        if parser.take("IN") {
+        if parser.take_operator("IN") {
             parser.expect("(")?;
             let candidates = parser.list(Operand::parse)?;
             if candidates.len() > IN_OPERANDS_MAX {
@@ -222,7 +222,7 @@ impl Condition {
             }
             return parser.expect(")").map(|()| Self::In(left, candidates));
         }
-        let found = Comparator::SYMBOLS.into_iter().find(|(symbol, _)| parser.take(symbol));
+        let found = Comparator::SYMBOLS.into_iter().find(|(symbol, _)| parser.take_operator(symbol));
         let (symbol, comparator) = found.ok_or_else(|| parser.syntax_error())?;
         let right = Operand::parse(parser)?;
         if !matches!(comparator, Comparator::Equal | Comparator::NotEqual) {

@@ -4,7 +4,7 @@
 //!   text ─▶ tokens ─▶ a tree in which the placeholders are replaced ─▶ evaluated on an item
 //! ```
 //!
-//! An expression has at most 4 KiB and 300 levels of parentheses. Nothing here does I/O.
+//! An expression has at most 4 KiB, 300 operators and 300 levels of parentheses. Nothing here does I/O.
 
 mod condition;
 mod key_condition;

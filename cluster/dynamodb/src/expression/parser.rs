@@ -18,6 +18,9 @@ const KEYWORDS: [&str; 9] = ["AND", "OR", "NOT", "BETWEEN", "IN", "SET", "REMOVE
 /// It bounds the recursion.
 const NESTING_MAX: usize = 300;
 
+/// Functions count too.
+const OPERATORS_MAX: usize = 300;
+
 /// The error is DynamoDB's message, without the name of the member.
 pub(super) type Parsed<T> = Result<T, String>;
 
@@ -26,6 +29,7 @@ pub(super) struct Parser<'p, 'a> {
     tokens: Vec<Range<usize>>,
     at: usize,
     depth: usize,
+    operators: usize,
     scope: &'p mut Scope<'a>,
     problem: Option<String>,
 }
@@ -61,7 +65,7 @@ impl<'p, 'a> Parser<'p, 'a> {
         scope: &'p mut Scope<'a>,
         whole: impl FnOnce(&mut Self) -> Parsed<T>,
     ) -> Parsed<T> {
-        let mut parser = Self { text, tokens: tokenize(text), at: 0, depth: 0, scope, problem: None };
+        let mut parser = Self { text, tokens: tokenize(text), at: 0, depth: 0, operators: 0, scope, problem: None };
         let parsed = whole(&mut parser)?;
         if !parser.peek().is_empty() {
             return Err(parser.syntax_error());
@@ -137,6 +141,7 @@ impl<'p, 'a> Parser<'p, 'a> {
     pub(super) fn call<T, const N: usize>(&mut self, argument: impl FnMut(&mut Self) -> Parsed<T>) -> Parsed<[T; N]> {
         let name = self.peek();
         self.at += 2;
+        self.count_operator();
         let arguments = self.nested(|parser| parser.list(argument))?;
         self.expect(")")?;
         arguments.try_into().map_err(|all: Vec<T>| {
@@ -161,6 +166,23 @@ impl<'p, 'a> Parser<'p, 'a> {
             }
         }
         Ok(())
+    }
+
+    /// Counts an operator or a function.
+    fn count_operator(&mut self) {
+        self.operators += 1;
+        if self.operators == OPERATORS_MAX + 1 {
+            self.note(format!("The expression contains too many operators; operator count: {}", self.operators));
+        }
+    }
+
+    /// Like [`Parser::take`], for an operator.
+    pub(super) fn take_operator(&mut self, wanted: &str) -> bool {
+        let is_next = self.take(wanted);
+        if is_next {
+            self.count_operator();
+        }
+        is_next
     }
 
     /// Takes a `:value`, if one comes next.

@@ -14,6 +14,7 @@ use crate::value::{Dialect, Value, read_value};
 const NAMES: &str = "ExpressionAttributeNames";
 const VALUES: &str = "ExpressionAttributeValues";
 const EXPRESSION_BYTES_MAX: usize = 4096;
+const PLACEHOLDER_BYTES_MAX: usize = 255;
 
 /// Each placeholder has its meaning, and whether it was used.
 pub(crate) struct Scope<'a> {
@@ -120,6 +121,11 @@ fn placeholders<'a>(
         return Err(invalid(format!("{member} must not be empty")));
     }
     let all = || map.into_iter().flat_map(|map| map.0).map(|(key, value)| (key.as_str(), value));
+    if let Some(bytes) = all().map(|(key, _)| key.len()).find(|bytes| *bytes > PLACEHOLDER_BYTES_MAX) {
+        return Err(invalid(format!(
+            "{member} contains invalid key: The expression attribute map contains a key that is too long; size of key: {bytes}"
+        )));
+    }
     match all().find(|(key, _)| !key.starts_with(sigil) || !key.is_ascii()) {
         Some((key, _)) => {
             let error = Error::invalid(format!("{member} contains invalid key: Syntax error; key: \"{key}\""));

@@ -52,7 +52,7 @@ fn too_large() -> Error {
 impl Term {
     fn parse_sum(parser: &mut Parser<'_, '_>) -> Parsed<Self> {
         let left = Self::parse(parser)?;
-        let Some(sign) = ["+", "-"].into_iter().find(|sign| parser.take(sign)) else { return Ok(left) };
+        let Some(sign) = ["+", "-"].into_iter().find(|sign| parser.take_operator(sign)) else { return Ok(left) };
         let terms = [left, Self::parse(parser)?];
         Self::require(parser, sign, &terms, "N");
         Ok(Self::Sum(Box::new(terms), sign == "-"))

@@ -150,9 +150,12 @@ fn read(request: Members<'_>, now_micros: u64) -> Result<Table> {
     }
     schema::check_on_demand(description.on_demand, !is_on_demand, false)?;
     tags::add(&mut description, &tags::read(request)?)?;
-    match is_on_demand || throughput.is_some() {
-        true => Ok(Table { name: name.to_string(), revision: 0, feed: None, description }),
-        false => Err(no_throughput()),
+    match globals.iter().flatten().find(|draft| !is_on_demand && draft.throughput.is_none()) {
+        _ if !is_on_demand && throughput.is_none() => Err(no_throughput()),
+        Some(index) => {
+            Err(Error::parameter(format!("ProvisionedThroughput must be specified for index: {}", index.name)))
+        }
+        None => Ok(Table { name: name.to_string(), revision: 0, feed: None, description }),
     }
 }
 

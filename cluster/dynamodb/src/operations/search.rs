@@ -11,6 +11,7 @@ use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::tables::index_name;
 
 use super::get::{require_attributes, shown};
+use super::schema::in_java_order;
 use super::{Call, object};
 use crate::capacity::Capacity;
 use crate::error::{Error, Result};
@@ -63,6 +64,24 @@ fn constrain<'r>(request: Members<'r>, is_scan: bool) -> Result<(&'r str, Capaci
     constraints.finish().map(|()| (name, capacity))
 }
 
+/// `Select` must fit the projection and the index.
+fn check_select(request: Members<'_>) -> Result<()> {
+    let projection = ["AttributesToGet", "ProjectionExpression"].into_iter().find(|member| request.has(member));
+    let problem = match (request.text("Select")?, projection) {
+        (Some("SPECIFIC_ATTRIBUTES"), None) => {
+            "Must specify the AttributesToGet or ProjectionExpression when choosing to get SPECIFIC_ATTRIBUTES"
+                .to_string()
+        }
+        (Some("ALL_PROJECTED_ATTRIBUTES"), None) if !request.has("IndexName") => {
+            "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName".to_string()
+        }
+        (None | Some("SPECIFIC_ATTRIBUTES"), _) | (_, None) => return Ok(()),
+        (Some("COUNT"), Some(member)) => format!("Cannot specify the {member} when choosing to get only the Count"),
+        (Some(select), Some(member)) => format!("Cannot specify the {member} when choosing to get {select}"),
+    };
+    Err(Error::constraints(&[problem]))
+}
+
 fn read_start(key: Members<'_>) -> Result<Item> {
     read_key(key, Dialect::Single).map_err(|error| match error.message.starts_with("Supplied AttributeValue") {
         true => Error::invalid(format!("The provided starting key is invalid: {}", error.message)),
@@ -73,7 +92,7 @@ fn read_start(key: Members<'_>) -> Result<Item> {
 impl<'r> Search<'r> {
     fn read(request: Members<'r>, scope: &mut Scope<'_>, legacy_filter: &str) -> Result<Self> {
         let legacy_filter = legacy::filter(request, legacy_filter)?;
-        let search = Self {
+        Ok(Self {
             index: request.text("IndexName")?,
             select: request.text("Select")?,
             limit: request.integer("Limit")?.map_or(usize::MAX, |limit| limit as usize),
@@ -83,21 +102,7 @@ impl<'r> Search<'r> {
             filter: scope.condition("FilterExpression")?.or(legacy_filter),
             projection: scope.projection()?,
             segment: None,
-        };
-        let member = if request.has("AttributesToGet") { "AttributesToGet" } else { "ProjectionExpression" };
-        let problem = match (search.select, &search.projection, search.index) {
-            (Some("SPECIFIC_ATTRIBUTES"), None, _) => {
-                "Must specify the AttributesToGet or ProjectionExpression when choosing to get SPECIFIC_ATTRIBUTES"
-                    .to_string()
-            }
-            (Some("ALL_PROJECTED_ATTRIBUTES"), None, None) => {
-                "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName".to_string()
-            }
-            (None | Some("SPECIFIC_ATTRIBUTES"), ..) | (_, None, _) => return Ok(search),
-            (Some("COUNT"), ..) => format!("Cannot specify the {member} when choosing to get only the Count"),
-            (Some(select), ..) => format!("Cannot specify the {member} when choosing to get {select}"),
-        };
-        Err(Error::constraints(&[problem]))
+        })
     }
 
     async fn table(&self, call: Call<'_>, name: &str) -> Result<Arc<Table>> {
@@ -142,6 +147,18 @@ impl<'r> Search<'r> {
         Ok(())
     }
 
+    /// A global index cannot fetch attributes from its table.
+    fn check_projected(&self, view: View<'_>) -> Result<()> {
+        let Some(index) = view.index.filter(|index| !index.is_local) else { return Ok(()) };
+        let wanted = self.projection.iter().flat_map(Projection::paths).map(|path| path.attribute.as_str());
+        match in_java_order(wanted.filter(|name| !view.table.is_projected(index, name)), 16) {
+            missing if missing.is_empty() => Ok(()),
+            missing => {
+                Err(Error::parameter(format!("Global secondary index {} does not project [{missing}]", index.name)))
+            }
+        }
+    }
+
     /// Whether it reads a local index, and needs attributes that only the table has.
     fn fetches(&self, view: View<'_>) -> bool {
         let Some(index) = view.index.filter(|index| index.is_local && index.included.is_some()) else { return false };
@@ -150,6 +167,7 @@ impl<'r> Search<'r> {
     }
 
     async fn run(&self, call: Call<'_>, view: View<'_>, mut bounds: Bounds, mut capacity: Capacity) -> Result<Json> {
+        self.check_projected(view)?;
         let mut found = Found { fetches: self.fetches(view), ..Found::default() };
         let mut last = None;
         let is_cut = 'pages: loop {
@@ -250,6 +268,7 @@ pub(super) async fn query(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     let expressions = ["ProjectionExpression", "FilterExpression", "KeyConditionExpression"];
     let mut scope = Scope::new(request, &legacy, &expressions, Dialect::Single)?;
     let is_descending = request.flag("ScanIndexForward")? == Some(false);
+    check_select(request)?;
     let condition = scope.condition("KeyConditionExpression")?;
     let search = Search { is_descending, ..Search::read(request, &mut scope, "QueryFilter")? };
     let condition = match condition {
@@ -285,6 +304,7 @@ pub(super) async fn scan(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let (name, capacity) = constrain(request, true)?;
     let legacy = ["AttributesToGet", "ScanFilter", "ConditionalOperator"];
     let mut scope = Scope::new(request, &legacy, &["ProjectionExpression", "FilterExpression"], Dialect::Single)?;
+    check_select(request)?;
     let mut search = Search::read(request, &mut scope, "ScanFilter")?;
     search.segment = match (request.integer("Segment")?, request.integer("TotalSegments")?) {
         (None, None) => Ok(None),

@@ -203,7 +203,7 @@ impl<'r> Changes<'r> {
 
     fn apply(&self, description: &mut Description, now_micros: u64) -> Result<()> {
         self.apply_billing(description, now_micros / 1_000_000)?;
-        if self.indexes.iter().filter(|change| !matches!(change, IndexChange::Update(..))).count() > 5 {
+        if self.indexes.iter().filter(|change| !matches!(change, IndexChange::Update(..))).count() > 1 {
             let reason =
                 "Subscriber limit exceeded: Only 1 online index can be created or deleted simultaneously per table";
             return Err(Error::new(ErrorKind::LimitExceeded, reason));
