@@ -1,7 +1,7 @@
 """The known differences from dynoxide 3.2.0. Each names the page of AWS's documentation that bears on it.
 
 "API" is the API Reference, and "Guide" the Developer Guide. Neither gives the wording of an error, nor says which of
-two mistakes is reported, so the last entries only require the same type of error.
+two mistakes is reported, so dynalite is asked about those. The last entry only requires the same type of error.
 """
 
 import json
@@ -19,6 +19,8 @@ class Case:
     request: Json
     ours: Json
     theirs: Json
+    # What dynalite says, if both refuse the request.
+    second_opinion: str = ""
 
     def has_results(self) -> bool:
         return "error" not in self.ours and "error" not in self.theirs
@@ -93,6 +95,7 @@ REFUSALS = {
     "AttributesToGet has at least one name (API: Query, Scan)": "at 'attributesToGet'",
     "document paths do not overlap (Guide: Expressions)": "paths (overlap|conflict)",
     "every placeholder is defined (Guide: Expression attribute values)": "value used in expression is not defined",
+    "a global index returns only what it projects (API: Query, Select)": "does not project",
     "a provisioned table needs its throughput (API: CreateTable)": "CapacityUnits must both be|ProvisionedThroughput",
 }
 
@@ -104,6 +107,8 @@ def explanation(case: Case) -> str | None:
         reasons.append("refused: a malformed expression fails the request (API: TransactWriteItems, Errors)")
     if case.both_refuse("missing field|at line 1 column"):
         reasons.append("same error type: dynoxide quotes its JSON parser")
+    if case.both_refuse() and case.second_opinion and case.ours["message"].endswith(case.second_opinion):
+        reasons.append("same error type: dynalite has our message")
     has_same_codes = "CancellationReasons" in case.ours and without(case.ours, "Message") == without(
         case.theirs, "Message"
     )

@@ -1,6 +1,6 @@
 """Sends the same generated requests to one node and to dynoxide, and compares the answers.
 
-    python3 .ci/dynamodb/differential.py STORMGLASS DYNOXIDE [REQUESTS [SEED]]
+    python3 .ci/dynamodb/differential.py STORMGLASS DYNOXIDE DYNALITE [REQUESTS [SEED]]
 
 It fails on a difference that differences.py does not explain, and prints the shortest request of each kind.
 """
@@ -85,6 +85,12 @@ def align(ours: Server, theirs: Server, request: str) -> Json:
     return different
 
 
+def second_opinion(dynalite: Server, case: Case) -> str:
+    # It closes idle connections.
+    dynalite.connection.close()
+    return str(dynalite.call(case.operation, case.request)[1].get("message", ""))
+
+
 def kind_of(case: Case) -> str:
     def outline(one: Json, other: Json) -> str:
         if "error" not in one:
@@ -94,9 +100,9 @@ def kind_of(case: Case) -> str:
     return f"{case.operation}\n  ours   {outline(case.ours, case.theirs)}\n  theirs {outline(case.theirs, case.ours)}"
 
 
-def compare(ours: Server, theirs: Server, count: int, seed: int) -> bool:
+def compare(ours: Server, theirs: Server, dynalite: Server, count: int, seed: int) -> bool:
     for name in KEYS:
-        for server in (ours, theirs):
+        for server in (ours, theirs, dynalite):
             server.must("CreateTable", table(name, name))
     generator = Generator(seed)
     counts: Counter[str] = Counter()
@@ -108,6 +114,8 @@ def compare(ours: Server, theirs: Server, count: int, seed: int) -> bool:
             different = align(ours, theirs, text(request))
             if different and "error" not in case.ours and "error" not in case.theirs:
                 case.ours["stored"], case.theirs["stored"] = different["ours"], different["theirs"]
+        if case.ours != case.theirs and case.both_refuse():
+            case.second_opinion = second_opinion(dynalite, case)
         if case.ours == case.theirs:
             counts["equal errors" if "error" in case.ours else "equal results"] += 1
         elif reason := explanation(case):
@@ -126,14 +134,15 @@ def compare(ours: Server, theirs: Server, count: int, seed: int) -> bool:
 
 
 def main() -> int:
-    if not 3 <= len(sys.argv) <= 5:
+    if not 4 <= len(sys.argv) <= 6:
         print(__doc__, file=sys.stderr)
         return 2
-    count, seed = (int(word) for word in [*sys.argv[3:], *["100000", "1"][len(sys.argv) - 3 :]])
+    count, seed = (int(word) for word in [*sys.argv[4:], *["100000", "1"][len(sys.argv) - 4 :]])
     with tempfile.TemporaryDirectory() as name:
         servers = [*nodes(sys.argv[1], Path(name), 1, "partitions: 4"), emulator(sys.argv[2], Path(name))]
-        with running(servers) as (ours, theirs):
-            return 0 if compare(ours, theirs, count, seed) else 1
+        servers.append(emulator(sys.argv[3], Path(name), "--createTableMs", "0"))
+        with running(servers) as (ours, theirs, dynalite):
+            return 0 if compare(ours, theirs, dynalite, count, seed) else 1
 
 
 if __name__ == "__main__":
