@@ -12,8 +12,11 @@ use sim::scenario;
 
 use crate::quick_or_thorough;
 
-/// Each run enables a quarter of the sites, so this many runs should cover them all.
-const SEEDS_MAX: u64 = 60;
+/// Each run enables a quarter of the sites, so half this many runs should cover all that need no other site.
+const SEEDS_MAX: u64 = 120;
+
+/// Other sites are seldom reached without these.
+const SITES_ON_THE_WAY: [&str; 2] = ["claims are swept again soon", "a transaction's coordinator is taken for dead"];
 
 /// After this many runs, the quick test enables the sites that have not fired yet instead of waiting until a seed draws them.
 const SEEDS_DRAWN: u64 = 6;
@@ -35,15 +38,19 @@ fn every_site_fires_in_some_run_and_every_run_holds() {
     let cells = SCENARIO.replace("clients: 8,", "clients: 8, target: cells,").replace("linearizable: true, ", "");
     let cells = cells.replace("faults: [", "faults: [{ at: 1s, wipe: { node: any, down: 100ms } }, ");
     let unsynced = SCENARIO.replace("nodes: 3,", "nodes: 3, durability: none,").replace("power: lost", "power: kept");
-    let transactions = format!("{SCENARIO}models: [transactions]\noperator: {{ backups: true }}\n");
-    let texts = [SCENARIO.to_string(), documents, cells, unsynced, transactions];
+    let transactions = format!("{SCENARIO}models: [transactions]\n");
+    // A backup that a crash interrupts would leave its check vacuous.
+    let faults = SCENARIO.lines().find(|line| line.starts_with("faults:")).unwrap();
+    let backups = transactions.replace(faults, "operator: { backups: true }");
+    let texts = [SCENARIO.to_string(), documents, cells, unsynced, transactions, backups];
     // A limit does not fire, and this scenario does not reach them all.
     let mut silent = &sites() - &names(limits_in);
     assert!(silent.len() >= 15, "only {silent:?} were found");
     for seed in 0..SEEDS_MAX {
         let mut text = texts[seed as usize % texts.len()].clone();
-        if seed >= quick_or_thorough(SEEDS_DRAWN, SEEDS_MAX) {
-            text += &format!("buggify_sites: {:?}\n", Vec::from_iter(&silent));
+        if seed >= quick_or_thorough(SEEDS_DRAWN, SEEDS_MAX / 2) {
+            text +=
+                &format!("buggify_sites: {:?}\n", Vec::from_iter(&silent | &SITES_ON_THE_WAY.map(String::from).into()));
         }
         let run = run(&scenario::parse("everything.yaml", &text).unwrap_or_else(|error| panic!("{error}")), seed);
         assert_eq!(run.facts.verdict, Verdict::Holds, "seed {seed}: {:#?}", run.facts.expectations);
