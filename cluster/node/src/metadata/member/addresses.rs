@@ -92,7 +92,9 @@ impl Addresses {
             || (is_restored && ([0, cluster].contains(&message.cluster) || message.follows == cluster));
         // A member that lags may know neither the sender's current disk nor its address, and cannot catch up without replying.
         let is_successor = message.cluster == cluster && message.said.is_some();
-        if !(is_member || is_successor) {
+        // A member that has lost its disk must get a response, or it may bootstrap a second cluster.
+        let is_empty = message.cluster == 0 && member.address == address;
+        if !(is_member || is_successor || is_empty) {
             return true;
         }
         if member.address == address {
