@@ -5,6 +5,7 @@
 use cluster::Feature;
 use engine::world::Rng;
 
+use super::{complete, small};
 use crate::scenario::{DataModel, Scenario};
 
 /// Every seed from this one on generates a scenario with transactions.
@@ -13,8 +14,10 @@ pub(super) const FIRST_SEED: u64 = 1_000_000_000_000_000;
 /// From this one on, the DynamoDB endpoint is used too.
 const FIRST_SEED_OF_TABLES: u64 = 2 * FIRST_SEED;
 
+const LATE_CHECKPOINT: &str = "a backup stalls before its checkpoint";
+
 const SITES: [&str; 19] = [
-    "a backup stalls before its checkpoint",
+    LATE_CHECKPOINT,
     "a publisher waits before it appends",
     "a publisher waits before it trims",
     "a read stalls before it asks about an intent",
@@ -35,19 +38,30 @@ const SITES: [&str; 19] = [
     "milliseconds between passes over the agenda",
 ];
 
-/// The scenario of some lower seed that has transactions, under the name of this one.
+/// The scenario of some lower seed that has transactions, or a wide one, under the name of this seed.
 pub(super) fn generate(seed: u64) -> Scenario {
     let mut rng = Rng::from_seed(seed).fork("transactions");
     let reaches_them = |plan: &Scenario| {
         let last = plan.version.as_ref().map(|it| it.upgrades.last().map_or(it.start, |upgrade| upgrade.to));
         plan.models.contains(&DataModel::Transactions) && last.is_none_or(|last| Feature::Transactions.is_in(last))
     };
-    let plans = std::iter::repeat_with(|| Scenario::generate(rng.below(FIRST_SEED)));
+    let candidate = if rng.fork("width").chance(1, 6) { wide } else { Scenario::generate };
+    let plans = std::iter::repeat_with(|| candidate(rng.below(FIRST_SEED)));
     let mut plan = { plans }.find(reaches_them).expect("the sequence has no end");
     if seed >= FIRST_SEED_OF_TABLES {
         plan.models.insert(DataModel::Tables);
     }
     Scenario { name: super::named(seed).0, seed, ..plan }
+}
+
+/// A small world with enough nodes for the keys of a transaction to share no replica, so that no node's checkpoint has all of it.
+fn wide(seed: u64) -> Scenario {
+    let mut plan = small::draw_with_nodes(seed, 6, &Rng::from_seed(seed).fork("wide"));
+    plan.operator.backups = Some(true);
+    if let Some(sites) = &mut plan.buggify_sites {
+        sites.insert(LATE_CHECKPOINT.to_string());
+    }
+    complete(plan)
 }
 
 pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
