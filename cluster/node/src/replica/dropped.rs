@@ -24,3 +24,24 @@ impl DroppedIds {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::replica::tests::{proposal, replica, stamp};
+
+    #[tokio::test]
+    async fn a_replica_casts_no_vote_in_a_keyspace_that_it_is_deleting() {
+        let folder = tempfile::tempdir().unwrap();
+        let replica = replica(folder.path()).await;
+        replica.accept(b"key", proposal(1), None).await.unwrap().unwrap();
+        replica.dropped.insert(replica.placement.keyspace());
+        let refusals = [
+            replica.look(b"key").await.err(),
+            replica.own_state(b"key").await.err(),
+            replica.claim(b"key", stamp(2), true).await.err(),
+            replica.promise(b"key", stamp(3)).await.err(),
+            replica.accept(b"key", proposal(4), None).await.err(),
+        ];
+        assert_eq!(refusals.map(|refusal| refusal.is_some_and(|it| it.reason.contains("dropped"))), [true; 5]);
+    }
+}

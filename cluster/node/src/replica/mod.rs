@@ -30,6 +30,8 @@ pub(crate) mod rebuild;
 mod scan;
 mod serve;
 mod streaming;
+#[cfg(test)]
+mod tests;
 mod time;
 mod tombstones;
 mod update;

@@ -149,3 +149,26 @@ impl<W: World> Replica<W> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::replica::engine_key;
+    use crate::replica::tests::{proposal, replica, stamp};
+
+    #[tokio::test]
+    async fn a_healed_row_is_a_vote_only_above_the_partition_promise() {
+        let folder = tempfile::tempdir().unwrap();
+        let (replica, partition, index_entries) = (replica(folder.path()).await, PartitionId(0), &Candidates::new());
+        replica.claim(b"other", stamp(5), true).await.unwrap().unwrap();
+        for (name, time, is_vote) in [(b"below", 4, false), (b"above", 6, true)] {
+            let key = engine_key(replica.placement.keyspace(), partition, name);
+            let draft = Draft { batch: Batch::new(), end: Bytes::new(), lost: vec![(key.clone(), None)] };
+            let rows = Replacement::Rows { partition, watermark: 0, keeps_siblings: false, index_entries };
+            let batch = replica.complete(draft, &[(key, vec![proposal(time)])].into(), &rows).await.unwrap();
+            replica.db.write(batch).await.unwrap();
+            let vote = replica.look(name).await.unwrap();
+            assert_eq!((vote.row.unwrap().stored, vote.is_vote), (proposal(time), is_vote));
+        }
+    }
+}

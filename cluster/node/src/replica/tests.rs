@@ -1,0 +1,28 @@
+//! A lone replica on real files, for races that simulated runs seldom reach.
+//! The tests that use it are beside the code that they test.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+
+use std::path::Path;
+
+use engine::world::real::RealWorld;
+
+use super::*;
+use crate::versioning::{Agreed, Row};
+
+pub(super) async fn replica(folder: &Path) -> Replica<RealWorld> {
+    let (world, offset) = (RealWorld::new(), Duration::from_secs(1));
+    let (db, _) = Db::open(world.clone(), folder, engine::Options::default()).await.unwrap();
+    let placement = Arc::new(Placement::new(1, &[NodeId(1)], 1, 1).unwrap());
+    let state = (Epochs::new(1, 1), GcWatermarks::default(), NodeTime::load(&world, &db, offset).await);
+    Replica::new(world, db, (NodeId(1), 0), placement, state, (offset, true), Arc::default())
+}
+
+pub(super) fn stamp(time: u64) -> Stamp {
+    Stamp { time, node: NodeId(1) }
+}
+
+/// An encoded row that was proposed at this time, in the replica's epoch.
+pub(super) fn proposal(time: u64) -> Bytes {
+    let row = Row { stamp: stamp(time), value: Some(Bytes::from("value")) };
+    ReadRow::of_agreed(row, Agreed::after(None, 1, stamp(time)), None).stored
+}
