@@ -45,3 +45,16 @@ fn a_command_that_proves_nothing_does_not_pass() {
     assert_eq!(storm("--faults stale-red", &["true"]).0, 2);
     assert_eq!(storm("--faults stale-read@GetItm.1", &["true"]).0, 2);
 }
+
+#[test]
+fn an_interrupted_campaign_reports_what_it_has_found() {
+    // The command's parent is the supervisor that `storm` has started.
+    let interrupt = "kill -INT $(cut -d ' ' -f 4 /proc/$PPID/stat); sleep 60";
+    let (code, report) = storm("--seeds 1..50", &["sh", "-c", interrupt]);
+    assert_eq!((code, report["interrupted"].as_bool(), report["seeds"].as_u64()), (4, Some(true), Some(0)));
+
+    let folder = tempfile::tempdir().unwrap();
+    let while_shrinking = format!("mkdir \"$0/ran\" && exit 1; {interrupt}");
+    let (code, report) = storm("--seeds 1..50", &["sh", "-c", &while_shrinking, folder.path().to_str().unwrap()]);
+    assert_eq!((code, report["failures"][0]["seed"].as_u64()), (1, Some(1)), "{report}");
+}

@@ -41,7 +41,7 @@ const USUAL_PORT: u16 = 8000;
     storm dynamodb --seeds 1..50 -- pytest     run the tests for each seed\n  \
     storm dynamodb --seed 7 --faults stale-read@GetItem.3 -- pytest\n\n\
     The command finds the endpoint in AWS_ENDPOINT_URL_DYNAMODB, with dummy credentials, and starts with no tables. \
-    Exit code 0: it passed for every seed; 1: it failed for one, or sent no request.")]
+    Exit code 0: it passed for every seed; 1: it failed for one, or sent no request; 4: interrupted before any failure.")]
 pub(crate) struct Dynamodb {
     /// A scenario whose cluster and faults lie behind the endpoint [default: three healthy nodes].
     scenario: Option<PathBuf>,
@@ -117,11 +117,20 @@ fn serve(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
 }
 
 fn test(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
+    let mut report = Report::new(setting.arguments.scenario.is_some());
+    match try_seeds(setting, &mut report) {
+        Err(_) if setting.cancel.load(Ordering::Relaxed) => report.is_interrupted = true,
+        result => result?,
+    }
+    print(&if setting.json { report.json() } else { report.text() });
+    Ok(ExitCode::from(crate::exit_code(report.verdict())))
+}
+
+fn try_seeds(setting: &Setting<'_>, report: &mut Report) -> Result<(), Failed> {
     let arguments = setting.arguments;
     let (first, last) = arguments.seeds.unwrap_or((arguments.seed.unwrap_or(1), arguments.seed.unwrap_or(1)));
     let length = (last - first).checked_add(1);
     let bar = progress::bar(setting.json || arguments.seeds.is_none(), length, "{bar:30} {pos}/{len} seeds {msg}");
-    let mut report = Report::new(arguments.scenario.is_some());
     for seed in first..=last {
         let plan = setting.plan(seed)?;
         let trial = Trial::run(setting, &plan, seed, arguments.faults.clone())?;
@@ -129,9 +138,10 @@ fn test(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
         if trial.has_failed() {
             bar.set_message(format!("(shrinking seed {seed})"));
             let deadline = Instant::now() + arguments.shrink_time;
+            let has_time = || Instant::now() < deadline && !setting.cancel.load(Ordering::Relaxed);
             let rerun = |faults: &[_]| Trial::run(setting, &plan, seed, Faults::only(faults.to_vec()));
             let shrunk = match arguments.seeds {
-                Some(_) => shrink::shrink(trial, rerun, || Instant::now() < deadline)?,
+                Some(_) => shrink::shrink(trial, rerun, has_time)?,
                 None => shrink::Shrunk::untried(trial),
             };
             let failure = Failure::new(arguments, seed, shrunk);
@@ -150,6 +160,5 @@ fn test(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
         bar.inc(1);
     }
     bar.finish_and_clear();
-    print(&if setting.json { report.json() } else { report.text() });
-    Ok(ExitCode::from(crate::exit_code(report.verdict())))
+    Ok(())
 }

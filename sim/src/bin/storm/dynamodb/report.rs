@@ -128,6 +128,7 @@ pub(super) struct Report {
     seeds: u64,
     requests: u64,
     has_idle_run: bool,
+    pub(super) is_interrupted: bool,
     /// With a scenario: how far the longest run has come in it.
     virtual_micros: Option<u64>,
     faults: BTreeMap<&'static str, u64>,
@@ -153,6 +154,7 @@ impl Report {
         match (self.failures.is_empty(), self.has_idle_run) {
             (false, _) => Verdict::Fails,
             (true, true) => Verdict::Vacuous,
+            (true, false) if self.is_interrupted => Verdict::Undecided,
             (true, false) => Verdict::Holds,
         }
     }
@@ -170,11 +172,15 @@ impl Report {
         if self.has_idle_run {
             lines.push("The command sent no request. Does its client read AWS_ENDPOINT_URL_DYNAMODB?".to_string());
         }
+        if self.is_interrupted {
+            lines.push("Interrupted: the remaining seeds were not tried.".to_string());
+        }
         let failing = Vec::from_iter(self.failures.iter().map(|failure| failure.seed.to_string()));
         lines.push(match self.verdict() {
             Verdict::Fails => format!("FAILS for seeds: {}", failing.join(" ")),
             Verdict::Holds => "HOLDS".to_string(),
-            Verdict::Vacuous | Verdict::Undecided => "VACUOUS".to_string(),
+            Verdict::Vacuous => "VACUOUS".to_string(),
+            Verdict::Undecided => "UNDECIDED".to_string(),
         });
         lines.join("\n")
     }
@@ -183,6 +189,7 @@ impl Report {
         let failures = Vec::from_iter(self.failures.iter().map(Failure::json));
         json!({
             "verdict": self.verdict(),
+            "interrupted": self.is_interrupted,
             "seeds": self.seeds,
             "requests": self.requests,
             "virtual_micros": self.virtual_micros,

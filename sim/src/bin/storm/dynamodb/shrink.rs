@@ -37,7 +37,12 @@ pub(super) fn shrink<E>(
 ) -> Result<Shrunk, E> {
     let faults_of = |trial: &Trial| Vec::from_iter(trial.hits.iter().map(|hit| hit.fault.clone()));
     let from = trial.hits.len();
-    if has_time() && !rerun(&faults_of(&trial))?.has_failed() {
+    // An interruption ends a run with an error, which must not discard the failure.
+    let mut rerun = |faults: &[Fault]| match has_time().then(|| rerun(faults)) {
+        Some(Err(_)) if !has_time() => Ok(None),
+        result => result.transpose(),
+    };
+    if rerun(&faults_of(&trial))?.is_some_and(|again| !again.has_failed()) {
         return Ok(Shrunk { trial, from, shrinking: Shrinking::NotRepeatable });
     }
     let (mut length, mut start, mut has_shrunk) = (from, 0, false);
@@ -50,15 +55,14 @@ pub(super) fn shrink<E>(
             }
             (length, start, has_shrunk) = (length.min(faults.len()).div_ceil(2), 0, false);
             continue;
-        } else if !has_time() {
-            break Shrinking::OutOfTime;
         }
         faults.drain(start..(start + length).min(faults.len()));
         match rerun(&faults)? {
-            smaller if smaller.has_failed() && smaller.hits.len() < trial.hits.len() => {
+            None => break Shrinking::OutOfTime,
+            Some(smaller) if smaller.has_failed() && smaller.hits.len() < trial.hits.len() => {
                 (trial, has_shrunk) = (smaller, true)
             }
-            _ => start += length,
+            Some(_) => start += length,
         }
     };
     Ok(Shrunk { trial, from, shrinking })
