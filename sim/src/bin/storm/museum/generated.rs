@@ -27,8 +27,11 @@ use crate::{Failed, print};
 /// The name of the scores, in the museum and in the output directory.
 pub(super) const FILE: &str = "generated.jsonl";
 
-/// A seed that takes this long never ends: the slowest take a few seconds.
+/// A seed that takes this much longer than in the baseline never ends.
 const HANG: Duration = Duration::from_secs(25);
+
+/// What a seed may take in the baseline. A large world with every data model can take longer than `HANG`.
+const SEED_TIME_MAX: Duration = Duration::from_secs(180);
 
 /// What the generated campaign made of one mutant.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -136,15 +139,23 @@ pub(super) fn run(
     Ok(ExitCode::from(u8::from(totals.detected * 100 < totals.bugs * arguments.at_least)))
 }
 
-/// The trials of a program, and whether it stopped in the middle of the next one.
-fn trials(finders: &Finders, seeds: &str, limit: Duration, counts: bool) -> Result<(Vec<Trial>, bool), Failed> {
+/// The trials of a program, and whether it stopped in the middle of the next one. `baseline` has the same seeds' unchanged trials,
+/// unless these are the ones being run.
+fn trials(
+    finders: &Finders,
+    seeds: &str,
+    limit: Duration,
+    baseline: Option<&[&Trial]>,
+) -> Result<(Vec<Trial>, bool), Failed> {
     let mut command = finders.storm();
-    command.args(["museum", "--try-seeds", seeds]).envs(counts.then_some((COUNTING, "1")));
+    command.args(["museum", "--try-seeds", seeds]).envs(baseline.is_none().then_some((COUNTING, "1")));
     let ended = child::run(&mut command, child::NICENESS, |time| time < limit).map_err(Failed::environment)?;
     let trials: Vec<Trial> = ended.output.lines().map_while(|line| serde_json::from_str(line).ok()).collect();
     let finished = Duration::from_micros(trials.iter().map(|trial| trial.cpu_micros).sum());
+    let unchanged = baseline.and_then(|baseline| baseline.get(trials.len()));
+    let expected = unchanged.map_or(SEED_TIME_MAX, |trial| Duration::from_micros(trial.cpu_micros));
     match ended.code {
-        _ if ended.is_killed => Ok((trials, ended.processor_time.saturating_sub(finished) > HANG)),
+        _ if ended.is_killed => Ok((trials, ended.processor_time.saturating_sub(finished) > expected + HANG)),
         Some(0 | 1) => Ok((trials, false)),
         Some(101) | None => Ok((trials, true)),
         Some(code) => Err(Failed::environment(format!("a mutated program exited with {code}: {}", ended.errors))),
@@ -155,7 +166,7 @@ fn baseline(control: &Finders, first_seed: u64, limit: Duration, file: &Path) ->
     if let Some(known) = std::fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
         return Ok(known);
     }
-    let (trials, has_died) = trials(control, &format!("{first_seed}..{}", u64::MAX), limit, true)?;
+    let (trials, has_died) = trials(control, &format!("{first_seed}..{}", u64::MAX), limit, None)?;
     if has_died || trials.last().is_some_and(|trial| trial.failure.is_some()) {
         let seed = trials.last().map_or(first_seed, |trial| trial.seed + u64::from(has_died));
         return Err(Failed { code: 1, message: format!("the control fails: storm run swarm --seed {seed}") });
@@ -170,12 +181,13 @@ fn score(
     baseline: &[Trial],
     is_reached: impl Fn(&Trial) -> bool,
 ) -> Result<Score, Failed> {
-    let seeds: Vec<u64> = baseline.iter().filter(|trial| is_reached(trial)).map(|trial| trial.seed).collect();
+    let reached: Vec<&Trial> = baseline.iter().filter(|trial| is_reached(trial)).collect();
+    let seeds: Vec<u64> = reached.iter().map(|trial| trial.seed).collect();
     let ranges: Vec<String> =
         seeds.chunk_by(|one, next| one + 1 == *next).map(|run| format!("{}..{}", run[0], run[run.len() - 1])).collect();
     let limit = Duration::from_secs_f64(blank.limit);
     let (tried, has_died) =
-        if seeds.is_empty() { (Vec::new(), false) } else { trials(finders, &ranges.join(","), limit, false)? };
+        if seeds.is_empty() { (Vec::new(), false) } else { trials(finders, &ranges.join(","), limit, Some(&reached))? };
     let died_at = seeds.get(tried.len()).copied().filter(|_| has_died);
     Ok(blank.counted(baseline, (&tried, died_at), is_reached))
 }
