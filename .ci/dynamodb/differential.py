@@ -85,10 +85,23 @@ def align(ours: Server, theirs: Server, request: str) -> Json:
     return different
 
 
+def create_tables(server: Server) -> None:
+    for name in KEYS:
+        server.must("CreateTable", table(name, name))
+
+
 def second_opinion(dynalite: Server, case: Case) -> str:
     # It closes idle connections.
     dynalite.connection.close()
-    return str(dynalite.call(case.operation, case.request)[1].get("message", ""))
+    try:
+        return str(dynalite.call(case.operation, case.request)[1].get("message", ""))
+    except ConnectionError:
+        # Some invalid requests end its process.
+        dynalite.kill()
+        dynalite.start()
+        dynalite.wait_until_ready()
+        create_tables(dynalite)
+        return ""
 
 
 def kind_of(case: Case) -> str:
@@ -101,9 +114,8 @@ def kind_of(case: Case) -> str:
 
 
 def compare(ours: Server, theirs: Server, dynalite: Server, count: int, seed: int) -> bool:
-    for name in KEYS:
-        for server in (ours, theirs, dynalite):
-            server.must("CreateTable", table(name, name))
+    for server in (ours, theirs, dynalite):
+        create_tables(server)
     generator = Generator(seed)
     counts: Counter[str] = Counter()
     unexplained: dict[str, list[Case]] = {}
