@@ -168,12 +168,12 @@ fn crash_states_are_counted_replayed_and_reported_as_json() {
 
 #[test]
 fn fault_trials_are_reported_as_json_and_a_number_beyond_the_last_is_refused() {
-    let output = storm(&["crashes", "--seed", "5", "--seeds", "1", "--only", "faults", "--json"]);
+    let output = storm(&["crashes", "--seed", "1", "--seeds", "1", "--only", "faults", "--json"]);
     let summary: serde_json::Value = serde_json::from_slice(&output.stdout).expect("one line of JSON");
     assert_eq!((output.status.code(), &summary["states"]), (Some(0), &serde_json::json!(0)));
     assert!(!summary["trials"].as_array().expect("a list").is_empty());
     // A number is known to be too high only after all states or trials of the seed.
-    let output = storm(&["crashes", "--seed", "5", quick_or_thorough("--trial", "--state"), "99999999"]);
+    let output = storm(&["crashes", "--seed", "1", quick_or_thorough("--trial", "--state"), "99999999"]);
     assert_eq!(output.status.code(), Some(2));
 }
 

@@ -13,6 +13,7 @@ use sim::scenario::{self, Plan};
 
 use crate::quick_or_thorough;
 
+/// The quick tests leave out the scenarios with many operations.
 fn library() -> Vec<(PathBuf, Plan)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
     let entries = scenario::library(&folder).unwrap();
@@ -24,7 +25,12 @@ fn library() -> Vec<(PathBuf, Plan)> {
             let plan = scenario::load(&file).unwrap();
             (file, plan)
         })
+        .filter(|(_, plan)| quick_or_thorough(operations(plan) <= 2_000, true))
         .collect()
+}
+
+fn operations(plan: &Plan) -> u64 {
+    plan.workload.operations_per_second * plan.workload.duration_micros / 1_000_000
 }
 
 #[test]
@@ -47,7 +53,7 @@ fn a_scenario_gives_the_same_trace_twice_in_one_process_and_in_another() {
     };
     thread::scope(|scope| {
         for job in 0..jobs {
-            let part = library.iter().step_by(quick_or_thorough(48, 3)).skip(job).step_by(jobs);
+            let part = library.iter().step_by(quick_or_thorough(16, 3)).skip(job).step_by(jobs);
             scope.spawn(move || part.for_each(same_trace));
         }
     });
@@ -55,7 +61,7 @@ fn a_scenario_gives_the_same_trace_twice_in_one_process_and_in_another() {
 
 #[test]
 fn another_seed_gives_other_events_and_not_only_another_hash() {
-    for (file, plan) in library().into_iter().step_by(quick_or_thorough(64, 4)) {
+    for (file, plan) in library().into_iter().step_by(quick_or_thorough(20, 4)) {
         let (one, two) =
             (run_watched(&plan, 1, &Progress::default(), 200), run_watched(&plan, 2, &Progress::default(), 200));
         assert_ne!(one.trace, two.trace, "{}: two seeds gave the same trace", file.display());
