@@ -26,6 +26,7 @@ impl DroppedIds {
 }
 
 #[cfg(test)]
+#[allow(clippy::disallowed_methods, reason = "the replica runs on real files")]
 mod tests {
     use crate::replica::tests::{proposal, replica, stamp};
 

@@ -151,6 +151,7 @@ impl<W: World> Replica<W> {
 }
 
 #[cfg(test)]
+#[allow(clippy::disallowed_methods, reason = "the replica runs on real files")]
 mod tests {
     use super::*;
     use crate::replica::engine_key;
