@@ -6,8 +6,8 @@ mechanism: >-
 check: reference models
 campaign: storm fuzz swarm
 edits:
-  - item: Backups::checkpoint_with_all
+  - item: Backups::needs_hold
     replace: |-
-      self.context.keyspaces().internal_names().next().is_none()
+      self.context.keyspaces().internal_names().next().is_some()
     with: |-
-      true
+      false

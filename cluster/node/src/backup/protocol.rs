@@ -6,6 +6,8 @@
 //!
 //! Requests are idempotent: the client repeats one to poll. A node that predates them refuses at once, as a bad request.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::Manifest;
@@ -50,10 +52,20 @@ pub(crate) struct HoldRequest {
     pub(crate) id: u64,
 }
 
-#[derive(Clone, Copy, PartialEq, prost::Message)]
+#[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct HoldState {
     #[prost(enumeration = "HoldStage", tag = "1")]
     pub(crate) stage: i32,
+    /// The random id of each hold that the responder knows of, by node number. A node that restarts takes a new hold.
+    #[prost(btree_map = "uint32, fixed64", tag = "2")]
+    pub(crate) holds: BTreeMap<u32, u64>,
+}
+
+impl HoldState {
+    /// Learns the holds that another node knows of. Returns `false` if some node has taken two.
+    pub(crate) fn merge(&mut self, other: &Self) -> bool {
+        other.holds.iter().all(|(node, hold)| self.holds.entry(*node).or_insert(*hold) == hold)
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
@@ -63,5 +75,6 @@ pub(crate) enum HoldStage {
     Begun = 1,
     Holding = 2,
     Checkpointed = 3,
+    /// Also of a node that takes no hold.
     Failed = 4,
 }

@@ -264,7 +264,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
                 "the placement changed during the backup, or this node lags behind it; try again when data has stopped moving".into()
             }
             BackupReply::HoldLapsed => {
-                "the nodes could not pause transactions together; check that all are up and reach each other".into()
+                "the nodes could not pause transactions together; check that all reach each other, and try again".into()
             }
             BackupReply::Failed(reason) => reason,
         };

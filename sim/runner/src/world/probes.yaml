@@ -8,6 +8,7 @@
 "agenda: the entry of a removed row is deleted": "it is too rare: none of 1,659 seeds with transactions hit it"
 "backfill: another pass begins": 1250
 "backfill: documents are converted": 1076
+"backup: a hold is released": 2267
 "backup: a hold lapses": 591
 "backup: restored metadata is marked": 387
 "backup: the internal keyspaces are held": 2267

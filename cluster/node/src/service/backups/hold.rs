@@ -4,7 +4,8 @@
 //!   hold ─▶ wait until every node holds ─▶ checkpoint ─▶ wait until every node has its checkpoint ─▶ release
 //! ```
 //!
-//! The nodes ask each other, so a client of any release makes a consistent backup.
+//! The nodes ask each other, so a client of any release makes a consistent backup. A node that restarts is asked for its checkpoint
+//! again, perhaps after the others have released. They know its first hold, so the second lapses and all start over.
 
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use crate::backup::{BackupReply, HoldRequest, HoldStage, HoldState, Manifest, No
 use crate::context::Outcome;
 use crate::metadata::TRANSACTIONS;
 use crate::outcome::Error;
+use crate::rpc::new_origin;
 use crate::world::{ClusterWorld, NodeId};
 
 /// Transactions wait during a hold. After this long it is given up, and the backup starts over.
@@ -28,14 +30,13 @@ const POLL: Duration = Duration::from_millis(5);
 
 impl<W: ClusterWorld> Handler<HoldRequest, W> for Backups<W> {
     async fn handle(&self, _: Call, HoldRequest { id }: HoldRequest) -> Result<Outcome<HoldState, W>, Error> {
-        let stage = self.with_job(id, |job| job.hold).unwrap_or(HoldStage::NotBegun);
-        Ok(Outcome::of(Ok(HoldState { stage: stage.into() })))
+        Ok(Outcome::of(Ok(self.with_job(id, |job| job.hold.clone()).unwrap_or_default())))
     }
 }
 
 impl<W: ClusterWorld> Backups<W> {
     pub(super) async fn checkpoint_with_all(&self, manifest: &Manifest) -> Result<NodeCheckpoint<W>, BackupReply> {
-        let reach = |stage| _ = self.with_job(manifest.id, |job| job.hold = stage);
+        let reach = |stage| _ = self.with_job(manifest.id, |job| job.hold.set_stage(stage));
         let checkpoint = async || {
             // Only transactions depend on the time between the checkpoints.
             if self.context.keyspaces().get(TRANSACTIONS).is_some() {
@@ -43,8 +44,8 @@ impl<W: ClusterWorld> Backups<W> {
             }
             self.checkpoint().await.map_err(|error| BackupReply::Failed(error.to_string()))
         };
-        if self.context.keyspaces().internal_names().next().is_none() {
-            reach(HoldStage::Checkpointed);
+        if !self.needs_hold() {
+            reach(HoldStage::Failed);
             return checkpoint().await;
         }
         let (clock, coordinator) = (self.context.world.clock(), self.context.coordinator());
@@ -55,6 +56,8 @@ impl<W: ClusterWorld> Backups<W> {
             () = clock.sleep_until(deadline) => return Err(BackupReply::HoldLapsed),
         };
         probe("backup: the internal keyspaces are held");
+        let node = u32::from(self.context.config.node.0);
+        self.with_job(manifest.id, |job| job.hold.holds.insert(node, new_origin(&self.context.world)));
         reach(HoldStage::Holding);
         self.await_all(manifest, HoldStage::Holding, deadline).await?;
         let mut taking = std::pin::pin!(checkpoint());
@@ -68,7 +71,19 @@ impl<W: ClusterWorld> Backups<W> {
             }
         };
         reach(HoldStage::Checkpointed);
-        self.await_all(manifest, HoldStage::Checkpointed, deadline).await.map(|()| taken)
+        self.await_all(manifest, HoldStage::Checkpointed, deadline).await?;
+        probe("backup: a hold is released");
+        Ok(taken)
+    }
+
+    fn needs_hold(&self) -> bool {
+        self.context.keyspaces().internal_names().next().is_some()
+    }
+
+    /// Fails if the cluster got its first transaction or feed during a backup that took no hold.
+    pub(super) fn require_hold(&self, id: u64) -> Result<(), BackupReply> {
+        let was_held = self.with_job(id, |job| job.hold.stage()) == Some(HoldStage::Checkpointed);
+        if was_held || !self.needs_hold() { Ok(()) } else { Err(BackupReply::HoldLapsed) }
     }
 
     async fn await_all(&self, manifest: &Manifest, stage: HoldStage, deadline: Instant) -> Result<(), BackupReply> {
@@ -86,11 +101,15 @@ impl<W: ClusterWorld> Backups<W> {
         let mut heard = clock.now();
         while clock.now() < deadline.min(heard + SILENCE_MAX) {
             let reply = self.context.call_node(node, HoldRequest { id }, SILENCE_MAX / 2).await;
-            match reply.and_then(|reply| reply.result.ok()).map(|state| state.stage()) {
-                Some(HoldStage::Failed) => return false,
-                Some(stage) if stage >= wanted => return true,
-                Some(HoldStage::NotBegun) | None => {}
-                Some(_) => heard = clock.now(),
+            let state = reply.and_then(|reply| reply.result.ok()).unwrap_or_default();
+            if self.with_job(id, |job| job.hold.merge(&state)) != Some(true) {
+                return false;
+            }
+            match state.stage() {
+                HoldStage::Failed => return false,
+                stage if stage >= wanted => return true,
+                HoldStage::NotBegun => {}
+                _ => heard = clock.now(),
             }
             self.context.sleep(POLL).await;
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use engine::world::Instant;
 
-use crate::backup::{BackupReply, BackupRequest, HoldStage};
+use crate::backup::{BackupReply, BackupRequest, HoldStage, HoldState};
 
 /// A checkpoint is released when the client has been silent for this long.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(60);
@@ -36,12 +36,13 @@ pub(super) struct Job {
     done: Option<Stage>,
     failure: Option<BackupReply>,
     /// What the other nodes are told.
-    pub(super) hold: HoldStage,
+    pub(super) hold: HoldState,
 }
 
 impl Job {
     pub(super) fn new(id: u64, now: Instant) -> Self {
-        Self { id, asked: Stage::Checkpoint, asked_at: now, done: None, failure: None, hold: HoldStage::Begun }
+        let hold = HoldState { stage: HoldStage::Begun.into(), ..HoldState::default() };
+        Self { id, asked: Stage::Checkpoint, asked_at: now, done: None, failure: None, hold }
     }
 
     pub(super) fn id(&self) -> u64 {
@@ -60,7 +61,8 @@ impl Job {
     }
 
     pub(super) fn fail(&mut self, reply: BackupReply) {
-        (self.failure, self.hold) = (Some(reply), HoldStage::Failed);
+        self.failure = Some(reply);
+        self.hold.set_stage(HoldStage::Failed);
     }
 
     /// Whether it has work to do in the backup folder. Otherwise a new job may replace it.
