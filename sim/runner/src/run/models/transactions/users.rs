@@ -20,6 +20,7 @@ use super::worker::Worker;
 const USERS: u64 = 4;
 const ADDRESSES: u64 = 3;
 const INDEX: &str = "by-email";
+const RETRY_PAUSE_MICROS: u64 = 700_000;
 
 /// The address of a worker's own user.
 #[derive(Default)]
@@ -129,9 +130,10 @@ async fn move_own_user(worker: &mut Worker, other: u64) {
     }
 }
 
-/// A short GC grace period limits the timeout, and on a slow disk a sequence of writes then rarely succeeds as a whole.
+/// A short GC grace period cuts the timeout to 100 ms, in which a slow disk rarely completes the four rounds of a unique write.
+/// The pause lets an attempt's intents be resolved, which would cost the next one further rounds.
 async fn write_finally(worker: &mut Worker, user: u64, document: Option<Bytes>) -> Result<(), Failure> {
-    let mut attempts_left = 10;
+    let mut attempts_left = 100;
     loop {
         let written = match document.clone() {
             Some(document) => worker.client(0).put(name(user), document, LEVEL, FINAL_TIMEOUT).await,
@@ -141,6 +143,7 @@ async fn write_finally(worker: &mut Worker, user: u64, document: Option<Bytes>) 
             Err(failure) if attempts_left > 1 && !failure.code().is_caller_error() => attempts_left -= 1,
             result => return result.map(drop),
         }
+        worker.simulator.sleep_micros(RETRY_PAUSE_MICROS).await;
     }
 }
 

@@ -38,7 +38,7 @@ pub(super) struct Worker {
     client: Option<Client<ClientWorld>>,
     /// Sends a request a second time, while the first is running.
     twin: Client<ClientWorld>,
-    simulator: Simulator,
+    pub(super) simulator: Simulator,
     serial: u64,
     end: u64,
 }
