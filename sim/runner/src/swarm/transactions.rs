@@ -3,10 +3,13 @@
 //! Otherwise a coordinator must be silent for longer than most faults of a small world last.
 
 use cluster::Feature;
+use cluster::world::NodeId;
 use engine::world::Rng;
 
 use super::{complete, small};
-use crate::scenario::{DataModel, Scenario};
+use crate::scenario::{
+    Condition, Cue, DataModel, Fault, FaultEntry, NodeChoice, Power, Scenario, Start, TimeRange, Victims,
+};
 
 /// Every seed from this one on generates a scenario with transactions.
 pub(super) const FIRST_SEED: u64 = 1_000_000_000_000_000;
@@ -56,12 +59,35 @@ pub(super) fn generate(seed: u64) -> Scenario {
 
 /// A small world with enough nodes for the keys of a transaction to share no replica, so that no node's checkpoint has all of it.
 fn wide(seed: u64) -> Scenario {
-    let mut plan = small::draw_with_nodes(seed, 6, &Rng::from_seed(seed).fork("wide"));
+    let mut rng = Rng::from_seed(seed).fork("wide");
+    let mut plan = small::draw_with_nodes(seed, 6, &rng);
     plan.operator.backups = Some(true);
+    if rng.chance(2, 3) {
+        // Amid other faults few backups succeed, and few transactions commit during one.
+        plan.faults.clear();
+        plan.buggify_sites.iter_mut().for_each(|sites| sites.clear());
+        plan.cluster.partition_count = 16;
+        // A backup that outlasts half of the grace period is not restored.
+        plan.gc_grace_micros = Some(1_000_000_000);
+    }
+    if rng.chance(1, 3) {
+        plan.faults.push(restart_during_backup(&mut rng));
+    }
     if let Some(sites) = &mut plan.buggify_sites {
         sites.insert(LATE_CHECKPOINT.to_string());
     }
     complete(plan)
+}
+
+/// The node is back before the client of the backup gives up on it.
+fn restart_during_backup(rng: &mut Rng) -> FaultEntry {
+    let node = NodeId(rng.within(1..7) as u16);
+    let probe = if rng.chance(1, 4) { "backup: the internal keyspaces are held" } else { "backup: a hold is released" };
+    let what = Cue::Probe { probe, node: Some(node) };
+    let delay_micros = rng.below(20_000);
+    let times = Start::When(Condition { what, count: 1, after: None, from_micros: 0, delay_micros });
+    let (victims, down) = (Victims::One(NodeChoice::Named(node)), TimeRange::fixed(rng.within(1_000..100_000)));
+    FaultEntry { times, lasts: None, action: Fault::Crash { victims, power: Power::Lost, down, again: None } }
 }
 
 pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
