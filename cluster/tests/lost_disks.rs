@@ -1,6 +1,6 @@
 //! Real processes that lose their disks: writes acknowledged by a quorum stay readable, whichever node returns empty.
 
-use crate::support::{ClusterFiles, Server, stormglass, wait_until};
+use crate::support::{ClusterFiles, Server, free_ports, stormglass, wait_until};
 
 fn status(address: &str) -> String {
     stormglass(&["cluster", "status", "--node", address]).out
@@ -65,4 +65,27 @@ fn the_survivor_of_two_nodes_recovers_and_rebuilds_the_other() {
         (read.code, read.out.as_str()) == (0, "v")
     });
     assert_eq!(stormglass(&["put", "k", "w", "--node", &n1, "--consistency", "all", "--timeout", "5s"]).code, 0);
+}
+
+#[test]
+fn a_member_that_returns_empty_at_another_address_founds_no_second_cluster() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = ClusterFiles::new(folder.path(), 3, "");
+    let [_n1, _n2, n3] = [1, 2, 3].map(|node| cluster.serve(node));
+    let (n1, moved) = (cluster.address(1), format!("127.0.0.1:{}", free_ports(1)[0]));
+    wait_until("there is a cluster", || {
+        stormglass(&["put", "k", "v", "--node", &n1, "--consistency", "all"]).code == 0
+    });
+    n3.kill();
+    std::fs::remove_dir_all(cluster.data(3)).unwrap();
+    let config = std::fs::read_to_string(cluster.config(3)).unwrap();
+    std::fs::write(cluster.config(3), config.replace(&cluster.address(3), &moved)).unwrap();
+    let _n3 = cluster.serve(3);
+
+    let read = || stormglass(&["get", "k", "--node", &moved, "--consistency", "all", "--timeout", "1s"]);
+    wait_until("n3 names the remedy", || read().err.contains("cluster move n3"));
+    let init = stormglass(&["cluster", "init", &format!("n3={moved}")]);
+    assert!(init.code != 0 && init.err.contains("knows n3 as a member"), "{init:?}");
+    wait_until("n3 is moved", || stormglass(&["cluster", "move", "n3", &moved, "--node", &n1]).code == 0);
+    wait_until("n3 is rebuilt", || read().out == "v");
 }

@@ -114,6 +114,8 @@ pub trait Network: Clone + Send + Sync + 'static {
     fn know(&self, node: NodeId, address: &str);
     /// Sends a frame of at most [`MAX_FRAME_BYTES`], best effort.
     fn send(&self, to: Peer, frame: Bytes);
+    /// Like `send`, to the node of this name at `address`, whatever its current address is. A network without addresses drops the frame.
+    fn send_at(&self, _node: NodeId, _address: &str, _frame: Bytes) {}
     /// The next frame that arrives. One task at a time receives; dropping the future loses no frame.
     fn recv(&self) -> impl Future<Output = (Peer, Bytes)> + Send;
     /// Passes every frame to `receiver` until the future is dropped; it never completes. It takes the place of `recv`. Frames of

@@ -196,17 +196,18 @@ impl State {
     }
 
     /// The machine that a frame reaches. As in the real handshake, another node at the known address does not get it.
-    fn route(&self, sender: &Identity, to: Peer) -> Option<SeatIndex> {
+    fn route(&self, sender: &Identity, to: Peer, address: Option<&str>) -> Option<SeatIndex> {
         let first = self.peers.get(&to).copied();
         let (Peer::Node(node), true) = (to, first.is_some_and(|seat| self.seat(seat).address.is_some())) else {
             return first;
         };
-        let Some(address) = self.processes[sender.process.0 as usize].routes.get(&node) else { return first };
-        let place = self.seats.iter().position(|seat| seat.peer == to && seat.address.as_ref() == Some(address))?;
+        let known = self.processes[sender.process.0 as usize].routes.get(&node);
+        let Some(address) = address.or(known.map(String::as_str)) else { return first };
+        let place = self.seats.iter().position(|seat| seat.peer == to && seat.address.as_deref() == Some(address))?;
         Some(SeatIndex(place as u32))
     }
 
-    fn send(&mut self, identity: &Identity, to: Peer, frame: Bytes) {
+    fn send(&mut self, identity: &Identity, to: Peer, address: Option<&str>, frame: Bytes) {
         let from = identity.peer;
         let frame_hash = xxh3_64(&frame);
         self.counters.messages_sent += 1;
@@ -217,7 +218,7 @@ impl State {
         self.record("send", from, &[who(to), frame_hash, frame.len() as u64]);
         self.watch_message(from, to, &frame);
         causes::sent(self.now_micros(), (from, to), frame_hash, || (self.protocol.name)(&frame));
-        let to_seat = self.route(identity, to);
+        let to_seat = self.route(identity, to, address);
         let receiver = to_seat.and_then(|seat| self.seat(seat).process);
         self.network.frames_sent += 1;
         let number = self.network.frames_sent;
@@ -356,6 +357,16 @@ impl SimulatedNetwork {
         let suffix = if is_newer { identity.shared.lock().protocol.newer_suffix } else { &[] };
         Self { identity, suffix }
     }
+
+    fn send_frame(&self, to: Peer, address: Option<&str>, frame: Bytes) {
+        assert!(frame.len() <= MAX_FRAME_BYTES, "a frame of {} bytes exceeds the size limit", frame.len());
+        let has_more = !self.suffix.is_empty() && frame.len() + self.suffix.len() <= MAX_FRAME_BYTES;
+        let frame = if has_more { [&frame[..], self.suffix].concat().into() } else { frame };
+        let mut state = self.identity.shared.lock();
+        if state.is_alive(self.identity.process) {
+            state.send(&self.identity, to, address, frame);
+        }
+    }
 }
 
 impl Network for SimulatedNetwork {
@@ -370,13 +381,11 @@ impl Network for SimulatedNetwork {
     }
 
     fn send(&self, to: Peer, frame: Bytes) {
-        assert!(frame.len() <= MAX_FRAME_BYTES, "a frame of {} bytes exceeds the size limit", frame.len());
-        let has_more = !self.suffix.is_empty() && frame.len() + self.suffix.len() <= MAX_FRAME_BYTES;
-        let frame = if has_more { [&frame[..], self.suffix].concat().into() } else { frame };
-        let mut state = self.identity.shared.lock();
-        if state.is_alive(self.identity.process) {
-            state.send(&self.identity, to, frame);
-        }
+        self.send_frame(to, None, frame);
+    }
+
+    fn send_at(&self, node: NodeId, address: &str, frame: Bytes) {
+        self.send_frame(Peer::Node(node), Some(address), frame);
     }
 
     fn recv(&self) -> impl Future<Output = (Peer, Bytes)> + Send {

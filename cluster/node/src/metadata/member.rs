@@ -310,6 +310,9 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     fn hear_identity(&mut self, from: NodeId, identity: IdentityReply, responder: Responder) {
+        if responder.is_notice && self.local.identity.cluster == 0 {
+            self.affiliation.hear(from, identity.cluster);
+        }
         if ![0, self.local.identity.disk].contains(&responder.to_disk) {
             // The response is for another process with this node's name.
             return;

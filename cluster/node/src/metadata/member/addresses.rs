@@ -95,6 +95,9 @@ impl Addresses {
         // A member that has lost its disk must get a response, or it may bootstrap a second cluster.
         let is_empty = message.cluster == 0 && member.address == address;
         if !(is_member || is_successor || is_empty) {
+            if message.cluster == 0 && !is_wildcard(address) {
+                local.notify_membership(from, address);
+            }
             return true;
         }
         if member.address == address {
@@ -130,7 +133,7 @@ impl Addresses {
             true => local.members.iter().map(peer).collect(),
             false => BTreeMap::new(),
         };
-        Responder { to_disk: message.from_disk, address: self.announced(local), peers, state: None }
+        Responder { to_disk: message.from_disk, address: self.announced(local), peers, ..Responder::default() }
     }
 
     /// Handles a response to a probe, from the process with this disk.
@@ -220,6 +223,7 @@ impl Addresses {
             routes.tick(now);
             self.reach_members(local);
         }
+        self.routes.unused().for_each(|(node, address)| local.notify_membership(node, address));
         let announces = self.moved(local).is_some() || (is_lost && self.announces_when_lost);
         match announces.then(|| self.announced(local)) {
             Some(address) => {

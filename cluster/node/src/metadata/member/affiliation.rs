@@ -74,9 +74,9 @@ impl Affiliation {
         }
         let (node, cluster) = self.caller.filter(|(_, cluster)| *cluster != founded)?;
         Some(format!(
-            "{node} of cluster {cluster:016x} knows {own} as a member, so it is readmitted within seconds; after permanent quorum \
-             loss, first run `stormglass cluster recover` on {node}. To start a new cluster, stop \
-             that one and restart this node"
+            "{node} of cluster {cluster:016x} knows {own} as a member, so it is readmitted within seconds; at a new address, \
+             first run `stormglass cluster move {own} HOST:PORT`, and after permanent quorum loss, `stormglass cluster recover` on \
+             {node}. To start a new cluster, stop that one and restart this node"
         ))
     }
 

@@ -117,6 +117,13 @@ impl Routes {
         self.candidates.keys().copied()
     }
 
+    /// For each of those members, the address that is not in use.
+    pub(super) fn unused(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        let all = self.candidates.iter();
+        let all = all.map(|(node, known)| (*node, if known.is_used { &*known.instead_of } else { &*known.address }));
+        all.filter(|(_, address)| !address.is_empty())
+    }
+
     /// Forgets the candidates of members whose recorded address has changed.
     pub(super) fn keep_current<'a>(&mut self, recorded: impl Fn(NodeId) -> Option<&'a str>) {
         self.candidates.retain(|node, known| recorded(*node) == Some(&known.instead_of));

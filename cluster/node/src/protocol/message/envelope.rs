@@ -76,6 +76,8 @@ struct Envelope {
     mark: Option<Mark>,
     #[prost(bool, tag = "112")]
     is_descending: bool,
+    #[prost(bool, tag = "113")]
+    is_membership_notice: bool,
 }
 
 impl Message {
@@ -121,6 +123,7 @@ impl Message {
                 envelope.responder_address = responder.address;
                 envelope.responder_peers = responder.peers;
                 envelope.responder_state = responder.state;
+                envelope.is_membership_notice = responder.is_notice;
             }
             other => envelope.released = frames::into_body(other),
         }
@@ -165,6 +168,7 @@ impl Message {
                     address: envelope.responder_address,
                     peers: envelope.responder_peers,
                     state: envelope.responder_state,
+                    is_notice: envelope.is_membership_notice,
                 };
             }
             Self::Replica(ReplicaRequest::Scan(scan)) => scan.order = Order::descending_if(envelope.is_descending),

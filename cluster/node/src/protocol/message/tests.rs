@@ -37,8 +37,13 @@ fn replica_replies_keep_their_released_frames() {
 
 #[test]
 fn what_accompanies_a_message_keeps_its_released_tags() {
-    let responder =
-        Responder { to_disk: 7, address: "h".to_string(), peers: [(2, "p".to_string())].into(), state: None };
+    let responder = Responder {
+        to_disk: 7,
+        address: "h".to_string(),
+        peers: [(2, "p".to_string())].into(),
+        state: None,
+        is_notice: true,
+    };
     let identity = Message::Identity(Default::default(), responder);
     is_golden(
         Header::default(),

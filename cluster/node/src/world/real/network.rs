@@ -112,6 +112,8 @@ pub(super) struct Shared {
     pub(super) guard: Option<Arc<dyn Guard>>,
     pub(super) inbox: InboxSender,
     pub(super) links: Mutex<BTreeMap<NodeId, Arc<Link>>>,
+    /// For each node, the link that `send_at` used last.
+    side_links: Mutex<BTreeMap<NodeId, Arc<Link>>>,
     pub(super) clients: Mutex<BTreeMap<ClientId, ClientRoute>>,
     pub(super) inbound: AtomicUsize,
     pub(super) next_serial: AtomicU64,
@@ -131,6 +133,17 @@ impl Shared {
         if let Some(hook) = &self.settings.on_event {
             hook(&NetworkEvent { address: address.to_string(), peer, ending: ending.clone() });
         }
+    }
+
+    /// The node's link among `links`. One to another address is closed and replaced.
+    fn link_at(&self, links: &Mutex<BTreeMap<NodeId, Arc<Link>>>, node: NodeId, address: &str) -> Arc<Link> {
+        let new = || Arc::new(Link::new(node, address.to_string(), self));
+        let mut links = locked(links);
+        let link = links.entry(node).or_insert_with(new);
+        if link.address != address {
+            std::mem::replace(link, new()).queue.close();
+        }
+        Arc::clone(link)
     }
 
     fn lose(&self) {
@@ -220,6 +233,7 @@ impl TcpNetwork {
             guard,
             inbox: inbox_sender,
             links: Mutex::default(),
+            side_links: Mutex::default(),
             clients: Mutex::default(),
             inbound: AtomicUsize::new(0),
             next_serial: AtomicU64::new(0),
@@ -285,6 +299,8 @@ impl TcpNetwork {
 impl End {
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         if let Some(tasks) = locked(&self.tasks).as_mut() {
+            // Those of replaced links have ended.
+            while tasks.try_join_next().is_some() {}
             tasks.spawn_on(task, &self.runtime);
         }
     }
@@ -322,13 +338,19 @@ impl Network for TcpNetwork {
 
     fn know(&self, node: NodeId, address: &str) {
         let shared = &self.end.shared;
-        let mut links = locked(&shared.links);
-        if Peer::Node(node) == shared.identity || links.get(&node).is_some_and(|link| link.address == address) {
-            return;
+        if Peer::Node(node) != shared.identity {
+            shared.link_at(&shared.links, node, address);
         }
-        if let Some(before) = links.insert(node, Arc::new(Link::new(node, address.to_string(), shared))) {
-            before.queue.close();
+    }
+
+    fn send_at(&self, node: NodeId, address: &str, frame: Bytes) {
+        let shared = &self.end.shared;
+        if frame.len() > MAX_FRAME_BYTES {
+            return shared.lose();
         }
+        let link = shared.link_at(&shared.side_links, node, address);
+        link.queue.push(frame);
+        self.end.start(&link, None);
     }
 
     fn send(&self, to: Peer, frame: Bytes) {

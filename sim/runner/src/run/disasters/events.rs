@@ -8,7 +8,6 @@ use engine::world::{Disk, Rng, TaskHandle as _, World};
 
 use super::{Drill, SECOND, Step};
 use crate::fault::dice::one_of;
-use crate::run::machine::address;
 use crate::run::setup::{DATA, settings};
 
 /// Time for the voters to learn how far a node has come, and for a restarted node to ask them.
@@ -115,9 +114,7 @@ impl Drill<'_> {
             self.wait(WITNESS_MICROS).await?;
         }
         for node in victims.iter().copied().filter(|_| !is_for_good) {
-            // Without a leader, the others look for a node that has moved at the address in their files, and do not call it.
-            let has_moved = self.cluster.member(node).address() != address(node, 0);
-            self.cluster.member(node).lock().lists_only_itself = self.rng.chance(1, 2) && !has_moved;
+            self.cluster.member(node).lock().lists_only_itself = self.rng.chance(1, 2);
             let delay = one_of(&mut self.rng, &[0, SECOND / 10, 2 * SECOND]);
             self.wait(delay).await?;
             self.start(node);
