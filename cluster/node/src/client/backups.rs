@@ -65,7 +65,8 @@ pub async fn back_up_cluster<W: ClusterWorld>(
         parts.push(part.map_err(|failure| refused(format!("{node}: {}", failure.message())))?);
     }
     let last = parts.iter().map(|part| part.state.last.max(part.state.making)).max().unwrap_or(0);
-    let number = last.checked_add(1).ok_or_else(|| Failure::bad_request("backup numbers are exhausted"))?;
+    let next = |last: u32| last.checked_add(1).ok_or_else(|| Failure::bad_request("backup numbers are exhausted"));
+    let mut number = next(last)?;
     let mut driver = Driver { world, parts };
 
     let mut attempts = 0;
@@ -73,17 +74,21 @@ pub async fn back_up_cluster<W: ClusterWorld>(
         let manifest = driver.describe(ids.next_u64(), number, without).await?;
         driver.run(&BackupRequest::Checkpoint { manifest: manifest.clone() }, &manifest, &mut |_, _| ()).await;
         attempts += 1;
-        let is_passing =
-            |part: &Part<'_, W>| matches!(part.reply, BackupReply::PlacementChanged | BackupReply::HoldLapsed);
-        if attempts == ATTEMPTS_MAX || !driver.parts.iter().any(is_passing) {
+        let has_placement_changed = driver.has_reply(&BackupReply::PlacementChanged);
+        let copies = driver.is_done();
+        if copies {
+            driver.run(&BackupRequest::Copy { id: manifest.id }, &manifest, &mut progress).await;
+        }
+        if attempts == ATTEMPTS_MAX || !(has_placement_changed || driver.has_reply(&BackupReply::HoldLapsed)) {
             break manifest;
+        }
+        if copies && driver.has_reply(&BackupReply::Done) {
+            number = next(number)?;
         }
         driver.sleep(BACKOFF * attempts).await;
     };
-    for request in [BackupRequest::Copy { id: manifest.id }, BackupRequest::Commit { id: manifest.id }] {
-        if driver.is_done() {
-            driver.run(&request, &manifest, &mut progress).await;
-        }
+    if driver.is_done() {
+        driver.run(&BackupRequest::Commit { id: manifest.id }, &manifest, &mut progress).await;
     }
     manifest.is_committed = driver.is_done();
     let legacy = driver.parts.iter().filter(|part| part.legacy.is_some()).map(|part| part.node).collect();
@@ -137,6 +142,10 @@ impl<W: ClusterWorld> Driver<'_, W> {
             }
             self.sleep(POLL).await;
         }
+    }
+
+    fn has_reply(&self, reply: &BackupReply) -> bool {
+        self.parts.iter().any(|part| part.reply == *reply)
     }
 
     fn is_done(&self) -> bool {
