@@ -89,3 +89,22 @@ fn a_member_that_returns_empty_at_another_address_founds_no_second_cluster() {
     wait_until("n3 is moved", || stormglass(&["cluster", "move", "n3", &moved, "--node", &n1]).code == 0);
     wait_until("n3 is rebuilt", || read().out == "v");
 }
+
+#[test]
+fn an_empty_twin_with_an_outdated_file_neither_founds_a_cluster_nor_displaces_the_member() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = ClusterFiles::new(folder.path(), 3, "");
+    let _servers = [1, 2, 3].map(|node| cluster.serve(node));
+    let (n1, other) = (cluster.address(1), format!("127.0.0.1:{}", free_ports(1)[0]));
+    let all_serve = || stormglass(&["put", "k", "v", "--node", &n1, "--consistency", "all"]).code == 0;
+    wait_until("there is a cluster", all_serve);
+    let config = std::fs::read_to_string(cluster.config(3)).unwrap().replace("data-n3", "twin");
+    std::fs::write(cluster.config(3), format!("{config}listen: {other}\n")).unwrap();
+    let _twin = cluster.serve(3);
+
+    let init = stormglass(&["cluster", "init", &format!("n3={other}")]);
+    assert!(init.code != 0 && init.err.contains("knows n3 as a member"), "{init:?}");
+    let moved = stormglass(&["cluster", "move", "n3", &other, "--node", &n1]);
+    assert!(moved.code != 0 && moved.err.contains("n3 still runs"), "{moved:?}");
+    wait_until("the member still serves", all_serve);
+}

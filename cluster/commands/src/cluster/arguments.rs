@@ -89,7 +89,8 @@ pub(crate) enum Cluster {
     /// Change a member's address.
     #[command(
         after_help = "A member that restarts at a new address announces it automatically if its registered address was its listen \
-        address. Use this command if it is behind a mapped port, or if its host name now refers to another machine.\n\n\
+        address. Use this command if it is behind a mapped port, if it has also lost its disk, or if its host name now refers to \
+        another machine.\n\n\
         Example:\n  \
         stormglass cluster move n3 10.0.0.9:7101 --node 10.0.0.1:7101"
     )]

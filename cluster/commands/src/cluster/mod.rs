@@ -65,6 +65,9 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
         Cluster::Rejoin(rejoin) => recovery::rejoin(rejoin, json).await,
         Cluster::Move(Move { member, to, asked }) => {
             let known: Option<Member> = document(&format!("member/{member}"), asked).await?;
+            if let Some(known) = &known {
+                refuse_empty_twin(*member, known, to).await?;
+            }
             let instead_of = known.map_or_else(String::new, |known| known.address);
             change(Command::MoveNode { node: *member, address: to.clone(), instead_of }, asked, json).await
         }
@@ -153,8 +156,11 @@ pub async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
         };
         match asked.await {
             Ok(_) => accepted.push(node.to_string()),
+            Err(failed) if accepted.is_empty() => {
+                return Err(Failed::new(failed.code(), format!("cannot initialize {node}: {}", failed.message())));
+            }
             Err(failed) => {
-                let so_far = if accepted.is_empty() { "none".to_string() } else { accepted.join(" ") };
+                let so_far = accepted.join(" ");
                 return Err(Failed::new(
                     failed.code(),
                     format!(
@@ -240,6 +246,22 @@ pub(crate) async fn check_newcomer(
         Ok(status) => Err(elsewhere(format!("cluster {:016x}", status.cluster))),
         Err(failed) => Err(Failed::new(failed.code(), format!("{node} at {address}: {}: nothing was changed", failed))),
     }
+}
+
+/// Fails if a move would replace the disk of a running member with an empty one.
+async fn refuse_empty_twin(node: NodeId, member: &Member, to: &str) -> Result<(), Failed> {
+    let status_at = async |address: &str| {
+        let mut client = tokio::time::timeout(STATUS, connect(address)).await.ok()?.ok()?;
+        status_of(&mut client, STATUS).await.ok().filter(|status| status.node == node)
+    };
+    let Member { address, disk, .. } = member;
+    if status_at(address).await.is_some_and(|old| old.disk == *disk)
+        && status_at(to).await.is_some_and(|new| new.cluster == 0 && new.disk != *disk)
+    {
+        let reason = format!("{node} still runs at {address}, and the one at {to} is empty; stop one of them");
+        return Err(Failed::new(ErrorCode::Conflict, reason));
+    }
+    Ok(())
 }
 
 /// Waits until the cluster has readmitted a node with its new disk.

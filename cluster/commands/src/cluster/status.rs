@@ -149,6 +149,7 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
     if own.cluster == 0 {
         print(&format!(
             "{} is not a member of a cluster yet.\nA former member is readmitted automatically.\n\
+             At a new address, it first needs `stormglass cluster move`.\n\
              A new node joins with `stormglass cluster add`.\nOnly a new cluster needs `stormglass cluster init`.",
             own.node
         ));

@@ -161,12 +161,10 @@ impl<W: ClusterWorld> NodeContext<W> {
 
     /// The failure of a node that has not joined a cluster.
     pub(crate) fn no_cluster(&self) -> Error {
-        let reason = self.group.as_ref().and_then(Group::waits_for).map_or_else(
-            || {
-"this node is not a member of a cluster yet; a former member is readmitted automatically, a new node joins with \
-                 `stormglass cluster add`, and only a new cluster needs `stormglass cluster init`".to_string() },
-            |reason| reason.to_string(),
-        );
+        let general = "this node is not a member of a cluster yet; a former member is readmitted automatically (at a new address, \
+            after `stormglass cluster move`), a new node joins with `stormglass cluster add`, and only a new cluster needs \
+            `stormglass cluster init`";
+        let reason = self.group.as_ref().and_then(Group::waits_for).map_or(general.into(), |reason| reason.to_string());
         Error::not_applied(ErrorCode::NoCluster, reason)
     }
 

@@ -60,24 +60,31 @@ impl Affiliation {
     /// Why the node must not be an initial member of the new cluster `founded`, which is 0 if it has no id yet.
     pub(super) fn forbids_bootstrap(&self, own: NodeId, founded: u64) -> Option<String> {
         let Ties { rows, pinned } = self.ties;
+        let moved = format!(
+            "If its address has changed and no other {own} runs, run `stormglass cluster move {own} HOST:PORT --node MEMBER`"
+        );
         if rows != 0 {
             return Some(format!(
-                "{own} has rows of cluster {rows:016x} but no metadata, so it waits to be readmitted there. If no member has the \
-                 metadata, restore a backup; to start a new cluster, empty the data directory"
+                "{own} has rows of cluster {rows:016x} but no metadata, so it waits to be readmitted there. {moved}. If no member \
+                 has the metadata, restore a backup; to start a new cluster, empty the data directory"
             ));
         }
         if pinned != 0 {
             return Some(format!(
-                "the configuration of {own} names cluster {pinned:016x}, so it waits to be readmitted or added there; to start a new \
-                 cluster, remove the `cluster` key"
+                "the configuration of {own} names cluster {pinned:016x}, so it waits to be readmitted or added there. {moved}. To \
+                 start a new cluster, remove the `cluster` key"
             ));
         }
         let (node, cluster) = self.caller.filter(|(_, cluster)| *cluster != founded)?;
         Some(format!(
-            "{node} of cluster {cluster:016x} knows {own} as a member, so it is readmitted within seconds; at a new address, \
-             first run `stormglass cluster move {own} HOST:PORT`, and after permanent quorum loss, `stormglass cluster recover` on \
-             {node}. To start a new cluster, stop that one and restart this node"
+            "{node} of cluster {cluster:016x} knows {own} as a member, so it is readmitted within seconds; after permanent quorum \
+             loss, first run `stormglass cluster recover` on {node}. {moved}. To start a new cluster, stop \
+             that one and restart this node"
         ))
+    }
+
+    pub(super) fn listen_again(&mut self, now: Instant) {
+        self.listens_until = now + LISTENING;
     }
 
     /// Whether the members of an existing cluster have had time to call.

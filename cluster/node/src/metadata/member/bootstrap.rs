@@ -43,6 +43,8 @@ struct FileBootstrap {
     file: ConfiguredNodes,
     /// The identities that the other nodes reported.
     others: BTreeMap<NodeId, PeerIdentity>,
+    /// Where `cluster init` has reached this node.
+    reached_at: Option<String>,
 }
 
 /// The bootstrap decision.
@@ -55,7 +57,12 @@ enum Step {
 
 impl FileBootstrap {
     fn new(file: ConfiguredNodes) -> Self {
-        Self { file, others: BTreeMap::new() }
+        Self { file, others: BTreeMap::new(), reached_at: None }
+    }
+
+    /// Where the other nodes are asked to respond.
+    fn own_address(&self, own: NodeId) -> &String {
+        self.reached_at.as_ref().unwrap_or(&self.file.addresses[&own])
     }
 
     fn decide(&self, own: NodeId, disk: u64) -> Step {
@@ -111,6 +118,15 @@ impl Bootstrap {
         self.from_file = Some(FileBootstrap::new(file));
     }
 
+    /// Notes this node's address in a bootstrap request. Returns whether it is new: the other nodes of the file may then have been
+    /// responding to an outdated one, and their silence means nothing.
+    pub(super) fn learn_address(&mut self, own: NodeId, founding: &Founding) -> bool {
+        let Some((from_file, member)) = self.from_file.as_mut().zip(founding.members.get(&own)) else { return false };
+        let is_new = *from_file.own_address(own) != member.address;
+        from_file.reached_at = Some(member.address.clone());
+        is_new
+    }
+
     /// What a node without a cluster waits for.
     pub(super) fn waits_for<W: ClusterWorld>(&self, local: &Local<W>) -> Option<String> {
         let from_file = self.from_file.as_ref().filter(|_| local.identity.cluster == 0)?;
@@ -133,7 +149,7 @@ impl Bootstrap {
         let from_file = self.from_file.as_ref().filter(|_| affiliation.forbids_bootstrap(local.node, 0).is_none())?;
         let ConfiguredNodes { addresses, replication, partitions, .. } = &from_file.file;
         for node in addresses.keys().filter(|node| **node != local.node) {
-            local.probe_disk((*node, 0), addresses[&local.node].clone(), 0);
+            local.probe_disk((*node, 0), from_file.own_address(local.node).clone(), 0);
         }
         if !affiliation.has_listened(now) {
             return None;

@@ -50,9 +50,15 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) async fn bootstrap(&mut self) -> Result<(), Stopped> {
         let Some((founding, reply)) = self.pending.bootstrap.take() else { return Ok(()) };
         self.finish_write().await?;
+        if reply.is_some() && self.bootstrap.learn_address(self.local.node, &founding) {
+            self.affiliation.listen_again(self.local.now());
+        }
         // A node that follows the founder of its file need not listen: the founder has.
         if reply.is_some() && self.local.identity.cluster == 0 && !self.affiliation.has_listened(self.local.now()) {
-            respond(reply, Response::not_started(ErrorCode::Unavailable, "the node has only just started; retry"));
+            respond(
+                reply,
+                Response::not_started(ErrorCode::Unavailable, "the node still listens for a cluster; retry"),
+            );
             return Ok(());
         }
         if let Some(response) = bootstrap::refusal(&self.local, &self.affiliation, &founding) {
