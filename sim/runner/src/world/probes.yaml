@@ -8,10 +8,10 @@
 "agenda: the entry of a removed row is deleted": "it is too rare: none of 1,659 seeds with transactions hit it"
 "backfill: another pass begins": 1250
 "backfill: documents are converted": 1076
-"backup: a hold is released": 2267
-"backup: a hold lapses": 591
+"backup: a hold is released": 3700
+"backup: a hold lapses": 1183
 "backup: restored metadata is marked": 387
-"backup: the internal keyspaces are held": 2267
+"backup: the internal keyspaces are held": 3750
 "backup: the manifest is stored": 609
 "backup: the metadata is copied": 609
 "backup: the tables of a checkpoint are held": 2436
