@@ -42,7 +42,7 @@ fn what_accompanies_a_message_keeps_its_released_tags() {
         address: "h".to_string(),
         peers: [(2, "p".to_string())].into(),
         state: None,
-        is_notice: true,
+        is_notice: false,
     };
     let identity = Message::Identity(Default::default(), responder);
     is_golden(
