@@ -87,6 +87,8 @@ pub(super) enum Event {
     Message(NodeId, Box<GroupMessage>, Acknowledgements),
     /// A node's identity, returned for a probe or a misaddressed message.
     Identity(NodeId, IdentityReply, Responder),
+    /// A node of this cluster knows this one as a member.
+    MembershipNotice(NodeId, u64),
     /// This disk is a stale copy: discard its state and return a new disk id.
     ResetDisk(oneshot::Sender<u64>),
     /// What ties the node to a cluster even if it has no metadata.
@@ -225,6 +227,11 @@ impl<W: ClusterWorld> Participant<W> {
         match event {
             Event::Message(from, message, acknowledgements) => self.hear(from, *message, &acknowledgements),
             Event::Identity(from, identity, responder) => self.hear_identity(from, identity, responder),
+            Event::MembershipNotice(from, cluster) => {
+                if self.local.identity.cluster == 0 {
+                    self.affiliation.hear(from, cluster);
+                }
+            }
             Event::ResetDisk(done) => self.pending.reset = Some(done),
             Event::Ties(ties) => self.affiliation.ties = ties,
             Event::Bootstrap(nodes) => self.bootstrap.configure(nodes),
@@ -310,9 +317,6 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     fn hear_identity(&mut self, from: NodeId, identity: IdentityReply, responder: Responder) {
-        if responder.is_notice && self.local.identity.cluster == 0 {
-            self.affiliation.hear(from, identity.cluster);
-        }
         if ![0, self.local.identity.disk].contains(&responder.to_disk) {
             // The response is for another process with this node's name.
             return;

@@ -113,12 +113,17 @@ impl<W: ClusterWorld> Inbox<W> {
             }
             (Message::Raft(raft, acknowledgements), Some(group)) => group.deliver_raft(node, raft, acknowledgements),
             (Message::Identity(identity, responder), Some(group)) => group.deliver_identity(node, identity, responder),
+            (Message::MembershipNotice, Some(group)) => group.deliver_membership_notice(node, cluster),
             (Message::MetadataRequest(request), Some(group)) => self.answer_for_node(group, node, header, request),
             (Message::MetadataResponse(response), Some(group)) => {
                 self.count_if_late(group.hear_reply(header.request, node, response))
             }
             (
-                Message::Raft(..) | Message::Identity(..) | Message::MetadataRequest(_) | Message::MetadataResponse(_),
+                Message::Raft(..)
+                | Message::Identity(..)
+                | Message::MembershipNotice
+                | Message::MetadataRequest(_)
+                | Message::MetadataResponse(_),
                 None,
             ) => {
                 self.count_malformed();

@@ -86,6 +86,8 @@ features! {
     RestoredSchemaVersions = 4, "restoring a schema version";
     /// A node stores the addresses that it has announced, so it recognizes one that was recorded without its knowledge.
     RepeatedMoves = 4, "moving again before a move is confirmed";
+    /// Members notify an empty node of a member's name at every address that it may have, so that it does not bootstrap.
+    MembershipNotices = 4, "notifying an empty member at another address";
     /// Scans and index queries can run in descending order.
     DescendingScans = 4, "descending order";
     /// An increment can have a fraction.

@@ -68,6 +68,7 @@ fn unreleased(frame: &Bytes) -> (Option<MessageKind>, &'static str) {
         Some(Unreleased::ReadUnderClaim) => (MessageKind::ReplicaGet, "replica get"),
         Some(Unreleased::Batch) => (MessageKind::ReplicaPut, "replica batch"),
         Some(Unreleased::BatchReplies) => (MessageKind::ReplicaReply, "replica reply"),
+        Some(Unreleased::MembershipNotice) => (MessageKind::GroupOther, "membership notice"),
         _ => return (None, "not a message"),
     };
     (Some(kind), name)

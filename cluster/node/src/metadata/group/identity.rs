@@ -8,12 +8,16 @@ use engine::world::Clock;
 
 use super::Group;
 use crate::metadata::member::{Clearance, ConfiguredNodes, Event, LISTENING, Ties};
-use crate::world::ClusterWorld;
+use crate::world::{ClusterWorld, NodeId};
 
 impl<W: ClusterWorld> Group<W> {
     /// Call before the member receives any message.
     pub(crate) fn tie(&self, ties: Ties) {
         let _ = self.shared.inbox.try_send(Event::Ties(ties));
+    }
+
+    pub(crate) fn deliver_membership_notice(&self, from: NodeId, cluster: u64) {
+        let _ = self.shared.inbox.try_send(Event::MembershipNotice(from, cluster));
     }
 
     /// Bootstraps a cluster from these nodes once all are reachable, unless one already belongs to a cluster.

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 
 use engine::world::{Clock, Instant, Rng};
 
+use crate::Feature;
 use crate::compat::metadata::decode_entry;
 use crate::message::{Header, Message};
 use crate::metadata::records::Member;
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
 use crate::raft::{Body, Machine, Outputs, Settings, Stored};
-use crate::wire::{Acknowledgements, GroupMessage, IdentityReply, LogPosition, Responder, SPEAK_VERSION, StateHash};
+use crate::wire::{Acknowledgements, GroupMessage, LogPosition, StateHash};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 pub(super) struct Local<W: ClusterWorld> {
@@ -80,11 +81,10 @@ impl<W: ClusterWorld> Local<W> {
     /// Keeps an empty node of a member's name from bootstrapping, at an address that this node's other frames do not reach. Unlike a
     /// probe it gets no response, for which a leader would replace the member's disk.
     pub(super) fn notify_membership(&self, node: NodeId, address: &str) {
-        let Identity { cluster, disk } = self.identity;
-        let identity = IdentityReply { cluster, disk, speaks: SPEAK_VERSION, ..IdentityReply::default() };
-        // Older builds ignore what is addressed to another disk.
-        let notice = Responder { is_notice: true, to_disk: u64::MAX, ..Responder::default() };
-        self.world.network().send_at(node, address, Message::Identity(identity, notice).encode(Header::default()));
+        if self.metadata.supports(Feature::MembershipNotices) {
+            let header = Header { cluster: self.identity.cluster, ..Header::default() };
+            self.world.network().send_at(node, address, Message::MembershipNotice.encode(header));
+        }
     }
 
     /// Asks a member for its identity. `address` is this node's, or empty.

@@ -50,6 +50,8 @@ struct Envelope {
     writes: Vec<batch::Write>,
     #[prost(message, repeated, tag = "51")]
     replies: Vec<batch::Reply>,
+    #[prost(message, optional, tag = "52")]
+    membership_notice: Option<()>,
     #[prost(fixed64, tag = "100")]
     responds_to_disk: u64,
     #[prost(string, tag = "101")]
@@ -76,8 +78,6 @@ struct Envelope {
     mark: Option<Mark>,
     #[prost(bool, tag = "112")]
     is_descending: bool,
-    #[prost(bool, tag = "113")]
-    is_membership_notice: bool,
 }
 
 impl Message {
@@ -123,8 +123,8 @@ impl Message {
                 envelope.responder_address = responder.address;
                 envelope.responder_peers = responder.peers;
                 envelope.responder_state = responder.state;
-                envelope.is_membership_notice = responder.is_notice;
             }
+            Self::MembershipNotice => envelope.membership_notice = Some(()),
             other => envelope.released = frames::into_body(other),
         }
         envelope.encode_to_vec().into()
@@ -148,6 +148,7 @@ impl Message {
             (Some(call), ..) => Self::Request(EncodedRequest::Typed(call)),
             (_, Some(returned), _) => Self::Reply(EncodedReply::Typed(returned)),
             (.., Some(body)) => frames::from_body(body),
+            _ if envelope.membership_notice.is_some() => Self::MembershipNotice,
             _ if !envelope.writes.is_empty() => Self::ReplicaBatch(batch::decode_writes(envelope.writes)?),
             _ if !envelope.replies.is_empty() => Self::ReplicaReplies(batch::decode_replies(envelope.replies)),
             _ => Self::Replica(ReplicaRequest::Claim(*envelope.claim.ok_or(MalformedMessage::UnknownBody)?)),
@@ -168,7 +169,6 @@ impl Message {
                     address: envelope.responder_address,
                     peers: envelope.responder_peers,
                     state: envelope.responder_state,
-                    is_notice: envelope.is_membership_notice,
                 };
             }
             Self::Replica(ReplicaRequest::Scan(scan)) => scan.order = Order::descending_if(envelope.is_descending),

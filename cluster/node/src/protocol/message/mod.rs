@@ -39,6 +39,8 @@ pub(crate) enum Message {
     Raft(Box<GroupMessage>, Acknowledgements),
     /// The response to a Raft message that was meant for another cluster or disk.
     Identity(IdentityReply, Responder),
+    /// Says that the cluster in the header has a member of the receiver's name. It gets no response.
+    MembershipNotice,
     /// To the leader of the metadata group.
     MetadataRequest(MetadataAsk),
     MetadataResponse(MetadataReply),

@@ -36,14 +36,14 @@ fn replica_replies_keep_their_released_frames() {
 }
 
 #[test]
+fn a_membership_notice_has_a_tag_of_its_own() {
+    is_golden(Header::default(), Message::MembershipNotice, b"\xa2\x03\0");
+}
+
+#[test]
 fn what_accompanies_a_message_keeps_its_released_tags() {
-    let responder = Responder {
-        to_disk: 7,
-        address: "h".to_string(),
-        peers: [(2, "p".to_string())].into(),
-        state: None,
-        is_notice: false,
-    };
+    let responder =
+        Responder { to_disk: 7, address: "h".to_string(), peers: [(2, "p".to_string())].into(), state: None };
     let identity = Message::Identity(Default::default(), responder);
     is_golden(
         Header::default(),

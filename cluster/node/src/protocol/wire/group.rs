@@ -242,8 +242,6 @@ pub(crate) struct Responder {
     pub(crate) peers: BTreeMap<u32, String>,
     /// `None` from a node without a cluster.
     pub(crate) state: Option<super::PeerState>,
-    /// It answers nothing, and only says that the sender's cluster has a member of the receiver's name.
-    pub(crate) is_notice: bool,
 }
 
 /// The highest committed index that disks have acknowledged. It is sent with a [`GroupMessage`], and stored.

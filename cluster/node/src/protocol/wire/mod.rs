@@ -52,6 +52,7 @@ pub enum Unreleased {
     ReadUnderClaim,
     Batch,
     BatchReplies,
+    MembershipNotice,
 }
 
 impl Unreleased {
@@ -64,6 +65,7 @@ impl Unreleased {
             Message::Replica(ReplicaRequest::Claim(_)) => Self::ReadUnderClaim,
             Message::ReplicaBatch(_) => Self::Batch,
             Message::ReplicaReplies(_) => Self::BatchReplies,
+            Message::MembershipNotice => Self::MembershipNotice,
             _ => return None,
         })
     }
