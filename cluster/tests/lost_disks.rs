@@ -108,3 +108,15 @@ fn an_empty_twin_with_an_outdated_file_neither_founds_a_cluster_nor_displaces_th
     assert!(moved.code != 0 && moved.err.contains("n3 still runs"), "{moved:?}");
     wait_until("the member still serves", all_serve);
 }
+
+#[test]
+fn an_empty_node_whose_file_lists_only_others_founds_no_cluster() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = ClusterFiles::new(folder.path(), 2, "");
+    let (n1, n2) = (cluster.address(1), cluster.address(2));
+    std::fs::write(cluster.config(2), format!("node: n2\ndata: empty\nlisten: {n2}\nnodes:\n  n1: {n1}\n")).unwrap();
+    let _n2 = cluster.serve(2);
+
+    let init = stormglass(&["cluster", "init", &format!("n2={n2}")]);
+    assert!(init.code != 0 && init.err.contains("lists other initial members"), "{init:?}");
+}

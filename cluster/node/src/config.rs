@@ -30,7 +30,7 @@
 mod raw;
 mod security;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -96,6 +96,8 @@ pub struct ServeConfig {
     pub listen: String,
     /// The id of the only cluster that the node may belong to.
     pub cluster: Option<u64>,
+    /// The names under `nodes`; see [`Node::set_initial_members`](crate::node::Node::set_initial_members).
+    pub initial_members: BTreeSet<NodeId>,
     /// Whether `advertise` is set; see [`Node::advertise`](crate::node::Node::advertise).
     pub is_advertised: bool,
     /// The `host:port` of the HTTP API.
@@ -161,9 +163,10 @@ impl ServeConfig {
         let node: NodeId = name.parse().map_err(|error| field("node", format!("{error}")))?;
         raw.listen.as_deref().map(check_address).transpose().map_err(|reason| field("listen", reason))?;
         // A node that shares its file with the initial members, and is none of them, waits to be added.
-        if raw.listen.is_some()
-            && raw.nodes.take_if(|nodes| !nodes.0.keys().any(|listed| listed.parse() == Ok(node))).is_some()
-        {
+        let listed = raw.nodes.iter().flat_map(|nodes| nodes.0.keys()).map(|name| name.parse::<NodeId>());
+        let initial_members: BTreeSet<NodeId> =
+            listed.collect::<Result<_, _>>().map_err(|error| field("nodes", format!("{error}")))?;
+        if raw.listen.is_some() && raw.nodes.take_if(|_| !initial_members.contains(&node)).is_some() {
             raw.replication = None;
             raw.partitions = None;
         }
@@ -270,6 +273,7 @@ impl ServeConfig {
                 .map(parse_cluster_id)
                 .transpose()
                 .map_err(|reason| field("cluster", reason))?,
+            initial_members,
             is_advertised,
             http: raw.http,
             http_origins: raw.http_origins.unwrap_or_default(),

@@ -15,7 +15,7 @@ mod health;
 mod inbox;
 mod inspect;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -268,6 +268,13 @@ impl<W: ClusterWorld> Node<W> {
     /// [`ServeConfig`](crate::config::ServeConfig). That address then replaces the one in the metadata. Call before [`Node::serve`].
     pub fn advertise(&self) {
         self.group().into_iter().for_each(Group::advertise);
+    }
+
+    /// Makes the node refuse to bootstrap a cluster that has none of these nodes, unless the set is empty. Call before [`Node::serve`].
+    pub fn set_initial_members(&self, nodes: BTreeSet<NodeId>) {
+        if let Some(group) = self.group() {
+            group.set_initial_members(nodes);
+        }
     }
 
     /// Sets the tombstone GC grace period (default: one hour). Requests may take at most a quarter of it. It must be the same on all nodes.

@@ -141,6 +141,7 @@ async fn open(
     let _attached = security.as_ref().map(|security| security.attach(&node));
     file.backups.iter().for_each(|folder| node.keep_backups_in(folder));
     file.hints.into_iter().for_each(|bytes| node.keep_hints_within(bytes));
+    node.set_initial_members(file.initial_members.clone());
     node.set_reopenings(opening.reopenings);
     if file.is_advertised {
         node.advertise();

@@ -30,7 +30,7 @@ mod survivors;
 mod transitions;
 mod writer;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -93,6 +93,8 @@ pub(super) enum Event {
     ResetDisk(oneshot::Sender<u64>),
     /// What ties the node to a cluster even if it has no metadata.
     Ties(Ties),
+    /// The nodes that the configuration file lists, whether or not this one is among them.
+    InitialMembers(BTreeSet<NodeId>),
     /// The cluster's members, from the configuration file.
     Bootstrap(ConfiguredNodes),
     /// The addresses from the configuration file, including this node's own.
@@ -234,6 +236,7 @@ impl<W: ClusterWorld> Participant<W> {
             }
             Event::ResetDisk(done) => self.pending.reset = Some(done),
             Event::Ties(ties) => self.affiliation.ties = ties,
+            Event::InitialMembers(nodes) => self.affiliation.initial_members = nodes,
             Event::Bootstrap(nodes) => self.bootstrap.configure(nodes),
             Event::Addresses(addresses) => self.addresses.configure(&self.local, addresses),
             Event::Clearance(clearance) => self.clearance = clearance,

@@ -1,6 +1,7 @@
 //! What the rest of the node tells its member about where it belongs, and learns about that.
 //! The member decides (`member/affiliation.rs`, `member/clearance.rs`, `member/survivors.rs`).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -14,6 +15,10 @@ impl<W: ClusterWorld> Group<W> {
     /// Call before the member receives any message.
     pub(crate) fn tie(&self, ties: Ties) {
         let _ = self.shared.inbox.try_send(Event::Ties(ties));
+    }
+
+    pub(crate) fn set_initial_members(&self, nodes: BTreeSet<NodeId>) {
+        let _ = self.shared.inbox.try_send(Event::InitialMembers(nodes));
     }
 
     pub(crate) fn deliver_membership_notice(&self, from: NodeId, cluster: u64) {

@@ -3,10 +3,12 @@
 //! ```text
 //!   rows of 51, or `cluster: 51`   never bootstraps; joins only 51, or a cluster that was recovered from it
 //!   called by a member of 51       does not bootstrap until it is restarted
+//!   `nodes:` lists only others     bootstraps only together with one of them
 //! ```
 //!
 //! Keyspace ids and epochs start again in a new cluster, which would serve old rows under new names. No I/O.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use engine::world::Instant;
@@ -28,6 +30,7 @@ pub(crate) struct Ties {
 #[derive(Debug)]
 pub(super) struct Affiliation {
     pub(super) ties: Ties,
+    pub(super) initial_members: BTreeSet<NodeId>,
     /// The last member of a cluster that called, and its cluster.
     caller: Option<(NodeId, u64)>,
     listens_until: Instant,
@@ -35,7 +38,7 @@ pub(super) struct Affiliation {
 
 impl Affiliation {
     pub(super) fn new(now: Instant) -> Self {
-        Self { ties: Ties::default(), caller: None, listens_until: now + LISTENING }
+        Self { ties: Ties::default(), initial_members: BTreeSet::new(), caller: None, listens_until: now + LISTENING }
     }
 
     /// Notes a message from a node of `cluster`.
@@ -83,6 +86,22 @@ impl Affiliation {
         ))
     }
 
+    /// Why the node must not bootstrap with just these nodes: those of its file may have a cluster, and it has not asked them.
+    pub(super) fn forbids_founders<'a>(
+        &self,
+        own: NodeId,
+        mut founders: impl Iterator<Item = &'a NodeId>,
+    ) -> Option<String> {
+        let listed = self.initial_members.first()?;
+        (!founders.any(|node| self.initial_members.contains(node))).then(|| {
+            format!(
+                "the configuration of {own} lists other initial members, such as {listed}. To join their cluster, run \
+                 `stormglass cluster add {own} HOST:PORT --node MEMBER`, or `cluster move` if {own} was a member. To start a new \
+                 cluster without them, remove the `nodes` key"
+            )
+        })
+    }
+
     pub(super) fn listen_again(&mut self, now: Instant) {
         self.listens_until = now + LISTENING;
     }
@@ -114,6 +133,18 @@ mod tests {
             );
             assert!(affiliation.forbids_bootstrap(OWN, 51).is_some());
         }
+    }
+
+    #[test]
+    fn an_unlisted_node_bootstraps_only_with_a_listed_one() {
+        let forbids = |listed: &[NodeId], founders: &[NodeId]| {
+            let affiliation =
+                Affiliation { initial_members: listed.iter().copied().collect(), ..Affiliation::new(at(0)) };
+            affiliation.forbids_founders(OWN, founders.iter()).is_some()
+        };
+        assert!(forbids(&[NodeId(2), NodeId(3)], &[OWN, NodeId(4)]));
+        assert!(!forbids(&[NodeId(2), NodeId(3)], &[OWN, NodeId(3)]));
+        assert!(!forbids(&[], &[OWN]) && !forbids(&[OWN, NodeId(2)], &[OWN]));
     }
 
     #[test]

@@ -201,10 +201,11 @@ pub(super) fn refusal<W: ClusterWorld>(
     founding: &Founding,
 ) -> Option<Response> {
     let node = local.node;
+    let objection = affiliation
+        .forbids_bootstrap(node, founding.cluster)
+        .or_else(|| affiliation.forbids_founders(node, founding.members.keys()));
     match local.identity.cluster {
-        0 if let Some(reason) = affiliation.forbids_bootstrap(node, founding.cluster) => {
-            Some(Response::rejected(ErrorCode::InvalidState, reason))
-        }
+        0 if let Some(reason) = objection => Some(Response::rejected(ErrorCode::InvalidState, reason)),
         0 if founding.members.get(&node).is_some_and(|member| member.disk == local.identity.disk) => None,
         0 => Some(Response::rejected(
             ErrorCode::Conflict,
