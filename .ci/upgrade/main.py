@@ -5,6 +5,7 @@
 No acknowledged write may be lost, the history must be linearizable, and 99.9% of the requests must succeed.
 """
 
+import json
 import shutil
 import ssl
 import subprocess
@@ -21,13 +22,20 @@ from nodes import Cluster
 STEP_SECONDS = 4
 
 
+def cluster_version(cluster: Cluster) -> int:
+    return int(json.loads(cluster.command("cluster", "status", "--json").stdout)["cluster_version"])
+
+
 def upgrade(cluster: Cluster, old: str, new: str) -> Iterator[str]:
     first, second, third = cluster.nodes
     for node, program in [(first, new), (second, new), (first, old), (first, new), (third, new)]:
         yield f"{'upgrade' if program == new else 'roll back'} {node.name}"
         cluster.restart(node, program)
     yield "raise the cluster version"
+    before = cluster_version(cluster)
     cluster.must("cluster", "upgrade")
+    if cluster_version(cluster) <= before:
+        raise RuntimeError(f"{old} is not an older release: its cluster was at version {before} already")
     yield "use the old client"
     cluster.must("put", "written", "by the old client", program=old)
     cluster.must("keyspace", "create", "of-the-old-client", program=old)
