@@ -75,6 +75,7 @@ pub(crate) enum HoldStage {
     Begun = 1,
     Holding = 2,
     Checkpointed = 3,
-    /// Also of a node that takes no hold.
     Failed = 4,
+    /// The node knows of no transaction or feed, and takes no hold.
+    Unheld = 5,
 }

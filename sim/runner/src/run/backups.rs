@@ -127,6 +127,18 @@ fn start_foreign_node(simulator: &Simulator, cluster: &Cluster, plan: &Scenario)
 
 impl Keeper {
     async fn keep_until(mut self, end: u64) -> Self {
+        let has_disjoint_replicas = self.clients.len() >= 2 * usize::from(self.plan.model_replication());
+        if self.aims_at_transactions
+            && has_disjoint_replicas
+            && self.simulator.rng("backup amid the first transaction").chance(1, 4)
+        {
+            // It begins before the nodes know that they need a hold. A later backup would be restored in its place.
+            let began = self.simulator.now_micros();
+            if self.back_up().await.is_ok() {
+                self.cluster.activity.note_feature(super::Feature::Backup, began..self.simulator.now_micros());
+                return self;
+            }
+        }
         let pause_micros_max = match self.aims_at_transactions {
             true => self.plan.workload.duration_micros.clamp(1_000_000, 4_000_000),
             false => 4_000_000,

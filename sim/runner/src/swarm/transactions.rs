@@ -74,7 +74,7 @@ fn wide(seed: u64) -> Scenario {
         plan.faults.push(restart_during_backup(&mut rng));
     }
     if let Some(sites) = &mut plan.buggify_sites {
-        sites.insert(LATE_CHECKPOINT.to_string());
+        sites.extend([LATE_CHECKPOINT, "a backup without a hold stalls"].map(String::from));
     }
     complete(plan)
 }

@@ -7,6 +7,7 @@
 pub const BUGGIFY_SITES: &[&str] = &[
     "Raft appends in flight",
     "a backup stalls before its checkpoint",
+    "a backup without a hold stalls",
     "a clock jump is believed after a few seconds",
     "a commit takes one write though more may wait",
     "a commit waits between its append and its sync",

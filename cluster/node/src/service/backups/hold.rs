@@ -15,7 +15,7 @@ use super::super::{Call, Handler};
 use super::Backups;
 use crate::backup::{BackupReply, HoldRequest, HoldStage, HoldState, Manifest, NodeCheckpoint};
 use crate::context::Outcome;
-use crate::metadata::TRANSACTIONS;
+use crate::metadata::{Conflict, TRANSACTIONS};
 use crate::outcome::Error;
 use crate::rpc::new_origin;
 use crate::world::{ClusterWorld, NodeId};
@@ -27,6 +27,9 @@ const HOLD_MAX: Duration = Duration::from_secs(10);
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
 const POLL: Duration = Duration::from_millis(5);
+
+/// A simulated stall in which a cluster can create its keyspace of records, and commit a transaction.
+const FIRST_TRANSACTION: Duration = Duration::from_millis(300);
 
 impl<W: ClusterWorld> Handler<HoldRequest, W> for Backups<W> {
     async fn handle(&self, _: Call, HoldRequest { id }: HoldRequest) -> Result<Outcome<HoldState, W>, Error> {
@@ -45,7 +48,12 @@ impl<W: ClusterWorld> Backups<W> {
             self.checkpoint().await.map_err(|error| BackupReply::Failed(error.to_string()))
         };
         if !self.needs_hold() {
-            reach(HoldStage::Failed);
+            reach(HoldStage::Unheld);
+            if self.may_get_transactions()
+                && self.context.world.buggify().fires_one_in(3, "a backup without a hold stalls")
+            {
+                self.context.sleep(FIRST_TRANSACTION).await;
+            }
             return checkpoint().await;
         }
         let (clock, coordinator) = (self.context.world.clock(), self.context.coordinator());
@@ -74,6 +82,14 @@ impl<W: ClusterWorld> Backups<W> {
         self.await_all(manifest, HoldStage::Checkpointed, deadline).await?;
         probe("backup: a hold is released");
         Ok(taken)
+    }
+
+    fn may_get_transactions(&self) -> bool {
+        let keyspaces = self.context.keyspaces();
+        keyspaces
+            .names()
+            .filter_map(|name| keyspaces.get(name))
+            .any(|keyspace| keyspace.conflict == Conflict::Linearizable)
     }
 
     fn needs_hold(&self) -> bool {
@@ -106,7 +122,7 @@ impl<W: ClusterWorld> Backups<W> {
                 return false;
             }
             match state.stage() {
-                HoldStage::Failed => return false,
+                HoldStage::Failed | HoldStage::Unheld => return false,
                 stage if stage >= wanted => return true,
                 HoldStage::NotBegun => {}
                 _ => heard = clock.now(),
