@@ -2,12 +2,12 @@ title: a backup without a hold meets the first transaction
 origin: >-
   this design: transactions
 mechanism: >-
-  The backup began when no hold was needed. The cluster's first transaction commits between two checkpoints, and is restored in part.
+  The cluster's first transaction begins no epoch, so the backup goes on. The transaction commits between two checkpoints, and is restored in part.
 check: reference models
 campaign: storm fuzz swarm
 edits:
-  - item: Backups::require_hold
+  - item: Metadata::enable_transactions
     replace: |-
-      was_held || !self.needs_hold()
+      self.next_epoch();
     with: |-
-      was_held || true
+      self.refresh_caches();

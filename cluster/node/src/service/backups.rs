@@ -181,10 +181,7 @@ impl<W: ClusterWorld> Backups<W> {
         self.require_placement(&manifest)?;
         let checkpoint = self.checkpoint_with_all(&manifest).await?;
         self.require_placement(&manifest)?;
-        self.require_hold(id)?;
         self.finish_stage(id, Stage::Checkpoint).await?;
-        // Only now do all nodes have their checkpoints, and one that lags may not know of the transactions in its own.
-        self.require_hold(id)?;
 
         self.begin_backup(number).await.map_err(BackupReply::Failed)?;
         let pending = Manifest { is_committed: false, ..manifest };

@@ -110,10 +110,24 @@ pub(super) fn begin(
         foreign: operator.foreign_node.then(|| client(start_foreign_node(simulator, cluster, plan))),
         made: BTreeMap::new(),
         has_lost_backups: false,
-        aims_at_transactions: plan.models.contains(&DataModel::Transactions)
-            && simulator.rng("backups amid transactions").chance(3, 4),
+        aims_at_transactions: meets_first_transaction(simulator, plan)
+            || (plan.models.contains(&DataModel::Transactions)
+                && simulator.rng("backups amid transactions").chance(3, 4)),
     };
     Some(simulator.spawn(keeper.keep_until(zero + plan.workload.duration_micros)))
+}
+
+/// Whether a backup begins at once, before the nodes know that they need a hold. Only keys that share no replica can show the result.
+fn meets_first_transaction(simulator: &Simulator, plan: &Scenario) -> bool {
+    plan.models.contains(&DataModel::Transactions)
+        && plan.operator.backups == Some(true)
+        && plan.cluster.node_count >= 2 * plan.model_replication()
+        && simulator.rng("backup amid the first transaction").chance(1, 3)
+}
+
+/// How long the data models wait for such a backup to reach every node.
+pub(super) fn head_start_micros(simulator: &Simulator, plan: &Scenario) -> Option<u64> {
+    meets_first_transaction(simulator, plan).then_some(80_000)
 }
 
 /// Starts an unrelated single-node cluster.
@@ -127,12 +141,8 @@ fn start_foreign_node(simulator: &Simulator, cluster: &Cluster, plan: &Scenario)
 
 impl Keeper {
     async fn keep_until(mut self, end: u64) -> Self {
-        let has_disjoint_replicas = self.clients.len() >= 2 * usize::from(self.plan.model_replication());
-        if self.aims_at_transactions
-            && has_disjoint_replicas
-            && self.simulator.rng("backup amid the first transaction").chance(1, 4)
-        {
-            // It begins before the nodes know that they need a hold. A later backup would be restored in its place.
+        if meets_first_transaction(&self.simulator, &self.plan) {
+            // A later backup would be restored in its place.
             let began = self.simulator.now_micros();
             if self.back_up().await.is_ok() {
                 self.cluster.activity.note_feature(super::Feature::Backup, began..self.simulator.now_micros());

@@ -92,14 +92,9 @@ impl<W: ClusterWorld> Backups<W> {
             .any(|keyspace| keyspace.conflict == Conflict::Linearizable)
     }
 
+    /// The first transaction or feed begins an epoch, so a backup that took no hold then starts over.
     fn needs_hold(&self) -> bool {
         self.context.keyspaces().internal_names().next().is_some()
-    }
-
-    /// Fails if the cluster got its first transaction or feed during a backup that took no hold.
-    pub(super) fn require_hold(&self, id: u64) -> Result<(), BackupReply> {
-        let was_held = self.with_job(id, |job| job.hold.stage()) == Some(HoldStage::Checkpointed);
-        if was_held || !self.needs_hold() { Ok(()) } else { Err(BackupReply::HoldLapsed) }
     }
 
     async fn await_all(&self, manifest: &Manifest, stage: HoldStage, deadline: Instant) -> Result<(), BackupReply> {

@@ -109,10 +109,14 @@ pub(super) struct Drivers {
 
 /// Sends requests until the workload ends.
 pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Drivers {
+    let head_start = super::backups::head_start_micros(simulator, plan);
     let spawn = |model| {
         let mut driver = Driver::draw(simulator, plan, model);
         let mut session = Session::new(simulator, cluster, plan, model, zero);
         simulator.spawn(async move {
+            if let Some(micros) = head_start {
+                session.simulator.sleep_micros(micros).await;
+            }
             while session.pause(PAUSE_MICROS).await {
                 match &mut driver {
                     Driver::Documents(documents) => Box::pin(documents.step(&mut session)).await,
