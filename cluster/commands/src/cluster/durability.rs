@@ -85,16 +85,23 @@ pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Faile
         let members = client.topology(asked.timeout, false).await?.members();
         let roster = Roster::read(&mut client, asked.timeout).await?;
         for (node, member) in members {
+            let not_joined = || {
+                let reason = format!(
+                    "{node} has not joined with this build yet: nothing was changed; if it has just started, try again"
+                );
+                Failed::new(ErrorCode::UpgradeRequired, reason)
+            };
+            // A member of a former fixed ring has no address until it has joined.
+            if member.address.is_empty() {
+                return Err(not_joined());
+            }
             let connected = roster.connect::<RealClusterWorld>(node, asked.timeout).await;
             let unreachable = |error| {
                 Failed::from(error).reworded(|why| format!("every member must be up, but {node} is not: {why}"))
             };
             let speaks = status_of(&mut connected.map_err(unreachable)?, asked.timeout).await?.speaks;
             if speaks.min(member.speaks) < SPEAK_VERSION {
-                return Err(Failed::new(
-                    ErrorCode::UpgradeRequired,
-                    format!("{node} has not joined with this build yet: nothing was changed"),
-                ));
+                return Err(not_joined());
             }
         }
         commit(Command::Rules { version: CLUSTER_VERSION }, asked).await?;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Clock, Instant};
 use futures_util::future::BoxFuture;
+use stormglass_node::Feature;
 use stormglass_node::access::{Caller, Need, Origin};
 use stormglass_node::client::{
     Change, Changed, Client, Condition, Cursor, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
@@ -149,6 +150,11 @@ impl<W: ClusterWorld> Store for NodeStore<W> {
         Box::pin(async {
             match self.administer(Request::Change(command)).await {
                 Err(error) if error.code == ErrorCode::Conflict && !error.is_unknown() => Ok(false),
+                // A leader of an older build can only say that it does not understand the command.
+                Err(mut error) if error.code == ErrorCode::UpgradeRequired => {
+                    error.message = Feature::Tables.needs_upgrade();
+                    Err(error.into())
+                }
                 result => Ok(result.map(|()| true)?),
             }
         })
