@@ -39,10 +39,14 @@ fn every_site_fires_in_some_run_and_every_run_holds() {
     let cells = cells.replace("faults: [", "faults: [{ at: 1s, wipe: { node: any, down: 100ms } }, ");
     let unsynced = SCENARIO.replace("nodes: 3,", "nodes: 3, durability: none,").replace("power: lost", "power: kept");
     let transactions = format!("{SCENARIO}models: [transactions]\n");
-    // A backup that a crash interrupts would leave its check vacuous.
+    // A backup that a fault interrupts, or that outlasts a short grace period, would leave its check vacuous.
     let faults = SCENARIO.lines().find(|line| line.starts_with("faults:")).unwrap();
-    let backups = transactions.replace(faults, "operator: { backups: true }");
-    let texts = [SCENARIO.to_string(), documents, cells, unsynced, transactions, backups];
+    let with_backups = |text: &str| {
+        let text = text.replace(faults, "operator: { backups: true }").replace(", loss: 1%", "");
+        text.replace("nodes: 3,", "nodes: 5, gc_grace: 1000s,")
+    };
+    let (held, unheld) = (with_backups(&transactions), with_backups(&documents));
+    let texts = [SCENARIO.to_string(), documents, cells, unsynced, transactions, held, unheld];
     // A limit does not fire, and this scenario does not reach them all.
     let mut silent = &sites() - &names(limits_in);
     assert!(silent.len() >= 15, "only {silent:?} were found");
