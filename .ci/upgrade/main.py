@@ -23,7 +23,7 @@ STEP_SECONDS = 4
 
 
 def cluster_version(cluster: Cluster) -> int:
-    return int(json.loads(cluster.command("cluster", "status", "--json").stdout)["cluster_version"])
+    return int(json.loads(cluster.command("cluster", "status", "--json").stdout)["transitions"]["cluster_version"])
 
 
 def upgrade(cluster: Cluster, old: str, new: str) -> Iterator[str]:
