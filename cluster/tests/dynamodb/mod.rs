@@ -1,6 +1,7 @@
 //! The DynamoDB endpoint on real nodes, through HTTP.
 //! `.ci/dynamodb` compares it with another implementation, and runs AWS's clients against it.
 
+mod errors;
 mod items;
 mod lifecycle;
 mod signatures;

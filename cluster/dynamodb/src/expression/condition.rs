@@ -13,6 +13,9 @@ use super::Path;
 use super::parser::{Parsed, Parser};
 use crate::value::{Item, Value};
 
+/// The functions that are true or false.
+pub(super) const PREDICATES: [&str; 5] =
+    ["attribute_exists", "attribute_not_exists", "attribute_type", "begins_with", "contains"];
 const IN_OPERANDS_MAX: usize = 100;
 const TYPE_NAMES: [&str; 10] = ["B", "NULL", "SS", "BOOL", "L", "BS", "N", "NS", "S", "M"];
 
@@ -112,7 +115,7 @@ impl Operand {
 
 fn misplaced(function: &str) -> String {
     match function {
-        "attribute_exists" | "attribute_not_exists" | "attribute_type" | "begins_with" | "contains" => {
+        _ if PREDICATES.contains(&function) => {
             format!("The function is not allowed to be used this way in an expression; function: {function}")
         }
         _ => format!("Invalid function name; function: {function}"),
@@ -165,7 +168,7 @@ impl Condition {
             let [path] = parser.call(Operand::parse)?;
             return Ok(Self::Exists(path.into_path(name)?, name == "attribute_exists"));
         }
-        if !matches!(name, "attribute_type" | "begins_with" | "contains") {
+        if !PREDICATES.contains(&name) {
             return Err(misplaced(name));
         }
         let [first, second] = parser.call(Operand::parse)?;

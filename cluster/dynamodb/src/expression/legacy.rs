@@ -25,7 +25,7 @@ fn entries<'a>(request: Members<'a>, member: &str) -> Result<Vec<(&'a str, Membe
     request.object(member)?.into_iter().flat_map(|map| map.0).map(entry).collect()
 }
 
-fn test(name: &str, operator: &str, values: Vec<Arc<Value>>, checks_types: bool) -> Result<Condition> {
+fn test(name: &str, operator: &str, values: Vec<Arc<Value>>) -> Result<Condition> {
     let (count, types): (_, &[&str]) = match operator {
         "NULL" | "NOT_NULL" => (0..=0, &[]),
         "EQ" | "NE" => (1..=1, &[]),
@@ -40,7 +40,7 @@ fn test(name: &str, operator: &str, values: Vec<Arc<Value>>, checks_types: bool)
         return Err(Error::parameter(format!("Invalid number of argument(s) for the {operator} ComparisonOperator")));
     }
     let kinds = Vec::from_iter(values.iter().map(|value| value.type_name()));
-    if let Some(kind) = kinds.iter().find(|kind| checks_types && !types.is_empty() && !types.contains(kind)) {
+    if let Some(kind) = kinds.iter().find(|kind| !types.is_empty() && !types.contains(kind)) {
         return Err(Error::parameter(format!(
             "ComparisonOperator {operator} is not valid for {kind} AttributeValue type"
         )));
@@ -99,7 +99,7 @@ pub(crate) fn require_operators(
 pub(crate) fn tests(request: Members<'_>, member: &str) -> Result<Vec<Condition>> {
     let entry = |(name, entry): (&str, Members<'_>)| {
         let values = values(entry)?.unwrap_or_default();
-        test(name, entry.text("ComparisonOperator")?.unwrap_or_default(), values, true)
+        test(name, entry.text("ComparisonOperator")?.unwrap_or_default(), values)
     };
     entries(request, member)?.into_iter().map(entry).collect()
 }
@@ -113,13 +113,13 @@ pub(crate) fn filter(request: Members<'_>, member: &str) -> Result<Option<Condit
 pub(crate) fn expected(request: Members<'_>) -> Result<Option<Condition>> {
     let join = joiner(request, "Expected")?;
     let tests = entries(request, "Expected")?.into_iter().map(|(name, entry)| expectation(name, entry));
-    let tests = tests.collect::<Result<Vec<_>>>().map_err(Error::of_request)?;
+    let tests = tests.collect::<Result<Vec<_>>>()?;
     Ok(Some(tests).filter(|tests| !tests.is_empty()).map(join))
 }
 
 fn expectation(name: &str, entry: Members<'_>) -> Result<Condition> {
     if name.is_empty() {
-        return Err(Error::invalid("Empty attribute name"));
+        return Err(Error::invalid("Empty attribute name").of_request());
     }
     let single = entry.get("Value").map(value).transpose()?;
     let problem = match (entry.text("ComparisonOperator")?, entry.flag("Exists")?, single, values(entry)?) {
@@ -138,16 +138,16 @@ fn expectation(name: &str, entry: Members<'_>) -> Result<Condition> {
             format!("Value or AttributeValueList must be used with ComparisonOperator: {operator}")
         }
         (Some(operator), _, single, list) => {
-            return test(name, operator, list.unwrap_or(Vec::from_iter(single)), operator == "IN");
+            return test(name, operator, list.unwrap_or(Vec::from_iter(single))).map_err(Error::of_request);
         }
         (None, Some(false), None, _) => return Ok(Condition::Exists(Path::of(name), false)),
         (None, Some(false), Some(_), _) => "Value cannot be used when Exists is false".to_string(),
-        (None, _, Some(value), _) => return test(name, "EQ", vec![value], false),
+        (None, _, Some(value), _) => return test(name, "EQ", vec![value]),
         (None, exists, None, _) => {
             format!("Value must be provided when Exists is {}", exists.map_or("null", |_| "true"))
         }
     };
-    Err(Error::parameter(format!("{problem} for Attribute: {name}")))
+    Err(Error::parameter(format!("{problem} for Attribute: {name}")).of_request())
 }
 
 pub(crate) fn attribute_updates(request: Members<'_>) -> Result<Update> {

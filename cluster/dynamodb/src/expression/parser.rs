@@ -31,6 +31,8 @@ pub(super) struct Parser<'p, 'a> {
     depth: usize,
     operators: usize,
     scope: &'p mut Scope<'a>,
+    /// The first placeholder without a meaning. It is reported before `problem`.
+    undefined: Option<String>,
     problem: Option<String>,
 }
 
@@ -65,12 +67,13 @@ impl<'p, 'a> Parser<'p, 'a> {
         scope: &'p mut Scope<'a>,
         whole: impl FnOnce(&mut Self) -> Parsed<T>,
     ) -> Parsed<T> {
-        let mut parser = Self { text, tokens: tokenize(text), at: 0, depth: 0, operators: 0, scope, problem: None };
+        let mut parser =
+            Self { text, tokens: tokenize(text), at: 0, depth: 0, operators: 0, scope, undefined: None, problem: None };
         let parsed = whole(&mut parser)?;
         if !parser.peek().is_empty() {
             return Err(parser.syntax_error());
         }
-        parser.problem.map_or(Ok(parsed), Err)
+        parser.undefined.or(parser.problem).map_or(Ok(parsed), Err)
     }
 
     fn token(&self, at: usize) -> &'p str {
@@ -193,7 +196,7 @@ impl<'p, 'a> Parser<'p, 'a> {
             *is_used = true;
             return Some(value.clone());
         }
-        self.note(format!(
+        self.undefined.get_or_insert(format!(
             "An expression attribute value used in expression is not defined; attribute value: {placeholder}"
         ));
         Some(Arc::new(Value::Null))
@@ -211,7 +214,7 @@ impl<'p, 'a> Parser<'p, 'a> {
             return Ok(name.to_string());
         }
         if is_placeholder {
-            self.note(format!(
+            self.undefined.get_or_insert(format!(
                 "An expression attribute name used in the document path is not defined; attribute name: {token}"
             ));
         } else if RESERVED.contains(token.to_ascii_uppercase().as_str()) {

@@ -8,11 +8,12 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use super::condition::PREDICATES;
 use super::parser::{Parsed, Parser};
 use super::path::{Step, check_disjoint};
 use super::{Path, Projection};
 use crate::error::{Error, Result};
-use crate::value::{self, DEPTH_MAX, ITEM_BYTES_MAX, Item, Value};
+use crate::value::{self, DEPTH_MAX, ITEM_BYTES_MAX, Item, Number, Value};
 
 const SECTIONS: [&str; 4] = ["SET", "REMOVE", "ADD", "DELETE"];
 
@@ -49,6 +50,19 @@ fn too_large() -> Error {
     Error::invalid("Item size to update has exceeded the maximum allowed size")
 }
 
+/// Keeps the first result that no number can hold. That is reported after the mistakes in paths and types.
+#[derive(Default)]
+struct Arithmetic(Option<Error>);
+
+impl Arithmetic {
+    fn add(&mut self, one: &Number, other: &Number, subtracts: bool) -> Value {
+        Value::Number(one.add(other, subtracts).unwrap_or_else(|problem| {
+            self.0.get_or_insert(Error::invalid(problem));
+            one.clone()
+        }))
+    }
+}
+
 impl Term {
     fn parse_sum(parser: &mut Parser<'_, '_>) -> Parsed<Self> {
         let left = Self::parse(parser)?;
@@ -69,6 +83,9 @@ impl Term {
                 Self::require(parser, name, &lists, "L");
                 Ok(Self::Append(Box::new(lists)))
             }
+            Some(name) if name == "size" || PREDICATES.contains(&name) => {
+                Err(format!("The function is not allowed in an update expression; function: {name}"))
+            }
             Some(name) => Err(format!("Invalid function name; function: {name}")),
             None if parser.take("(") => {
                 let inner = parser.nested(Self::parse_sum)?;
@@ -88,22 +105,24 @@ impl Term {
         }
     }
 
-    fn evaluate<'v>(&'v self, item: &'v Item) -> Result<Cow<'v, Value>> {
+    fn evaluate<'v>(&'v self, item: &'v Item, arithmetic: &mut Arithmetic) -> Result<Cow<'v, Value>> {
         let missing =
             || Error::invalid("The provided expression refers to an attribute that does not exist in the item");
         let (terms, subtracts) = match self {
             Self::Path(path) => return path.find(item).map(Cow::Borrowed).ok_or_else(missing),
             Self::Value(value) => return Ok(Cow::Borrowed(value)),
             Self::IfNotExists(path, otherwise) => {
-                return path.find(item).map_or_else(|| otherwise.evaluate(item), |found| Ok(Cow::Borrowed(found)));
+                return path
+                    .find(item)
+                    .map_or_else(|| otherwise.evaluate(item, arithmetic), |found| Ok(Cow::Borrowed(found)));
             }
             Self::Append(terms) => (terms, None),
             Self::Sum(terms, subtracts) => (terms, Some(*subtracts)),
         };
-        let (one, other) = (terms[0].evaluate(item)?, terms[1].evaluate(item)?);
+        let (one, other) = (terms[0].evaluate(item, arithmetic)?, terms[1].evaluate(item, arithmetic)?);
         match (&*one, &*other, subtracts) {
             (Value::Number(one), Value::Number(other), Some(subtracts)) => {
-                one.add(other, subtracts).map(Value::Number).map(Cow::Owned).map_err(Error::invalid)
+                Ok(Cow::Owned(arithmetic.add(one, other, subtracts)))
             }
             (Value::List(_), Value::List(_), None) if one.size() + other.size() > 2 * ITEM_BYTES_MAX => {
                 Err(too_large())
@@ -159,27 +178,30 @@ impl Action {
         Ok(if section == "ADD" { Self::Add(value) } else { Self::Delete(value) })
     }
 
-    /// The new value at `path`, or `None` to remove it.
-    fn result(&self, path: &Path, item: &Item, mismatch: fn() -> Error) -> Result<Option<Value>> {
+    /// ADD and DELETE need an attribute of their operand's type, or none.
+    fn fits(&self, held: Option<&Value>) -> bool {
+        match (self, held) {
+            (Self::Add(given) | Self::Delete(given), Some(held)) => given.type_name() == held.type_name(),
+            _ => true,
+        }
+    }
+
+    /// The new value at `path`, which it fits, or `None` to remove it.
+    fn result(&self, path: &Path, item: &Item, arithmetic: &mut Arithmetic) -> Result<Option<Value>> {
         let (given, held) = match (self, path.find(item)) {
-            (Self::Set(term), _) => return term.evaluate(item).map(|value| Some(value.into_owned())),
+            (Self::Set(term), _) => return term.evaluate(item, arithmetic).map(|value| Some(value.into_owned())),
             (Self::Remove, _) | (Self::Delete(_), None) => return Ok(None),
             (Self::Add(given), None) => return Ok(Some(Value::clone(given))),
-            (Self::Add(given) | Self::Delete(given), Some(held)) if given.type_name() == held.type_name() => {
-                (&**given, held)
-            }
-            _ => return Err(mismatch()),
+            (Self::Add(given) | Self::Delete(given), Some(held)) => (&**given, held),
         };
         Ok(match (held, given, self) {
-            (Value::Number(held), Value::Number(given), _) => {
-                Some(Value::Number(held.add(given, false).map_err(Error::invalid)?))
-            }
+            (Value::Number(held), Value::Number(given), _) => Some(arithmetic.add(held, given, false)),
             (Value::List(held), Value::List(given), _) => Some(Value::List([&held[..], given].concat())),
             (Value::Set(held), Value::Set(given), Self::Add(_)) => Some(Value::Set(held | given)),
             (Value::Set(held), Value::Set(given), _) => {
                 Some(held - given).filter(|rest| !rest.is_empty()).map(Value::Set)
             }
-            _ => return Err(mismatch()),
+            _ => return Err(wrong_type()),
         })
     }
 }
@@ -228,13 +250,16 @@ impl Update {
     }
 
     pub(crate) fn apply(&self, before: &Item) -> Result<Item> {
-        let mismatch =
-            if self.is_legacy { || Error::invalid("Type mismatch for attribute to update") } else { wrong_type };
-        let (mut results, mut bytes) = (Vec::new(), 0);
-        // An operand of the wrong type for ADD or DELETE is reported first.
-        let is_set = |(_, action): &&(Path, Action)| matches!(action, Action::Set(_));
-        for (path, action) in self.actions.iter().filter(|it| !is_set(it)).chain(self.actions.iter().filter(is_set)) {
-            let result = action.result(path, before, mismatch)?;
+        if self.actions.iter().any(|(path, action)| !action.fits(path.find(before))) {
+            return Err(if self.is_legacy {
+                Error::invalid("Type mismatch for attribute to update")
+            } else {
+                wrong_type()
+            });
+        }
+        let (mut results, mut bytes, mut arithmetic) = (Vec::new(), 0, Arithmetic::default());
+        for (path, action) in &self.actions {
+            let result = action.result(path, before, &mut arithmetic)?;
             // Each action may copy the whole item.
             bytes += result.as_ref().map_or(0, Value::size);
             if bytes > 2 * ITEM_BYTES_MAX {
@@ -245,6 +270,7 @@ impl Update {
         if !self.paths().all(|path| path.has_parent(before)) {
             return Err(Error::invalid("The document path provided in the update expression is invalid for update"));
         }
+        arithmetic.0.map_or(Ok(()), Err)?;
         results.sort_by_key(|(path, _)| *path);
         let (writes, removals): (Vec<_>, Vec<_>) = results.into_iter().partition(|(_, value)| value.is_some());
         // From the end, so that no removal moves an element that another names.

@@ -79,7 +79,8 @@ fn read_gets(request: Members<'_>) -> Result<(Vec<Reads<'_>>, Capacity)> {
         constraints.required("requestItems", request.object("RequestItems")?).into_iter().flat_map(|it| it.0)
     {
         let asked = Members::of(asked)?;
-        tables.push((name.as_str(), asked, asked.objects("Keys")?.unwrap_or_default()));
+        let keys = constraints.required(&format!("requestItems.{name}.member.keys"), asked.objects("Keys")?);
+        tables.push((name.as_str(), asked, keys.unwrap_or_default()));
     }
     constraints.finish()?;
     let sizes = Vec::from_iter(tables.iter().map(|(name, _, keys)| (*name, keys.len())));
@@ -170,13 +171,17 @@ pub(super) async fn get(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     ]))
 }
 
-fn read_write(entry: &Json) -> Result<Draft> {
+/// `place` counts the entries of `table` from 1.
+fn read_write(table: &str, place: usize, entry: &Json) -> Result<Draft> {
     let entry = Members::of(entry)?;
-    let (verb, request) = match (entry.object("PutRequest")?, entry.object("DeleteRequest")?) {
-        (Some(put), None) => (Verb::Put, put),
-        (None, Some(delete)) => (Verb::Delete, delete),
+    let (verb, kind, request) = match (entry.object("PutRequest")?, entry.object("DeleteRequest")?) {
+        (Some(put), None) => (Verb::Put, "putRequest", put),
+        (None, Some(delete)) => (Verb::Delete, "deleteRequest", delete),
         _ => return Err(Problem::Types("has more than one datatypes set").error()),
     };
+    let ((member, path), mut constraints) = (verb.subject(), Constraints::default());
+    constraints.required(&format!("requestItems.{table}.member.{place}.member.{kind}.{path}"), request.get(member));
+    constraints.finish()?;
     let draft = Draft::plain(verb, request, Dialect::Multiple)?;
     draft.check_size().map(|()| draft)
 }
@@ -200,7 +205,9 @@ pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     check_names(&mut constraints, &sizes);
     constraints.finish()?;
     let entries = Vec::from_iter(tables.iter().flat_map(|(name, list)| list.iter().map(|entry| (*name, entry))));
-    let drafts = entries.iter().map(|(_, entry)| read_write(entry)).collect::<Result<Vec<_>>>()?;
+    let drafts =
+        tables.iter().flat_map(|(name, list)| (1..).zip(*list).map(|(place, entry)| read_write(name, place, entry)));
+    let drafts = drafts.collect::<Result<Vec<_>>>()?;
     let mut mutations: Vec<Mutation> = Vec::new();
     for ((name, _), draft) in entries.iter().zip(drafts) {
         let mutation = draft.on(call.table(table_name(name)).await?);

@@ -72,11 +72,10 @@ impl Draft {
         let skipped = usize::from(verb != Verb::Update);
         let legacy = &["AttributeUpdates", "Expected", "ConditionalOperator"][skipped..];
         let mut scope = Scope::new(request, legacy, &["UpdateExpression", "ConditionExpression"][skipped..], dialect)?;
-        let expected = legacy::expected(request)?;
         if verb == Verb::Update {
             draft.update = scope.update()?.map_or_else(|| legacy::attribute_updates(request), Ok)?;
         }
-        draft.condition = scope.condition("ConditionExpression")?.or(expected);
+        draft.condition = scope.condition("ConditionExpression")?.or(legacy::expected(request)?);
         draft.returns_old_on_failure = request.text("ReturnValuesOnConditionCheckFailure")? == Some("ALL_OLD");
         draft.check_size()?;
         scope.finish().map(|()| draft)

@@ -90,16 +90,18 @@ fn read_start(key: Members<'_>) -> Result<Item> {
 }
 
 impl<'r> Search<'r> {
-    fn read(request: Members<'r>, scope: &mut Scope<'_>, legacy_filter: &str) -> Result<Self> {
-        let legacy_filter = legacy::filter(request, legacy_filter)?;
+    fn read(request: Members<'r>, scope: &mut Scope<'_>, legacy_filter: Option<Condition>) -> Result<Self> {
+        let start = request.object("ExclusiveStartKey")?.map(read_start).transpose()?;
+        let filter = scope.condition("FilterExpression")?.or(legacy_filter);
+        check_select(request)?;
         Ok(Self {
             index: request.text("IndexName")?,
             select: request.text("Select")?,
             limit: request.integer("Limit")?.map_or(usize::MAX, |limit| limit as usize),
             is_consistent: request.flag("ConsistentRead")?.unwrap_or(false),
             is_descending: false,
-            start: request.object("ExclusiveStartKey")?.map(read_start).transpose()?,
-            filter: scope.condition("FilterExpression")?.or(legacy_filter),
+            start,
+            filter,
             projection: scope.projection()?,
             segment: None,
         })
@@ -123,11 +125,6 @@ impl<'r> Search<'r> {
         }
         let index =
             index.ok_or_else(|| Error::invalid(format!("The table does not have the specified index: {name}")))?;
-        if self.select == Some("ALL_ATTRIBUTES") && !index.is_local && index.included.is_some() {
-            return Err(Error::parameter(format!(
-                "Select type ALL_ATTRIBUTES is not supported for global secondary index {name} because its projection type is not ALL"
-            )));
-        }
         Ok(View { table, index: Some(index) })
     }
 
@@ -150,6 +147,12 @@ impl<'r> Search<'r> {
     /// A global index cannot fetch attributes from its table.
     fn check_projected(&self, view: View<'_>) -> Result<()> {
         let Some(index) = view.index.filter(|index| !index.is_local) else { return Ok(()) };
+        if self.select == Some("ALL_ATTRIBUTES") && index.included.is_some() {
+            return Err(Error::parameter(format!(
+                "Select type ALL_ATTRIBUTES is not supported for global secondary index {} because its projection type is not ALL",
+                index.name
+            )));
+        }
         let wanted = self.projection.iter().flat_map(Projection::paths).map(|path| path.attribute.as_str());
         match in_java_order(wanted.filter(|name| !view.table.is_projected(index, name)), 16) {
             missing if missing.is_empty() => Ok(()),
@@ -268,12 +271,13 @@ pub(super) async fn query(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     let expressions = ["ProjectionExpression", "FilterExpression", "KeyConditionExpression"];
     let mut scope = Scope::new(request, &legacy, &expressions, Dialect::Single)?;
     let is_descending = request.flag("ScanIndexForward")? == Some(false);
-    check_select(request)?;
     let condition = scope.condition("KeyConditionExpression")?;
-    let search = Search { is_descending, ..Search::read(request, &mut scope, "QueryFilter")? };
+    let legacy_filter = legacy::filter(request, "QueryFilter")?;
+    let legacy_condition = legacy::tests(request, "KeyConditions")?;
+    let search = Search { is_descending, ..Search::read(request, &mut scope, legacy_filter)? };
     let condition = match condition {
         Some(condition) => KeyCondition::of_expression(condition),
-        None => KeyCondition::of_legacy(legacy::tests(request, "KeyConditions")?),
+        None => KeyCondition::of_legacy(legacy_condition),
     }?;
     if condition.0.is_empty() {
         return Err(Error::invalid(
@@ -304,8 +308,7 @@ pub(super) async fn scan(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let (name, capacity) = constrain(request, true)?;
     let legacy = ["AttributesToGet", "ScanFilter", "ConditionalOperator"];
     let mut scope = Scope::new(request, &legacy, &["ProjectionExpression", "FilterExpression"], Dialect::Single)?;
-    check_select(request)?;
-    let mut search = Search::read(request, &mut scope, "ScanFilter")?;
+    let mut search = Search::read(request, &mut scope, legacy::filter(request, "ScanFilter")?)?;
     search.segment = match (request.integer("Segment")?, request.integer("TotalSegments")?) {
         (None, None) => Ok(None),
         (Some(segment), Some(total)) if segment < total => Ok(Some((segment as u64, total as u64))),

@@ -125,6 +125,10 @@ fn read_scalar(kind: &str, json: &Json, dialect: Dialect) -> Result<Value, Probl
     let not_base64 = |error| Error::new(ErrorKind::Serialization, format!("Invalid Base64: {error}"));
     match kind {
         "S" => Ok(Value::String(text.to_string())),
+        "B" if text.len() % 4 != 0 => Err(Problem::Malformed(Error::new(
+            ErrorKind::Serialization,
+            format!("Base64 encoded length is expected a multiple of 4 bytes but found: {}", text.len()),
+        ))),
         "B" => Ok(Value::Binary(STANDARD.decode(text).map_err(not_base64)?)),
         _ if text.is_empty() && dialect == Dialect::Multiple => {
             Err(Problem::other("The parameter cannot be converted to a numeric value"))
