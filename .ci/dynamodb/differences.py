@@ -1,15 +1,15 @@
 """The known differences from dynoxide 3.2.0. Each names the page of AWS's documentation that bears on it.
 
-"API" is the API Reference, and "Guide" the Developer Guide. Neither gives the wording of an error, nor says which of
-two mistakes is reported, so dynalite is asked about those. The last entry only requires the same type of error.
+"API" is the API Reference, and "Guide" the Developer Guide. messages.py has the differences in wording.
 """
 
 import json
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
+from messages import same_mistake
 from servers import Json
 
 
@@ -20,7 +20,7 @@ class Case:
     ours: Json
     theirs: Json
     # What dynalite says, if both refuse the request.
-    second_opinion: str = ""
+    second_opinions: list[str] = field(default_factory=list)
 
     def has_results(self) -> bool:
         return "error" not in self.ours and "error" not in self.theirs
@@ -33,10 +33,19 @@ class Case:
         is_refused = self.ours.get("error") == "ValidationException" and re.search(pattern, self.ours["message"])
         return bool(is_refused) and self.theirs.get("error") != "ValidationException"
 
-    def both_refuse(self, their_pattern: str = "") -> bool:
-        kinds = {answer.get("error") for answer in (self.ours, self.theirs)}
-        is_same = kinds in ({"ValidationException"}, {"SerializationException"})
-        return is_same and re.search(their_pattern, self.theirs["message"]) is not None
+    def messages(self) -> list[tuple[str, str]]:
+        """Our messages and theirs, if two errors differ in nothing else."""
+        answers = (self.ours, self.theirs)
+        if without(self.ours, "message", "Message") != without(self.theirs, "message", "Message"):
+            return []
+        ours, theirs = (
+            [
+                answer.get("message", ""),
+                *(reason.get("Message", "") for reason in answer.get("CancellationReasons", [])),
+            ]
+            for answer in answers
+        )
+        return [(one, other) for one, other in zip(ours, theirs, strict=True) if one != other]
 
     def mentions(self, pattern: str) -> bool:
         return re.search(pattern, json.dumps(self.request)) is not None
@@ -88,16 +97,29 @@ REFUSALS = {
     "BETWEEN needs ascending bounds of one type (API: Condition, BETWEEN)": "BETWEEN (operator|condition)",
     "only numbers, strings and binaries are ordered (API: Condition)": "function: (<|>|BETWEEN)",
     "a function's operands have fixed types (Guide: Condition expressions)": "function: [a-z]|Invalid attribute type",
+    "each operator of Expected takes certain types (API: ExpectedAttributeValue)": r"^1 valid.*is not valid for \w+ A",
     "ADD takes numbers and sets, and DELETE sets (API: UpdateItem, UpdateExpression)": "operator: (ADD|DELETE)",
     "a nested set is not empty and has no duplicates either (Guide: Data types)": "duplicates|set.* be empty",
     "a key value is not empty (Guide: Data types)": "cannot contain an empty",
     "an index key has the size limit of a key (Guide: Constraints)": "(hashkey|range keys) has exceeded",
     "AttributesToGet has at least one name (API: Query, Scan)": "at 'attributesToGet'",
+    "a key attribute has a name (API: KeySchemaElement, AttributeDefinition)": "Value '' at '[^']*attributeName'",
     "document paths do not overlap (Guide: Expressions)": "paths (overlap|conflict)",
-    "every placeholder is defined (Guide: Expression attribute values)": "value used in expression is not defined",
+    "every placeholder is defined (Guide: Expression attribute names, values)": "used in .* is not defined",
     "a global index returns only what it projects (API: Query, Select)": "does not project",
     "a provisioned table needs its throughput (API: CreateTable)": "CapacityUnits must both be|ProvisionedThroughput",
 }
+
+
+def of_messages(ours: str, theirs: str, second_opinions: list[str]) -> str | None:
+    if reason := same_mistake(ours, theirs):
+        return f"message: {reason}"
+    # The documentation does not say which of two mistakes is reported.
+    if any(same_mistake(ours, opinion) for opinion in second_opinions):
+        return "two mistakes: ours is the one that dynalite reports"
+    if any(re.search(pattern, ours) for pattern in REFUSALS.values()):
+        return "two mistakes: ours is a listed refusal, which dynoxide lacks or checks later"
+    return None
 
 
 def explanation(case: Case) -> str | None:
@@ -105,13 +127,7 @@ def explanation(case: Case) -> str | None:
     reasons += [f"refused: {reason}" for reason, pattern in REFUSALS.items() if case.only_we_refuse(pattern)]
     if case.theirs.get("error") == "TransactionCanceledException" and case.only_we_refuse("Expression"):
         reasons.append("refused: a malformed expression fails the request (API: TransactWriteItems, Errors)")
-    if case.both_refuse("missing field|at line 1 column"):
-        reasons.append("same error type: dynoxide quotes its JSON parser")
-    if case.both_refuse() and case.second_opinion and case.ours["message"].endswith(case.second_opinion):
-        reasons.append("same error type: dynalite has our message")
-    has_same_codes = "CancellationReasons" in case.ours and without(case.ours, "Message") == without(
-        case.theirs, "Message"
-    )
-    if case.both_refuse() or has_same_codes:
-        reasons.append("same error type: other words, or another of two mistakes")
-    return reasons[0] if reasons else None
+    if reasons:
+        return reasons[0]
+    reasons_of_messages = [of_messages(ours, theirs, case.second_opinions) for ours, theirs in case.messages()]
+    return reasons_of_messages[0] if reasons_of_messages and all(reasons_of_messages) else None

@@ -90,11 +90,19 @@ def create_tables(server: Server) -> None:
         server.must("CreateTable", table(name, name))
 
 
-def second_opinion(dynalite: Server, case: Case) -> str:
+def without_transaction(case: Case) -> list[tuple[str, Json]]:
+    """dynalite has no transactions, so it gets each action as a request."""
+    if "Transact" not in case.operation:
+        return [(case.operation, case.request)]
+    actions = [action for item in case.request.get("TransactItems", []) for action in item.items()]
+    return [(verb.replace("ConditionCheck", "Delete") + "Item", request) for verb, request in actions]
+
+
+def second_opinion(dynalite: Server, operation: str, request: Json) -> str:
     # It closes idle connections.
     dynalite.connection.close()
     try:
-        return str(dynalite.call(case.operation, case.request)[1].get("message", ""))
+        return str(dynalite.call(operation, request)[1].get("message", ""))
     except ConnectionError:
         # Some invalid requests end its process.
         dynalite.kill()
@@ -126,8 +134,8 @@ def compare(ours: Server, theirs: Server, dynalite: Server, count: int, seed: in
             different = align(ours, theirs, text(request))
             if different and "error" not in case.ours and "error" not in case.theirs:
                 case.ours["stored"], case.theirs["stored"] = different["ours"], different["theirs"]
-        if case.ours != case.theirs and case.both_refuse():
-            case.second_opinion = second_opinion(dynalite, case)
+        if case.ours != case.theirs and case.messages():
+            case.second_opinions = [second_opinion(dynalite, *single) for single in without_transaction(case)]
         if case.ours == case.theirs:
             counts["equal errors" if "error" in case.ours else "equal results"] += 1
         elif reason := explanation(case):
