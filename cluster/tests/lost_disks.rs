@@ -120,3 +120,20 @@ fn an_empty_node_whose_file_lists_only_others_founds_no_cluster() {
     let init = stormglass(&["cluster", "init", &format!("n2={n2}")]);
     assert!(init.code != 0 && init.err.contains("lists other initial members"), "{init:?}");
 }
+
+/// It sends them no message, so they send it no notice: the same as in a cluster below version 4.
+#[test]
+fn an_empty_member_learns_of_its_cluster_by_asking_the_nodes_of_its_file() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = ClusterFiles::new(folder.path(), 2, "");
+    let [_n1, n2] = [1, 2].map(|node| cluster.serve(node));
+    let (n1, moved) = (cluster.address(1), format!("127.0.0.1:{}", free_ports(1)[0]));
+    wait_until("there is a cluster", || stormglass(&["put", "k", "v", "--node", &n1]).code == 0);
+    n2.kill();
+    std::fs::write(cluster.config(2), format!("node: n2\ndata: empty\nlisten: {moved}\nnodes:\n  n1: {n1}\n")).unwrap();
+    let _n2 = cluster.serve(2);
+
+    wait_until("n2 knows", || {
+        stormglass(&["cluster", "init", &format!("n2={moved}")]).err.contains("knows n2 as a member")
+    });
+}

@@ -30,7 +30,7 @@
 mod raw;
 mod security;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -96,8 +96,8 @@ pub struct ServeConfig {
     pub listen: String,
     /// The id of the only cluster that the node may belong to.
     pub cluster: Option<u64>,
-    /// The names under `nodes`; see [`Node::set_initial_members`](crate::node::Node::set_initial_members).
-    pub initial_members: BTreeSet<NodeId>,
+    /// The entries of `nodes`, also if this node is none of them; see [`Node::set_initial_members`](crate::node::Node::set_initial_members).
+    pub initial_members: BTreeMap<NodeId, String>,
     /// Whether `advertise` is set; see [`Node::advertise`](crate::node::Node::advertise).
     pub is_advertised: bool,
     /// The `host:port` of the HTTP API.
@@ -163,10 +163,11 @@ impl ServeConfig {
         let node: NodeId = name.parse().map_err(|error| field("node", format!("{error}")))?;
         raw.listen.as_deref().map(check_address).transpose().map_err(|reason| field("listen", reason))?;
         // A node that shares its file with the initial members, and is none of them, waits to be added.
-        let listed = raw.nodes.iter().flat_map(|nodes| nodes.0.keys()).map(|name| name.parse::<NodeId>());
-        let initial_members: BTreeSet<NodeId> =
+        let listed = raw.nodes.iter().flat_map(|nodes| &nodes.0);
+        let listed = listed.map(|(name, address)| name.parse::<NodeId>().map(|node| (node, address.clone())));
+        let initial_members: BTreeMap<NodeId, String> =
             listed.collect::<Result<_, _>>().map_err(|error| field("nodes", format!("{error}")))?;
-        if raw.listen.is_some() && raw.nodes.take_if(|_| !initial_members.contains(&node)).is_some() {
+        if raw.listen.is_some() && raw.nodes.take_if(|_| !initial_members.contains_key(&node)).is_some() {
             raw.replication = None;
             raw.partitions = None;
         }

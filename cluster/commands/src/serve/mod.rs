@@ -10,6 +10,7 @@
 pub(crate) mod arguments;
 mod check;
 mod descriptors;
+mod former_cluster;
 pub(crate) mod log;
 mod monitor;
 mod network;
@@ -141,7 +142,7 @@ async fn open(
     let _attached = security.as_ref().map(|security| security.attach(&node));
     file.backups.iter().for_each(|folder| node.keep_backups_in(folder));
     file.hints.into_iter().for_each(|bytes| node.keep_hints_within(bytes));
-    node.set_initial_members(file.initial_members.clone());
+    node.set_initial_members(file.initial_members.keys().copied().collect());
     node.set_reopenings(opening.reopenings);
     if file.is_advertised {
         node.advertise();
@@ -149,7 +150,8 @@ async fn open(
     }
     tracing::info!("{name} serves on {listen}, data in {}; {}", data.display(), recovered(node.recovery()));
     let mut monitor = Watch::default();
-    let serving = async { tokio::join!(node.serve(), monitor.run(&node)).0 };
+    let search = former_cluster::search(&node, name, &file.initial_members);
+    let serving = async { tokio::join!(node.serve(), monitor.run(&node), search).0 };
     tokio::pin!(serving);
     let stop = watch::Sender::new(());
     let stopped = || {

@@ -21,7 +21,9 @@ impl<W: ClusterWorld> Group<W> {
         let _ = self.shared.inbox.try_send(Event::InitialMembers(nodes));
     }
 
-    pub(crate) fn deliver_membership_notice(&self, from: NodeId, cluster: u64) {
+    /// Tells a node without a cluster that `from` knows it as a member of `cluster`.
+    #[doc(hidden)]
+    pub fn deliver_membership_notice(&self, from: NodeId, cluster: u64) {
         let _ = self.shared.inbox.try_send(Event::MembershipNotice(from, cluster));
     }
 

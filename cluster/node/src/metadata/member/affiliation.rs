@@ -64,7 +64,7 @@ impl Affiliation {
     pub(super) fn forbids_bootstrap(&self, own: NodeId, founded: u64) -> Option<String> {
         let Ties { rows, pinned } = self.ties;
         let moved = format!(
-            "If its address has changed and no other {own} runs, run `stormglass cluster move {own} HOST:PORT --node MEMBER`"
+            "If its address has changed and no other {own} runs, run `stormglass cluster move {own} HOST:PORT --node MEMBER_ADDRESS`"
         );
         if rows != 0 {
             return Some(format!(
@@ -80,9 +80,9 @@ impl Affiliation {
         }
         let (node, cluster) = self.caller.filter(|(_, cluster)| *cluster != founded)?;
         Some(format!(
-            "{node} of cluster {cluster:016x} knows {own} as a member, so it is readmitted within seconds; after permanent quorum \
-             loss, first run `stormglass cluster recover` on {node}. {moved}. To start a new cluster, stop \
-             that one and restart this node"
+            "{node} of cluster {cluster:016x} knows {own} as a member. {moved}. At its recorded address it is readmitted \
+             within seconds; after permanent quorum loss, first run `stormglass cluster recover` on {node}. To start a new cluster, \
+             stop the existing cluster and restart this node"
         ))
     }
 
@@ -96,7 +96,7 @@ impl Affiliation {
         (!founders.any(|node| self.initial_members.contains(node))).then(|| {
             format!(
                 "the configuration of {own} lists other initial members, such as {listed}. To join their cluster, run \
-                 `stormglass cluster add {own} HOST:PORT --node MEMBER`, or `cluster move` if {own} was a member. To start a new \
+                 `stormglass cluster add {own} HOST:PORT --node MEMBER_ADDRESS`, or `cluster move` if {own} was a member. To start a new \
                  cluster without them, remove the `nodes` key"
             )
         })

@@ -81,7 +81,8 @@ impl FileBootstrap {
         if !silent.is_empty() {
             return Step::Wait(format!(
                 "no response yet from {}: the cluster bootstraps once all nodes in the configuration file are \
-                     up; to start with fewer, run `stormglass cluster init`",
+                     up; to start with fewer, run `stormglass cluster init`, but only if they have no cluster yet: it would \
+                     create a second one",
                 silent.join(" and ")
             ));
         }

@@ -1,0 +1,40 @@
+//! Keeps a member that has lost its disk from bootstrapping a second cluster, by asking the nodes of its file whether they know it.
+//!
+//! It asks as a client, which works with every release. Messages between nodes would be answered at the member's recorded address.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use stormglass_node::node::Node;
+use stormglass_node::world::NodeId;
+use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::members::{members, status_of};
+use tokio::task::JoinSet;
+
+use crate::connection::connect;
+
+const TIMEOUT: Duration = Duration::from_secs(2);
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// Returns once the node has a cluster, or has been told of one.
+pub(super) async fn search(node: &Node<RealClusterWorld>, own: NodeId, listed: &BTreeMap<NodeId, String>) {
+    let Some(group) = node.group() else { return };
+    while group.placement().epoch() == 0 {
+        let others = listed.iter().filter(|(other, _)| **other != own);
+        let mut asked =
+            JoinSet::from_iter(others.map(|(_, address)| tokio::time::timeout(TIMEOUT, ask(own, address.clone()))));
+        while let Some(answer) = asked.join_next().await {
+            if let Ok(Ok(Some((witness, cluster)))) = answer {
+                return group.deliver_membership_notice(witness, cluster);
+            }
+        }
+        tokio::time::sleep(INTERVAL).await;
+    }
+}
+
+/// The node at `address` and its cluster, if that has a member named `own`.
+async fn ask(own: NodeId, address: String) -> Option<(NodeId, u64)> {
+    let mut client = connect(&address).await.ok()?;
+    let status = status_of(&mut client, TIMEOUT).await.ok().filter(|status| status.cluster != 0)?;
+    members(&mut client, TIMEOUT).await.ok()?.contains_key(&own).then_some((status.node, status.cluster))
+}
