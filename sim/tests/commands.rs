@@ -152,7 +152,7 @@ fn a_directory_is_listed_as_one_json_object_per_scenario() {
 
 #[test]
 fn crash_states_are_counted_replayed_and_reported_as_json() {
-    let output = storm(&["crashes", "--states", "300", "--jobs", "1", "--seed", "5"]);
+    let output = storm(&["crashes", "--states", "300", "--jobs", "1", "--seed", "5", "--time", "1h"]);
     let printed = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(0), "{printed}");
     assert_eq!(printed.lines().last(), Some("300 crash states, 0 violations"), "{printed}");
@@ -168,7 +168,7 @@ fn crash_states_are_counted_replayed_and_reported_as_json() {
 
 #[test]
 fn fault_trials_are_reported_as_json_and_a_number_beyond_the_last_is_refused() {
-    let output = storm(&["crashes", "--seed", "1", "--seeds", "1", "--only", "faults", "--json"]);
+    let output = storm(&["crashes", "--seed", "1", "--seeds", "1", "--only", "faults", "--time", "1h", "--json"]);
     let summary: serde_json::Value = serde_json::from_slice(&output.stdout).expect("one line of JSON");
     assert_eq!((output.status.code(), &summary["states"]), (Some(0), &serde_json::json!(0)));
     assert!(!summary["trials"].as_array().expect("a list").is_empty());
@@ -179,7 +179,8 @@ fn fault_trials_are_reported_as_json_and_a_number_beyond_the_last_is_refused() {
 
 #[test]
 fn a_count_of_crash_states_is_exact_in_json() {
-    let output = storm(&["crashes", "--states", "300", "--jobs", quick_or_thorough("1", "2"), "--json"]);
+    let output =
+        storm(&["crashes", "--states", "300", "--jobs", quick_or_thorough("1", "2"), "--time", "1h", "--json"]);
     let summary: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert!(summary["states"] == 300 && summary["violations"] == 0, "{summary}");
 }
