@@ -5,6 +5,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use crate::tidy_rules::source::Source;
 use crate::tidy_rules::{Violation, api, files, layers, words};
@@ -139,8 +140,9 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate is in the repository").to_path_buf()
 }
 
-fn sources() -> Vec<Source> {
-    CRATES.iter().flat_map(|name| sources_of(name)).collect()
+fn sources() -> &'static [Source] {
+    static ALL: LazyLock<Vec<Source>> = LazyLock::new(|| CRATES.iter().flat_map(|name| sources_of(name)).collect());
+    &ALL
 }
 
 fn sources_of(name: &str) -> Vec<Source> {
