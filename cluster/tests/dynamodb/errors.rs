@@ -25,6 +25,7 @@ fn an_error_names_the_mistake_that_takes_precedence() {
         ("UpdateItem", by("ADD n :n"), "more than 38 significant digits"),
         ("UpdateItem", by("SET a = size(n)"), "not allowed in an update expression"),
         ("UpdateItem", update(json!({ "Expected": { "n": lacks_set } })), "NOT_CONTAINS is not valid for SS"),
+        ("UpdateItem", by("DELETE n :n REMOVE n"), "paths overlap"),
         ("UpdateItem", update(legacy), "ADD action is not supported"),
         ("Query", with(query("things", "p", "a"), count), "attribute name: #x"),
         ("BatchGetItem", json!({ "RequestItems": { "things": {} } }), "null at 'requestItems.things.member.keys'"),

@@ -97,11 +97,12 @@ pub(crate) fn require_operators(
 }
 
 pub(crate) fn tests(request: Members<'_>, member: &str) -> Result<Vec<Condition>> {
-    let entry = |(name, entry): (&str, Members<'_>)| {
-        let values = values(entry)?.unwrap_or_default();
-        test(name, entry.text("ComparisonOperator")?.unwrap_or_default(), values)
-    };
-    entries(request, member)?.into_iter().map(entry).collect()
+    // A malformed value is reported before any test's mistake.
+    let mut read = Vec::new();
+    for (name, entry) in entries(request, member)? {
+        read.push((name, entry.text("ComparisonOperator")?.unwrap_or_default(), values(entry)?.unwrap_or_default()));
+    }
+    read.into_iter().map(|(name, operator, values)| test(name, operator, values)).collect()
 }
 
 /// `QueryFilter` or `ScanFilter`.

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::sync::{Arc, LazyLock};
 
 use super::Scope;
-use super::path::{Path, Step};
+use super::path::{Path, Step, check_disjoint};
 use crate::value::{DEPTH_MAX, Value};
 
 /// The words that the DynamoDB Developer Guide lists as reserved.
@@ -31,8 +31,8 @@ pub(super) struct Parser<'p, 'a> {
     depth: usize,
     operators: usize,
     scope: &'p mut Scope<'a>,
-    /// The first placeholder without a meaning. It is reported before `problem`.
-    undefined: Option<String>,
+    /// The first undefined placeholder or overlap of paths. It is reported before `problem`.
+    misnaming: Option<String>,
     problem: Option<String>,
 }
 
@@ -68,12 +68,12 @@ impl<'p, 'a> Parser<'p, 'a> {
         whole: impl FnOnce(&mut Self) -> Parsed<T>,
     ) -> Parsed<T> {
         let mut parser =
-            Self { text, tokens: tokenize(text), at: 0, depth: 0, operators: 0, scope, undefined: None, problem: None };
+            Self { text, tokens: tokenize(text), at: 0, depth: 0, operators: 0, scope, misnaming: None, problem: None };
         let parsed = whole(&mut parser)?;
         if !parser.peek().is_empty() {
             return Err(parser.syntax_error());
         }
-        parser.undefined.or(parser.problem).map_or(Ok(parsed), Err)
+        parser.misnaming.or(parser.problem).map_or(Ok(parsed), Err)
     }
 
     fn token(&self, at: usize) -> &'p str {
@@ -106,6 +106,12 @@ impl<'p, 'a> Parser<'p, 'a> {
 
     pub(super) fn note(&mut self, problem: String) {
         self.problem.get_or_insert(problem);
+    }
+
+    pub(super) fn note_overlap(&mut self, paths: &[&Path]) {
+        if let Err(problem) = check_disjoint(paths) {
+            self.misnaming.get_or_insert(problem);
+        }
     }
 
     pub(super) fn note_operand_type(&mut self, function: &str, value: &Value) {
@@ -196,7 +202,7 @@ impl<'p, 'a> Parser<'p, 'a> {
             *is_used = true;
             return Some(value.clone());
         }
-        self.undefined.get_or_insert(format!(
+        self.misnaming.get_or_insert(format!(
             "An expression attribute value used in expression is not defined; attribute value: {placeholder}"
         ));
         Some(Arc::new(Value::Null))
@@ -214,7 +220,7 @@ impl<'p, 'a> Parser<'p, 'a> {
             return Ok(name.to_string());
         }
         if is_placeholder {
-            self.undefined.get_or_insert(format!(
+            self.misnaming.get_or_insert(format!(
                 "An expression attribute name used in the document path is not defined; attribute name: {token}"
             ));
         } else if RESERVED.contains(token.to_ascii_uppercase().as_str()) {

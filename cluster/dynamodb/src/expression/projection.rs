@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::Path;
 use super::parser::{Parsed, Parser};
-use super::path::{Step, check_disjoint};
+use super::path::Step;
 use crate::error::{Error, Result};
 use crate::value::{Item, Value};
 
@@ -16,7 +16,7 @@ pub(crate) struct Projection(Vec<Path>);
 impl Projection {
     pub(super) fn parse(parser: &mut Parser<'_, '_>) -> Parsed<Self> {
         let paths = parser.list(Parser::path)?;
-        check_disjoint(&Vec::from_iter(&paths)).unwrap_or_else(|problem| parser.note(problem));
+        parser.note_overlap(&Vec::from_iter(&paths));
         Ok(Self::of_paths(paths))
     }
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::condition::PREDICATES;
 use super::parser::{Parsed, Parser};
-use super::path::{Step, check_disjoint};
+use super::path::Step;
 use super::{Path, Projection};
 use crate::error::{Error, Result};
 use crate::value::{self, DEPTH_MAX, ITEM_BYTES_MAX, Item, Number, Value};
@@ -219,7 +219,7 @@ impl Update {
             sections[place] = parser.list(|parser| Ok((parser.path()?, Action::parse(parser, section)?)))?;
         }
         let update = Self { actions: sections.into_iter().flatten().collect(), is_legacy: false };
-        check_disjoint(&Vec::from_iter(update.paths())).unwrap_or_else(|problem| parser.note(problem));
+        parser.note_overlap(&Vec::from_iter(update.paths()));
         Ok(update)
     }
 
