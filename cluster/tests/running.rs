@@ -212,13 +212,16 @@ impl Waiting {
         let node = cluster.address(1);
         assert_eq!(stormglass(&["put", "k", "v", "--node", &node, "--timeout", "30s"]).code, 0);
         second.signal("STOP");
+        // The count includes what the second node asked before the bootstrap.
+        let requests = || -> u64 {
+            let status = stormglass(&["status", "--node", &node, "--json", "--timeout", "1ms"]);
+            serde_json::from_str::<Value>(&status.out).unwrap()["client_requests"].as_str().unwrap().parse().unwrap()
+        };
+        let before = requests();
         let mut write = Command::new(STORMGLASS);
         write.args(["put", "k", "later", "--node", &node, "--timeout", "50s"]);
         let write = Running(write.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
-        wait_until("the write has begun", || {
-            let status = stormglass(&["status", "--node", &node, "--json", "--timeout", "1ms"]);
-            serde_json::from_str::<Value>(&status.out).unwrap()["client_requests"] == "2"
-        });
+        wait_until("the write has begun", || requests() == before + 1);
         first.signal("TERM");
         Self { cluster, first, second, write }
     }
