@@ -52,6 +52,9 @@ SAME_MISTAKE: dict[str, Callable[[str, str], bool]] = {
     "invalid Base64, which dynoxide's JSON parser reports": lambda ours, theirs: (
         "Base64" in ours and theirs.startswith("invalid base64")
     ),
+    "an unknown operator, in dynalite's words": lambda ours, theirs: (
+        ours == "Invalid comparison operator" and bool(re.search("comparisonOperator' .* enum value set", theirs))
+    ),
     "the same token of an expression": names_token,
     "the same malformed expression": names_malformed_expression,
     "the same words, with another prefix or notation of values": lambda ours, theirs: (
