@@ -64,6 +64,8 @@ mod witness;
 mod workers;
 pub mod world;
 
+#[doc(hidden)]
+pub use api::{RequestClass, describe_request};
 pub use model::{cells, documents, limits, tables, versioning};
 use model::{internal_keys, order};
 pub use protocol::{Feature, outcome, replica_set, ring, wire};

@@ -28,11 +28,12 @@ use super::messages::MessageLog;
 use super::network::NetworkControl;
 use super::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};
 use super::observer::{ProbeHits, ProbeTrigger, Violated};
+use super::predicate::MessageClass;
 use super::protocol::Protocol;
 use super::state::{Audits, BUGGIFY, SeatIndex, Shared};
 use super::tasks::SimulatedTask;
 use super::trace::TraceHash;
-use super::watch::{Mark, Watch, WatchHandle};
+use super::watch::{Mark, Watch, WatchHandle, Watched};
 
 /// The upper bound of a machine's random uptime, which is the initial value of its `now`.
 const UPTIME_NANOS: u64 = 3_600_000_000_000;
@@ -205,7 +206,14 @@ impl Simulator {
 
     /// Sets a trigger, which counts from now on.
     pub fn watch(&self, watch: Watch) -> WatchHandle {
-        WatchHandle::set(&self.shared, watch)
+        let message = if let Watched::Message { message, .. } = watch.what { message } else { None };
+        self.watch_for(message.map(MessageClass::Kind), watch)
+    }
+
+    /// Like [`Self::watch`], with `message` in place of the watch's own.
+    #[doc(hidden)]
+    pub fn watch_for(&self, message: Option<MessageClass>, watch: Watch) -> WatchHandle {
+        WatchHandle::set(&self.shared, message, watch)
     }
 
     /// Calls back when a probe is hit. Until then, the run is the same as without the trigger.

@@ -69,6 +69,8 @@ pub use self::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};
 #[doc(hidden)]
 pub use self::observer::ProbeTrigger;
 pub use self::observer::{ProbeHits, Violated};
+#[doc(hidden)]
+pub use self::predicate::MessageClass;
 pub use self::predicate::{FileKind, FileOperation, Hit, MessageKind};
 pub use self::protocol::Protocol;
 pub use self::rules::{NetworkRule, NetworkVerdict, RuleId};

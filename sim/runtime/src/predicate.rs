@@ -202,6 +202,43 @@ impl fmt::Display for MessageKind {
     }
 }
 
+/// The messages that a fault or a trigger selects. Unlike the released [`MessageKind`], it can grow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum MessageClass {
+    Kind(MessageKind),
+    ClientTransaction,
+    ClientFeed,
+}
+
+impl MessageClass {
+    /// All classes.
+    pub fn all() -> Vec<Self> {
+        MessageKind::ALL.into_iter().map(Self::Kind).chain([Self::ClientTransaction, Self::ClientFeed]).collect()
+    }
+
+    /// The name used in scenario files.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Kind(kind) => kind.name(),
+            Self::ClientTransaction => "client_transaction",
+            Self::ClientFeed => "client_feed",
+        }
+    }
+}
+
+impl From<MessageKind> for MessageClass {
+    fn from(kind: MessageKind) -> Self {
+        Self::Kind(kind)
+    }
+}
+
+impl fmt::Display for MessageClass {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.name())
+    }
+}
+
 /// Selects which matches of a predicate are affected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Hit {

@@ -3,8 +3,9 @@
 //! It never needs to decode one. With a protocol, faults can select messages by kind, and diagrams can name them.
 
 use bytes::Bytes;
+use stormglass_world::Peer;
 
-use super::predicate::MessageKind;
+use super::predicate::{MessageClass, MessageKind};
 
 /// Interprets frames. The default treats them as opaque.
 #[derive(Debug, Clone, Copy)]
@@ -12,6 +13,9 @@ use super::predicate::MessageKind;
 pub struct Protocol {
     /// The kind of a frame, for rules and triggers.
     pub kind: fn(&Bytes) -> Option<MessageKind>,
+    /// The class of a frame from this sender. Where it is `None`, `kind` decides.
+    #[doc(hidden)]
+    pub class: fn(&Bytes, Peer) -> Option<MessageClass>,
     /// The name of a frame in a diagram.
     pub name: fn(&Bytes) -> &'static str,
     /// What a newer build would append to every frame. A buggify site appends it.
@@ -20,6 +24,12 @@ pub struct Protocol {
 
 impl Default for Protocol {
     fn default() -> Self {
-        Self { kind: |_| None, name: |_| "message", newer_suffix: &[] }
+        Self { kind: |_| None, class: |_, _| None, name: |_| "message", newer_suffix: &[] }
+    }
+}
+
+impl Protocol {
+    pub(super) fn classify(&self, frame: &Bytes, sender: Peer) -> Option<MessageClass> {
+        (self.class)(frame, sender).or_else(|| (self.kind)(frame).map(MessageClass::Kind))
     }
 }

@@ -24,7 +24,7 @@ use stormglass_world::Rng;
 use super::events::Action;
 use super::latency::Latency;
 use super::network::NetworkControl;
-use super::predicate::{Aim, Hit, MessageKind};
+use super::predicate::{Aim, Hit, MessageClass, MessageKind};
 use super::protocol::Protocol;
 use super::state::{ProcessIndex, State};
 
@@ -75,6 +75,8 @@ pub enum NetworkVerdict {
 struct InForce {
     id: RuleId,
     rule: NetworkRule,
+    /// The messages that it selects; `None` for every frame.
+    message: Option<MessageClass>,
     aim: Aim,
     /// When each direction's queue drains.
     free_micros: BTreeMap<(Peer, Peer), u64>,
@@ -120,12 +122,12 @@ impl Rules {
         now_micros: u64,
     ) -> Fate {
         let mut fate = Fate::default();
-        let names_kinds = self.in_force.iter().any(|one| one.rule.message.is_some());
-        let kind = names_kinds.then(|| (protocol.kind)(frame)).flatten();
+        let names_kinds = self.in_force.iter().any(|one| one.message.is_some());
+        let kind = names_kinds.then(|| protocol.classify(frame, from)).flatten();
         for one in &mut self.in_force {
             let is_about = one.rule.from.as_ref().is_none_or(|senders| senders.contains(&from))
                 && one.rule.to.as_ref().is_none_or(|receivers| receivers.contains(&to))
-                && one.rule.message.is_none_or(|message| Some(message) == kind)
+                && one.message.is_none_or(|message| Some(message) == kind)
                 && one.is_same_connection((from, sender), (to, receiver));
             if !is_about || !one.aim.strikes() {
                 continue;
@@ -185,13 +187,13 @@ impl Aim {
 }
 
 impl State {
-    fn put_up(&mut self, rule: NetworkRule, rng: Rng) -> RuleId {
+    fn put_up(&mut self, message: Option<MessageClass>, rule: NetworkRule, rng: Rng) -> RuleId {
         let id = RuleId(self.network.rules.next);
         self.network.rules.next += 1;
         let incarnations = self.peers.iter().map(|(peer, seat)| (*peer, self.seat(*seat).process)).collect();
         self.record_harness("rule", &[id.0]);
         let aim = Aim::new(rule.hit, rng);
-        let in_force = InForce { id, rule, aim, free_micros: BTreeMap::new(), held: Vec::new(), incarnations };
+        let in_force = InForce { id, rule, message, aim, free_micros: BTreeMap::new(), held: Vec::new(), incarnations };
         self.network.rules.in_force.push(in_force);
         id
     }
@@ -212,7 +214,13 @@ impl State {
 impl NetworkControl {
     /// Installs a rule for subsequent frames, with `rng` as its random stream.
     pub fn put_up(&self, rule: NetworkRule, rng: Rng) -> RuleId {
-        self.shared.lock().put_up(rule, rng)
+        self.put_up_for(rule.message.map(MessageClass::Kind), rule, rng)
+    }
+
+    /// Like [`Self::put_up`], with `message` in place of the rule's own.
+    #[doc(hidden)]
+    pub fn put_up_for(&self, message: Option<MessageClass>, rule: NetworkRule, rng: Rng) -> RuleId {
+        self.shared.lock().put_up(message, rule, rng)
     }
 
     /// Removes a rule and releases the frames it held. Returns its hit count.

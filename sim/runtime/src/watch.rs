@@ -18,7 +18,7 @@ use bytes::Bytes;
 use stormglass_world::{NodeId, Peer};
 
 use super::events::Action;
-use super::predicate::{FileKind, FileOperation, MessageKind};
+use super::predicate::{FileKind, FileOperation, MessageClass, MessageKind};
 use super::state::{Shared, State};
 
 /// What a watch waits for.
@@ -77,6 +77,8 @@ pub struct Watch {
 #[derive(Debug)]
 struct Waiting {
     watch: Watch,
+    /// The messages that it counts, if it counts messages; `None` for all.
+    message: Option<MessageClass>,
     armed: bool,
     seen: u64,
     fired_micros: Option<u64>,
@@ -94,10 +96,10 @@ pub(super) struct Watches {
 }
 
 impl Watches {
-    fn set(&mut self, watch: Watch) -> usize {
+    fn set(&mut self, message: Option<MessageClass>, watch: Watch) -> usize {
         *self.counter(watch.what) += 1;
         let armed = watch.after.is_none();
-        self.waiting.push(Waiting { watch, armed, seen: 0, fired_micros: None, waker: None, active: true });
+        self.waiting.push(Waiting { watch, message, armed, seen: 0, fired_micros: None, waker: None, active: true });
         self.waiting.len() - 1
     }
 
@@ -122,10 +124,10 @@ impl Watches {
 
 impl State {
     /// Counts an event for every watch that matches it, and fires those that reach their count.
-    fn seen(&mut self, now: u64, is_about: impl Fn(Watched) -> bool) {
+    fn seen(&mut self, now: u64, is_about: impl Fn(&Waiting) -> bool) {
         let mut fired = Vec::new();
         for (place, waiting) in self.watches.waiting.iter_mut().enumerate() {
-            if waiting.active && waiting.armed && is_about(waiting.watch.what) {
+            if waiting.active && waiting.armed && is_about(waiting) {
                 waiting.seen += 1;
                 if waiting.seen == waiting.watch.count {
                     waiting.fired_micros = Some(now);
@@ -155,7 +157,7 @@ impl State {
         }
         let (Peer::Node(node), Some(operation)) = (peer, FileOperation::of_call(operation)) else { return };
         let kinds = [FileKind::of(path), other.and_then(FileKind::of)];
-        self.seen(at_micros, |watched| match watched {
+        self.seen(at_micros, |waiting| match waiting.watch.what {
             Watched::Operation { node: whose, operation: wanted, file } => {
                 whose.is_none_or(|whose| whose == node)
                     && wanted == operation
@@ -170,10 +172,10 @@ impl State {
         if self.watches.messages == 0 {
             return;
         }
-        let kind = (self.protocol.kind)(frame);
-        self.seen(self.now_micros(), |watched| match watched {
-            Watched::Message { message, from: sender, to: receiver } => {
-                message.is_none_or(|message| Some(message) == kind)
+        let kind = self.protocol.classify(frame, from);
+        self.seen(self.now_micros(), |waiting| match waiting.watch.what {
+            Watched::Message { from: sender, to: receiver, .. } => {
+                waiting.message.is_none_or(|message| Some(message) == kind)
                     && sender.is_none_or(|sender| sender == from)
                     && receiver.is_none_or(|receiver| receiver == to)
             }
@@ -186,7 +188,10 @@ impl State {
         if self.watches.waiting.is_empty() {
             return;
         }
-        self.seen(self.now_micros(), |watched| matches!(watched, Watched::Mark(asked) if mark.answers(asked)));
+        self.seen(
+            self.now_micros(),
+            |waiting| matches!(waiting.watch.what, Watched::Mark(asked) if mark.answers(asked)),
+        );
         for waiting in &mut self.watches.waiting {
             waiting.armed |= waiting.watch.after.is_some_and(|asked| mark.answers(asked));
         }
@@ -206,9 +211,9 @@ pub struct WatchHandle {
 }
 
 impl WatchHandle {
-    pub(super) fn set(shared: &Arc<Shared>, watch: Watch) -> Self {
+    pub(super) fn set(shared: &Arc<Shared>, message: Option<MessageClass>, watch: Watch) -> Self {
         assert!(watch.count >= 1, "a trigger's count is at least 1");
-        let place = shared.lock().watches.set(watch);
+        let place = shared.lock().watches.set(message, watch);
         Self { shared: Arc::clone(shared), place }
     }
 

@@ -4,13 +4,15 @@
 //!   Client::call(request) ─▶ Request ─▶ over the network: codec.rs ─▶ Handler::handle ─▶ Reply ─▶ the request's reply type
 //! ```
 //!
-//! A new request gets a file here, a line with the next tag in the table below, and a line in each match of `service/router.rs`.
+//! A new request gets a file here, a line with the next tag in the table below, a name in `describe.rs`, and a line in each match of
+//! `service/router.rs`.
 
 mod admin;
 mod batch;
 mod builds;
 mod codec;
 mod data;
+mod describe;
 mod feed;
 mod handler;
 mod migrations;
@@ -28,6 +30,7 @@ pub(crate) use self::batch::*;
 pub(crate) use self::builds::*;
 pub(crate) use self::codec::{Encoding, Payload, malformed};
 pub(crate) use self::data::*;
+pub use self::describe::{RequestClass, describe_request};
 pub(crate) use self::feed::*;
 pub(crate) use self::handler::{Call, Handler};
 pub(crate) use self::migrations::MigrationReportRequest;

@@ -20,7 +20,7 @@ use super::declaration::Declaration;
 use super::parts::{Again, MessageVerdict, MetadataFault, NodeChoice, Power, Turn, Victim, Victims, WayVerdict};
 use super::{declared, disks, network};
 use crate::yaml::{Latency, Member, TimeRange};
-use stormglass_runtime::{DiskFault, FileKind, Hit, MessageKind};
+use stormglass_runtime::{DiskFault, FileKind, Hit, MessageClass};
 
 /// Resolves a variant's declaration, either from a key at compile time or from an expression over its fields.
 macro_rules! declaration {
@@ -163,7 +163,7 @@ faults! {
             /// The effect on matching messages.
             verdict: MessageVerdict,
             /// The message type; `None` matches every frame.
-            message: Option<MessageKind>,
+            message: Option<MessageClass>,
             /// Senders; empty matches any.
             from: Vec<Member>,
             /// Receivers; empty matches any.

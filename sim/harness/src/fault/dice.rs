@@ -9,7 +9,7 @@ use stormglass_world::Rng;
 use super::action::Fault;
 use super::parts::{Again, MessageVerdict, NodeChoice, Power, Victims};
 use crate::yaml::{Latency, Member, TimeRange};
-use stormglass_runtime::{DiskFault, FileKind, FileOperation, Hit, MessageKind};
+use stormglass_runtime::{DiskFault, FileKind, FileOperation, Hit, MessageClass, MessageKind};
 
 /// Cap on tail latency, so that the final read of every key from every replica finishes.
 const TAIL_MICROS_MAX: u64 = 100_000;
@@ -147,9 +147,9 @@ impl Dice<'_> {
 
     /// A message type that workloads produce.
     #[doc(hidden)]
-    pub fn message(&mut self) -> MessageKind {
+    pub fn message(&mut self) -> MessageClass {
         use MessageKind::{ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack};
-        one_of(self.rng, &[ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack])
+        one_of(self.rng, &[ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack]).into()
     }
 
     #[doc(hidden)]

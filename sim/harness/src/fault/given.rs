@@ -18,7 +18,7 @@ use crate::yaml::{
     self, Checker, Contradiction, FieldPath, Flaw, Latency, LatencyText, Member, Node, Text, TextOrMap, TimeRange,
     WHOLE_PPM, units, word,
 };
-use stormglass_runtime::{FileKind, Hit, MessageKind};
+use stormglass_runtime::{FileKind, Hit, MessageClass};
 
 const FACTOR_MAX: u64 = 1_000_000;
 const HITS_MAX: u64 = 1_000_000_000;
@@ -223,9 +223,9 @@ impl<'g> Given<'g> {
 }
 
 /// A kind of message; `None` for any.
-pub(super) fn message_kind(text: &str) -> Result<Option<MessageKind>, Flaw> {
-    let mut kinds: Vec<(&'static str, Option<MessageKind>)> =
-        MessageKind::ALL.iter().map(|kind| (kind.name(), Some(*kind))).collect();
+pub(super) fn message_kind(text: &str) -> Result<Option<MessageClass>, Flaw> {
+    let mut kinds: Vec<(&'static str, Option<MessageClass>)> =
+        MessageClass::all().iter().map(|kind| (kind.name(), Some(*kind))).collect();
     kinds.push(("any", None));
     word(text, &kinds)
 }

@@ -20,7 +20,7 @@ use super::given::{Given, message_kind};
 use super::parts::{MessageVerdict, WayVerdict};
 use super::write::{ends, groups, hit, latency, node, speed};
 use crate::yaml::{Contradiction, Latency, Member, Text, TextOrList, field, list, map, share_text, time_text, units};
-use stormglass_runtime::MessageKind;
+use stormglass_runtime::MessageClass;
 
 const BRIDGE_NODES_LEAST: u16 = 3;
 const RING_NODES_LEAST: u16 = 4;
@@ -386,7 +386,7 @@ fn told_messages(injection: &ResolvedFault) -> Label {
         MessageVerdict::Corrupt => "damaged",
     };
     let anyone = |members: &[Member]| if members.is_empty() { "any".to_string() } else { together(members) };
-    let message = message.map_or("message", MessageKind::name);
+    let message = message.map_or("message", MessageClass::name);
     let many = if message.ends_with('s') { "" } else { "s" };
     Label::of(format!("{message}{many} {fate}"), format!("{} -> {}", anyone(from), anyone(to)))
 }

@@ -22,7 +22,7 @@ use super::declaration::Ends;
 use super::entry::{FaultEntry, Start};
 use super::given::{file_kind, message_kind};
 use crate::yaml::{Checker, Contradiction, FieldPath, Member, Text, field, map, time_text, units, word};
-use stormglass_runtime::{FileKind, FileOperation, MessageKind};
+use stormglass_runtime::{FileKind, FileOperation, MessageClass};
 
 const COUNT_MAX: u64 = 1_000_000_000;
 
@@ -63,7 +63,7 @@ pub enum Cue {
     /// A message.
     Message {
         /// Which kind; `None` for any.
-        message: Option<MessageKind>,
+        message: Option<MessageClass>,
         /// The sender; `None` matches any.
         from: Option<Member>,
         /// The receiver; `None` matches any.
@@ -131,7 +131,7 @@ impl fmt::Display for Condition {
                 }
             }
             Cue::Message { message, from, to } => {
-                formatter.write_str(message.map_or("message", MessageKind::name))?;
+                formatter.write_str(message.map_or("message", MessageClass::name))?;
                 if let Some(from) = from {
                     write!(formatter, " from {from}")?;
                 }

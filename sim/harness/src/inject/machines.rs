@@ -185,7 +185,7 @@ impl<M: Machines> Injector<M> {
         let rule =
             |from, to| NetworkRule { from, to, message: None, hit: Hit::All, verdict: NetworkVerdict::Slow(factor) };
         self.multiply_slowness(node, factor);
-        let frames = self.rules(vec![rule(this(), None), rule(None, this())], end).await;
+        let frames = self.rules(None, vec![rule(this(), None), rule(None, this())], end).await;
         self.divide_slowness(node, factor);
         frames.min(machine.counters().disk.operations() - before)
     }

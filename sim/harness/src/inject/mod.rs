@@ -125,7 +125,8 @@ impl<M: Machines> Injector<M> {
         if fault.at_micros > self.now() {
             self.wait_until(fault.at_micros).await;
         }
-        let watch = self.simulator.watch(watch);
+        let message = if let Cue::Message { message, .. } = trigger.what { message } else { None };
+        let watch = self.simulator.watch_for(message, watch);
         let fired = tokio::select! {
                     biased;
                     micros = watch.fired() => Some(micros - self.zero),
@@ -172,8 +173,8 @@ fn watch(trigger: &Condition) -> Option<Watch> {
     };
     let what = match trigger.what {
         Cue::Operation { node, operation, file } => Watched::Operation { node, operation, file },
-        Cue::Message { message, from, to } => {
-            Watched::Message { message, from: from.as_ref().map(peer), to: to.as_ref().map(peer) }
+        Cue::Message { from, to, .. } => {
+            Watched::Message { message: None, from: from.as_ref().map(peer), to: to.as_ref().map(peer) }
         }
         Cue::Event(event) => Watched::Mark(mark(event)),
         Cue::Probe { .. } => return None,

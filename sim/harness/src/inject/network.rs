@@ -8,7 +8,7 @@ use super::{Injector, Machines};
 use super::{latency, peer};
 use crate::fault::{MessageVerdict, ResolvedFault, WayVerdict};
 use crate::yaml::{Member, TimeRange};
-use stormglass_runtime::{Hit, Mark, NetworkRule, NetworkVerdict, PartitionId};
+use stormglass_runtime::{Hit, Mark, MessageClass, NetworkRule, NetworkVerdict, PartitionId};
 
 impl<M: Machines> Injector<M> {
     /// Injects a network fault and returns its hit count; `None` for other faults.
@@ -51,8 +51,8 @@ impl<M: Machines> Injector<M> {
                     MessageVerdict::Corrupt => NetworkVerdict::Corrupt,
                 };
                 let set = |members: &[Member]| (!members.is_empty()).then(|| members.iter().map(peer).collect());
-                let rule = NetworkRule { from: set(from), to: set(to), message: *message, hit: *hit, verdict };
-                self.rules(vec![rule], end).await
+                let rule = NetworkRule { from: set(from), to: set(to), message: None, hit: *hit, verdict };
+                self.rules(*message, vec![rule], end).await
             }
             ResolvedFault::Way { verdict, from, to } => {
                 let verdict = match *verdict {
@@ -63,7 +63,7 @@ impl<M: Machines> Injector<M> {
                 };
                 let set = |members: &[Member]| Some(members.iter().map(peer).collect());
                 let rule = NetworkRule { from: set(from), to: set(to), message: None, hit: Hit::All, verdict };
-                self.rules(vec![rule], end).await
+                self.rules(None, vec![rule], end).await
             }
             _ => return None,
         })
@@ -74,10 +74,10 @@ impl<M: Machines> Injector<M> {
         self.simulator.network().unblock(partition)
     }
 
-    /// Installs rules until `end` and returns their total hit count.
-    pub(super) async fn rules(&self, rules: Vec<NetworkRule>, end: u64) -> u64 {
+    /// Installs rules for `message`, or for every frame, until `end` and returns their total hit count.
+    pub(super) async fn rules(&self, message: Option<MessageClass>, rules: Vec<NetworkRule>, end: u64) -> u64 {
         let network = self.simulator.network();
-        let put_up = |(place, rule)| network.put_up(rule, self.rng.fork(&format!("rule {place}")));
+        let put_up = |(place, rule)| network.put_up_for(message, rule, self.rng.fork(&format!("rule {place}")));
         let ids: Vec<_> = rules.into_iter().enumerate().map(put_up).collect();
         self.wait_until(end).await;
         ids.into_iter().map(|id| network.take_down(id)).sum()

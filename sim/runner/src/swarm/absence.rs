@@ -49,7 +49,7 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     };
     let hints = Fault::Messages {
         verdict: MessageVerdict::Drop,
-        message: Some(MessageKind::ReplicaHints),
+        message: Some(MessageKind::ReplicaHints.into()),
         from: Vec::new(),
         to: Vec::new(),
         hit: Hit::All,

@@ -29,7 +29,7 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
         if rng.chance(3, 4) {
             let verdict = MessageVerdict::Delay(latency(rng, &[5_000, 10_000, 30_000]));
             let action =
-                Fault::Messages { verdict, message: Some(message), from, to, hit: Hit::Share { ppm: 400_000 } };
+                Fault::Messages { verdict, message: Some(message.into()), from, to, hit: Hit::Share { ppm: 400_000 } };
             plan.faults.push(FaultEntry { times: Start::At { micros: 1 }, lasts: None, action });
         }
     }

@@ -19,7 +19,7 @@ use crate::scenario::{
     ColdKeyspace, Condition, Coordinators, Cue, DataModel, Durability, Fault, FaultEntry, KeyDistribution,
     KeyspaceKind, Member, MessageVerdict, MetadataFault, PerKind, ReadBy, Scenario, Start, TimeRange, WorkloadKind,
 };
-use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageKind};
+use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageClass, MessageKind};
 
 const SECOND: u64 = 1_000_000;
 
@@ -96,10 +96,10 @@ fn draw_faults(plan: &mut Scenario, rng: &mut Rng) {
 pub(super) fn draw_steady_loss(plan: &mut Scenario, rng: &mut Rng) {
     let late = MessageVerdict::Delay(latency(rng, &[5_000, 20_000]));
     for (verdict, message, ppm, in_six) in [
-        (MessageVerdict::Drop, Some(MessageKind::ReplicaPut), 300_000, 4),
-        (MessageVerdict::Drop, Some(MessageKind::WriteBack), 300_000, 1),
-        (MessageVerdict::Drop, Some(MessageKind::ReplicaReply), 100_000, 1),
-        (MessageVerdict::Drop, Some(MessageKind::ReplicaHints), 900_000, 1),
+        (MessageVerdict::Drop, Some(MessageKind::ReplicaPut.into()), 300_000, 4),
+        (MessageVerdict::Drop, Some(MessageKind::WriteBack.into()), 300_000, 1),
+        (MessageVerdict::Drop, Some(MessageKind::ReplicaReply.into()), 100_000, 1),
+        (MessageVerdict::Drop, Some(MessageKind::ReplicaHints.into()), 900_000, 1),
         (late, None, 200_000, 2),
     ] {
         if plan.cluster.node_count > 1 && rng.chance(in_six, 6) {
@@ -144,8 +144,8 @@ pub(super) fn file(dice: &mut Dice<'_>) -> Option<FileKind> {
 }
 
 /// Half of the time a kind of message that the workload sends; otherwise any.
-fn message_kind(dice: &mut Dice<'_>) -> MessageKind {
-    if dice.rng.chance(1, 2) { dice.message() } else { dice.one_of(&MessageKind::ALL) }
+fn message_kind(dice: &mut Dice<'_>) -> MessageClass {
+    if dice.rng.chance(1, 2) { dice.message() } else { dice.one_of(&MessageClass::all()) }
 }
 
 fn messages(dice: &mut Dice<'_>) -> Fault {

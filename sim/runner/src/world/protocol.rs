@@ -1,10 +1,14 @@
 //! Decodes the database's frames for the simulator: their kinds for faults and triggers, and their names for diagrams.
 //!
-//! A put of a repair or of a read is a `write_back`. A typed request is a `client_metadata`, and its reply a `client_reply`.
+//! A put of a repair or of a read is a `write_back`. A client's request is classed by what it does, whatever its encoding.
+//! A request that one node forwards to another is a `client_metadata`, and every reply to a request is a `client_reply`.
 
 use bytes::Bytes;
 use cluster::wire::{self, Body, Said, Unreleased};
-use stormglass_runtime::{MessageKind, Protocol};
+use cluster::world::Peer;
+use cluster::{RequestClass, describe_request};
+use engine::world::observer;
+use stormglass_runtime::{MessageClass, MessageKind, Protocol};
 
 /// The `origin` of a repair write (see `cluster::wire::ReplicaPut`).
 const ORIGIN_REPAIR: u32 = 2;
@@ -14,10 +18,35 @@ const NEWER: [u8; 6] = [1 << 3, 2, 0xc2, 0x3e, 1, b'?'];
 
 pub(crate) fn protocol() -> Protocol {
     let mut protocol = Protocol::default();
-    (protocol.kind, protocol.newer_suffix) = (kind_of, &NEWER);
-    protocol.name =
-        |frame| wire::decode(frame.clone()).map_or_else(|_| unreleased(frame).1, |message| name(&message.body));
+    protocol.kind = kind_of;
+    protocol.class = class_of;
+    protocol.name = name_of;
+    protocol.newer_suffix = &NEWER;
     protocol
+}
+
+/// The simulator's state is locked while it sends a frame, so the decoder must reach no probe or limit.
+fn request_in(frame: &Bytes) -> Option<(RequestClass, &'static str)> {
+    let installed = observer::install(None);
+    let described = describe_request(frame);
+    observer::install(installed);
+    described
+}
+
+/// The class of a client's request; `None` for any other frame.
+fn class_of(frame: &Bytes, sender: Peer) -> Option<MessageClass> {
+    let Peer::Client(_) = sender else { return None };
+    let (class, _) = request_in(frame)?;
+    Some(match class {
+        RequestClass::Get => MessageKind::ClientGet.into(),
+        RequestClass::Put => MessageKind::ClientPut.into(),
+        RequestClass::Delete => MessageKind::ClientDelete.into(),
+        RequestClass::Scan => MessageKind::ClientScan.into(),
+        RequestClass::Status => MessageKind::ClientStatus.into(),
+        RequestClass::Administration => MessageKind::ClientMetadata.into(),
+        RequestClass::Transaction => MessageClass::ClientTransaction,
+        RequestClass::Feed => MessageClass::ClientFeed,
+    })
 }
 
 /// The kind of the message in a frame; `None` if it does not decode.
@@ -63,7 +92,7 @@ fn kind_of(frame: &Bytes) -> Option<MessageKind> {
 
 fn unreleased(frame: &Bytes) -> (Option<MessageKind>, &'static str) {
     let (kind, name) = match Unreleased::of(frame) {
-        Some(Unreleased::TypedReply) => (MessageKind::ClientReply, "other message"),
+        Some(Unreleased::TypedReply) => (MessageKind::ClientReply, "reply"),
         Some(Unreleased::Claim) => (MessageKind::ReplicaPut, "prepare partition"),
         Some(Unreleased::ReadUnderClaim) => (MessageKind::ReplicaGet, "replica get"),
         Some(Unreleased::Batch) => (MessageKind::ReplicaPut, "replica batch"),
@@ -74,15 +103,31 @@ fn unreleased(frame: &Bytes) -> (Option<MessageKind>, &'static str) {
     (Some(kind), name)
 }
 
-fn name(body: &Body) -> &'static str {
-    match body {
+fn name_of(frame: &Bytes) -> &'static str {
+    let Ok(message) = wire::decode(frame.clone()) else { return unreleased(frame).1 };
+    match message.body {
+        Body::ClientGet(_)
+        | Body::ClientPut(_)
+        | Body::ClientChange(_)
+        | Body::ClientDelete(_)
+        | Body::ClientScan(_)
+        | Body::ClientCells(_)
+        | Body::ClientStatus(_)
+        | Body::ClientBackup(_)
+        | Body::ClientRepair(_)
+        | Body::ClientHot(_)
+        | Body::ClientMetadata(_) => request_in(frame).map_or("malformed request", |(_, name)| name),
+        Body::ClientReply(_) => "reply",
         Body::ReplicaGet(_) => "replica get",
+        Body::ReplicaPut(put) if put.origin == ORIGIN_REPAIR => "read repair",
         Body::ReplicaPut(_) => "replica put",
         Body::ReplicaUpdate(_) => "replica update",
         Body::ReplicaVote(vote) if vote.row.is_some() => "accept",
         Body::ReplicaVote(vote) if vote.ballot.is_some() => "prepare",
         Body::ReplicaVote(_) => "replica get",
+        Body::ReplicaScan(scan) if scan.is_probe => "replica probe",
         Body::ReplicaScan(_) => "replica scan",
+        Body::ReplicaCells(_) => "replica cell read",
         Body::ReplicaFill(_) => "replica rebuild",
         Body::Presence(_) => "failure detector",
         Body::ReplicaHints(_) => "replica hints",
@@ -91,8 +136,9 @@ fn name(body: &Body) -> &'static str {
         }
         Body::ReplicaReply(_) => "replica reply",
         Body::Group(_) => "metadata group",
-        Body::MetadataAsk(_) | Body::MetadataReply(_) => "metadata request",
-        _ => "other message",
+        Body::MetadataAsk(_) => "metadata request",
+        Body::MetadataReply(_) => "metadata reply",
+        Body::Stranger(_) => "identity mismatch",
     }
 }
 

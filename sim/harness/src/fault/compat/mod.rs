@@ -8,7 +8,7 @@
 
 mod times;
 
-use stormglass_runtime::{DiskFault, FileKind, Hit, MessageKind};
+use stormglass_runtime::{DiskFault, FileKind, Hit, MessageClass, MessageKind};
 use stormglass_world::NodeId;
 
 pub use self::times::{Happening, Times, Trigger};
@@ -16,6 +16,38 @@ use super::action::{Fault, ResolvedFault};
 use super::entry::FaultEntry;
 use super::parts::{Again, MessageVerdict, MetadataFault, NodeChoice, Power, Turn, Victim, Victims, WayVerdict};
 use crate::yaml::{Latency, Member, TimeRange};
+
+/// Converts a field of a released type to and from that of the working type. Most are the same.
+trait Convert<Working>: Sized {
+    fn to_working(self) -> Working;
+
+    /// `None` for a value that was added after the release.
+    fn from_working(working: Working) -> Option<Self>;
+}
+
+impl<T> Convert<T> for T {
+    fn to_working(self) -> T {
+        self
+    }
+
+    fn from_working(working: T) -> Option<T> {
+        Some(working)
+    }
+}
+
+impl Convert<Option<MessageClass>> for Option<MessageKind> {
+    fn to_working(self) -> Option<MessageClass> {
+        self.map(MessageClass::Kind)
+    }
+
+    fn from_working(working: Option<MessageClass>) -> Option<Self> {
+        match working {
+            None => Some(None),
+            Some(MessageClass::Kind(kind)) => Some(Some(kind)),
+            Some(_) => None,
+        }
+    }
+}
 
 /// Generates both enums and their conversions. `of node` adds a field for the target node.
 macro_rules! released {
@@ -57,7 +89,7 @@ macro_rules! released {
         impl Action {
             fn working(&self) -> Fault {
                 match self.clone() {
-                    $(Self::$Name { $($node,)? $($field),* } => Fault::$Name { $($node,)? $($field),* },)*
+                    $(Self::$Name { $($node,)? $($field),* } => Fault::$Name { $($node,)? $($field: Convert::to_working($field)),* },)*
                     $(Self::$Planned { $($planned_field),* } => Fault::$Planned { $($planned_field),* },)*
                     Self::MajoritiesRing => Fault::MajoritiesRing,
                     Self::Metadata(fault) => Fault::Metadata(fault),
@@ -80,7 +112,7 @@ macro_rules! released {
         impl Injection {
             fn working(&self) -> ResolvedFault {
                 match self.clone() {
-                    $(Self::$Name { $($node,)? $($field),* } => ResolvedFault::$Name { $($node,)? $($field),* },)*
+                    $(Self::$Name { $($node,)? $($field),* } => ResolvedFault::$Name { $($node,)? $($field: Convert::to_working($field)),* },)*
                     $(Self::$Resolved { $($resolved_field),* } => ResolvedFault::$Resolved { $($resolved_field),* },)*
                     Self::Metadata(fault) => ResolvedFault::Metadata(fault),
                 }
@@ -91,7 +123,7 @@ macro_rules! released {
             #[allow(unreachable_patterns)] // The last arm is for later faults.
             fn released(&self) -> Option<Action> {
                 Some(match self.clone() {
-                    $(Self::$Name { $($node,)? $($field),* } => Action::$Name { $($node,)? $($field),* },)*
+                    $(Self::$Name { $($node,)? $($field),* } => Action::$Name { $($node,)? $($field: Convert::from_working($field)?),* },)*
                     $(Self::$Planned { $($planned_field),* } => Action::$Planned { $($planned_field),* },)*
                     Self::MajoritiesRing => Action::MajoritiesRing,
                     Self::Metadata(fault) => Action::Metadata(fault),
@@ -105,7 +137,7 @@ macro_rules! released {
             #[allow(unreachable_patterns)] // The last arm is for later faults.
             pub fn released(&self) -> Option<Injection> {
                 Some(match self.clone() {
-                    $(Self::$Name { $($node,)? $($field),* } => Injection::$Name { $($node,)? $($field),* },)*
+                    $(Self::$Name { $($node,)? $($field),* } => Injection::$Name { $($node,)? $($field: Convert::from_working($field)?),* },)*
                     $(Self::$Resolved { $($resolved_field),* } => Injection::$Resolved { $($resolved_field),* },)*
                     Self::Metadata(fault) => Injection::Metadata(fault),
                     _ => return None,

@@ -7,6 +7,7 @@ use std::fmt;
 use stormglass_runtime::{FileKind, FileOperation, MessageKind};
 use stormglass_world::NodeId;
 
+use super::Convert;
 use crate::fault::{Condition, Cue, Event, Start};
 use crate::yaml::{Member, TimeRange};
 
@@ -106,7 +107,7 @@ impl Trigger {
     fn working(self) -> Condition {
         let what = match self.what {
             Happening::Operation { node, operation, file } => Cue::Operation { node, operation, file },
-            Happening::Message { message, from, to } => Cue::Message { message, from, to },
+            Happening::Message { message, from, to } => Cue::Message { message: message.to_working(), from, to },
             Happening::Event(event) => Cue::Event(event),
         };
         Condition { what, count: self.count, after: self.after, from_micros: self.from_micros, delay_micros: 0 }
@@ -118,7 +119,9 @@ impl Condition {
     pub fn released(self) -> Option<Trigger> {
         let what = match self.what {
             Cue::Operation { node, operation, file } => Happening::Operation { node, operation, file },
-            Cue::Message { message, from, to } => Happening::Message { message, from, to },
+            Cue::Message { message, from, to } => {
+                Happening::Message { message: Convert::from_working(message)?, from, to }
+            }
             Cue::Event(event) => Happening::Event(event),
             Cue::Probe { .. } => return None,
         };

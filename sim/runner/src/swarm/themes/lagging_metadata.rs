@@ -14,8 +14,8 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     reset(plan, (one_of(rng, &[3, 3, 4]), 3), target);
     plan.models.extend([DataModel::Cells]);
     let (nodes, begins) = (shuffled(plan, rng), rng.within(SECOND..2 * SECOND));
-    let drop = |message, from, to| {
-        let (verdict, message, to) = (MessageVerdict::Drop, Some(message), vec![Member::Node(to)]);
+    let drop = |message: MessageKind, from, to| {
+        let (verdict, message, to) = (MessageVerdict::Drop, Some(message.into()), vec![Member::Node(to)]);
         during(begins, 8 * SECOND, Fault::Messages { verdict, message, from, to, hit: Hit::All })
     };
     plan.faults.extend([

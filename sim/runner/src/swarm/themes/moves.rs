@@ -52,7 +52,7 @@ pub(super) fn interrupt(plan: &mut Scenario, rng: &mut Rng) {
     let keyspaces = [(); 2].map(|()| ColdKeyspace { kind: one_of(rng, &KeyspaceKind::ALL).1, replication: 1 });
     plan.keyspaces.extend(keyspaces);
     plan.buggify_sites = Some(["a disk is filled with a few rows at a time".to_string()].into());
-    let (moves, message) = (rng.within(4 * SECOND..6 * SECOND), Some(MessageKind::ReplicaReply));
+    let (moves, message) = (rng.within(4 * SECOND..6 * SECOND), Some(MessageKind::ReplicaReply.into()));
     let (verdict, hit) = (MessageVerdict::Drop, Hit::Share { ppm: 50_000 });
     plan.faults.push(during(moves, 10 * SECOND, Fault::Metadata(MetadataFault::Drain)));
     plan.workload.duration_micros = 16 * SECOND;

@@ -85,7 +85,7 @@ pub(super) fn crash(node: NodeId, down_micros: u64, rng: &mut Rng) -> Fault {
 
 /// No hint is delivered while the workload runs.
 pub(super) fn drop_hints() -> FaultEntry {
-    let (verdict, message) = (MessageVerdict::Drop, Some(MessageKind::ReplicaHints));
+    let (verdict, message) = (MessageVerdict::Drop, Some(MessageKind::ReplicaHints.into()));
     at(1, Fault::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit: Hit::All })
 }
 

@@ -76,7 +76,7 @@ fn events(node: Option<NodeId>) -> Vec<Condition> {
     use MessageKind::{ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack};
     let messages = [ClientPut, ReplicaPut, ReplicaReply, ClientReply, ClientGet, ReplicaGet, WriteBack];
     let to = node.map(Member::Node);
-    let messages = messages.map(|message| Cue::Message { message: Some(message), from: None, to });
+    let messages = messages.map(|message| Cue::Message { message: Some(message.into()), from: None, to });
     let happenings: Vec<Cue> = operations.into_iter().chain(messages).collect();
     let counted = |count| {
         happenings.iter().map(move |what| Condition {
