@@ -17,6 +17,7 @@ faults:
 expect:
   linearizable: true
   lost_writes: 0
+  ever_lost_writes: 0
   latency:
     - { kind: read, percentile: p99, during: 6s..24s, is: "<= 150ms" }
     - { kind: write, percentile: p99, during: 6s..24s, is: "<= 200ms" }

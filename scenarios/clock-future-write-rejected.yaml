@@ -19,6 +19,7 @@ workload:
   consistency: { read: quorum, write: quorum }
 expect:
   lost_writes: 0
+  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability:

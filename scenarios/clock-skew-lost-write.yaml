@@ -22,6 +22,7 @@ workload:
   consistency: { read: quorum, write: quorum }
 expect:
   lost_writes: ">= 1"
+  ever_lost_writes: ">= 1"
   stale_reads: ">= 1"
   linearizable: false
   converged: true

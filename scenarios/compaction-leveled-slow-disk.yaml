@@ -21,3 +21,4 @@ expect:
   writes_held_back: ">= 70%"
   latency: { kind: write, percentile: p50, during: 20s..45s, is: ">= 30ms" }
   lost_writes: 0
+  ever_lost_writes: 0

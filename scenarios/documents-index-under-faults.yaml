@@ -20,6 +20,7 @@ faults:
   - { at: 9s, for: 3s, isolate: { node: any } }
 expect:
   lost_writes: 0
+  ever_lost_writes: 0
   stale_reads: 0
   resurrections: 0
   linearizable: true

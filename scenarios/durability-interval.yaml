@@ -22,5 +22,6 @@ faults:
   - { at: 14500ms, crash: { node: all, power: lost, down: 200ms } }
 expect:
   lost_writes: ">= 1"
+  ever_lost_writes: ">= 1"
   linearizable: false
   converged: true

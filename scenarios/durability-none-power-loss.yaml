@@ -21,5 +21,6 @@ faults:
   - { at: 10s, crash: { node: all, power: lost, down: 100ms..300ms } }
 expect:
   lost_writes: ">= 1"
+  ever_lost_writes: ">= 1"
   linearizable: false
   converged: true

@@ -68,7 +68,7 @@ pub(crate) use indexes::{
     Due, IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace,
 };
 #[doc(hidden)]
-pub use invariants::expect_durable_votes;
+pub use invariants::{expect_durable_votes, watch_rows};
 pub(crate) use inventory::range_of;
 pub use keys::readable_key;
 pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};

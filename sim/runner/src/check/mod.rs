@@ -3,6 +3,7 @@
 //! | invariant | file | based on | input |
 //! |---|---|---|---|
 //! | only a fault or an operator destroys the last copy of a write | `ledger/` | | history, rows in disk images, clock errors |
+//! | no acknowledged write is ever lost | `ledger/losses.rs` | | the same, the rows that replicas stored, acknowledged versions |
 //! | each node's files pass verification | `soundness.rs` | RocksDB's and TigerBeetle's invariant checks | final disk images |
 //! | no early failure while a quorum can respond | `refusals.rs` | quorum systems (Gifford 1979) | history, coordinator reports |
 

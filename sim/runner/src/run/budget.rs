@@ -45,7 +45,7 @@ pub(super) fn keep(
         }
     };
     let first = |findings: &Findings| findings.anomalies.first().map(|anomaly| anomaly.explanation.clone());
-    let demands_losses = plan.bounds(Metric::LostWrites);
+    let demands_losses = plan.bounds(Metric::LostWrites) || plan.bounds(Metric::EverLostWrites);
     judge(budget.keeps_in(plan) && in_step && !demands_losses, "no lost writes", first(lost));
     let demands_stale = plan.bounds(Metric::StaleReads);
     judge(budget.is_fresh() && in_step && !demands_stale, "no stale reads", first(stale));

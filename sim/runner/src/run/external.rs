@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use cluster::coordinator::ConsistencyReport;
+use cluster::versioning::Stamp;
 use cluster::world::NodeId;
 use reports::RunDetail;
 use reports::facts::{ExpectationFact, Held};
@@ -43,6 +44,8 @@ pub struct ExternalObservations {
     pub swaps: BTreeMap<u32, Swap>,
     /// The cart contents that each cart update read.
     pub rewrites: Rewrites,
+    /// The version that each put or delete was acknowledged with.
+    pub versions: BTreeMap<u32, Stamp>,
     /// The injected faults, with their start and end times.
     pub faults: Vec<(Occurrence, u64, u64)>,
     pub at_rest: BTreeMap<String, KeyAtRest>,
@@ -71,6 +74,7 @@ pub fn judged(
         refused_early: seen.refused_early,
         swaps: seen.swaps,
         rewrites: seen.rewrites,
+        versions: seen.versions,
         injected,
         at_rest: seen.at_rest,
         settled_micros: seen.settled_micros,

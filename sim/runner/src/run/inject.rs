@@ -115,10 +115,12 @@ impl Machines for Cluster {
     }
 
     fn strike(&self, power: Power, node: NodeId) -> u64 {
-        match power {
+        let hits = match power {
             Power::Lost => self.ledger.power_loss(self, node),
             Power::Kept => self.kill(node),
-        }
+        };
+        self.ledger.after_crash(self, node);
+        hits
     }
 
     fn may_shut_down(&self) -> bool {
@@ -142,8 +144,10 @@ impl Machines for Cluster {
 /// Injects a fault, heals it at `end`, and returns its hit count.
 async fn inject(injector: &Injector<Cluster>, injection: &ResolvedFault, end: u64) -> u64 {
     injector.machines.ledger.before_fault(&injector.machines, injection);
-    match injection {
+    let hits = match injection {
         ResolvedFault::Metadata(fault) => MetadataInjector(injector).inject_metadata(*fault, end).await,
         other => injector.inject(other, end).await.expect("the harness injects every other fault"),
-    }
+    };
+    injector.machines.ledger.after_fault(&injector.machines, injection);
+    hits
 }

@@ -88,6 +88,7 @@ use self::nodes::EngineWrites;
 pub use self::study::{Branch, Studied, Study};
 use crate::check::Phase;
 use crate::check::convergence::KeyAtRest;
+use crate::check::ledger::Versions;
 use crate::check::linearizable::{Swap, with_what_swaps_saw};
 use crate::check::removals::Rewrites;
 use crate::check::soundness::NodeAtRest;
@@ -159,6 +160,7 @@ struct Observed {
     swaps: BTreeMap<u32, Swap>,
     /// The cart contents that each cart update read.
     rewrites: Rewrites,
+    versions: Versions,
     injected: Vec<Injected>,
     at_rest: BTreeMap<String, KeyAtRest>,
     /// When the final reads were done.
@@ -190,6 +192,7 @@ struct Observed {
     components: components::Outcome,
     /// Disk snapshots and clock errors, for the durability ledger.
     evidence: ledger::Evidence,
+    stores: ledger::Stores,
     /// Results of the monitoring queries, if any were made.
     answers: Answers,
     /// Changes to a principal and the requests made with its tokens, if nodes enforce access control.
@@ -346,6 +349,7 @@ async fn observe(
     }
     simulator.time_probes();
     branch.iter().for_each(|branch| simulator.branch_at(zero + branch.at_micros, &branch.label()));
+    let stores = ledger::StoreWatch::begin(&simulator, &plan, zero);
     let watch = agreement::watch(&simulator, &cluster, &plan);
     let memory = memory::watch(&simulator, &cluster, &plan);
     let scheduled = plan.schedule(&simulator.rng(FAULTS));
@@ -365,7 +369,7 @@ async fn observe(
     let mover = restarts_nodes.then(|| addresses::confirm_moves(&simulator, &cluster));
     let upgrades = upgrades::begin(&simulator, &cluster, &plan, zero);
     let injections = inject::begin(&simulator, &cluster, &plan, scheduled, (zero, branch));
-    let sessions::ClientObservations { history, replica_states, refused_early, swaps, rewrites, wrong } =
+    let sessions::ClientObservations { history, replica_states, refused_early, swaps, rewrites, versions, wrong } =
         sessions::run_workload(&simulator, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
     for mistake in mistakes {
@@ -404,6 +408,7 @@ async fn observe(
         refused_early,
         swaps,
         rewrites,
+        versions,
         injected,
         at_rest: rest.keys,
         settled_micros: simulator.now_micros() - zero,
@@ -414,6 +419,7 @@ async fn observe(
         models,
         components,
         evidence: cluster.ledger.finish(&cluster, zero),
+        stores: stores.finish(),
         counters: simulator.counters(),
         node_counters: cluster.take_counters(),
         buggified: simulator.buggified(),

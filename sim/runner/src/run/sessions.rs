@@ -27,6 +27,7 @@ use super::nodes::Cluster;
 use super::races::Racer;
 use super::workloads::{self, Asked, Context};
 use super::{Progress, replicas};
+use crate::check::ledger::Versions;
 use crate::check::linearizable::Swap;
 use crate::check::refusals;
 use crate::check::removals::Rewrites;
@@ -57,6 +58,7 @@ struct Shared {
     swaps: Mutex<BTreeMap<u32, Swap>>,
     /// The cart contents that each cart update read.
     rewrites: Mutex<Rewrites>,
+    versions: Mutex<Versions>,
     /// Coordinators' consistency reports, if requested.
     reports: Option<Reports>,
 }
@@ -72,6 +74,7 @@ pub(super) struct ClientObservations {
     pub(super) swaps: BTreeMap<u32, Swap>,
     /// The cart contents that each cart update read.
     pub(super) rewrites: Rewrites,
+    pub(super) versions: Versions,
     /// Violations found by the concurrent keyspace changes.
     pub(super) wrong: Vec<String>,
 }
@@ -96,6 +99,7 @@ pub(super) async fn run_workload(
         refused_early: Mutex::default(),
         swaps: Mutex::default(),
         rewrites: Mutex::default(),
+        versions: Mutex::default(),
         reports,
     });
     let mut sessions = Sessions::of(cluster.nodes().count() as u32);
@@ -123,7 +127,8 @@ pub(super) async fn run_workload(
     let refused_early = std::mem::take(&mut *lock(&shared.refused_early));
     let swaps = std::mem::take(&mut *lock(&shared.swaps));
     let rewrites = std::mem::take(&mut *lock(&shared.rewrites));
-    ClientObservations { history, replica_states, refused_early, swaps, rewrites, wrong }
+    let versions = std::mem::take(&mut *lock(&shared.versions));
+    ClientObservations { history, replica_states, refused_early, swaps, rewrites, versions, wrong }
 }
 
 /// Sends randomly generated operations, each to an idle session or a new one.
@@ -258,7 +263,8 @@ async fn serve_session(
         let context = Context { plan: &shared.plan, session, timeout, now_micros: &now, follows_another };
         let asked = operations.perform(&mut client, &order, context).await;
         let premature = refused_early(&shared.plan, &asked, timeout);
-        let Asked { outcome, report, swap, rewrite, .. } = asked;
+        let Asked { outcome, report, swap, rewrite, version, .. } = asked;
+        lock(&shared.versions).extend(version.map(|version| (id.0, version)));
         lock(&shared.swaps).extend(swap.map(|swap| (id.0, swap)));
         lock(&shared.rewrites).extend(rewrite.map(|rewrite| (id.0, rewrite)));
         if let Some(report) = &report {

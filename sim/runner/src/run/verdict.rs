@@ -29,6 +29,7 @@ use super::setup::DATA;
 use super::{Observed, Refusal, backups, budget, ledger, monitoring, upgrades, whole, workloads};
 use crate::check::carts::Carts as SetFindings;
 use crate::check::convergence::FinalRead;
+use crate::check::ledger::Balance;
 use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;
 use crate::check::lost_writes::FinalValues;
 use crate::check::soundness::NodeAtRest;
@@ -53,7 +54,11 @@ pub(super) struct Judged {
 
 /// The findings of the checkers that examine every run.
 pub(super) struct Found {
+    /// The writes that the final reads miss.
     pub(super) lost_writes: Findings,
+    pub(super) ever_lost_writes: Findings,
+    /// The result of the durability ledger; `None` if the run stores no rows.
+    balance: Option<Balance>,
     pub(super) stale: Findings,
     pub(super) resurrections: Findings,
     phantom: Findings,
@@ -67,22 +72,27 @@ pub(super) struct Found {
 }
 
 pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Judged {
+    with_findings(plan, observed, |index, found| judge_findings(plan, observed, index, found))
+}
+
+/// Runs the checkers that examine every run, and passes their findings to `then`.
+pub(super) fn with_findings<T>(plan: &Scenario, observed: &Observed, then: impl FnOnce(&Index<'_>, Found) -> T) -> T {
     let last = final_values(observed);
-    let balance = ledger::check(plan, observed, &observed.evidence, &last);
+    let history = linearizable::with_what_swaps_saw(&observed.history, &observed.swaps);
     // Keys that are sets have checks of their own.
-    let sets = workloads::of(plan).check_sets(&observed.history, &observed.rewrites, &last, observed.settled_micros);
-    let registers = match sets {
-        Some(_) => History::default(),
-        None => linearizable::with_what_swaps_saw(&observed.history, &observed.swaps),
-    };
-    let index = Index::of(&registers);
-    let mut found = examine(plan, observed, &index, last, sets);
-    let context = Context { plan, observed, index: &index, found: &found };
+    let sets = workloads::of(plan).check_sets(&history, &observed.rewrites, &last, observed.settled_micros);
+    let empty = History::default();
+    let index = Index::of(if sets.is_some() { &empty } else { &history });
+    then(&index, examine(plan, observed, (&history, &index), last, sets))
+}
+
+fn judge_findings(plan: &Scenario, observed: &Observed, index: &Index<'_>, found: Found) -> Judged {
+    let context = Context { plan, observed, index, found: &found };
     let mut requested = Vec::new();
     let mut expectations: Vec<_> =
         plan.expect.iter().filter_map(|check| hold(check, &context, &mut requested)).collect();
     expectations.push(no_phantoms(&found));
-    expectations.extend(balance.as_ref().map(ledger::fact));
+    expectations.extend(found.balance.as_ref().map(ledger::fact));
     expectations.push(sound(&found));
     expectations.push(patient(&found));
     expectations.extend(plan.cluster.metadata.then(|| agree(observed)));
@@ -95,12 +105,12 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Judged {
     expectations.extend(observed.access.as_ref().map(super::access::judge));
     expectations.extend(backups::judge(plan, observed));
     expectations.extend(observed.disasters.as_ref().map(super::disasters::judge));
-    expectations.push(budget::keep(plan, observed, (&found.lost_writes, &found.stale, &found.replaced)));
+    let lost = if found.lost_writes.anomalies.is_empty() { &found.ever_lost_writes } else { &found.lost_writes };
+    expectations.push(budget::keep(plan, observed, (lost, &found.stale, &found.replaced)));
     expectations.push(enough(plan, observed));
     expectations.splice(0..0, observed.violated.iter().map(|violated| violation(violated, observed.zero_micros)));
     let verdict = verdict(expectations.iter().map(|expectation| expectation.held));
     let failure = (!observed.unsettled.is_empty()).then(|| observed.unsettled.join("; "));
-    found.add_losses(balance.unwrap_or_default().lost);
     let mut anomalies: Vec<AnomalyFact> = found.anomalies().iter().map(anomaly_fact).chain(requested).collect();
     anomalies.sort_by_key(|anomaly| anomaly.at_micros);
     Judged { verdict, expectations, anomalies, failure }
@@ -120,10 +130,12 @@ pub(super) fn verdict(held: impl Iterator<Item = Held> + Clone) -> Verdict {
 fn examine(
     plan: &Scenario,
     observed: &Observed,
-    index: &Index<'_>,
+    (history, index): (&History, &Index<'_>),
     last: FinalValues,
     sets: Option<SetFindings>,
 ) -> Found {
+    let mut losses = ledger::losses(plan, observed, history);
+    let balance = ledger::check(plan, observed, &last, &mut losses);
     let last = if sets.is_some() { FinalValues::new() } else { last };
     let reads = stale_reads::check(index);
     let mut lost_writes = lost_writes::check(index, &last, observed.settled_micros);
@@ -148,7 +160,10 @@ fn examine(
         true => replaced::check(index, &last, observed.settled_micros),
         false => Findings::default(),
     };
+    losses.observe_reads(&stale, |read| ledger::is_conclusive(plan, read));
     Found {
+        ever_lost_writes: losses.close(&lost_writes),
+        balance,
         lost_writes,
         stale,
         resurrections,
@@ -181,14 +196,17 @@ pub(super) fn final_values(observed: &Observed) -> BTreeMap<String, Option<Strin
 }
 
 impl Found {
-    /// Adds the losses that only the ledger has seen.
+    /// Adds the losses that are not listed yet.
     fn add_losses(&mut self, lost: Findings) {
         let write = |anomaly: &Anomaly| anomaly.operations.first().copied();
         let known: BTreeSet<Option<u32>> = self.lost_writes.anomalies.iter().map(write).collect();
         self.lost_writes.anomalies.extend(lost.anomalies.into_iter().filter(|loss| !known.contains(&write(loss))));
     }
 
-    fn anomalies(self) -> Vec<Anomaly> {
+    fn anomalies(mut self) -> Vec<Anomaly> {
+        for lost in [std::mem::take(&mut self.ever_lost_writes), self.balance.take().unwrap_or_default().lost] {
+            self.add_losses(lost);
+        }
         let all = [
             self.lost_writes,
             self.stale,

@@ -35,6 +35,8 @@ macro_rules! metrics {
 metrics! {
     /// Acknowledged writes and deletes that are missing after healing.
     LostWrites = anomalies("lost_writes", &[Write]),
+    /// Acknowledged writes and deletes that were lost at any time, even if their keys were written again.
+    EverLostWrites = anomalies("ever_lost_writes", &[Write]),
     /// Reads that returned a value older than a write acknowledged before they began.
     StaleReads = anomalies("stale_reads", &[Read, Write]),
     /// Deleted values that reappeared, in a read or in the final state.

@@ -68,8 +68,12 @@ fn guarantees(plan: &Scenario) -> Vec<Check> {
     let kind = plan.workload.target.kind();
     if kind.is_none() {
         // Each setting goes through Raft, so levels and clocks do not matter.
-        let strict =
-            [Check::Bound(Metric::LostWrites, NONE), Check::Bound(Metric::StaleReads, NONE), Check::Linearizable(true)];
+        let strict = [
+            Check::Bound(Metric::LostWrites, NONE),
+            Check::Bound(Metric::EverLostWrites, NONE),
+            Check::Bound(Metric::StaleReads, NONE),
+            Check::Linearizable(true),
+        ];
         let converged = (plan.cluster.node_count > 1).then_some(Check::Converged);
         return strict.into_iter().chain(converged).collect();
     }
@@ -90,6 +94,7 @@ fn guarantees(plan: &Scenario) -> Vec<Check> {
     let are_cells = kind == Some(KeyspaceKind::Wide);
     let demands = [
         (keeps, Check::Bound(Metric::LostWrites, NONE)),
+        (keeps, Check::Bound(Metric::EverLostWrites, NONE)),
         ((fresh && in_step) || locally_fresh, Check::Bound(Metric::StaleReads, NONE)),
         (fresh && in_step && deletes && !are_cells, Check::Bound(Metric::Resurrections, NONE)),
         ((writes_back || (keeps && remembers)) && in_step && !are_sets, Check::Bound(Metric::MonotonicReads, NONE)),

@@ -147,6 +147,7 @@ async fn observe(
         refused_early: seen.refused_early,
         swaps: seen.swaps,
         rewrites: seen.rewrites,
+        versions: seen.versions,
         faults: done,
         at_rest: rest.keys,
         settled_micros: clock.now_micros(),

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use cluster::coordinator::ConsistencyReport;
 use cluster::ring::Placement;
+use cluster::versioning::Stamp;
 use cluster::world::NodeId;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -37,6 +38,7 @@ pub(super) struct ClientObservations {
     pub(super) refused_early: BTreeMap<u32, String>,
     pub(super) swaps: BTreeMap<u32, Swap>,
     pub(super) rewrites: Rewrites,
+    pub(super) versions: BTreeMap<u32, Stamp>,
 }
 
 /// What sessions and arrivals share.
@@ -155,12 +157,13 @@ async fn serve_session(shared: Arc<Shared>, session: u32, mut orders: mpsc::Unbo
         let context = Context { plan, session, timeout, now_micros: &now, follows_another: false };
         let asked = workloads::operations(plan).perform(&mut client, &order, context).await;
         let early = refused_early(plan, &asked, timeout);
-        let Asked { outcome, report, swap, rewrite, .. } = asked;
+        let Asked { outcome, report, swap, rewrite, version, .. } = asked;
         let completed_micros = now();
         let is_unknown = matches!(outcome, Outcome::Unknown { .. });
         let mut seen = shared.seen();
         seen.swaps.extend(swap.map(|swap| (id.0, swap)));
         seen.rewrites.extend(rewrite.map(|rewrite| (id.0, rewrite)));
+        seen.versions.extend(version.map(|version| (id.0, version)));
         seen.refused_early.extend(early.map(|reason| (id.0, reason)));
         seen.reports.extend(report.map(|report| (id.0, report)));
         seen.recorder.complete(id, completed_micros, outcome);

@@ -13,6 +13,7 @@ mod proposals;
 mod replies;
 
 use std::ops::Bound;
+use std::sync::OnceLock;
 
 use bytes::Bytes;
 use engine::world::{World, invariant, observer};
@@ -26,10 +27,22 @@ use crate::ring::PartitionId;
 use crate::versioning::{ReadRow, covers};
 use crate::world::NodeId;
 
+/// Takes the engine key of a row, and the row or `None` if it is removed.
+type RowWatcher = Box<dyn Fn(&[u8], Option<&[u8]>) + Send + Sync>;
+
+/// Shows `watcher` every row that a node of this simulation stores or removes. A simulation has one watcher.
+#[doc(hidden)]
+pub fn watch_rows(watcher: RowWatcher) {
+    if let Some(slot) = observer::of_run::<OnceLock<RowWatcher>>() {
+        assert!(slot.set(watcher).is_ok(), "the simulation has a watcher of rows already");
+    }
+}
+
 /// Has every write of a node's engine checked, and its rows counted among the [`Holders`].
 pub(super) fn watch_writes<W: World>(db: &Db<W>, node: NodeId) {
     let (Some((shadow, _)), Some(holders)) = (db.shadow(), observer::of_run::<Holders>()) else { return };
     holders.register(node, shadow);
+    let row_watcher = observer::of_run::<OnceLock<RowWatcher>>().unwrap_or_default();
     shadow.watch(Box::new(move |key, before, after| {
         let Some((keyspace, _)) = key.split_first_chunk().filter(|_| key.len() >= PREFIX_BYTES) else { return };
         let keyspace = u32::from_be_bytes(*keyspace);
@@ -37,6 +50,9 @@ pub(super) fn watch_writes<W: World>(db: &Db<W>, node: NodeId) {
         if keyspace == SYSTEM_KEYSPACE {
             invariant("GC watermarks never go back", || of_key(watermarks::check_advance(key, before, after)));
         } else if keyspace < inventory::KEYSPACES_END {
+            if let Some(watcher) = row_watcher.get() {
+                watcher(key, after);
+            }
             let after = after.map(|bytes| ReadRow::decode(Bytes::copy_from_slice(bytes))).transpose();
             invariant("rows never go back", || {
                 let after = after.map_err(|error| error.to_string())?;

@@ -11,17 +11,24 @@
 //!
 //! Concurrent writes have no known order, so the check is conservative: a write is missing only if no stored row *may*
 //! account for it, and it survives a fault only if a remaining row *certainly* does.
+//!
+//! `losses.rs` counts the lost writes in the same snapshots, and excuses none.
 
+mod beaten;
 mod clocks;
+mod losses;
 #[cfg(test)]
 mod tests;
 mod writes;
 
 use std::collections::BTreeMap;
 
+use cluster::versioning::Stamp;
 use cluster::world::NodeId;
 
+pub(crate) use self::beaten::Versions;
 pub(crate) use self::clocks::Clocks;
+pub(crate) use self::losses::{KeyLog, Losses, Sources};
 pub(crate) use self::writes::Model;
 use self::writes::{Presence, Writes, acknowledged_micros};
 use super::describe::{mutation, seconds};
@@ -37,6 +44,8 @@ pub(crate) struct Stored {
     pub(crate) values: Vec<String>,
     /// Hash of the stored bytes. It distinguishes tombstones without interpreting their timestamps.
     pub(crate) fingerprint: Option<u64>,
+    /// The version of the row, if a key has one row.
+    pub(crate) version: Option<Stamp>,
 }
 
 /// How a copy was destroyed.

@@ -54,7 +54,7 @@ impl Case {
 }
 
 fn row(values: &str) -> Stored {
-    Stored { values: values.split_whitespace().map(String::from).collect(), fingerprint: Some(1) }
+    Stored { values: values.split_whitespace().map(String::from).collect(), fingerprint: Some(1), version: None }
 }
 
 fn on(copies: &[(u16, &str)]) -> KeyState {

@@ -81,6 +81,15 @@ impl<'h> Writes<'h> {
         self.all.iter().copied().filter(|write| write.outcome.is_ok()).filter_map(obligation).collect()
     }
 
+    pub(super) fn all(&self) -> &[&'h Operation] {
+        &self.all
+    }
+
+    /// Whether a write of this value may have taken effect.
+    pub(super) fn is_written(&self, value: &str) -> bool {
+        self.by_value.contains_key(value)
+    }
+
     fn invoked_from(&self, micros: u64) -> impl Iterator<Item = &'h Operation> {
         self.all[self.all.partition_point(|other| other.invoked_micros < micros)..].iter().copied()
     }

@@ -7,6 +7,7 @@
 //! A new metric is a file here with that function, and one arm in [`measure`].
 
 mod causality;
+mod losses;
 mod repair;
 mod resources;
 
@@ -31,7 +32,8 @@ pub(super) struct Context<'r> {
 fn measure(metric: Metric, context: &Context<'_>) -> Measurement {
     let Context { observed, index, found, .. } = *context;
     match metric {
-        Metric::LostWrites => Measurement::of_reported(&found.lost_writes),
+        Metric::LostWrites => losses::at_the_end(context),
+        Metric::EverLostWrites => losses::at_any_time(context),
         Metric::StaleReads => Measurement::of_reported(&found.stale),
         Metric::Resurrections => Measurement::of_reported(&found.resurrections),
         Metric::MonotonicReads => Measurement::of_reported(&found.sessions.monotonic_reads),
@@ -54,6 +56,10 @@ struct Measurement {
     examined: u64,
     /// The first anomaly, which the verdict shows if the check fails.
     note: String,
+    /// What it leaves out, which the verdict shows unless it shows an anomaly.
+    caveat: String,
+    /// Whether the run gives reason to expect a higher number than could be counted.
+    is_lower_bound: bool,
     /// Anomalies to add to the report.
     anomalies: Vec<AnomalyFact>,
 }
@@ -74,6 +80,8 @@ impl Measurement {
             text: number.to_string(),
             examined,
             note: String::new(),
+            caveat: String::new(),
+            is_lower_bound: false,
             anomalies: Vec::new(),
         }
     }
@@ -104,7 +112,13 @@ pub(super) fn judge(
         Value::Number(number) => is.holds(number),
         Value::Share { part, whole } => is.holds_for_share(part, whole),
     };
-    let held = held(measured.examined, is_met);
+    let is_open = match measured.value {
+        Value::Number(number) if measured.is_lower_bound => {
+            [number.max(is.bound), u64::MAX].into_iter().any(|higher| is.holds(higher) != is_met)
+        }
+        _ => false,
+    };
+    let held = if is_open && measured.examined > 0 { Held::Undecided } else { held(measured.examined, is_met) };
     anomalies.extend(measured.anomalies);
     ExpectationFact {
         name: metric.declaration().key.to_string(),
@@ -112,7 +126,7 @@ pub(super) fn judge(
         observed: measured.text,
         examined: measured.examined,
         held,
-        note: if held == Held::No { measured.note } else { String::new() },
+        note: if held == Held::No && !measured.note.is_empty() { measured.note } else { measured.caveat },
     }
 }
 

@@ -3,33 +3,70 @@
 //! ```text
 //!   inside the simulated world     │ after the run
 //!   record: images of the disks ───┼─▶ rows: open each image ─▶ check::ledger ─▶ the verdict's `durability` row
+//!   stores: rows as they arrive ───┼───────────────────────────▶               ─▶ `ever_lost_writes`
 //! ```
 
 mod record;
 mod rows;
+mod stores;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use cluster::coordinator::{Level, majority};
 use cluster::ring::Placement;
 use cluster::world::NodeId;
 use reports::facts::{ExpectationFact, Held};
 
 use self::record::Snapshot;
 pub(super) use self::record::{Evidence, Recorder};
-use self::rows::{Reader, Rows};
+use self::rows::{Reader, Rows, View};
+pub(super) use self::stores::{StoreWatch, Stores};
 use super::Observed;
 use super::workloads::cells;
-use crate::check::ledger::{Balance, Cause, KeyState, Ledger, Model};
+use crate::check::ledger::{Balance, Cause, KeyState, Ledger, Losses, Model, Sources};
 use crate::check::lost_writes::FinalValues;
-use crate::scenario::{KeyspaceKind, Scenario};
+use crate::history::{History, Operation};
+use crate::scenario::{Durability, KeyspaceKind, Scenario};
 
 /// The name of the row in the verdict.
 pub(super) const NAME: &str = "durability";
 
-/// Runs the ledger over the workload's keyspace and the cold ones; `None` if the run stores no rows.
-pub(super) fn check(plan: &Scenario, observed: &Observed, evidence: &Evidence, last: &FinalValues) -> Option<Balance> {
+/// Prepares the count of the workload's lost writes. In `history`, a declined compare-and-set is a read.
+pub(super) fn losses<'o>(plan: &Scenario, observed: &'o Observed, history: &'o History) -> Losses<'o> {
+    Losses::new(Sources {
+        model: plan.workload.target.kind().map_or(Model::Linearizable, model_of),
+        history,
+        rewrites: &observed.rewrites,
+        clocks: &observed.evidence.clocks,
+        versions: &observed.versions,
+        logs: &observed.stores.logs,
+    })
+}
+
+/// Whether a write that this read misses is lost: the read asked every replica, or consensus has agreed on its result.
+pub(super) fn is_conclusive(plan: &Scenario, read: &Operation) -> bool {
+    let target = plan.workload.target;
+    let replicas = usize::from(plan.cluster.replication);
+    let level = read.consistency.parse().ok().filter(|level| *level != Level::LocalQuorum);
+    let asked = level.and_then(|level: Level| level.required(replicas).ok()).unwrap_or(1);
+    target.kind().is_none() || asked >= if target.uses_consensus() { majority(replicas) } else { replicas }
+}
+
+/// Whether the workload's writes were followed on the disks.
+pub(super) fn has_seen_disks(plan: &Scenario, observed: &Observed) -> bool {
+    plan.workload.target.kind().is_some() && !observed.evidence.snapshots.is_empty()
+}
+
+/// Runs the ledger over the workload's keyspace and the cold ones, and shows the snapshots to `losses`; `None` if the run stores no rows.
+pub(super) fn check(
+    plan: &Scenario,
+    observed: &Observed,
+    last: &FinalValues,
+    losses: &mut Losses<'_>,
+) -> Option<Balance> {
+    let evidence = &observed.evidence;
     let model = plan.workload.target.kind().map(model_of);
     let own = model.map(|model| (model, None, &observed.history, last));
     let cold = observed.cold.iter().map(|cold| {
@@ -44,14 +81,25 @@ pub(super) fn check(plan: &Scenario, observed: &Observed, evidence: &Evidence, l
         .iter()
         .map(|(model, _, history, _)| Ledger::new(*model, history, &observed.rewrites, &evidence.clocks))
         .collect();
-    let mut reader = Reader::new(plan, model, observed.cold.iter().map(|cold| model_of(cold.keyspace.kind)).collect());
+    let promised = if plan.cluster.durability == Durability::Always { View::Synced } else { View::Written };
+    let mut reader = Reader::new(plan, promised, &observed.stores.engine_keys);
+    let mut reader_of_written = Reader::new(plan, View::Written, &observed.stores.engine_keys);
     for snapshot in &evidence.snapshots {
         let opened = Opened::new(snapshot, &mut reader);
+        let at_micros = snapshot.at_micros.saturating_sub(observed.zero_micros);
         for (ledger, (model, replication, ..)) in ledgers.iter_mut().zip(&keyspaces) {
             let placements = placements(snapshot, *replication);
-            let at_micros = snapshot.at_micros.saturating_sub(observed.zero_micros);
             ledger.observe(at_micros, |key| opened.key(*model, &placements, key));
         }
+        let Some(model) = model else { continue };
+        let state_of = |key: &str| opened.key(model, &snapshot.placements, key);
+        let mut missing = losses.missing(at_micros, state_of);
+        // A copy that is not synced yet is not lost yet.
+        if promised == View::Synced && !missing.is_empty() {
+            let written = Opened::new(snapshot, &mut reader_of_written);
+            missing = losses.missing(at_micros, |key| written.key(model, &snapshot.placements, key));
+        }
+        losses.observe(at_micros, missing, state_of);
     }
     let close = |(ledger, (.., last)): (Ledger<'_>, (_, _, _, _))| ledger.close(last, observed.settled_micros);
     let mut balances = ledgers.into_iter().zip(keyspaces).map(close);

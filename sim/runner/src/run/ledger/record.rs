@@ -1,7 +1,7 @@
 //! Takes the ledger's snapshots inside the simulation. It uses no tasks, timers or random numbers, so it does not change traces.
 //!
 //! ```text
-//!   always        when a fault or an operator takes copies away, and at the end
+//!   always        when a fault or an operator takes copies away, when a node with a corrupt disk crashes, and at the end
 //!   rate-limited  soon after a placement change or a crash, when the next operation arrives
 //! ```
 
@@ -114,6 +114,20 @@ impl Recorder {
         if self.lock().corrupt.get(&node) < Some(&cause) {
             self.keep(self.snapshot(cluster));
             self.lock().corrupt.insert(node, cause);
+        }
+    }
+
+    /// Notes a fault that has ended, if it corrupted a disk.
+    pub(in crate::run) fn after_fault(&self, cluster: &Cluster, injection: &ResolvedFault) {
+        if corruption(injection, self.syncs_every_write).is_some() {
+            self.keep(self.snapshot(cluster));
+        }
+    }
+
+    /// Notes a crash. A node with a corrupt disk may have had its only copies in memory.
+    pub(in crate::run) fn after_crash(&self, cluster: &Cluster, node: NodeId) {
+        if self.lock().corrupt.contains_key(&node) {
+            self.keep(self.snapshot(cluster));
         }
     }
 

@@ -4,7 +4,7 @@
 //!   engine key   keyspace (4) │ partition (2) │ user key      keyspace 0 is the node's own, so hints are not copies
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::path::Path;
 use std::rc::Rc;
@@ -16,11 +16,12 @@ use cluster::world::NodeId;
 use engine::{Db, Direction, Options};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use super::model_of;
 use crate::check::ledger::{Model, Stored};
 use crate::run::cold;
 use crate::run::setup::{DATA, config};
 use crate::run::workloads::values::value_text;
-use crate::scenario::{Durability, Scenario};
+use crate::scenario::Scenario;
 use crate::world::{DiskImage, DiskSettings, Fate, SoloMachine, SoloWorld};
 
 const PREFIX_BYTES: usize = 6;
@@ -34,10 +35,21 @@ pub(super) type Rows = BTreeMap<String, Stored>;
 /// The protobuf tags that lead from a stored row to the values of its siblings. [`Row::decode`] returns only the newest.
 const SIBLING_TAGS: [u64; 3] = [4, 2, 5];
 
+/// Which bytes of a disk image count.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum View {
+    Synced,
+    /// Also those in the page cache.
+    Written,
+}
+
 /// Opens disk images. Caches the last result per node, because consecutive images are often identical.
 pub(super) struct Reader<'p> {
     plan: &'p Scenario,
     models: Models,
+    view: View,
+    /// The engine keys of the workload's rows.
+    engine_keys: &'p BTreeSet<Bytes>,
     last: BTreeMap<NodeId, (u128, Rc<Rows>)>,
 }
 
@@ -48,14 +60,15 @@ struct Models {
 }
 
 impl<'p> Reader<'p> {
-    pub(super) fn new(plan: &'p Scenario, own: Option<Model>, cold: Vec<Model>) -> Self {
-        Self { plan, models: Models { own, cold }, last: BTreeMap::new() }
+    pub(super) fn new(plan: &'p Scenario, view: View, engine_keys: &'p BTreeSet<Bytes>) -> Self {
+        let own = plan.workload.target.kind().map(model_of);
+        let cold = plan.keyspaces.iter().map(|keyspace| model_of(keyspace.kind)).collect();
+        Self { plan, models: Models { own, cold }, view, engine_keys, last: BTreeMap::new() }
     }
 
-    /// At `durability: always` only synced bytes count.
     pub(super) fn read(&mut self, node: NodeId, image: &DiskImage) -> Rc<Rows> {
         let mut survivor = image.everything();
-        if self.plan.cluster.durability == Durability::Always {
+        if self.view == View::Synced {
             survivor.names.fill(false);
             survivor.files.fill(Fate::Lost);
         }
@@ -66,39 +79,71 @@ impl<'p> Reader<'p> {
         }
         let (mut rows, options) = (Rows::new(), config(self.plan, node).engine_options());
         // A row that the engine cannot read is not a copy.
-        let _ = machine.run(0, |world| scan(world, options, &self.models, &mut rows));
+        let _ = machine.run(0, |world| scan(world, options, &self.models, self.engine_keys, &mut rows));
         let rows = Rc::new(rows);
         self.last.insert(node, (hash, rows.clone()));
         rows
     }
 }
 
-async fn scan(world: SoloWorld, options: Options, models: &Models, rows: &mut Rows) -> Result<(), engine::Error> {
+async fn scan(
+    world: SoloWorld,
+    options: Options,
+    models: &Models,
+    engine_keys: &BTreeSet<Bytes>,
+    rows: &mut Rows,
+) -> Result<(), engine::Error> {
     let (db, _) = Db::open_read_only(world, Path::new(DATA), options).await?;
     let range = (Bound::Included(USER_KEYS.0.into()), Bound::Excluded(USER_KEYS.1.into()));
     let snapshot = db.snapshot();
     let mut entries = db.iterate(range, Direction::Forward, &snapshot)?;
-    while let Some((key, entry)) = entries.next().await? {
-        let Some((key, values)) = decode(models, &key, entry.value.clone()) else { continue };
-        let stored = rows.entry(key).or_default();
-        stored.values.extend(values);
-        stored.fingerprint = Some(xxh3_64_with_seed(&entry.value, stored.fingerprint.unwrap_or(0)));
+    let mut reached = Bytes::new();
+    while let Ok(next) = entries.next().await {
+        let Some((key, entry)) = next else { return Ok(()) };
+        add(rows, models, &key, entry.value);
+        reached = key;
+    }
+    // A corrupt block ends the scan, but most keys after it can still be read.
+    for key in engine_keys.iter().filter(|key| **key > reached) {
+        if let Ok(Some(entry)) = db.get(key).await {
+            add(rows, models, key, entry.value);
+        }
     }
     Ok(())
 }
 
-/// The key and the value names of an engine entry; `None` if the ledger does not follow it.
-fn decode(models: &Models, engine_key: &Bytes, row: Bytes) -> Option<(String, Vec<String>)> {
+/// Adds an engine entry, if the ledger follows it.
+fn add(rows: &mut Rows, models: &Models, engine_key: &Bytes, row: Bytes) {
+    let cold = || models.cold.get(cold::index_of(engine_key.get(PREFIX_BYTES..)?)?).copied();
+    let Some(model) = (if is_of_workload(engine_key) { models.own } else { cold() }) else { return };
+    let (Some(key), Some(decoded)) = (key_name(model, engine_key), decode(model, row.clone())) else { return };
+    let stored = rows.entry(key).or_default();
+    stored.values.extend(decoded.values);
+    stored.version = decoded.version;
+    stored.fingerprint = Some(xxh3_64_with_seed(&row, stored.fingerprint.unwrap_or(0)));
+}
+
+pub(super) fn is_of_workload(engine_key: &[u8]) -> bool {
+    engine_key.get(PREFIX_BYTES) == Some(&b'k')
+}
+
+/// The key as the history names it.
+pub(super) fn key_name(model: Model, engine_key: &Bytes) -> Option<String> {
     let key = engine_key.slice(PREFIX_BYTES.min(engine_key.len())..);
-    let model = if key.starts_with(b"k") { models.own? } else { *models.cold.get(cold::index_of(&key)?)? };
     let key = if model == Model::Cells { Address::of_key(&key).ok()?.row } else { key };
-    let values = if model == Model::Siblings {
+    String::from_utf8(key.to_vec()).ok()
+}
+
+/// The value names and the version of a row.
+pub(super) fn decode(model: Model, row: Bytes) -> Option<Stored> {
+    if model == Model::Siblings {
         let siblings = fields(&row, &SIBLING_TAGS)?.join(&b' ');
-        String::from_utf8_lossy(&siblings).split_whitespace().map(String::from).collect()
-    } else {
-        Row::decode(row).ok()?.value.iter().map(|value| value_text(value)).collect()
-    };
-    Some((String::from_utf8(key.to_vec()).ok()?, values))
+        let values = String::from_utf8_lossy(&siblings).split_whitespace().map(String::from).collect();
+        return Some(Stored { values, ..Stored::default() });
+    }
+    let row = Row::decode(row).ok()?;
+    let values = row.value.iter().map(|value| value_text(value)).collect();
+    Some(Stored { values, fingerprint: None, version: (model != Model::Cells).then_some(row.stamp) })
 }
 
 /// The length-delimited protobuf fields at a path of tags; `None` if the message is malformed.

@@ -83,7 +83,14 @@ async fn perform<W: ClusterWorld>(
             done.result.map_or_else(outcome, |_| Outcome::acknowledged()),
             Rewrite { taken: String::new(), found: String::new() },
         );
-        return Asked { outcome, report: done.report, swap: None, rewrite: Some(rewrite), is_wrongly_rejected: false };
+        return Asked {
+            outcome,
+            report: done.report,
+            swap: None,
+            version: None,
+            rewrite: Some(rewrite),
+            is_wrongly_rejected: false,
+        };
     }
     let found = client.get_all(key.clone(), read, timeout).await;
     let cart = match found.result {
@@ -108,6 +115,7 @@ async fn perform<W: ClusterWorld>(
             is_wrongly_rejected: false,
             report: done.report,
             swap: None,
+            version: None,
             rewrite: Some(Rewrite { taken: found.clone(), found }),
         };
     }
@@ -122,6 +130,7 @@ async fn perform<W: ClusterWorld>(
         outcome,
         report: done.report,
         swap: None,
+        version: None,
         rewrite: Some(Rewrite { taken: taken.to_string(), found }),
         is_wrongly_rejected: false,
     }

@@ -18,7 +18,7 @@ use cluster::client::{Cell, Client};
 use cluster::coordinator::{Failure, FailureKind, Level};
 use cluster::outcome::ErrorCode;
 use cluster::ring::{KeyPlacement, PartitionId, Placement};
-use cluster::versioning::{Row, Stamp};
+use cluster::versioning::Row;
 use cluster::world::{ClusterWorld, NodeId};
 
 use super::values::{key_name, stored_value, value_text};
@@ -226,5 +226,5 @@ async fn perform<W: ClusterWorld>(client: &mut Client<W>, order: &Order, context
             client.delete_cells(&deleted, level, timeout).await
         }
     };
-    (written.result.map_or_else(outcome, |_: Stamp| Outcome::acknowledged()), written.report).into()
+    written.into()
 }

@@ -24,10 +24,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::client::{Client, Values};
-use cluster::coordinator::{ConsistencyReport, Failure, Level, Said};
+use cluster::coordinator::{Completed, ConsistencyReport, Failure, Level, Said};
 use cluster::metadata::{Command, Conflict, Keyspace, Kind};
 use cluster::outcome::{Error, ErrorCode};
 use cluster::ring::{PartitionId, Placement};
+use cluster::versioning::Stamp;
 use cluster::world::{ClusterWorld, NodeId};
 use engine::world::Rng;
 
@@ -264,6 +265,8 @@ pub struct Asked {
     pub report: Option<ConsistencyReport>,
     pub swap: Option<Swap>,
     pub rewrite: Option<Rewrite>,
+    /// The version that a put or a delete was acknowledged with.
+    pub version: Option<Stamp>,
     /// Whether the database rejected an operation that it had to accept, such as a compare-and-set whose condition held.
     pub is_wrongly_rejected: bool,
 }
@@ -283,7 +286,14 @@ impl From<Outcome> for Asked {
 
 impl From<(Outcome, Option<ConsistencyReport>)> for Asked {
     fn from((outcome, report): (Outcome, Option<ConsistencyReport>)) -> Self {
-        Self { outcome, report, swap: None, rewrite: None, is_wrongly_rejected: false }
+        Self { outcome, report, swap: None, rewrite: None, version: None, is_wrongly_rejected: false }
+    }
+}
+
+impl From<Completed<Stamp>> for Asked {
+    fn from(Completed { result, report }: Completed<Stamp>) -> Self {
+        let version = result.as_ref().ok().copied();
+        Self { version, ..(result.map_or_else(outcome, |_| Outcome::acknowledged()), report).into() }
     }
 }
 

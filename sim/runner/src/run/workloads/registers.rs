@@ -41,7 +41,7 @@ pub(super) async fn perform<W: ClusterWorld>(
     // Deletes have no value number, so the key decides: odd keys are deleted conditionally.
     let way = order.value.map_or(u64::from(order.key), |(number, _)| number) % 8;
     if order.kind == OperationKind::Read || way.is_multiple_of(2) {
-        return rows::perform(client, order, write, timeout, true).await.into();
+        return rows::perform(client, order, write, timeout, true).await;
     }
     let key = Bytes::from(key_name(order.key));
     let there = if way == 7 {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::client::{Client, Versioned};
-use cluster::coordinator::{ConsistencyReport, Level};
+use cluster::coordinator::Level;
 use cluster::world::ClusterWorld;
 
 use super::values::{key_name, value_text};
@@ -38,7 +38,7 @@ pub(super) async fn perform_at<W: ClusterWorld>(
     Context { plan, session, timeout, now_micros, .. }: Context<'_>,
 ) -> Asked {
     if plan.workload.read_by == ReadBy::Get || order.kind != OperationKind::Read {
-        return perform(client, order, level, timeout, plan.workload.compressible).await.into();
+        return perform(client, order, level, timeout, plan.workload.compressible).await;
     }
     let key = key_name(order.key);
     // Some sessions use many small pages, others a few large ones.
@@ -51,30 +51,24 @@ pub(super) async fn perform_at<W: ClusterWorld>(
     (scan.find(client, &key, level, (timeout, total), now_micros).await, None).into()
 }
 
-/// Sends one operation and returns its outcome and consistency report.
+/// Sends one operation.
 pub(super) async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
     level: impl Into<Option<Level>>,
     timeout: Duration,
     compressible: bool,
-) -> (Outcome, Option<ConsistencyReport>) {
+) -> Asked {
     let key = Bytes::from(key_name(order.key));
     match (order.kind, order.stored(compressible)) {
         (OperationKind::Read, _) => {
             let read = client.get(key, level, timeout).await;
             let value = |read: Versioned| Outcome::Ok { value: read.value.as_deref().map(value_text) };
-            (read.result.map_or_else(outcome, value), read.report)
+            (read.result.map_or_else(outcome, value), read.report).into()
         }
-        (OperationKind::Write, Some(value)) => {
-            let written = client.put(key, value, level, timeout).await;
-            (written.result.map_or_else(outcome, |_| Outcome::acknowledged()), written.report)
-        }
+        (OperationKind::Write, Some(value)) => client.put(key, value, level, timeout).await.into(),
         (OperationKind::Write, None) => unreachable!("every write has a value"),
-        (OperationKind::Delete, _) => {
-            let deleted = client.delete(key, level, timeout).await;
-            (deleted.result.map_or_else(outcome, |_| Outcome::acknowledged()), deleted.report)
-        }
+        (OperationKind::Delete, _) => client.delete(key, level, timeout).await.into(),
     }
 }
 

@@ -158,7 +158,7 @@ async fn perform<W: ClusterWorld>(
             match found {
                 Some(outcome) => outcome.into(),
                 // The query was inconclusive, for example because the index is not built yet. Fall back to a get.
-                None => rows::perform(client, order, read, timeout, true).await.into(),
+                None => rows::perform(client, order, read, timeout, true).await,
             }
         }
         (OperationKind::Write, Some((number, length))) if matches!(number % 8, 2 | 4) => {

@@ -1,0 +1,29 @@
+//! The two counts of lost writes: those that the final reads miss, and those that were lost at any time.
+//!
+//! Each says what it has not counted.
+
+use super::super::{budget, ledger};
+use super::{Context, Measurement};
+
+pub(super) fn at_the_end(Context { found, .. }: &Context<'_>) -> Measurement {
+    let mut measured = Measurement::of_reported(&found.lost_writes);
+    let ever = found.ever_lost_writes.anomalies.len();
+    if ever > found.lost_writes.anomalies.len() {
+        measured.caveat =
+            format!("warning: it examines only the final values; `ever_lost_writes` counts {ever} in this run");
+    }
+    measured
+}
+
+pub(super) fn at_any_time(Context { plan, observed, found, .. }: &Context<'_>) -> Measurement {
+    let mut measured = Measurement::of_reported(&found.ever_lost_writes);
+    if !ledger::has_seen_disks(plan, observed) {
+        measured.text += " in the history";
+        measured.caveat =
+            "the disks were not examined, so a write that was destroyed and then overwritten counts only \
+            if a linearizable read or a read of all replicas missed it"
+                .to_string();
+        measured.is_lower_bound = !plan.budget_with(&budget::damaged(observed)).keeps();
+    }
+    measured
+}
