@@ -4,6 +4,7 @@
 //!   a node works      it has run without a restart, with an accurate clock and untouched by faults, for `recovers_within`
 //!   a request is due  its coordinator works, and so do enough of its key's replicas, of the members and of the voters
 //!   a violation       due requests keep failing: through one node, or in one partition
+//!   vacuous           no request was due, or none after an outage
 //! ```
 //!
 //! Faults on other nodes may stay. Single failures are tolerated, because frames are lost and writers conflict in a healthy cluster too.
@@ -17,9 +18,10 @@ use cluster::coordinator::{Level, majority};
 use cluster::outcome::ErrorCode;
 use cluster::ring::{PartitionId, Placement};
 use cluster::world::NodeId;
-use reports::facts::{ExpectationFact, Held};
+use reports::facts::{AnomalyFact, ExpectationFact, Held};
 
 use super::activity::{Reach, Sample, Timeline};
+use super::checks::requests::{FAILED_REQUEST, anomaly};
 use super::nodes::Cluster;
 use super::{Observed, workloads};
 use crate::history::{Operation, OperationKind, Outcome};
@@ -258,10 +260,13 @@ impl Observed {
 }
 
 /// The verdict row; `None` if the scenario does not ask for it, or nothing was sampled.
-pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationFact> {
+pub(super) fn judge(plan: &Scenario, observed: &Observed, anomalies: &mut Vec<AnomalyFact>) -> Option<ExpectationFact> {
     let within_micros = plan.recovers_within_micros().filter(|_| !observed.timeline.samples.is_empty())?;
     let (judge, zero) = (Judge { plan, timeline: &observed.timeline, within_micros }, observed.zero_micros);
     let mut streaks = Streaks::default();
+    // The requests since the last one that was due.
+    let mut unjudged = Streaks::default();
+    let mut witness = None;
     for operation in &observed.history.operations {
         let has_failed_condition = observed.swaps.get(&operation.id).is_some_and(|swap| swap.found.is_some());
         let failure = match &operation.outcome {
@@ -275,12 +280,21 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationF
         let (at, (partition, level)) = (operation.invoked_micros, judge.demand(operation));
         let is_due = judge.is_due(node, &(zero + at..zero + completed), partition, level);
         streaks.examined += u64::from(is_due);
+        let kind = if operation.kind == OperationKind::Read { "reads" } else { "writes" };
+        if is_due {
+            unjudged = Streaks::default();
+        } else {
+            unjudged.note(format!("{kind} through {node}"), at, failure);
+        }
         if is_due || failure.is_none() {
-            let kind = if operation.kind == OperationKind::Read { "reads" } else { "writes" };
             streaks.note(format!("{kind} through {node}"), at, failure);
             partition.into_iter().for_each(|it| streaks.note(format!("{kind} in partition {it}"), at, failure));
         }
+        if let Some(violation) = &streaks.violation {
+            witness.get_or_insert_with(|| anomaly(FAILED_REQUEST, operation, violation));
+        }
     }
+    anomalies.extend(witness);
     // Readiness concerns the default keyspace, which the samples describe only if the workload uses it.
     let level = plan.workload.target.is_default_keyspace().then_some(Level::Quorum);
     for Probe { node, during, failure } in &observed.probes {
@@ -291,13 +305,19 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed) -> Option<ExpectationF
             streaks.note(format!("readiness checks of {node}"), during.start - zero, failure.as_deref());
         }
     }
+    let (held, result, note) = match (streaks.violation, unjudged.violation) {
+        (Some(violation), _) => (Held::No, "no", violation),
+        (None, Some(outage)) => (Held::Vacuous, "unknown", format!("no request was due after an outage: {outage}")),
+        (None, None) if streaks.examined == 0 => (Held::Vacuous, "unknown", "no request was due".to_string()),
+        (None, None) => (Held::Yes, "yes", String::new()),
+    };
     Some(ExpectationFact {
         name: "recovers_within".to_string(),
         demanded: time_text(within_micros),
-        observed: if streaks.violation.is_none() { "yes" } else { "no" }.to_string(),
+        observed: result.to_string(),
         examined: streaks.examined,
-        held: if streaks.violation.is_none() { Held::Yes } else { Held::No },
-        note: streaks.violation.unwrap_or_default(),
+        held,
+        note,
     })
 }
 
@@ -349,7 +369,7 @@ mod tests {
         let fault =
             Disturbance { key: "pause", during: 2 * SECOND..until * SECOND, reach, damages: false, has_hit: true };
         observed.timeline.disturbances.push(fault);
-        judge(&plan, &observed).expect("the plan asks for it").held
+        judge(&plan, &observed, &mut Vec::new()).expect("the plan asks for it").held
     }
 
     #[test]
@@ -357,7 +377,7 @@ mod tests {
         assert_eq!(verdict(&[3], 10, "timed out"), Held::No, "a quorum works throughout");
         assert_eq!(verdict(&[2, 3], 4, "timed out"), Held::No, "the outage outlasts its cause");
         assert_eq!(verdict(&[2, 3], 6, "timed out"), Held::Yes);
-        assert_eq!(verdict(&[1], 10, "timed out"), Held::Yes);
+        assert_eq!(verdict(&[1], 10, "timed out"), Held::Vacuous, "no recovery was examined");
         assert_eq!(verdict(&[3], 10, "the node is overloaded"), Held::Yes);
     }
 

@@ -24,9 +24,9 @@ use std::path::Path;
 use reports::facts::{AnomalyFact, ExpectationFact, Held, Verdict};
 use stormglass_harness::campaign::INVARIANT;
 
-use super::checks::{self, Context, anomaly_fact};
+use super::checks::{self, Context, anomaly_fact, requests};
 use super::setup::DATA;
-use super::{Observed, Refusal, backups, budget, ledger, monitoring, upgrades, whole, workloads};
+use super::{Observed, Refusal, backups, budget, ledger, monitoring, upgrades, workloads};
 use crate::check::carts::Carts as SetFindings;
 use crate::check::convergence::FinalRead;
 use crate::check::ledger::Balance;
@@ -38,7 +38,7 @@ use crate::check::{
     sessions, soundness, stale_reads,
 };
 use crate::history::{History, Operation, OperationKind};
-use crate::scenario::{Check, Comparison, KeyspaceKind, ReadBy, Scenario, Selection, share_text, time_text};
+use crate::scenario::{Check, KeyspaceKind, ReadBy, Scenario, time_text};
 use crate::world::Violated;
 
 pub(super) const FILES_ARE_SOUND: &str = "files are sound";
@@ -239,9 +239,11 @@ fn hold(check: &Check, context: &Context<'_>, anomalies: &mut Vec<AnomalyFact>) 
             let held = held(findings.examined, converged);
             fact("converged", "true".to_string(), converged.to_string(), findings.examined, held, findings)
         }
-        Check::Availability { of, is } => availability(of, *is, plan, observed),
-        Check::Latency { of, percentile_ppm, is } => latency(of, *percentile_ppm, *is, plan, observed),
-        Check::RecoversWithin { .. } => return super::liveness::judge(plan, observed),
+        Check::Availability { of, is } => requests::availability(of, *is, context, anomalies),
+        Check::Latency { of, percentile_ppm, includes_failed, is } => {
+            requests::latency(of, *percentile_ppm, *includes_failed, *is, context, anomalies)
+        }
+        Check::RecoversWithin { .. } => return super::liveness::judge(plan, observed, anomalies),
     })
 }
 
@@ -291,64 +293,6 @@ fn linearizability(demanded: bool, checked: &linearizable::Linearizability) -> E
         _ => ((!violated).to_string(), held(findings.examined, demanded != violated)),
     };
     fact("linearizable", demanded.to_string(), observed, findings.examined, held, findings)
-}
-
-fn selected<'o>(of: &'o Selection, observed: &'o Observed, plan: &Scenario) -> impl Iterator<Item = &'o Operation> {
-    let through: BTreeSet<String> = of.through.iter().map(ToString::to_string).collect();
-    let all = whole(plan);
-    observed.history.operations.iter().filter(move |operation| {
-        all.contains(operation.invoked_micros)
-            && of.kind.is_none_or(|kind| operation.kind == kind)
-            && of.during.is_none_or(|during| during.contains(operation.invoked_micros))
-            && (through.is_empty() || through.contains(&operation.coordinator))
-    })
-}
-
-fn availability(of: &Selection, is: Comparison, plan: &Scenario, observed: &Observed) -> ExpectationFact {
-    let (mut ok, mut all) = (0_u64, 0_u64);
-    for operation in selected(of, observed, plan) {
-        all += 1;
-        ok += u64::from(observed.is_answered(operation));
-    }
-    let share = if all == 0 { 0 } else { u128::from(ok) * 1_000_000 / u128::from(all) };
-    ExpectationFact {
-        name: format!("availability{of}"),
-        demanded: is.to_string(),
-        observed: format!("{} ({ok} of {all})", share_text((share as u32) / 100 * 100)),
-        examined: all,
-        held: held(all, is.holds_for_share(ok, all.max(1))),
-        note: String::new(),
-    }
-}
-
-fn latency(
-    of: &Selection,
-    percentile_ppm: u32,
-    is: Comparison,
-    plan: &Scenario,
-    observed: &Observed,
-) -> ExpectationFact {
-    let mut took: Vec<u64> = selected(of, observed, plan)
-        .filter(|operation| operation.outcome.is_ok())
-        .filter_map(|operation| Some(operation.completed_micros?.saturating_sub(operation.invoked_micros)))
-        .collect();
-    took.sort_unstable();
-    let count = took.len() as u64;
-    // Nearest-rank percentile.
-    let rank = (u128::from(count) * u128::from(percentile_ppm)).div_ceil(1_000_000).max(1) as usize;
-    let at = took.get(rank - 1).copied().unwrap_or(0);
-    let name = match percentile_ppm {
-        1_000_000 => format!("latency max{of}"),
-        ppm => format!("latency p{}{of}", share_text(ppm).trim_end_matches('%')),
-    };
-    ExpectationFact {
-        name,
-        demanded: is.to_string(),
-        observed: time_text(at),
-        examined: count,
-        held: held(count, is.holds(at)),
-        note: String::new(),
-    }
 }
 
 fn no_phantoms(found: &Found) -> ExpectationFact {

@@ -92,8 +92,8 @@ pub enum Check {
     Converged,
     /// The share of selected operations that succeeded.
     Availability { of: Selection, is: Comparison },
-    /// A percentile of the latency of the selected operations that succeeded. 990,000 is p99.
-    Latency { of: Selection, percentile_ppm: u32, is: Comparison },
+    /// A percentile of the latency of the selected operations that succeeded, or of all. 990,000 is p99.
+    Latency { of: Selection, percentile_ppm: u32, includes_failed: bool, is: Comparison },
     /// Requests succeed once enough nodes have worked for this long.
     RecoversWithin { micros: u64 },
 }
@@ -156,8 +156,8 @@ impl fmt::Display for Check {
             Self::Linearizable(is) => write!(formatter, ": {is}"),
             Self::Converged => write!(formatter, ": true"),
             Self::Availability { of, is } => write!(formatter, "{of}: {is}"),
-            Self::Latency { of, percentile_ppm: WHOLE_PPM, is } => write!(formatter, " max{of}: {is}"),
-            Self::Latency { of, percentile_ppm, is } => {
+            Self::Latency { of, percentile_ppm: WHOLE_PPM, is, .. } => write!(formatter, " max{of}: {is}"),
+            Self::Latency { of, percentile_ppm, is, .. } => {
                 write!(formatter, " p{}{of}: {is}", units::decimal_text(u64::from(*percentile_ppm), 10_000))
             }
             Self::RecoversWithin { micros } => write!(formatter, ": {}", units::time_text(*micros)),
@@ -179,7 +179,7 @@ mod tests {
         let window = Window { from_micros: 6_000_000, until_micros: 14_000_000 };
         let of = Selection { kind: Some(Read), during: Some(window), through: vec![NodeId(1), NodeId(2)] };
         let is = Comparison::parse("<= 30ms", Unit::Time).expect("a comparison");
-        let latency = Check::Latency { of, percentile_ppm: 999_000, is };
+        let latency = Check::Latency { of, percentile_ppm: 999_000, includes_failed: false, is };
         assert_eq!(latency.to_string(), "latency p99.9 of reads through n1 or n2 during 6s..14s: <= 30ms");
     }
 

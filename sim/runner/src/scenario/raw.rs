@@ -234,5 +234,6 @@ pub(super) struct LatencyDemand {
     pub(super) through: Option<Vec<Text>>,
     pub(super) kind: Option<Text>,
     pub(super) percentile: Option<Text>,
+    pub(super) include_failed: Option<Text>,
     pub(super) is: Option<Text>,
 }

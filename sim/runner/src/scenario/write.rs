@@ -441,12 +441,15 @@ pub(super) fn check_lines(expectations: &[Check]) -> Vec<String> {
             Check::Availability { of, is } => {
                 availability.push(map(selection(of).into_iter().chain([field("is", comparison(*is))])));
             }
-            Check::Latency { of, percentile_ppm, is } => {
+            Check::Latency { of, percentile_ppm, includes_failed, is } => {
                 let percentile = match *percentile_ppm {
                     WHOLE_PPM => "max".to_string(),
                     ppm => format!("p{}", decimal_text(u64::from(ppm), 10_000)),
                 };
-                let demand = [field("percentile", percentile), field("is", comparison(*is))];
+                let mut demand = vec![field("percentile", percentile), field("is", comparison(*is))];
+                if *includes_failed {
+                    demand.push(field("include_failed", true));
+                }
                 latencies.push(map(selection(of).into_iter().chain(demand)));
             }
             Check::RecoversWithin { micros } => recovery = Some(field(expectation.key(), time_text(*micros))),

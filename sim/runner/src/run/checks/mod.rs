@@ -9,6 +9,7 @@
 mod causality;
 mod losses;
 mod repair;
+pub(super) mod requests;
 mod resources;
 
 use reports::facts::{AnomalyFact, ExpectationFact, Held};

@@ -265,7 +265,9 @@ impl Expectation {
             Self::Linearizable(is) => Check::Linearizable(is),
             Self::Converged => Check::Converged,
             Self::Availability { of, is } => Check::Availability { of, is },
-            Self::Latency { of, percentile_ppm, is } => Check::Latency { of, percentile_ppm, is },
+            Self::Latency { of, percentile_ppm, is } => {
+                Check::Latency { of, percentile_ppm, includes_failed: false, is }
+            }
         }
     }
 
@@ -285,7 +287,9 @@ impl Expectation {
             Check::Linearizable(is) => Self::Linearizable(is),
             Check::Converged => Self::Converged,
             Check::Availability { of, is } => Self::Availability { of, is },
-            Check::Latency { of, percentile_ppm, is } => Self::Latency { of, percentile_ppm, is },
+            Check::Latency { of, percentile_ppm, includes_failed: false, is } => {
+                Self::Latency { of, percentile_ppm, is }
+            }
             _ => return None,
         })
     }

@@ -135,9 +135,10 @@ impl Validator {
         }
         let of = self.selection(&raw.kind, &raw.during, &raw.through, path, workload);
         let percentile = self.optional(&raw.percentile, units::percentile);
+        let includes_failed = self.optional(&raw.include_failed, truth).unwrap_or(false);
         let is = self.comparison_required(&raw.is, Unit::Time, path);
         if let (Some(percentile_ppm), Some(is)) = (percentile, is) {
-            expect.push(Check::Latency { of, percentile_ppm, is });
+            expect.push(Check::Latency { of, percentile_ppm, includes_failed, is });
         }
     }
 
