@@ -135,7 +135,7 @@ pub struct PhaseFact {
     pub until_micros: u64,
     /// Operations invoked; the sum of the three outcomes.
     pub operations: u64,
-    /// Of those, acknowledged.
+    /// Of those, answered: acknowledged, or declined by a condition or a schema.
     pub ok: u64,
     /// Of those, failed without effect.
     pub fail: u64,
@@ -182,7 +182,7 @@ pub struct KindFact {
     pub consistency: String,
     /// Operations invoked; the sum of the three outcomes.
     pub operations: u64,
-    /// Of those, acknowledged.
+    /// Of those, answered: acknowledged, or declined by a condition or a schema.
     pub ok: u64,
     /// Of those, failed without effect.
     pub fail: u64,
@@ -216,7 +216,7 @@ pub struct LatencyFact {
 pub struct BucketFact {
     /// Where the bucket begins.
     pub at_micros: u64,
-    /// Operations acknowledged.
+    /// Operations answered: acknowledged, or declined by a condition or a schema.
     pub ok: u64,
     /// Operations that failed without effect.
     pub fail: u64,

@@ -29,7 +29,7 @@ pub(super) fn facts(
 ) -> RunFacts {
     let observed = &sealed.value;
     let duration = plan.workload.duration_micros;
-    let (bucket_micros, throughput) = throughput(&observed.history, duration);
+    let (bucket_micros, throughput) = throughput(observed, duration);
     RunFacts {
         scenario: plan.name.clone(),
         about: plan.about.clone(),
@@ -47,7 +47,7 @@ pub(super) fn facts(
         failure: judged.failure,
         trace: sealed.trace.to_string(),
         expectations: judged.expectations,
-        phases: phases.iter().map(|phase| phase_fact(&observed.history, phase)).collect(),
+        phases: phases.iter().map(|phase| phase_fact(observed, phase)).collect(),
         faults: observed
             .injected
             .iter()
@@ -60,7 +60,7 @@ pub(super) fn facts(
             })
             .collect(),
         anomalies: judged.anomalies,
-        kinds: kinds(plan, &observed.history),
+        kinds: kinds(plan, observed),
         latencies: latencies(plan, &observed.history, phases),
         bucket_micros,
         throughput,
@@ -71,12 +71,13 @@ pub(super) fn facts(
     }
 }
 
-/// How many operations ended ok, fail, unknown.
-fn tally<'h>(operations: impl Iterator<Item = &'h Operation>) -> (u64, u64, u64) {
+/// How many operations ended ok, fail, unknown. A write that its condition declined was answered, so it is ok, as for `availability`.
+fn tally<'h>(observed: &Observed, operations: impl Iterator<Item = &'h Operation>) -> (u64, u64, u64) {
     let (mut ok, mut fail, mut unknown) = (0, 0, 0);
     for operation in operations {
         match operation.outcome {
             Outcome::Ok { .. } => ok += 1,
+            Outcome::Fail { .. } if observed.is_answered(operation) => ok += 1,
             Outcome::Fail { .. } => fail += 1,
             Outcome::Unknown { .. } => unknown += 1,
         }
@@ -84,9 +85,11 @@ fn tally<'h>(operations: impl Iterator<Item = &'h Operation>) -> (u64, u64, u64)
     (ok, fail, unknown)
 }
 
-fn phase_fact(history: &History, phase: &Phase) -> PhaseFact {
-    let (ok, fail, unknown) =
-        tally(history.operations.iter().filter(|operation| phase.contains(operation.invoked_micros)));
+fn phase_fact(observed: &Observed, phase: &Phase) -> PhaseFact {
+    let (ok, fail, unknown) = tally(
+        observed,
+        observed.history.operations.iter().filter(|operation| phase.contains(operation.invoked_micros)),
+    );
     PhaseFact {
         name: phase.name.clone(),
         from_micros: phase.from_micros,
@@ -98,10 +101,11 @@ fn phase_fact(history: &History, phase: &Phase) -> PhaseFact {
     }
 }
 
-fn kinds(plan: &Scenario, history: &History) -> Vec<KindFact> {
+fn kinds(plan: &Scenario, observed: &Observed) -> Vec<KindFact> {
     let sent = OperationKind::ALL.into_iter().filter(|kind| plan.workload.mix.of(*kind) > 0);
     sent.map(|kind| {
-        let (ok, fail, unknown) = tally(history.operations.iter().filter(|operation| operation.kind == kind));
+        let (ok, fail, unknown) =
+            tally(observed, observed.history.operations.iter().filter(|operation| operation.kind == kind));
         let consistency = plan.workload.consistency.of(kind).to_string();
         KindFact { kind: kind.to_string(), consistency, operations: ok + fail + unknown, ok, fail, unknown }
     })
@@ -134,17 +138,17 @@ fn latencies(plan: &Scenario, history: &History, phases: &[Phase]) -> Vec<Latenc
     facts
 }
 
-fn throughput(history: &History, duration_micros: u64) -> (u64, Vec<BucketFact>) {
+fn throughput(observed: &Observed, duration_micros: u64) -> (u64, Vec<BucketFact>) {
     let width = duration_micros.div_ceil(BUCKETS).max(1);
     let mut ended: Vec<Vec<&Operation>> = vec![Vec::new(); duration_micros.div_ceil(width) as usize];
-    for operation in &history.operations {
+    for operation in &observed.history.operations {
         let at = operation.completed_micros.map(|micros| (micros / width) as usize);
         if let Some(bucket) = at.and_then(|at| ended.get_mut(at)) {
             bucket.push(operation);
         }
     }
     let buckets = (0..).zip(ended).map(|(place, operations)| {
-        let (ok, fail, unknown) = tally(operations.iter().copied());
+        let (ok, fail, unknown) = tally(observed, operations.iter().copied());
         let mut took: Vec<u64> = operations
             .iter()
             .filter(|operation| operation.outcome.is_ok())
