@@ -24,7 +24,7 @@ pub struct CellFigures {
     pub stale_age: Option<Median>,
     /// The greatest age in any run.
     pub stale_age_max_micros: Option<u64>,
-    /// Lost writes, as a proportion of the acknowledged writes that must survive.
+    /// Lost writes, as a proportion of the acknowledged writes.
     pub lost: Option<Share>,
     /// Read latency, p50: the median across runs.
     pub read_p50: Option<Median>,

@@ -80,15 +80,15 @@ impl Picture {
         match self {
             Self::Unanswered => {
                 "Share of operations that failed or timed out during the fault, by consistency level. Affected: \
-                 sent to a node on the minority side, or to the slow or crashing node. Faults that affect all nodes \
+                 sent to a node on the minority side, or to the slow, crashing or emptied node. Faults that affect all nodes \
                  equally have no such row."
             }
             Self::Stale => {
                 "Share of reads that returned a value overwritten before the read began. Rows are R, columns are W. \
-                 Framed cells have R + W > N, where theory allows no stale reads with synchronized clocks."
+                 Framed cells have R + W > N, where theory allows no stale reads unless writes are lost."
             }
             Self::Lost => {
-                "Acknowledged writes missing after all faults healed, as a share of those not overwritten later. \
+                "Share of all acknowledged writes that were destroyed before they were overwritten, or lost to an earlier write. \
                  Rows are R, columns are W. Framed cells have R + W > N."
             }
             Self::Latency => "p99 latency during the fault, in the median run.",

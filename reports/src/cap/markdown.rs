@@ -14,6 +14,7 @@ use crate::tables::{Column, Rows, escape};
 /// Renders the CAP report as Markdown. It embeds the four heat maps from the same directory.
 pub fn cap_markdown(facts: &CapFacts) -> String {
     let mut page = format!("# CAP report: guarantees and costs of each quorum\n\n{}\n\n", escape(&opening(facts)));
+    page.push_str(&format!("{}\n\n", escape(&facts.setting)));
     for finding in findings(facts) {
         page.push_str(&format!("- {}\n", escape(&finding)));
     }

@@ -1,7 +1,7 @@
 //! The CAP report: availability, staleness, lost writes and latency for each choice of R and W under each kind of fault.
 //!
 //! ```text
-//!   N in {3, 5} x R in {one, quorum, all} x W in {one, quorum, all} x eight kinds of fault  =  cells, each a list of runs
+//!   N in {3, 5} x R in {one, quorum, all} x W in {one, quorum, all} x the kinds of fault  =  cells, each a list of runs
 //!     └─ figures    proportions and percentiles of a cell with confidence intervals; runs are the independent samples
 //!          ├─▶ heat        heat maps; darker is worse
 //!          ├─▶ sentences   "reads at quorum were never stale in 98,212 reads, ..."
@@ -149,9 +149,9 @@ pub struct CapRun {
     pub stale_age_p50_micros: Option<u64>,
     /// The greatest age.
     pub stale_age_max_micros: Option<u64>,
-    /// Acknowledged writes that must survive to the end, over the whole run.
+    /// Acknowledged writes, over the whole run.
     pub kept: u64,
-    /// Of those, lost.
+    /// Of those, lost at any time.
     pub lost: u64,
     /// Latency of answered reads: p50 and p99.
     pub read_micros: Option<(u64, u64)>,

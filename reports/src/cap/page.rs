@@ -11,7 +11,7 @@ use maud::{Markup, html};
 use super::figures::{CellFigures, figures, stale_by_age};
 use super::heat::{Picture, drawing};
 use super::sentences::{interval, percent, sentence};
-use super::{AGE_EDGES_MICROS, CapCell, CapFacts, CapFault};
+use super::{AGE_EDGES_MICROS, CapCell, CapFacts, CapFault, CapRun};
 use crate::numbers::{count, duration, seconds_to_tenths};
 use crate::page::{page, section, table};
 use crate::statistics::{Median, Share};
@@ -22,6 +22,7 @@ pub fn cap_page(facts: &CapFacts) -> String {
     let body = html! {
         h1 { "CAP report: guarantees and costs of each quorum" }
         p.lead { (opening(facts)) }
+        p { (facts.setting) }
         (headline(facts))
         @for picture in Picture::ALL {
             figure { (drawing(facts, picture)) figcaption { (picture.caption()) } }
@@ -44,7 +45,7 @@ pub(super) fn opening(facts: &CapFacts) -> String {
     let runs: usize = facts.cells.iter().map(|cell| cell.runs.len()).sum();
     let asked: u64 = facts.cells.iter().flat_map(|cell| &cell.runs).map(asked).sum();
     format!(
-        "{} runs of {} virtual seconds in {} cells, {} operations during faults: every combination of R and W under \
+        "{} runs of {} virtual seconds in {} cells, {} operations measured under \
          {} of fault.",
         count(runs as u64),
         seconds_to_tenths(facts.duration_micros).trim_end_matches(".0"),
@@ -54,19 +55,23 @@ pub(super) fn opening(facts: &CapFacts) -> String {
     )
 }
 
-fn asked(run: &super::CapRun) -> u64 {
+fn asked(run: &CapRun) -> u64 {
     run.reads.iter().chain(&run.writes).map(|(_, asked)| asked).sum()
 }
 
 /// The main findings, computed from the cells.
 pub(super) fn findings(facts: &CapFacts) -> Vec<String> {
     let mut told = Vec::new();
-    let meet = || facts.cells.iter().filter(|cell| cell.quorums_meet() && in_step(cell));
+    let meet =
+        || facts.cells.iter().filter(|cell| cell.quorums_meet() && ![SKEWED, LOST_DISK].contains(&cell.fault.as_str()));
     let examined: u64 = meet().flat_map(|cell| &cell.runs).map(|run| run.examined_whole).sum();
     let stale: u64 = meet().flat_map(|cell| &cell.runs).map(|run| run.stale_whole).sum();
     if examined > 0 {
         let seen = if stale == 0 { "none was stale".to_string() } else { format!("{} were stale", count(stale)) };
-        told.push(format!("With R + W > N and synchronized clocks: of {} reads, {seen}.", count(examined)));
+        told.push(format!(
+            "With R + W > N, synchronized clocks and intact disks: of {} reads, {seen}.",
+            count(examined)
+        ));
     }
     let worst =
         facts.cells.iter().filter(|cell| !cell.quorums_meet()).filter_map(|cell| Some((cell, figures(cell).stale?)));
@@ -83,43 +88,37 @@ pub(super) fn findings(facts: &CapFacts) -> Vec<String> {
             interval(&share)
         ));
     }
-    let lost: Vec<(&CapCell, u64)> =
-        facts.cells.iter().map(|cell| (cell, cell.runs.iter().map(|run| run.lost).sum())).collect();
-    let (in_step_lost, skewed_lost): (u64, u64) =
-        lost.iter().fold(
-            (0, 0),
-            |sums, (cell, lost)| {
-                if in_step(cell) { (sums.0 + lost, sums.1) } else { (sums.0, sums.1 + lost) }
-            },
-        );
-    if lost.iter().any(|(cell, _)| in_step(cell)) {
-        told.push(match in_step_lost {
-            0 => "With synchronized clocks, no acknowledged write was lost at any consistency level under any fault."
-                .to_string(),
-            lost => format!("Acknowledged writes lost with synchronized clocks: {}.", count(lost)),
-        });
-    }
-    if lost.iter().any(|(cell, _)| !in_step(cell)) {
-        told.push(match skewed_lost {
-            0 => "With skewed clocks, no acknowledged write was lost either.".to_string(),
-            all => {
-                let of_meeting = lost.iter().filter(|(cell, _)| !in_step(cell) && cell.quorums_meet());
-                let meeting: u64 = of_meeting.map(|(_, lost)| lost).sum();
-                format!(
-                    "Acknowledged writes lost with skewed clocks, where an earlier write can have the highest \
-                     timestamp: {}, of which {} with R + W > N.",
-                    count(all),
-                    count(meeting)
-                )
-            }
-        });
-    }
+    told.extend(loss_findings(facts));
     told
 }
 
-fn in_step(cell: &CapCell) -> bool {
-    cell.fault != SKEWED
+/// One sentence for each group of cells that has the same reason to lose writes, or none.
+fn loss_findings(facts: &CapFacts) -> Vec<String> {
+    let mut groups: Vec<(&str, Vec<&CapRun>)> = Vec::new();
+    for cell in &facts.cells {
+        let group = match (cell.read.as_str(), cell.fault.as_str()) {
+            ("registers" | "group", _) => "With linearizable keys",
+            ("siblings", _) => "With siblings",
+            (_, SKEWED) => "With last-write-wins and skewed clocks",
+            (_, LOST_DISK) if cell.write_replicas == 1 => "After a lost disk at W = one",
+            (_, LOST_DISK) => "After a lost disk at a higher W",
+            _ => "With last-write-wins, synchronized clocks and intact disks",
+        };
+        match groups.iter_mut().find(|(known, _)| *known == group) {
+            Some((_, runs)) => runs.extend(&cell.runs),
+            None => groups.push((group, cell.runs.iter().collect())),
+        }
+    }
+    let sentence = |(group, runs): (&str, Vec<&CapRun>)| {
+        let lost = runs.iter().map(|run| run.lost).sum();
+        let acknowledged = runs.iter().map(|run| run.kept).sum();
+        format!("{group}, these runs lost {} of {} acknowledged writes.", count(lost), count(acknowledged))
+    };
+    groups.into_iter().map(sentence).collect()
 }
+
+/// The key of the fault that empties a disk.
+const LOST_DISK: &str = "lost-disk";
 
 /// The key of the clock skew fault.
 const SKEWED: &str = "skewed-clocks";
@@ -335,17 +334,18 @@ fn median_words(median: &Median) -> String {
 
 fn method(facts: &CapFacts) -> Markup {
     html! {
-        p { (facts.setting) " Faults are active from " (seconds_to_tenths(facts.fault_from_micros)) " s to "
+        p { "Faults are active from " (seconds_to_tenths(facts.fault_from_micros)) " s to "
             (seconds_to_tenths(facts.fault_until_micros)) " s; operations invoked in that window are counted, \
-            except in its first and last 0.1 s. An unavailable operation was rejected or timed out. An operation's \
+            except in its first 0.1 s and its last 0.225 s (1.1 s for registers and group). An unavailable operation was rejected or timed out. An operation's \
             side is that of the node it was sent to, and all nodes have equal weight." }
         p { "Runs are independent, but operations within a run are not: a partition fails a hundred at once. \
             Intervals for shares are therefore Wilson intervals with an effective sample size derived from the \
             variance between runs (Korn and Graubard 1998). If the share is 0% or 100% in every run, each run \
             counts as one sample, which gives the widest interval that the data allow. Percentiles are those of the \
             median run, bounded by two order statistics. All intervals are 95%." }
-        p { "Staleness, loss and age are computed from client observations in true time, not from database \
-             timestamps." }
+        p { "Staleness and age are computed from client observations in true time. A write is lost if it is on no disk \
+             before it is overwritten, or has a lower timestamp than one that completed before it began. Lost writes are \
+             counted over the whole run." }
         p.note { "The same command gives the same results on every machine:" }
         pre { (facts.command) }
         details {

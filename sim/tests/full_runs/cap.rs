@@ -4,7 +4,7 @@ use std::sync::{Mutex, PoisonError};
 
 use cluster::coordinator::Level;
 use reports::cap::CapRun;
-use sim::cap::{Cell, Done, Fault, Settings, measure, survey};
+use sim::cap::{Case, Cell, Done, Fault, Settings, measure, survey};
 
 const SETTINGS: Settings = Settings { seed: 3, duration_micros: Settings::DURATION_MICROS_MIN };
 
@@ -34,4 +34,20 @@ fn every_stale_read_is_among_those_of_its_age() {
     assert_eq!(measured.stale_by_age.iter().sum::<u64>(), measured.stale);
     assert_eq!(measured.reads_by_age.iter().sum::<u64>(), measured.examined);
     assert_eq!(measured, measure(&cell, &SETTINGS, 0));
+}
+
+#[test]
+fn skew_and_a_lost_disk_lose_writes_only_where_theory_allows_it() {
+    let lost = |name: &str| {
+        let case = Case::all().into_iter().find(|case| case.to_string() == name).expect("a cell of the report");
+        let runs = [0, 1, 2].map(|run| case.measure(&SETTINGS, run));
+        assert!(runs.iter().all(|run| run.kept > 100 && run.unsettled.is_none()), "{name}: {runs:?}");
+        runs.iter().map(|run| run.lost).sum::<u64>()
+    };
+    for name in ["n3-one-one-skewed-clocks", "n3-one-one-lost-disk"] {
+        assert!(lost(name) > 0, "{name}");
+    }
+    for name in ["n3-one-quorum-lost-disk", "n3-registers-lost-disk", "n3-registers-skewed-clocks"] {
+        assert_eq!(lost(name), 0, "{name}");
+    }
 }

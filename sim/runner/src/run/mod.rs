@@ -35,6 +35,7 @@ mod ledger;
 mod liveness;
 mod machine;
 mod maintenance;
+mod measured;
 mod members;
 mod memory;
 mod models;
@@ -81,6 +82,8 @@ pub use self::compat::{
 };
 use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
+#[doc(hidden)]
+pub use self::measured::Measured;
 use self::memory::Memory;
 use self::monitoring::Answers;
 use self::nodes::EngineWrites;
@@ -250,20 +253,23 @@ impl Scenario {
 
     /// Runs it with `seed` in a new simulation, without checking the result.
     pub fn observe(&self, seed: u64) -> Observations {
-        let sealed = sealed(self, seed, &Progress::default(), Recording::last(0), Default::default());
-        let final_values = verdict::final_values(&sealed.value);
-        let Observed { history, swaps, rewrites, settled_micros, mut unsettled, refusals, .. } = sealed.value;
-        // A compare-and-set whose condition failed still observed a value.
-        let history = with_what_swaps_saw(&history, &swaps);
-        unsettled
-            .extend(refusals.into_iter().map(|refusal| format!("{} is unavailable: {}", refusal.node, refusal.reason)));
-        Observations { history, rewrites, final_values, settled_micros, unsettled, trace: sealed.trace }
+        observations(sealed(self, seed, &Progress::default(), Recording::last(0), Default::default()))
     }
 
     /// The fault schedule of its run with `seed`.
     pub fn fault_schedule(&self, seed: u64) -> Vec<Occurrence> {
         self.schedule(&simulator_rng(seed).fork(FAULTS))
     }
+}
+
+fn observations(sealed: Sealed<Observed>) -> Observations {
+    let final_values = verdict::final_values(&sealed.value);
+    let Observed { history, swaps, rewrites, settled_micros, mut unsettled, refusals, .. } = sealed.value;
+    // A compare-and-set whose condition failed still observed a value.
+    let history = with_what_swaps_saw(&history, &swaps);
+    unsettled
+        .extend(refusals.into_iter().map(|refusal| format!("{} is unavailable: {}", refusal.node, refusal.reason)));
+    Observations { history, rewrites, final_values, settled_micros, unsettled, trace: sealed.trace }
 }
 
 /// Runs the simulation. If `reports` is given, collects consistency reports there and logs messages.

@@ -1,4 +1,4 @@
-//! One cell of the CAP survey: a cluster size, read and write consistency levels, and a fault.
+//! One cell of the CAP survey: a cluster size, a type of key, read and write consistency levels, and a fault.
 //!
 //! ```text
 //!   0 s ─── no fault ─── 1/4 ══════ the fault is active ══════ 3/4 ─── no fault ─── duration
@@ -31,6 +31,9 @@ const FIRST_SEED_BELOW: u64 = 1_000_000_000;
 /// Clock offset from true time. The sign alternates between nodes.
 const SKEW_MICROS: u64 = 200_000;
 
+/// How long a node is cut off before it loses its disk. Otherwise only the writes of the last millisecond would have no other copy.
+const CUT_OFF_MICROS: u64 = 300_000;
+
 /// What all cells have in common.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Settings {
@@ -58,7 +61,8 @@ impl Settings {
 
 /// The fault injected in a cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fault {
+#[doc(hidden)]
+pub enum Condition {
     /// No fault.
     None,
     /// A minority is partitioned from the majority.
@@ -77,11 +81,13 @@ pub enum Fault {
     SkewedClocks,
     /// The cluster has an extra node, and one node's data is moved away and back.
     MovingData,
+    /// One node is cut off for a moment, and then restarts with an empty disk.
+    LostDisk,
 }
 
-impl Fault {
+impl Condition {
     /// All of them, in the order of the report.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::None,
         Self::MinorityCutOff,
         Self::MajoritySplit,
@@ -91,6 +97,7 @@ impl Fault {
         Self::CrashLoop,
         Self::SkewedClocks,
         Self::MovingData,
+        Self::LostDisk,
     ];
 
     /// The name used in cell keys.
@@ -105,13 +112,51 @@ impl Fault {
             Self::CrashLoop => "crash-loop",
             Self::SkewedClocks => "skewed-clocks",
             Self::MovingData => "moving-data",
+            Self::LostDisk => "lost-disk",
+        }
+    }
+}
+
+/// What the clients of a cell read and write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Keys {
+    /// Last-write-wins rows.
+    Rows,
+    /// Carts in a keyspace that keeps siblings.
+    Siblings,
+    /// Linearizable registers (CASPaxos).
+    Registers,
+    /// Settings of the metadata group.
+    Settings,
+}
+
+impl Keys {
+    /// What stands for the consistency levels where they are always `quorum`.
+    pub(super) fn label(self) -> Option<&'static str> {
+        match self {
+            Self::Rows => None,
+            Self::Siblings => Some("siblings"),
+            Self::Registers => Some("registers"),
+            Self::Settings => Some("group"),
+        }
+    }
+
+    /// The workload's `target`.
+    fn target(self) -> &'static str {
+        match self {
+            Self::Rows => "rows",
+            Self::Siblings => "carts",
+            Self::Registers => "registers",
+            Self::Settings => "settings",
         }
     }
 }
 
 /// One cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Cell {
+#[doc(hidden)]
+pub struct Case {
     /// Nodes, and replicas of each key.
     pub nodes: u16,
     /// The read consistency level.
@@ -119,30 +164,36 @@ pub struct Cell {
     /// The write consistency level.
     pub write: Level,
     /// The injected fault.
-    pub fault: Fault,
+    pub fault: Condition,
+    pub keys: Keys,
 }
 
-/// Every cell, in the order of the report.
-pub fn cells() -> Vec<Cell> {
-    let mut cells = Vec::new();
-    for fault in Fault::ALL {
-        for nodes in SIZES {
-            for read in LEVELS {
-                cells.extend(LEVELS.map(|write| Cell { nodes, read, write, fault }));
+impl fmt::Display for Case {
+    /// N, R, W and the fault, as in `n3-quorum-one-flapping` or `n3-siblings-flapping`.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let levels = self.keys.label().map_or_else(|| format!("{}-{}", self.read, self.write), String::from);
+        write!(formatter, "n{}-{levels}-{}", self.nodes, self.fault.key())
+    }
+}
+
+impl Case {
+    /// Every cell, in the order of the report.
+    pub fn all() -> Vec<Self> {
+        let mut rows = Vec::new();
+        let mut others = Vec::new();
+        for fault in Condition::ALL {
+            for nodes in SIZES {
+                for read in LEVELS {
+                    rows.extend(LEVELS.map(|write| Self { nodes, read, write, fault, keys: Keys::Rows }));
+                }
+                for keys in [Keys::Siblings, Keys::Registers, Keys::Settings] {
+                    others.push(Self { nodes, read: Level::Quorum, write: Level::Quorum, fault, keys });
+                }
             }
         }
+        [rows, others].concat()
     }
-    cells
-}
 
-impl fmt::Display for Cell {
-    /// `n3-quorum-one-flapping`: N, R, W, fault.
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "n{}-{}-{}-{}", self.nodes, self.read, self.write, self.fault.key())
-    }
-}
-
-impl Cell {
     /// R and W.
     pub fn replicas(&self) -> (usize, usize) {
         let nodes = usize::from(self.nodes);
@@ -156,14 +207,20 @@ impl Cell {
         read + write > usize::from(self.nodes)
     }
 
-    /// Whether clocks are synchronized.
-    pub fn in_step(&self) -> bool {
-        self.fault != Fault::SkewedClocks
+    /// Whether theory allows it to lose an acknowledged write.
+    pub(super) fn may_lose_writes(&self) -> bool {
+        let (_, write) = self.replicas();
+        match self.fault {
+            Condition::SkewedClocks => self.keys == Keys::Rows,
+            Condition::LostDisk => write == 1,
+            _ => false,
+        }
     }
 
-    /// The seed of the `run`-th run.
+    /// The seed of the `run`-th run. All types of key meet the same faults.
     pub fn seed(&self, settings: &Settings, run: u64) -> u64 {
-        xxh3_64_with_seed(self.to_string().as_bytes(), settings.seed) % FIRST_SEED_BELOW + run
+        let name = Self { keys: Keys::Rows, ..*self }.to_string();
+        xxh3_64_with_seed(name.as_bytes(), settings.seed) % FIRST_SEED_BELOW + run
     }
 
     /// The sides of a lasting partition, as 0-based node indexes; a single side if there is no partition. `OneWay` also has two
@@ -172,8 +229,8 @@ impl Cell {
         let nodes = usize::from(self.nodes);
         let minority = nodes - majority(nodes);
         match self.fault {
-            Fault::MinorityCutOff | Fault::OneWay => vec![(0..minority).collect(), (minority..nodes).collect()],
-            Fault::MajoritySplit => {
+            Condition::MinorityCutOff | Condition::OneWay => vec![(0..minority).collect(), (minority..nodes).collect()],
+            Condition::MajoritySplit => {
                 vec![(0..minority).collect(), (minority..2 * minority).collect(), (2 * minority..nodes).collect()]
             }
             _ => vec![(0..nodes).collect()],
@@ -184,22 +241,22 @@ impl Cell {
     pub fn struck(&self) -> Vec<usize> {
         let nodes = usize::from(self.nodes);
         match self.fault {
-            Fault::None | Fault::MajoritySplit | Fault::SkewedClocks | Fault::MovingData => Vec::new(),
-            Fault::MinorityCutOff | Fault::OneWay | Fault::Flapping => (0..nodes - majority(nodes)).collect(),
-            Fault::SlowNode | Fault::CrashLoop => vec![0],
+            Condition::None | Condition::MajoritySplit | Condition::SkewedClocks | Condition::MovingData => Vec::new(),
+            Condition::MinorityCutOff | Condition::OneWay | Condition::Flapping => {
+                (0..nodes - majority(nodes)).collect()
+            }
+            Condition::SlowNode | Condition::CrashLoop | Condition::LostDisk => vec![0],
         }
     }
 
     /// The cell as a scenario, for its `run`-th run.
     pub fn text(&self, settings: &Settings, run: u64) -> String {
-        let Self { nodes, read, write, fault } = self;
+        let Self { nodes, read, write, fault, keys } = self;
         let (read_replicas, write_replicas) = self.replicas();
         let sign = if self.quorums_meet() { ">" } else { "<=" };
         let clients = 10 * nodes;
-        let (members, group) = match fault {
-            Fault::MovingData => (nodes + 1, ", metadata: true"),
-            _ => (*nodes, ""),
-        };
+        let members = nodes + u16::from(*fault == Condition::MovingData);
+        let target = keys.target();
         let (duration, rate) = (time_text(settings.duration_micros), Settings::RATE);
         let mut text = format!(
             "name: CAP cell {self}\n\
@@ -207,17 +264,19 @@ impl Cell {
              One cell of the CAP report. N is {nodes}, reads ask {read_replicas} and writes {write_replicas} replicas, \
              and R + W {sign} N.\n\
              seed: {}\n\
-             cluster: {{ nodes: {members}, replication: {nodes}, partitions: 16{group}, durability: always, timeout: 1s, \
-             max_clock_offset: 500ms }}\n\
+             cluster: {{ nodes: {members}, replication: {nodes}, partitions: 64, metadata: true, durability: always,\n  \
+             timeout: 1s, max_clock_offset: 500ms, memtable_bytes: 64MiB, memory_bytes: 256MiB, compaction: leveled }}\n\
+             operator: {{ backups: false, reopens: true }}\n\
              network: {{ latency: {{ median: 1ms, p99: 10ms }} }}\n\
              disk: {{ latency: {{ median: 80us, p99: 2ms }} }}\n",
             self.seed(settings, run)
         );
-        if *fault == Fault::SkewedClocks {
+        if *fault == Condition::SkewedClocks {
             text.push_str(&self.clocks());
         }
         text.push_str(&format!(
             "workload:\n  \
+             target: {target}\n  \
              clients: {clients}\n  \
              duration: {duration}\n  \
              rate: {rate}/s\n  \
@@ -232,11 +291,11 @@ impl Cell {
             text.push_str(&format!("faults:\n{faults}"));
         }
         text.push_str("expect:\n");
-        if self.quorums_meet() && self.in_step() {
+        if self.quorums_meet() && !self.may_lose_writes() {
             text.push_str("  stale_reads: 0\n");
         }
-        if self.in_step() {
-            text.push_str("  lost_writes: 0\n");
+        if !self.may_lose_writes() {
+            text.push_str("  lost_writes: 0\n  ever_lost_writes: 0\n");
         }
         text.push_str("  converged: true\nat_least: { read: 0, write: 0 }\n");
         text
@@ -268,16 +327,16 @@ impl Cell {
         let all: Vec<usize> = (0..usize::from(self.nodes)).collect();
         let (one, others) = (names(&all[..1]), names(&all[1..]));
         match self.fault {
-            Fault::None | Fault::SkewedClocks => String::new(),
-            Fault::MinorityCutOff | Fault::MajoritySplit => {
+            Condition::None | Condition::SkewedClocks => String::new(),
+            Condition::MinorityCutOff | Condition::MajoritySplit => {
                 format!("  - {{ at: {at}, for: {lasts}, partition: [{}] }}\n", sides(&self.sides()))
             }
-            Fault::MovingData => format!("  - {{ at: {at}, for: {lasts}, metadata: rebalance }}\n"),
-            Fault::OneWay => {
+            Condition::MovingData => format!("  - {{ at: {at}, for: {lasts}, metadata: rebalance }}\n"),
+            Condition::OneWay => {
                 let (from, to) = (names(&self.sides()[0]), names(&self.sides()[1]));
                 format!("  - {{ at: {at}, for: {lasts}, partition_one_way: {{ from: [{from}], to: [{to}] }} }}\n")
             }
-            Fault::Flapping => {
+            Condition::Flapping => {
                 let struck = self.struck();
                 let rest = all[struck.len()..].to_vec();
                 let until = time_text(window.end - 300_000);
@@ -286,7 +345,7 @@ impl Cell {
                     sides(&[struck, rest])
                 )
             }
-            Fault::SlowNode => {
+            Condition::SlowNode => {
                 let slow = "latency: { median: 50ms, p99: 200ms }";
                 format!(
                     "  - {{ at: {at}, for: {lasts}, slow_disk: {{ node: {one}, by: 50 }} }}\n  \
@@ -294,7 +353,15 @@ impl Cell {
                      - {{ at: {at}, for: {lasts}, slow_link: {{ from: [{others}], to: [{one}], {slow} }} }}\n"
                 )
             }
-            Fault::CrashLoop => {
+            Condition::LostDisk => {
+                let cut_off = time_text(CUT_OFF_MICROS);
+                let lost_at = time_text(window.start + CUT_OFF_MICROS);
+                format!(
+                    "  - {{ at: {at}, for: {cut_off}, isolate: {{ node: {one} }} }}\n  \
+                     - {{ at: {lost_at}, wipe: {{ node: {one}, down: 500ms }} }}\n"
+                )
+            }
+            Condition::CrashLoop => {
                 let until = time_text(window.end - 600_000);
                 format!(
                     "  - {{ every: 800ms..1s, from: {at}, until: {until}, crash: {{ node: {one}, power: lost, \
@@ -315,36 +382,44 @@ mod tests {
 
     #[test]
     fn every_cell_is_a_scenario_with_the_settings_of_the_cell() {
-        let cells = cells();
-        assert_eq!(cells.len(), 2 * 9 * 9);
+        let cells = Case::all();
+        assert_eq!(cells.len(), 2 * (9 + 3) * 10);
         for duration_micros in [Settings::DURATION_MICROS_MIN, 10_000_000] {
             for cell in &cells {
                 let settings = Settings { seed: 1, duration_micros };
-                let plan = cell.plan(&settings, 3).unwrap_or_else(|error| panic!("{cell}: {error}"));
-                let more = u16::from(cell.fault == Fault::MovingData);
+                let plan = cell.scenario(&settings, 3).unwrap_or_else(|error| panic!("{cell}: {error}"));
+                let more = u16::from(cell.fault == Condition::MovingData);
                 assert_eq!((plan.cluster.node_count, plan.cluster.replication), (cell.nodes + more, cell.nodes));
                 assert_eq!((plan.workload.consistency.read, plan.workload.consistency.write), (cell.read, cell.write));
                 assert_eq!((plan.seed, plan.workload.duration_micros), (cell.seed(&settings, 3), duration_micros));
-                let quiet = matches!(cell.fault, Fault::None | Fault::SkewedClocks);
+                let quiet = matches!(cell.fault, Condition::None | Condition::SkewedClocks);
                 assert_eq!(plan.faults.is_empty(), quiet, "{cell}");
-                assert_eq!(plan.clocks.is_empty(), cell.in_step(), "{cell}");
+                assert_eq!(plan.clocks.is_empty(), cell.fault != Condition::SkewedClocks, "{cell}");
+                assert_eq!(
+                    plan.workload.target.uses_consensus(),
+                    matches!(cell.keys, Keys::Registers | Keys::Settings)
+                );
+                assert!(plan.cluster.metadata && plan.name.ends_with(&cell.to_string()), "{cell}");
             }
         }
     }
 
     #[test]
     fn cells_have_names_and_seeds_of_their_own() {
-        let names: BTreeSet<String> = cells().iter().map(Cell::to_string).collect();
-        let seeds: BTreeSet<u64> = cells().iter().map(|cell| cell.seed(&SETTINGS, 0)).collect();
-        assert_eq!((names.len(), seeds.len()), (162, 162));
+        let names: BTreeSet<String> = Case::all().iter().map(Case::to_string).collect();
+        let seeds: BTreeSet<u64> = Case::all().iter().map(|cell| cell.seed(&SETTINGS, 0)).collect();
+        assert_eq!((names.len(), seeds.len()), (240, 180));
         assert!(names.contains("n5-quorum-one-flapping"), "{names:?}");
     }
 
     #[test]
     fn a_partition_leaves_a_majority_on_one_side_or_on_none() {
-        let cell = |nodes, fault| Cell { nodes, read: Level::ONE, write: Level::ONE, fault };
+        let cell = |nodes, fault| Case { nodes, read: Level::ONE, write: Level::ONE, fault, keys: Keys::Rows };
         let sizes = |nodes, fault| cell(nodes, fault).sides().iter().map(Vec::len).collect::<Vec<_>>();
-        assert_eq!((sizes(3, Fault::MinorityCutOff), sizes(5, Fault::OneWay)), (vec![1, 2], vec![2, 3]));
-        assert_eq!((sizes(3, Fault::MajoritySplit), sizes(5, Fault::MajoritySplit)), (vec![1, 1, 1], vec![2, 2, 1]));
+        assert_eq!((sizes(3, Condition::MinorityCutOff), sizes(5, Condition::OneWay)), (vec![1, 2], vec![2, 3]));
+        assert_eq!(
+            (sizes(3, Condition::MajoritySplit), sizes(5, Condition::MajoritySplit)),
+            (vec![1, 1, 1], vec![2, 2, 1])
+        );
     }
 }

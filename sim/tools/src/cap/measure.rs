@@ -5,16 +5,16 @@
 //!   counted          ╰─ 100 ms ─ operations invoked here ─ 225 ms ─╯   the margins exclude operations that span an edge
 //! ```
 //!
-//! Stale reads and lost writes are found by the standard checkers, over the whole run.
+//! Stale reads and lost writes are those of `stale_reads` and `ever_lost_writes`, over the whole run.
 
 use std::collections::BTreeMap;
 
 use reports::cap::{AGE_CLASSES, CapRun, age_class};
 
-use super::cell::{Cell, Settings};
-use crate::check::{AnomalyKind, Findings, Index, Phase, lost_writes, stale_reads};
+use super::cell::{Case, Settings};
+use crate::check::{Findings, Phase};
 use crate::history::{History, Operation, OperationKind};
-use crate::run::{Observations, workloads};
+use crate::run::Measured;
 use crate::scenario::Scenario;
 
 /// Margin at both ends of the fault, longer than the slowest message plus the slowest sync. Without it, when only responses are
@@ -27,56 +27,47 @@ const HEDGE_MICROS: u64 = 125_000;
 /// Extra end margin for consensus operations. They wait until the client timeout instead of failing, and succeed once the fault heals.
 const PATIENCE_MICROS: u64 = 1_000_000;
 
-/// Runs a cell once and measures it.
-///
-/// # Panics
-/// If the cell's scenario text is invalid, which is a bug.
-pub fn measure(cell: &Cell, settings: &Settings, run: u64) -> CapRun {
-    let plan =
-        cell.scenario(settings, run).unwrap_or_else(|error| panic!("cell {cell} is not a valid scenario: {error}"));
-    measure_plan(cell, settings, cell.seed(settings, run), &plan)
+impl Case {
+    /// Runs it once and measures it.
+    ///
+    /// # Panics
+    /// If its scenario text is invalid, which is a bug.
+    pub fn measure(&self, settings: &Settings, run: u64) -> CapRun {
+        let plan =
+            self.scenario(settings, run).unwrap_or_else(|error| panic!("cell {self} is not a valid scenario: {error}"));
+        of_observations(self, settings, &plan.measure(plan.seed), &plan)
+    }
 }
 
-/// Runs a plan that was made of a cell.
-pub(super) fn measure_plan(cell: &Cell, settings: &Settings, seed: u64, plan: &Scenario) -> CapRun {
-    of_observations(cell, settings, seed, &plan.observe(seed), plan)
-}
-
-fn of_observations(cell: &Cell, settings: &Settings, seed: u64, seen: &Observations, plan: &Scenario) -> CapRun {
+fn of_observations(cell: &Case, settings: &Settings, run: &Measured, plan: &Scenario) -> CapRun {
+    let Measured { seen, declined, stale_reads, ever_lost_writes } = run;
     let fault = settings.fault_micros();
     let waits_micros = if plan.workload.target.uses_consensus() { PATIENCE_MICROS } else { HEDGE_MICROS };
     let (from_micros, until_micros) = (fault.start + MARGIN_MICROS, fault.end - MARGIN_MICROS - waits_micros);
     let window = Phase { name: String::new(), from_micros, until_micros };
-    let counted: Vec<&Operation> =
-        seen.history.operations.iter().filter(|operation| window.contains(operation.invoked_micros)).collect();
-    let sets = workloads::of(plan).check_sets(&seen.history, &seen.rewrites, &seen.final_values, seen.settled_micros);
-    let (lost, stale) = if let Some(sets) = sets {
-        (sets.lost, sets.stale)
-    } else {
-        let index = Index::of(&seen.history);
-        let lost = lost_writes::check(&index, &seen.final_values, seen.settled_micros);
-        (lost, stale_reads::check(&index).stale)
-    };
+    let counted = seen.history.operations.iter().filter(|operation| window.contains(operation.invoked_micros));
+    let (reads, writes): (Vec<&Operation>, Vec<&Operation>) =
+        counted.partition(|operation| operation.kind == OperationKind::Read && !declined.contains(&operation.id));
     let mut measured = CapRun {
-        seed,
+        seed: plan.seed,
         trace: seen.trace.to_string(),
-        reads: answered(cell, &counted, OperationKind::Read),
-        writes: answered(cell, &counted, OperationKind::Write),
-        kept: lost.examined,
-        lost: lost.anomalies.iter().filter(|anomaly| anomaly.kind == AnomalyKind::LostWrite).count() as u64,
-        read_micros: percentiles(&counted, OperationKind::Read),
-        write_micros: percentiles(&counted, OperationKind::Write),
+        reads: answered(cell, &reads),
+        writes: answered(cell, &writes),
+        kept: ever_lost_writes.examined,
+        lost: ever_lost_writes.anomalies.len() as u64,
+        read_micros: percentiles(&reads),
+        write_micros: percentiles(&writes),
         unsettled: (!seen.unsettled.is_empty()).then(|| seen.unsettled.join("; ")),
         ..CapRun::default()
     };
-    add_staleness(&mut measured, &stale, &seen.history, &window);
+    add_staleness(&mut measured, stale_reads, &seen.history, &window);
     measured
 }
 
 /// By node: (successful, total) operations.
-fn answered(cell: &Cell, counted: &[&Operation], kind: OperationKind) -> Vec<(u64, u64)> {
+fn answered(cell: &Case, counted: &[&Operation]) -> Vec<(u64, u64)> {
     let mut by_node = vec![(0, 0); usize::from(cell.nodes)];
-    for operation in counted.iter().filter(|operation| operation.kind == kind) {
+    for operation in counted {
         let number = operation.coordinator.trim_start_matches('n').parse::<usize>().ok();
         let place = number.and_then(|number| number.checked_sub(1));
         if let Some((ok, all)) = place.and_then(|place| by_node.get_mut(place)) {
@@ -88,8 +79,8 @@ fn answered(cell: &Cell, counted: &[&Operation], kind: OperationKind) -> Vec<(u6
 }
 
 /// Median and 99th percentile of the operations that were answered.
-fn percentiles(counted: &[&Operation], kind: OperationKind) -> Option<(u64, u64)> {
-    let answered = counted.iter().filter(|operation| operation.kind == kind && operation.outcome.is_ok());
+fn percentiles(counted: &[&Operation]) -> Option<(u64, u64)> {
+    let answered = counted.iter().filter(|operation| operation.outcome.is_ok());
     let mut took: Vec<u64> =
         answered.filter_map(|operation| Some(operation.completed_micros? - operation.invoked_micros)).collect();
     took.sort_unstable();
@@ -171,18 +162,21 @@ struct Acknowledged {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cap::Fault;
+    use crate::cap::{Condition, Keys};
+    use crate::check::{Index, stale_reads};
     use crate::history::{Invocation, Outcome, Recorder};
+    use crate::run::Observations;
     use crate::world::TraceHash;
     use cluster::coordinator::Level;
 
-    const CELL: Cell = Cell { nodes: 3, read: Level::ONE, write: Level::ONE, fault: Fault::MinorityCutOff };
+    const CELL: Case =
+        Case { nodes: 3, read: Level::ONE, write: Level::ONE, fault: Condition::MinorityCutOff, keys: Keys::Rows };
     const SETTINGS: Settings = Settings { seed: 1, duration_micros: 8_000_000 };
 
     /// Session, node, written value or what a read returned, from, until (in milliseconds), whether it was ok.
     type Drafted<'a> = (u32, &'a str, Result<&'a str, Option<&'a str>>, u64, u64, bool);
 
-    fn seen(operations: &[Drafted<'_>]) -> Observations {
+    fn seen(operations: &[Drafted<'_>]) -> Measured {
         let mut recorder = Recorder::new();
         for (session, node, effect, from, until, ok) in operations {
             let id = recorder.invoke(Invocation {
@@ -198,14 +192,17 @@ mod tests {
             let outcome = if *ok { Outcome::Ok { value } } else { Outcome::Unknown { reason: "late".to_string() } };
             recorder.complete(id, until * 1_000, outcome);
         }
-        Observations {
+        let seen = Observations {
             history: recorder.finish(),
             rewrites: Default::default(),
             final_values: [("k".to_string(), Some("v2".to_string()))].into(),
             settled_micros: 9_000_000,
             unsettled: Vec::new(),
             trace: TraceHash(1),
-        }
+        };
+        let stale_reads = stale_reads::check(&Index::of(&seen.history)).stale;
+        let ever_lost_writes = Findings { examined: 2, anomalies: Vec::new() };
+        Measured { seen, declined: Default::default(), stale_reads, ever_lost_writes }
     }
 
     #[test]
@@ -213,7 +210,6 @@ mod tests {
         let run = of_observations(
             &CELL,
             &SETTINGS,
-            7,
             &seen(&[
                 (1, "n1", Ok("v1"), 1_000, 1_010, true),
                 (1, "n1", Ok("v2"), 2_500, 2_520, true),
@@ -228,7 +224,7 @@ mod tests {
         assert_eq!((run.examined, run.stale, run.examined_whole, run.stale_whole), (2, 1, 3, 1));
         assert_eq!((run.stale_age_p50_micros, run.stale_age_max_micros), (Some(480_000), Some(480_000)));
         assert_eq!(run.reads_by_age[age_class(480_000)], 1);
-        assert_eq!((run.kept, run.lost), (1, 0));
+        assert_eq!((run.kept, run.lost), (2, 0));
         assert_eq!((run.read_micros, run.write_micros), (Some((1_000, 10_000)), Some((20_000, 20_000))));
     }
 }

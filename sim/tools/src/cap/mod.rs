@@ -2,7 +2,6 @@
 //!
 //! ```text
 //!   cell     N, R, W, fault ──▶ scenario text ──▶ plan             `storm run` replays the same text
-//!   surveyed additional cells for siblings, linearizable registers and Raft group settings
 //!   measure  plan, seed ──▶ run ──▶ history ──▶ CapRun             raw counts and percentiles
 //!   survey   cells x runs on all cores, round-robin so that an interrupted survey is balanced
 //!   theory   properties that must hold for every seed: quorum intersection, unavailability of small sides, ...
@@ -15,11 +14,14 @@ mod compat;
 mod facts;
 mod measure;
 mod survey;
-mod surveyed;
 mod theory;
 
-pub use cell::{Cell, Fault, LEVELS, SIZES, Settings, cells};
-pub use facts::facts;
-pub use measure::measure;
-pub use survey::{Done, survey};
-pub use surveyed::{Surveyed, surveyed};
+#[doc(hidden)]
+pub use cell::{Case, Condition, Keys};
+pub use cell::{LEVELS, SIZES, Settings};
+pub use compat::{Cell, Fault, Surveyed, cells, facts, measure, survey, surveyed};
+#[doc(hidden)]
+pub use facts::facts_of_cases;
+pub use survey::Done;
+#[doc(hidden)]
+pub use survey::survey_cases;

@@ -2,7 +2,7 @@
 //! affect the results.
 //!
 //! ```text
-//!   round 0   cell 0  cell 1  ...  cell 215     round-robin over the cells: after an interruption, their run counts
+//!   round 0   cell 0  cell 1  ...  cell 239     round-robin over the cells: after an interruption, their run counts
 //!   round 1   cell 0  ...                       differ by at most one
 //! ```
 
@@ -13,21 +13,20 @@ use std::thread;
 
 use reports::cap::CapRun;
 
-use super::cell::Settings;
-use super::surveyed::Surveyed;
+use super::cell::{Case, Settings};
 
 /// Previously completed runs, by cell and run number.
 pub type Done = BTreeMap<(String, u64), CapRun>;
 
-/// Executes `runs` runs of each cell, `jobs` at a time, skipping those in `done`. `hear` receives each new run, on any thread.
-/// Returns each cell's runs in order.
-pub fn survey<C: Into<Surveyed> + Copy + Sync>(
-    cells: &[C],
+/// Executes `runs` runs of each cell, `jobs` at a time, skipping those in `done`. `hear` receives each new run with the index
+/// of its cell, on any thread. Returns each cell's runs in order.
+pub fn survey_cases(
+    cells: &[Case],
     settings: &Settings,
     runs: u64,
     jobs: usize,
     done: &Done,
-    hear: &(dyn Fn(&C, u64, &CapRun) + Sync),
+    hear: &(dyn Fn(usize, u64, &CapRun) + Sync),
 ) -> Vec<Vec<CapRun>> {
     let work: Vec<(usize, u64)> = (0..runs).flat_map(|run| (0..cells.len()).map(move |cell| (cell, run))).collect();
     let next = AtomicUsize::new(0);
@@ -37,12 +36,12 @@ pub fn survey<C: Into<Surveyed> + Copy + Sync>(
             scope.spawn(|| {
                 while let Some(&(place, run)) = work.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let cell = &cells[place];
-                    let surveyed: Surveyed = (*cell).into();
-                    let measured = match done.get(&(surveyed.to_string(), run)) {
+
+                    let measured = match done.get(&(cell.to_string(), run)) {
                         Some(before) => before.clone(),
                         None => {
-                            let measured = surveyed.measure(settings, run);
-                            hear(cell, run, &measured);
+                            let measured = cell.measure(settings, run);
+                            hear(place, run, &measured);
                             measured
                         }
                     };

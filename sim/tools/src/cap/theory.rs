@@ -3,8 +3,8 @@
 //!
 //! | property | when | why |
 //! |---|---|---|
-//! | no stale read | R + W > N, clocks synchronized | read and write quorums intersect (Gifford 1979) |
-//! | no acknowledged write lost | clocks synchronized | writes are durable before acknowledgement, and timestamps follow real time |
+//! | no stale read | R + W > N, and no write may be lost | read and write quorums intersect (Gifford 1979) |
+//! | no acknowledged write lost | clocks synchronized, and W > 1 if a disk is lost | writes are durable before acknowledgement, and timestamps follow real time |
 //! | unavailable | on a side with fewer replicas than the level requires | a coordinator must not count unreachable replicas |
 //! | available | on a side with enough replicas | the partition does not affect its quorum |
 //! | stale reads at most C(N - W, R) / C(N, R) | no fault, R + W <= N | PBS (Bailis et al. 2012), equation 1 |
@@ -18,8 +18,7 @@
 use reports::cap::{AGE_CLASSES, AGE_EDGES_MICROS, CapRun, TheoryFact};
 use reports::statistics::share;
 
-use super::cell::{Cell, Fault};
-use super::surveyed::Surveyed;
+use super::cell::{Case, Condition, Keys};
 
 /// The success rate per thousand that counts as "always available". A message can, rarely, exceed the operation timeout.
 const ALWAYS_OF_THOUSAND: u64 = 999;
@@ -29,42 +28,31 @@ const ALWAYS_OF_THOUSAND: u64 = 999;
 const SPREAD_MICROS: u64 = 100_000;
 
 /// The properties that apply to a cell, and whether its runs satisfy them.
-pub(super) fn theory(surveyed: &Surveyed, runs: &[CapRun]) -> Vec<TheoryFact> {
-    let cell = surveyed.cell();
-    let clocks_are_no_excuse = cell.in_step() || !surveyed.believes_clocks();
+pub(super) fn theory(cell: &Case, runs: &[CapRun]) -> Vec<TheoryFact> {
+    let ordering =
+        if cell.keys == Keys::Rows { "clocks are synchronized" } else { "ordering does not depend on clocks" };
     let mut facts = vec![rest(runs)];
     let (read, write) = cell.replicas();
     let nodes = usize::from(cell.nodes);
-    if clocks_are_no_excuse && cell.quorums_meet() {
+    if !cell.may_lose_writes() && cell.quorums_meet() {
         let (stale, reads) = sum(runs, |run| (run.stale_whole, run.examined_whole));
         facts.push(TheoryFact {
-            claim: match surveyed.believes_clocks() {
-                true => format!("no stale read: {read} + {write} > {nodes}, and clocks are synchronized"),
-                false => format!("no stale read: {read} + {write} > {nodes}, and ordering does not depend on clocks"),
-            },
+            claim: format!("no stale read: {read} + {write} > {nodes}, and {ordering}"),
             seen: format!("{stale} of {reads} reads"),
             holds: stale == 0,
         });
     }
-    if clocks_are_no_excuse {
+    if !cell.may_lose_writes() {
         let (lost, kept) = sum(runs, |run| (run.lost, run.kept));
         facts.push(TheoryFact {
-            claim: match surveyed.believes_clocks() {
-                true => {
-                    "no acknowledged write is lost: writes are synced first, and clocks are synchronized".to_string()
-                }
-                false => {
-                    "no acknowledged write is lost: writes are synced first, and ordering does not depend on clocks"
-                        .to_string()
-                }
-            },
+            claim: format!("no acknowledged write is lost: a disk that synced it survives, and {ordering}"),
             seen: format!("{lost} of {kept} writes"),
             holds: lost == 0,
         });
     }
-    let waits_for_others = matches!(surveyed, Surveyed::Group(_) | Surveyed::Registers(_));
+    let waits_for_others = matches!(cell.keys, Keys::Settings | Keys::Registers);
     facts.extend(answers(cell, runs, waits_for_others));
-    if cell.fault == Fault::None && !cell.quorums_meet() {
+    if cell.fault == Condition::None && !cell.quorums_meet() {
         facts.extend(bounded_staleness(cell, runs));
     }
     facts
@@ -87,21 +75,23 @@ fn sum(runs: &[CapRun], of: impl Fn(&CapRun) -> (u64, u64)) -> (u64, u64) {
 
 /// Which coordinators must be available or unavailable, where theory predicts it. With `only_unavailable`, availability is
 /// not predicted.
-fn answers(cell: &Cell, runs: &[CapRun], only_unavailable: bool) -> Vec<TheoryFact> {
+fn answers(cell: &Case, runs: &[CapRun], only_unavailable: bool) -> Vec<TheoryFact> {
     let (read, write) = cell.replicas();
     let mut facts = Vec::new();
     // (nodes, number of replicas they can certainly reach, whether they certainly reach no others)
     let groups: Vec<(Vec<usize>, usize, bool)> = match cell.fault {
-        Fault::None | Fault::MinorityCutOff | Fault::MajoritySplit | Fault::OneWay | Fault::MovingData => {
-            cell.sides().into_iter().map(|side| (side.clone(), side.len(), true)).collect()
-        }
+        Condition::None
+        | Condition::MinorityCutOff
+        | Condition::MajoritySplit
+        | Condition::OneWay
+        | Condition::MovingData => cell.sides().into_iter().map(|side| (side.clone(), side.len(), true)).collect(),
         // Unaffected nodes can all reach each other.
-        Fault::SlowNode | Fault::CrashLoop => {
+        Condition::SlowNode | Condition::CrashLoop | Condition::LostDisk => {
             let (struck, nodes) = (cell.struck(), usize::from(cell.nodes));
             let others: Vec<usize> = (0..nodes).filter(|node| !struck.contains(node)).collect();
             vec![(others.clone(), others.len(), false)]
         }
-        Fault::Flapping | Fault::SkewedClocks => Vec::new(),
+        Condition::Flapping | Condition::SkewedClocks => Vec::new(),
     };
     for (side, hears, hears_no_others) in groups {
         for (kind, required) in [("read", read), ("write", write)] {
@@ -133,7 +123,7 @@ fn answer(side: &[usize], hears: usize, kind: &str, required: usize, (ok, all): 
     TheoryFact { claim, seen: format!("{ok} of {all}"), holds }
 }
 
-fn bounded_staleness(cell: &Cell, runs: &[CapRun]) -> Vec<TheoryFact> {
+fn bounded_staleness(cell: &Case, runs: &[CapRun]) -> Vec<TheoryFact> {
     let (read, write) = cell.replicas();
     let bound = miss(usize::from(cell.nodes), read, write);
     let mut worst: Option<(usize, f64, f64)> = None;
@@ -190,24 +180,24 @@ mod tests {
         }
     }
 
-    fn cell(read: Level, write: Level, fault: Fault) -> Cell {
-        Cell { nodes: 3, read, write, fault }
+    fn cell(read: Level, write: Level, fault: Condition) -> Case {
+        Case { nodes: 3, read, write, fault, keys: Keys::Rows }
     }
 
-    fn contradicted(cell: &Cell, run: CapRun) -> Vec<String> {
-        theory(&(*cell).into(), &vec![run; 20]).into_iter().filter(|fact| !fact.holds).map(|fact| fact.claim).collect()
+    fn contradicted(cell: &Case, run: CapRun) -> Vec<String> {
+        theory(cell, &vec![run; 20]).into_iter().filter(|fact| !fact.holds).map(|fact| fact.claim).collect()
     }
 
     #[test]
     fn a_minority_that_answers_nothing_at_quorum_obeys() {
-        let cell = cell(Level::Quorum, Level::Quorum, Fault::MinorityCutOff);
+        let cell = cell(Level::Quorum, Level::Quorum, Condition::MinorityCutOff);
         assert_eq!(contradicted(&cell, run()), Vec::<String>::new());
-        assert_eq!(theory(&cell.into(), &[run()]).len(), 3 + 4);
+        assert_eq!(theory(&cell, &[run()]).len(), 3 + 4);
     }
 
     #[test]
     fn each_demand_can_be_broken() {
-        let quorum = cell(Level::Quorum, Level::Quorum, Fault::MinorityCutOff);
+        let quorum = cell(Level::Quorum, Level::Quorum, Condition::MinorityCutOff);
         for (broken, words) in [
             (CapRun { stale_whole: 1, ..run() }, "no stale read"),
             (CapRun { lost: 1, ..run() }, "no acknowledged write is lost"),
@@ -223,14 +213,14 @@ mod tests {
     #[test]
     fn skewed_clocks_and_quorums_that_do_not_meet_are_free_to_be_stale() {
         let stale = CapRun { stale: 9, stale_whole: 9, lost: 3, ..run() };
-        assert!(contradicted(&cell(Level::Quorum, Level::Quorum, Fault::SkewedClocks), stale.clone()).is_empty());
+        assert!(contradicted(&cell(Level::Quorum, Level::Quorum, Condition::SkewedClocks), stale.clone()).is_empty());
         let weak = CapRun { lost: 0, reads: vec![(50, 50); 3], writes: vec![(50, 50); 3], ..stale };
-        assert!(contradicted(&cell(Level::ONE, Level::ONE, Fault::MinorityCutOff), weak).is_empty());
+        assert!(contradicted(&cell(Level::ONE, Level::ONE, Condition::MinorityCutOff), weak).is_empty());
     }
 
     #[test]
     fn staleness_above_the_closed_form_or_long_after_the_write_contradicts_it() {
-        let weak = cell(Level::Quorum, Level::ONE, Fault::None);
+        let weak = cell(Level::Quorum, Level::ONE, Condition::None);
         let all = CapRun { reads: vec![(50, 50); 3], writes: vec![(50, 50); 3], ..run() };
         let at = |class: usize, stale| {
             let mut counts = vec![0; AGE_CLASSES];

@@ -19,7 +19,7 @@ use clap::Args;
 use reports::cap::{CapFacts, CapRun};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use sim::cap::{Done, Settings, Surveyed, facts, survey, surveyed};
+use sim::cap::{Case, Done, Settings, facts_of_cases, survey_cases};
 use sim::scenario::{TIME_MICROS_MAX, time_text};
 
 use crate::{Failed, print, progress};
@@ -31,10 +31,10 @@ const LINE_BYTES_MAX: u64 = 1 << 16;
 #[command(after_help = "Examples:\n  \
     storm report cap\n  \
     storm report cap --runs 10 --cells n3-quorum-quorum --cells flapping\n\n\
-    A cell is named after N, R, W and its fault, as in n3-quorum-one-flapping. There are 216 cells. N is 3 or 5. R and W \
+    A cell is named after N, R, W and its fault, as in n3-quorum-one-flapping. There are 240 cells. N is 3 or 5. R and W \
     are each one, quorum or all, or the pair is replaced by siblings, registers or group, as in n3-siblings-flapping. The \
-    faults are none, minority-cut-off, majority-split, one-way, flapping, slow-node, crash-loop, skewed-clocks and \
-    moving-data. The same settings and seed give the same results on every machine, with any number of jobs.\n\n\
+    faults are none, minority-cut-off, majority-split, one-way, flapping, slow-node, crash-loop, skewed-clocks, \
+    moving-data and lost-disk. The same settings and seed give the same results on every machine, with any number of jobs.\n\n\
     Exit codes: 0 no cell contradicts theory; 1 a cell does; 2 invalid usage; 3 environment failure.")]
 pub(super) struct CapReport {
     /// Where to write the report, the scenario of each cell, and the runs.
@@ -90,14 +90,14 @@ pub(super) fn cap(arguments: &CapReport, json: bool) -> Result<ExitCode, Failed>
     let path = arguments.out.join("runs.jsonl");
     let done = if arguments.resume { read_done(&path, &settings)? } else { Done::new() };
     let by_cell = make(arguments, &chosen, &settings, &path, &done, json)?;
-    let facts = facts(&chosen, by_cell, &settings, &folder.display().to_string(), command(arguments));
+    let facts = facts_of_cases(&chosen, by_cell, &settings, &folder.display().to_string(), command(arguments));
     let page = reports::write_cap(&arguments.out, &facts).map_err(Failed::environment)?;
     show(&facts, &page, started.elapsed(), done.len(), json);
     Ok(ExitCode::from(u8::from(facts.cells.iter().any(reports::cap::CapCell::contradicts))))
 }
 
-fn chosen(words: &[String]) -> Result<Vec<Surveyed>, Failed> {
-    let all = surveyed();
+fn chosen(words: &[String]) -> Result<Vec<Case>, Failed> {
+    let all = Case::all();
     if let Some(word) = words.iter().find(|word| !all.iter().any(|cell| cell.to_string().contains(word.as_str()))) {
         return Err(Failed::usage(format!(
             "--cells {word}: no cell name contains this; names consist of N, R, W and the fault, as in {} or {}",
@@ -105,15 +105,14 @@ fn chosen(words: &[String]) -> Result<Vec<Surveyed>, Failed> {
             all[all.len() - 1]
         )));
     }
-    let is_chosen =
-        |cell: &Surveyed| words.is_empty() || words.iter().any(|word| cell.to_string().contains(word.as_str()));
+    let is_chosen = |cell: &Case| words.is_empty() || words.iter().any(|word| cell.to_string().contains(word.as_str()));
     Ok(all.into_iter().filter(is_chosen).collect())
 }
 
 /// Executes and records the runs, showing progress.
 fn make(
     arguments: &CapReport,
-    chosen: &[Surveyed],
+    chosen: &[Case],
     settings: &Settings,
     path: &Path,
     done: &Done,
@@ -135,8 +134,8 @@ fn make(
     );
     // A run that cannot be recorded still goes into the report. The first write error is returned at the end.
     let written: Mutex<(File, Option<std::io::Error>)> = Mutex::new((file, None));
-    let hear = |cell: &Surveyed, run: u64, measured: &CapRun| {
-        let line = RunLine { cell: cell.to_string(), run, measured: measured.clone() };
+    let hear = |index: usize, run: u64, measured: &CapRun| {
+        let line = RunLine { cell: chosen[index].to_string(), run, measured: measured.clone() };
         let line = serde_json::to_string(&line).expect("measurements serialize to JSON");
         let (file, trouble) = &mut *written.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = writeln!(file, "{line}") {
@@ -145,7 +144,7 @@ fn make(
         bar.inc(1);
     };
     let jobs = arguments.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
-    let by_cell = survey(chosen, settings, arguments.runs, jobs, done, &hear);
+    let by_cell = survey_cases(chosen, settings, arguments.runs, jobs, done, &hear);
     bar.finish_and_clear();
     match written.into_inner().unwrap_or_else(PoisonError::into_inner).1 {
         Some(error) => Err(environment(path, &error)),
@@ -192,7 +191,7 @@ fn read_done(path: &Path, settings: &Settings) -> Result<Done, Failed> {
 /// Repeats one recorded run to detect a different build, whose results must not be mixed in.
 fn same_build(path: &Path, settings: &Settings, done: &Done) -> Result<(), Failed> {
     let Some(((name, run), before)) = done.first_key_value() else { return Ok(()) };
-    let cell = surveyed().into_iter().find(|cell| cell.to_string() == *name);
+    let cell = Case::all().into_iter().find(|cell| cell.to_string() == *name);
     if cell.is_some_and(|cell| cell.measure(settings, *run) == *before) {
         return Ok(());
     }
@@ -257,8 +256,8 @@ mod tests {
         let count = |words: &[&str]| {
             chosen(&words.iter().map(|word| (*word).to_string()).collect::<Vec<_>>()).map(|cells| cells.len())
         };
-        assert_eq!(count(&[]).ok(), Some(216));
-        assert_eq!(count(&["n3-quorum-quorum", "n5-one-one-none"]).ok(), Some(9 + 1));
+        assert_eq!(count(&[]).ok(), Some(240));
+        assert_eq!(count(&["n3-quorum-quorum", "n5-one-one-none"]).ok(), Some(10 + 1));
         assert!(count(&["n3", "nowhere"]).is_err_and(|failed| failed.code == 2 && failed.message.contains("nowhere")));
     }
 
@@ -268,7 +267,7 @@ mod tests {
         let path = folder.path().join("runs.jsonl");
         let settings = Settings { seed: 1, duration_micros: Settings::DURATION_MICROS_MIN };
         assert!(read_done(&path, &settings).is_ok_and(|done| done.is_empty()));
-        let cell = surveyed()[0];
+        let cell = Case::all()[0];
         let measured = cell.measure(&settings, 0);
         let head = serde_json::to_string(&Made { seed: 1, duration_micros: settings.duration_micros }).expect("JSON");
         let line = |measured: CapRun| {
