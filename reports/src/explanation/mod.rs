@@ -1,14 +1,21 @@
-//! The explanation of a failing run: the first violation, the steps that led to it, and when it became inevitable.
+//! The explanation of a failing run: the first violation, its causes, the key's history, the steps that led to it, and when it became
+//! inevitable.
 //!
 //! ```text
 //!   text   80 columns: a lane for each node, and a bar for each moment          page   the same as pictures
 //! ```
 
+mod causes;
+mod history;
 mod page;
 mod text;
 
 use serde::Serialize;
 
+pub use self::causes::Need;
+use self::causes::{Part, ShrunkRun};
+#[doc(hidden)]
+pub use self::history::KeyOperation;
 use crate::facts::{FaultFact, RunFacts};
 
 /// Why a run failed. Times are microseconds since the workload began.
@@ -20,6 +27,9 @@ pub struct Explanation {
     violated: String,
     detail: String,
     faults: Vec<FaultFact>,
+    parts: Vec<Part>,
+    shrunk: Option<ShrunkRun>,
+    history: Vec<KeyOperation>,
     steps: Vec<Step>,
     moments: Vec<Moment>,
 }
@@ -49,6 +59,8 @@ pub enum StepKind {
     Probe,
     /// It violated the invariant.
     Violation,
+    /// A client began or ended an operation.
+    Operation,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -67,6 +79,9 @@ impl Explanation {
             violated: violated.to_string(),
             detail: detail.to_string(),
             faults: run.faults.clone(),
+            parts: Vec::new(),
+            shrunk: None,
+            history: Vec::new(),
             steps: Vec::new(),
             moments: Vec::new(),
         }
@@ -103,8 +118,7 @@ impl Explanation {
     fn conclusion(&self) -> String {
         use crate::numbers::share;
         if self.moments.iter().all(|moment| moment.failing == moment.replays) {
-            return "Every replay fails, from the start on: the failure depends on no timing and on no fault."
-                .to_string();
+            return "Every replay fails, from the start on: no single moment decides the failure.".to_string();
         }
         let Some((before, after)) = self.steepest_rise() else {
             return "No moment stands out: the share that fails never rises.".to_string();
@@ -136,6 +150,7 @@ impl Step {
             StepKind::Disk => '■',
             StepKind::Probe => '◆',
             StepKind::Violation => '✗',
+            StepKind::Operation => '○',
         }
     }
 }

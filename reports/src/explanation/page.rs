@@ -4,7 +4,7 @@
 
 use maud::{Markup, html};
 
-use super::{Explanation, StepKind, time};
+use super::{Explanation, Need, StepKind, time};
 use crate::error::ReportError;
 use crate::page::{figure, page, section, table};
 use crate::svg::{Chart, line_chart};
@@ -36,13 +36,38 @@ impl Explanation {
             h1 { (plain(&self.violated)) }
             p.lead { (plain(&self.scenario)) ", seed " (self.seed) }
             @if !self.detail.is_empty() { p.failure { (plain(&self.detail)) } }
+            (section("Cause", !self.parts.is_empty() || self.shrunk.is_some(), &self.parts_list()))
             (section("What led to it", !self.steps.is_empty(), &self.diagram()))
             @if !points.is_empty() {
                 (section("When it became inevitable", true, &html! { p { (plain(&self.conclusion())) } (figure(chart)?) }))
             }
+            (section(&plain(&self.history_title()), !self.history.is_empty(), &self.history_table()))
             (section("Faults", !self.faults.is_empty(), &table(&faults)))
         };
         Ok(page("Explanation", &body, None))
+    }
+
+    fn parts_list(&self) -> Markup {
+        let list = |parts: &[String]| html! { ul { @for part in parts { li { code { (plain(part)) } } } } };
+        let removed = self.parts_with(Need::Removed);
+        html! {
+            @for (introduction, parts) in self.remaining_parts() { p { (introduction) } (list(&parts)) }
+            p { (plain(&self.shrinking_summary().join(" "))) }
+            @if !removed.is_empty() { details { summary { "Removed faults and settings" } (list(&removed)) } }
+        }
+    }
+
+    fn history_table(&self) -> Markup {
+        html! { div.scroll { table {
+            tr { th.number { "began" } th.number { "took" } th { "client" } th { "node" } th { "operation or fault" } }
+            @for entry in self.history_entries() {
+                tr.wanting[entry.is_involved] {
+                    td.number { (time(entry.at_micros)) } td.number { (entry.took) }
+                    td { (plain(&entry.client)) } td { (plain(&entry.coordinator)) }
+                    td { @if entry.is_involved { strong { (plain(&entry.text)) } } @else { (plain(&entry.text)) } }
+                }
+            }
+        } } }
     }
 
     fn diagram(&self) -> Markup {

@@ -5,6 +5,7 @@
 //! ```text
 //!   real           runs a scenario against real node processes behind a proxy, with the same checks
 //!   campaign       runs many seeds on all cores, groups failures by cause and shrinks each to a readable scenario
+//!   explain        names the faults and settings behind a failure, and draws what led to it
 //!   cap            measures every choice of N, R and W under every fault type, for the CAP report
 //!   crash          every possible power-loss outcome at every I/O boundary of the engine; corruption and I/O errors
 //!   syscalls       the same for the system calls of the real binary, recorded with strace

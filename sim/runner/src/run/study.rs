@@ -2,6 +2,9 @@
 //!
 //! Apart from a branch, none of this changes the trace.
 
+use std::collections::BTreeMap;
+
+use cluster::versioning::Stamp;
 use engine::world::Rng;
 
 use super::activity::Overlaps;
@@ -52,6 +55,8 @@ pub struct Studied {
     pub probes: ProbeHits,
     pub violated: Option<Violated>,
     pub causes: CauseLog,
+    /// The version that each put or delete was acknowledged with, by operation.
+    pub versions: BTreeMap<u32, Stamp>,
 }
 
 impl Scenario {
@@ -67,6 +72,7 @@ impl Scenario {
             probes: std::mem::take(&mut observed.probe_hits),
             violated: observed.violated.clone(),
             causes: std::mem::take(&mut observed.causes),
+            versions: observed.versions.clone(),
             run: judged(self, seed, watch, sealed),
         }
     }

@@ -20,6 +20,7 @@ mod checks;
 mod comparison;
 mod compat;
 mod library;
+mod parts;
 mod plan;
 mod raw;
 mod validate;
@@ -48,6 +49,8 @@ pub use compat::{
     with_operations, write,
 };
 pub use library::{LibraryEntry, library, library_at_hand};
+#[doc(hidden)]
+pub use parts::{Part, Parts};
 #[doc(hidden)]
 pub use plan::Scenario;
 pub(crate) use plan::data_centre;

@@ -1,4 +1,4 @@
-//! `storm explain`: names the first violation of a failing run, draws what led to it, and finds the moment at which it became inevitable.
+//! `storm explain`: names the first violation of a failing run and its causes, draws what led to it, and finds when it became inevitable.
 //! `storm fuzz` writes the same page beside each shrunk failure.
 
 use std::io::IsTerminal;
@@ -7,13 +7,12 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use indicatif::{ProgressBar, ProgressStyle};
 use reports::explanation::Explanation;
-use sim::explain::{self, Effort, MOMENTS};
+use sim::explain::{self, Effort};
 use sim::scenario::Scenario;
 
 use crate::campaign::jobs;
-use crate::{Failed, named, print, results};
+use crate::{Failed, named, print, results, shrink};
 
 const BRANCHES: u64 = 16;
 
@@ -21,9 +20,10 @@ const BRANCHES: u64 = 16;
 #[command(after_help = "Examples:\n  \
     storm explain out/failures/lost-writes-1f.yaml\n  \
     storm explain swarm --seed 17 --out out/why.html\n\n\
-    The run is replayed up to successive moments. From there on, latencies, losses and the order of tasks are drawn again, and \
+    Faults and settings are removed for as long as the same check fails; those that remain are shown as the cause, with the \
+    history of the key. The run is then replayed up to successive moments. From there on, latencies, losses and the order of tasks are drawn again, and \
     each later fault is left out half of the time. Where the share that still fails jumps, the failure became inevitable. \
-    Shrink a failure first: it is then quicker to explain, and clearer. Exit code 0: explained; 2: the run does not fail.")]
+    Exit code 0: explained; 2: the run does not fail.")]
 pub(crate) struct Explain {
     /// A failing scenario: a file, a library scenario, or `swarm` with --seed.
     #[arg(value_name = "FAILURE.yaml")]
@@ -34,10 +34,10 @@ pub(crate) struct Explain {
     /// Also write the explanation as an HTML page.
     #[arg(long, value_name = "FILE.html")]
     out: Option<PathBuf>,
-    /// Replays from each moment; 0 shows only what led to the violation.
+    /// Replays from each moment; 0 skips the search for the moment.
     #[arg(long, value_name = "N", default_value_t = BRANCHES, value_parser = clap::value_parser!(u64).range(..=10_000))]
     replays: u64,
-    /// Try no further moment after this time.
+    /// Stop shrinking and replaying after this time.
     #[arg(long, value_name = "TIME", default_value = "2m", value_parser = humantime::parse_duration)]
     time: Duration,
     /// Parallel runs [default: one per CPU].
@@ -51,8 +51,8 @@ pub(crate) fn explain(arguments: &Explain, json: bool) -> Result<ExitCode, Faile
     let deadline = Instant::now().checked_add(arguments.time);
     let effort = Effort { branches: arguments.replays, jobs: jobs(arguments.jobs), deadline };
     let explanation = with_progress(&scenario, seed, &effort, !json)?;
-    if arguments.replays > 0 && deadline.is_some_and(|deadline| Instant::now() >= deadline) {
-        eprintln!("storm: stopped at the time limit; a longer --time narrows the moment");
+    if deadline.is_some_and(|deadline| Instant::now() >= deadline) {
+        eprintln!("storm: stopped at the time limit; a longer --time narrows the cause and the moment");
     }
     arguments.out.iter().try_for_each(|out| write_page(&explanation, out))?;
     print(&if json { serde_json::to_string(&explanation).map_err(Failed::environment)? } else { explanation.text() });
@@ -67,14 +67,12 @@ pub(crate) fn write_beside(file: &Path, scenario: &Scenario, jobs: usize, show: 
 
 /// What led to the violation of a failing run, as text; `None` if that is not known.
 pub(crate) fn causes(scenario: &Scenario, seed: u64) -> Option<String> {
-    explain::explain(scenario, seed, &Effort { branches: 0, jobs: 1, deadline: None }, &|| ()).ok()?.causes_text()
+    explain::describe(scenario, seed).ok()?.causes_text()
 }
 
 fn with_progress(scenario: &Scenario, seed: u64, effort: &Effort, show: bool) -> Result<Explanation, Failed> {
-    let style = ProgressStyle::with_template("{bar:30} replaying from moment {pos} of {len}");
-    let bar = if show && std::io::stderr().is_terminal() { ProgressBar::new(MOMENTS) } else { ProgressBar::hidden() };
-    bar.set_style(style.expect("the template is well-formed"));
-    let explained = explain::explain(scenario, seed, effort, &|| bar.inc(1));
+    let bar = shrink::bar(show && std::io::stderr().is_terminal());
+    let explained = explain::explain(scenario, seed, effort, &|message| bar.set_message(message));
     bar.finish_and_clear();
     explained.map_err(|verdict| {
         Failed::usage(format!("there is no failure to explain: the verdict of seed {seed} is `{}`", verdict.word()))

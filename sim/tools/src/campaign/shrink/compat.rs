@@ -95,7 +95,7 @@ pub(super) fn first_violation(facts: &RunFacts) -> Option<&AnomalyFact> {
 }
 
 /// The numbers of the keys that a sentence names, in its order.
-pub(super) fn keys_in(sentence: &str) -> impl Iterator<Item = u32> {
+pub(crate) fn keys_in(sentence: &str) -> impl Iterator<Item = u32> {
     let words = sentence.split(|letter: char| !letter.is_ascii_alphanumeric());
     words.filter_map(|word| word.strip_prefix('k')?.parse().ok())
 }

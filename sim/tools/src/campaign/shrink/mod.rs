@@ -14,7 +14,7 @@
 //! Within its limits, the shrinker finds a local minimum, which may not be the smallest failing plan.
 
 mod compat;
-mod concrete;
+pub(crate) mod concrete;
 mod ddmin;
 mod edit;
 mod evidence;
@@ -32,6 +32,7 @@ pub use stormglass_harness::campaign::Bounds;
 use super::{Judgement, Signature, harness_panic};
 use crate::run::Run;
 use crate::scenario::{Check, ListedOperation, Metric, PerKind, Recoveries, Scenario};
+pub(crate) use compat::keys_in;
 pub use compat::{Shrunk, Tried, concrete, operations_of, shrink};
 pub use evidence::Evidence;
 use search::{Candidates, Search};
