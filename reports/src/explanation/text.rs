@@ -77,11 +77,12 @@ impl Explanation {
             if is_shown(index) {
                 let mark = if entry.is_involved { '*' } else { ' ' };
                 let began = time(entry.at_micros);
-                let line = format!(
-                    "{began:>TIME$} {:>8}  {:6} {:4}{mark} {}",
-                    entry.took, entry.client, entry.coordinator, entry.text
-                );
-                lines.push(shortened(&line, COLUMNS));
+                let start =
+                    format!("{began:>TIME$} {:>8}  {:6} {:4}{mark}", entry.took, entry.client, entry.coordinator);
+                lines.push(format!(
+                    "{start} {}",
+                    shortened(&entry.text, COLUMNS.saturating_sub(start.chars().count() + 1))
+                ));
             } else if index == 0 || is_shown(index - 1) {
                 lines.push(format!("{:>TIME$}", "..."));
             }

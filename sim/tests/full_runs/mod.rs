@@ -2,6 +2,10 @@
 //!
 //! ```text
 //!   faults         every fault kind has hits; a fault without hits makes the run vacuous
+//!   expectations   each expectation fails in a run that violates it
+//!   explanations   failures of different kinds are traced to their causes
+//!   losses         writes that are lost in the middle of a run are counted, and no others
+//!   messages       faults select requests by what they do
 //!   crashes        no crash state violates a guarantee; disks that ignore syncs are detected
 //!   transactions   isolation levels hold, and write skew is observed where it is allowed
 //!   soundness      a disk image is verified, and a flipped bit is located
@@ -21,13 +25,32 @@
 mod amplification;
 mod cap;
 mod crashes;
+mod expectations;
 mod expiry;
+mod explanations;
 mod faults;
 mod forks;
 mod ledger;
+mod losses;
+mod messages;
 mod predictions;
 mod shrinking;
 mod soundness;
 mod system;
 mod transactions;
 mod upgrades;
+
+use reports::RunFacts;
+use reports::facts::ExpectationFact;
+use sim::scenario::Scenario;
+
+/// A scenario with these lines, which needs no least number of operations.
+fn scenario(lines: &str) -> Scenario {
+    let text = format!("name: a\nabout: b\nat_least: {{ read: 0, write: 0, delete: 0 }}\n{lines}\n");
+    Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"))
+}
+
+/// The first row of the verdict whose name begins like this.
+fn row<'f>(facts: &'f RunFacts, name: &str) -> &'f ExpectationFact {
+    facts.expectations.iter().find(|row| row.name.starts_with(name)).unwrap_or_else(|| panic!("no row `{name}`"))
+}

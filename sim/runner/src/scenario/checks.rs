@@ -100,7 +100,7 @@ pub enum Check {
 
 impl Check {
     /// The keys under `expect`, in reporting order.
-    pub(super) fn keys() -> Vec<&'static str> {
+    pub fn keys() -> Vec<&'static str> {
         let metrics = |counts_anomalies| {
             let declarations = Metric::ALL.iter().map(|metric| metric.declaration());
             declarations

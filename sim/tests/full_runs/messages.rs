@@ -1,0 +1,43 @@
+//! Faults and triggers select a client's request by what it does, and not by the envelope that carries it.
+//!
+//! The models send transactions, feed reads and puts with a TTL.
+
+use std::collections::BTreeSet;
+
+use sim::run::Study;
+use sim::scenario::Scenario;
+use sim::world::Deed;
+
+use super::scenario;
+
+#[test]
+fn transactions_and_feed_reads_are_selected_by_their_own_names() {
+    let hits = |models: &str| {
+        let plan = scenario(&format!(
+            "cluster: {{ metadata: true }}\nmodels: [{models}]\nworkload: {{ duration: 4s, rate: 10/s }}\nfaults:\n\
+             - {{ at: 0s, delay: {{ message: client_transaction, latency: 1ms }} }}\n\
+             - {{ at: 0s, delay: {{ message: client_feed, latency: 1ms }} }}\n\
+             - {{ when: {{ message: client_transaction }}, for: 1s, slow_disk: {{ node: n1, by: 2 }} }}\n\
+             expect: {{ converged: true }}"
+        ));
+        assert_eq!(Scenario::from(&plan.to_plan()), plan);
+        plan.run(1).facts.faults.iter().filter(|fault| fault.met > 0).count()
+    };
+    assert_eq!(hits("transactions"), 3);
+    assert_eq!(hits("keys"), 0);
+}
+
+#[test]
+fn a_patch_is_a_put_to_a_fault_and_has_its_name_in_a_diagram() {
+    let plan = scenario(
+        "cluster: { metadata: true }\nworkload: { duration: 2s, target: documents }\n\
+         faults: [{ at: 0s, drop: { message: client_metadata, from: [c0, c1, c2, c3] } }]\nexpect: { converged: true }",
+    );
+    let studied = plan.study(1, Study { keeps_causes: true, branch: None });
+    assert_eq!(studied.run.facts.faults[0].met, 0);
+    let replies = studied.run.history.operations.iter().filter_map(|operation| operation.completed_micros);
+    let steps = replies.flat_map(|micros| studied.causes.before_reply(studied.zero_micros + micros, 100));
+    let names: BTreeSet<&str> =
+        steps.filter_map(|step| if let Deed::Received(_, name) = step.deed { Some(name) } else { None }).collect();
+    assert!(names.is_superset(&["patch", "get", "accept", "reply"].into()), "{names:?}");
+}
