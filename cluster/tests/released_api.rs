@@ -10,3 +10,8 @@ fn any<T>() -> T {
 include!("../../.ci/api/ec931bdf/cluster.rs");
 include!("../../.ci/api/ec931bdf/stormglass_cli.rs");
 include!("../../.ci/api/ec931bdf/stormglass_server.rs");
+
+include!("../../.ci/api/ccebf750/cluster.rs");
+include!("../../.ci/api/ccebf750/stormglass_cli.rs");
+include!("../../.ci/api/ccebf750/stormglass_dynamodb.rs");
+include!("../../.ci/api/ccebf750/stormglass_server.rs");

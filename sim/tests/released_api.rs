@@ -27,3 +27,17 @@ include!("../../.ci/api/ec931bdf/stormglass_runtime.rs");
 include!("../../.ci/api/ec931bdf/stormglass_syscalls.rs");
 include!("../../.ci/api/ec931bdf/stormglass_text.rs");
 include!("../../.ci/api/ec931bdf/stormglass_world.rs");
+
+include!("../../.ci/api/ccebf750/engine.rs");
+include!("../../.ci/api/ccebf750/reports.rs");
+include!("../../.ci/api/ccebf750/scenarios.rs");
+include!("../../.ci/api/ccebf750/sim.rs");
+include!("../../.ci/api/ccebf750/stormglass_check.rs");
+include!("../../.ci/api/ccebf750/stormglass_harness.rs");
+include!("../../.ci/api/ccebf750/stormglass_node.rs");
+include!("../../.ci/api/ccebf750/stormglass_runner.rs");
+include!("../../.ci/api/ccebf750/stormglass_runtime.rs");
+include!("../../.ci/api/ccebf750/stormglass_syscalls.rs");
+include!("../../.ci/api/ccebf750/stormglass_text.rs");
+include!("../../.ci/api/ccebf750/stormglass_tools.rs");
+include!("../../.ci/api/ccebf750/stormglass_world.rs");

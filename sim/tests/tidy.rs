@@ -83,7 +83,7 @@ fn ring_and_coordinator_name_no_data_model() {
 
 #[test]
 fn no_new_public_type_is_exhaustive() {
-    let released = read(&root().join(".ci/api/ec931bdf/exhaustive.txt"));
+    let released = read(&root().join(".ci/api/ccebf750/exhaustive.txt"));
     let libraries = CRATES.iter().chain(&["scenarios"]);
     none(libraries.flat_map(|name| api::new_exhaustive_types(&sources_of(name), &released)).collect());
 }
