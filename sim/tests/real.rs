@@ -19,7 +19,7 @@ workload: { clients: 6, duration: 3s, rate: 100/s, keys: { count: 8 }, mix: { re
 faults:
   - { at: 500ms, for: 1s, isolate: { node: n1 } }
   - { at: 2s, crash: { node: n2, power: kept, down: 300ms } }
-expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
+expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 ";
 
 fn storm(scenario: &Path, temporary: &Path) -> Command {
@@ -52,6 +52,8 @@ fn a_scenario_holds_with_real_nodes_and_leaves_nothing_behind() {
     let rows = facts["expectations"].as_array().unwrap();
     let files = rows.iter().find(|row| row["name"] == "files are sound").unwrap();
     assert_eq!((&files["observed"], &files["held"]), (&"not examined with --real".into(), &"vacuous".into()));
+    let lost = rows.iter().find(|row| row["name"] == "ever_lost_writes").unwrap();
+    assert!(lost["note"].as_str().unwrap().contains("the disks were not examined"), "{lost}");
     assert!(is_empty(temporary.path()));
 
     let mut interrupted =
@@ -80,6 +82,19 @@ fn documents_and_cells_have_real_clients() {
         let facts = facts(&storm(&scenario, temporary.path()).output().unwrap());
         assert_eq!(facts["verdict"], "holds", "{target}: {facts:#}");
     }
+}
+
+#[test]
+fn a_loss_that_only_the_disks_could_show_is_undecided() {
+    crate::program::build_stormglass();
+    let folder = tempfile::tempdir().unwrap();
+    let scenario = folder.path().join("wiped.yaml");
+    let text = "name: x\nabout: y\nat_least: { write: 1 }\n\
+        workload: { duration: 4s, keys: { count: 1 }, mix: { write: 1 }, consistency: { write: one } }\n\
+        faults: [{ at: 1s, wipe: { node: n1, down: 100ms } }]\nexpect: { ever_lost_writes: 0 }\n";
+    fs::write(&scenario, text).unwrap();
+    let output = storm(&scenario, folder.path()).output().unwrap();
+    assert_eq!(output.status.code(), Some(4), "{:#}", facts(&output));
 }
 
 #[test]

@@ -56,7 +56,7 @@ const VIOLATIONS: [(&str, &str, &str); 17] = [
     ("converged", "true", DEAD_LINK),
     ("availability", "'>= 99%'", ISOLATION),
     ("latency", "{ kind: read, percentile: p99, is: '<= 100ms' }", PAUSE),
-    ("writes_held_back", "'<= 1%'", SLOW_DISK),
+    ("writes_held_back", "'<= 10%'", SLOW_DISK),
     ("memory", "'<= 400KiB'", SLOW_DISK),
     ("unhealed", "0", DEAD_LINK),
     ("missing_rows", "0", FORGETFUL_REPLICA),

@@ -39,7 +39,12 @@ workload:
     - { at: 0s, client: c3, kind: write, key: k0 }
     - { at: 70ms, client: c1, kind: write, key: k0 }
     - { at: 140ms, client: c3, kind: read, key: k0 }";
-    let text = assert_causes(settings, &[], "stale_reads: 0", &["replication: 1", "clocks: { node: n2, skew: -200ms"]);
+    let text = assert_causes(
+        settings,
+        &[],
+        "stale_reads: 0",
+        &["nodes: 4", "replication: 1", "clocks: { node: n2, skew: -200ms"],
+    );
     for expected in ["* write v2: ok, timestamp -0.1", "write v1 of k0", "write v2 of k0", "read ends: v1"] {
         assert!(text.contains(expected), "{expected}\n{text}");
     }
