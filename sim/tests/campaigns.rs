@@ -313,3 +313,14 @@ fn the_report_of_a_short_campaign_fails_on_the_probes_that_it_never_hit() {
     assert_eq!(report.status.code(), Some(1), "{printed}");
     assert!(printed.contains("command: AddReplacement") && !printed.contains("request: Put\n"), "{printed}");
 }
+
+/// Seeds that are multiples of 31 are large worlds, whose runs take CPU seconds.
+#[test]
+fn printing_a_generated_scenario_does_not_run_it() {
+    for seed in (1..=10).map(|cycle| cycle * 31) {
+        let script = format!("ulimit -t 1 && exec \"$0\" run swarm --seed {seed} --print");
+        let output = Command::new("bash").args(["-c", &script, env!("CARGO_BIN_EXE_storm")]).output().unwrap();
+        assert!(output.status.success(), "seed {seed}: {output:?}");
+        assert_eq!(text(&output.stdout).trim_end(), sim::scenario::Scenario::generate(seed).to_yaml(&[]).trim_end());
+    }
+}

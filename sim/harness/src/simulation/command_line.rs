@@ -197,7 +197,12 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     fn perform(command: Command) -> Result<Output, Failed> {
         match command {
             Command::Run { one, print: true, .. } => {
-                let text = Self::scenario(&one)?.to_yaml();
+                // Without the search for a failing replay, so that a seed whose run never ends can be printed.
+                let scenario = match one.file {
+                    Some(_) => Self::scenario(&one)?,
+                    None => Self::generate(one.seed.unwrap_or(1)),
+                };
+                let text = scenario.to_yaml();
                 Ok(Output { verdict: Verdict::Holds, json: json!({ "scenario": text }), text })
             }
             Command::Run { one, out, .. } => {

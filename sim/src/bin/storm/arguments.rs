@@ -100,7 +100,8 @@ pub(crate) struct Run {
     /// Print every trace event as it happens: virtual time in microseconds, source, kind, and data in hexadecimal.
     #[arg(long)]
     pub(crate) trace: bool,
-    /// Print the scenario as YAML instead of running it. Settings at their default value may be omitted.
+    /// Print the scenario as YAML instead of running it. Settings at their default value may be omitted. For `swarm`, it lacks
+    /// the faults that a replay adds: `storm fuzz swarm --seeds N --out DIR` saves a failing replay.
     #[arg(long)]
     pub(crate) print: bool,
     /// Run with real node processes on this machine, in real time. Unsupported faults are listed first.

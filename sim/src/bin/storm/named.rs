@@ -13,13 +13,21 @@ pub(crate) fn is_swarm(scenario: &Path) -> bool {
     scenario.as_os_str() == swarm::NAME
 }
 
-/// The named scenario and its seed: the given one, or else the scenario's own.
+/// The scenario to run, and its seed. A seed of `swarm` stands for its first replay that fails, so this runs them.
 pub(crate) fn plan(scenario: &Path, seed: Option<u64>) -> Result<(Scenario, u64), Failed> {
+    let (plan, seed) = load(scenario, seed)?;
+    if is_swarm(scenario) {
+        return Ok((sim::campaign::search_from(&plan).scenario, seed));
+    }
+    Ok((plan, seed))
+}
+
+/// The named scenario and its seed: the given one, or else the scenario's own. Runs nothing.
+pub(crate) fn load(scenario: &Path, seed: Option<u64>) -> Result<(Scenario, u64), Failed> {
     if is_swarm(scenario) {
         let seed =
             seed.ok_or_else(|| Failed::usage("swarm needs a seed to generate a scenario: pass one, as in --seed 17"))?;
-        // The seed stands for its first replay that fails, if one does.
-        return Ok((sim::campaign::search_from(&Scenario::generate(seed)).scenario, seed));
+        return Ok((Scenario::generate(seed), seed));
     }
     let plan = Scenario::find(scenario).map_err(Failed::usage)?;
     let seed = seed.unwrap_or(plan.seed);
