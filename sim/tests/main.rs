@@ -23,6 +23,7 @@ mod readme;
 mod real;
 mod released_api;
 mod reports;
+mod shards;
 mod syscalls;
 mod tidy;
 mod tidy_rules;

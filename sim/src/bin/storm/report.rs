@@ -3,25 +3,22 @@
 
 mod amplification;
 mod cap;
+mod shards;
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use reports::campaign::{Extras, ProbeTable};
-use reports::campaign::{OverlapMatrix, ResultsError, read_results};
+use reports::campaign::{Extras, OverlapMatrix, ProbeTable, ResultLine};
+use reports::facts::Verdict;
 use serde_json::json;
 use sim::campaign::ProbeCounts;
 use sim::run::Choice;
 use sim::scenario::Window;
 
+use self::shards::Merged;
 use crate::{Failed, named, print, results};
-
-/// The file of a campaign that holds its runs.
-const RESULTS: &str = "results.jsonl";
 
 #[derive(Debug, Args)]
 pub(crate) struct Report {
@@ -63,16 +60,20 @@ struct RunReport {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Example:\n  storm fuzz --seeds 1..1000 --out out/campaign\n  storm report campaign out/campaign"
-)]
+#[command(after_help = "Examples:\n  \
+    storm fuzz --seeds 1..1000 --out out/campaign\n  \
+    storm report campaign out/campaign\n  \
+    storm report campaign out/shard-* --out out/report --check")]
 struct CampaignReport {
-    /// The campaign's directory, or its results.jsonl.
-    #[arg(value_name = "DIR")]
-    results: PathBuf,
-    /// Where to write campaign.html, campaign.md and the charts [default: next to the results].
+    /// A campaign's directory, its results.jsonl, or a directory with shards at any depth. All are merged into one report.
+    #[arg(value_name = "DIR", required = true)]
+    results: Vec<PathBuf>,
+    /// Where to write campaign.html, campaign.md and the charts [default: next to the results; required with several].
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// Exit with 1 if a run failed, nothing ran, or a shard is missing or unfinished; with 4 if a run was undecided.
+    #[arg(long)]
+    check: bool,
     /// Exit with 1 if a probe was never hit and has no stated reason.
     #[arg(long)]
     check_probes: bool,
@@ -109,27 +110,27 @@ fn run(arguments: &RunReport, json: bool) -> Result<ExitCode, Failed> {
 }
 
 fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> {
-    let given = &arguments.results;
-    let results = if given.is_dir() { given.join(RESULTS) } else { given.clone() };
-    let name = results.display().to_string();
-    let file = File::open(&results).map_err(|error| Failed::usage(format!("{name}: {error}")))?;
-    let facts = read_results(&name, BufReader::new(file)).map_err(|error| match error {
-        ResultsError::Io { .. } => Failed::environment(format!("{name}: {error}")),
-        ResultsError::Line { .. } => Failed::usage(format!("{name}: {error}")),
-    })?;
-    let out = arguments.out.clone().unwrap_or_else(|| results.parent().unwrap_or(Path::new(".")).to_path_buf());
-    let matrix = File::open(&results).and_then(|file| sim::campaign::read_matrix(BufReader::new(file)));
-    let matrix = matrix.map_err(|error| Failed::environment(format!("{name}: {error}")))?;
+    let out = match (&arguments.out, arguments.results.as_slice()) {
+        (Some(out), _) => out.as_path(),
+        (None, [directory]) if directory.is_dir() => directory,
+        (None, [file]) => file.parent().unwrap_or(Path::new(".")),
+        (None, _) => return Err(Failed::usage("a report on several directories needs --out DIR")),
+    };
+    let merged = Merged::read(&arguments.results)?;
+    let facts = &merged.facts;
+    let matrix = merged.scan(|lines| sim::campaign::read_matrix(lines))?;
     let gaps = matrix.as_ref().map(OverlapMatrix::gaps);
-    let counts = File::open(&results).and_then(|file| ProbeCounts::read(BufReader::new(file)));
-    let counts = counts.map_err(|error| Failed::environment(format!("{name}: {error}")))?;
+    let counts = merged.scan(|lines| ProbeCounts::read(lines))?;
     if counts.is_none() && (arguments.check_probes || arguments.update_probes.is_some()) {
-        return Err(Failed::usage(format!("{name} counts no probes: only `storm fuzz swarm` does")));
+        return Err(Failed::usage(format!(
+            "{}: no probes were counted; only `storm fuzz swarm` counts them",
+            facts.source
+        )));
     }
     let mut extras = Extras::default();
     extras.matrix = matrix;
     extras.probes = counts.as_ref().map(probe_table);
-    let page = reports::write_campaign_with(&out, &facts, &extras).map_err(Failed::environment)?;
+    let page = reports::write_campaign_with(out, facts, &extras).map_err(Failed::environment)?;
     if let Some((file, counts)) = arguments.update_probes.as_ref().zip(counts.as_ref()) {
         let written = std::fs::write(file, sim::world::probes_text(&counts.shares()));
         written.map_err(|error| Failed::environment(format!("{}: {error}", file.display())))?;
@@ -137,7 +138,11 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
     let unhit: Vec<_> = counts.iter().flat_map(ProbeCounts::never_hit).collect();
     let failed = facts.runs.iter().filter(|run| !run.holds()).count();
     if json {
-        print(&json!({ "page": page, "runs": facts.runs.len(), "not_held": failed, "gaps": gaps, "probes_never_hit": unhit }).to_string());
+        let totals = json!({
+            "page": page, "runs": facts.runs.len(), "not_held": failed, "gaps": gaps, "probes_never_hit": unhit,
+            "coverage": facts.runs.last().map_or(0, |run| run.coverage), "incomplete": merged.incomplete,
+        });
+        print(&totals.to_string());
     } else {
         print(&format!("{} runs, {failed} did not pass", facts.runs.len()));
         let mut causes = BTreeMap::<&str, Vec<_>>::new();
@@ -146,6 +151,9 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
         }
         for (cause, runs) in causes {
             print(&format!("    {} x {cause}; first: {} seed {}", runs.len(), runs[0].scenario, runs[0].seed));
+        }
+        for reason in &merged.incomplete {
+            print(&format!("incomplete: {reason}"));
         }
         if let Some(ProbeCounts { runs, disturbed, hits, .. }) = &counts {
             print(&format!("{runs} runs with replays; in {disturbed} a fault hit an operation"));
@@ -161,7 +169,22 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
             format!("{unexplained} probes have neither a hit nor a stated reason; the rarest need about 10,000 seeds");
         return Err(Failed { code: 1, message });
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(if arguments.check { campaign_exit_code(&merged) } else { ExitCode::SUCCESS })
+}
+
+fn campaign_exit_code(merged: &Merged) -> ExitCode {
+    let runs = &merged.facts.runs;
+    let has_failure = runs.iter().any(|run| !run.holds() && run.verdict != Verdict::Undecided.word());
+    let verdict = if has_failure {
+        Verdict::Fails
+    } else if runs.is_empty() || !merged.incomplete.is_empty() {
+        Verdict::Vacuous
+    } else if runs.iter().all(ResultLine::holds) {
+        Verdict::Holds
+    } else {
+        Verdict::Undecided
+    };
+    ExitCode::from(crate::exit_code(verdict))
 }
 
 fn probe_table(counts: &ProbeCounts) -> ProbeTable {
