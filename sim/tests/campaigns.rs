@@ -1,11 +1,11 @@
 //! Tests campaigns through the CLI: resuming after a kill, rejecting another campaign's directory, shrinking and
-//! diffing. Also checks that the shards in each deployment manifest cover the whole campaign.
+//! diffing.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
-use sim::campaign::{Outcome, Shard};
+use sim::campaign::Outcome;
 
 fn storm(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).output().unwrap()
@@ -13,11 +13,6 @@ fn storm(arguments: &[&str]) -> Output {
 
 fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
-}
-
-fn scenario(name: &str) -> String {
-    let path: PathBuf = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios").join(name);
-    path.to_str().unwrap().to_string()
 }
 
 /// A short network partition scenario with the given consistency levels and expectations.
@@ -178,75 +173,6 @@ fn a_file_that_is_neither_trace_nor_scenario_is_rejected() {
         assert_eq!(refused.status.code(), Some(2), "{}", text(&refused.stderr));
         assert!(text(&refused.stderr).contains("1/4 (the first of four)"), "{}", text(&refused.stderr));
     }
-}
-
-fn manifest(name: &str) -> String {
-    std::fs::read_to_string(scenario(&format!("campaigns/{name}"))).unwrap()
-}
-
-/// Asserts that the shards are exactly 1/N to N/N.
-#[track_caller]
-fn are_the_whole(shards: &[Shard]) {
-    let named: Vec<String> = shards.iter().map(Shard::to_string).collect();
-    let all: Vec<String> = (1..=shards.len()).map(|number| format!("{number}/{}", shards.len())).collect();
-    assert_eq!(named, all);
-    assert!(shards.len() > 1);
-}
-
-/// The `--shard` value of a command line after shell expansion with these variables.
-fn shard_in_shell(line: &str, variables: &[(&str, String)]) -> Shard {
-    let word = line.split("--shard ").nth(1).unwrap().split(" --").next().unwrap();
-    let output = Command::new("bash")
-        .args(["-c", &format!("printf %s {word}")])
-        .envs(variables.iter().map(|(name, value)| (*name, value.as_str())))
-        .output()
-        .unwrap();
-    text(&output.stdout).parse().unwrap()
-}
-
-#[test]
-fn the_ci_matrix_covers_all_shards() {
-    let workflow: Value = serde_yaml::from_str(&manifest("github-actions.yml")).unwrap();
-    let job = &workflow["jobs"]["storm"];
-    let numbers = job["strategy"]["matrix"]["shard"].as_array().unwrap();
-    let steps = job["steps"].as_array().unwrap();
-    let line = steps.iter().filter_map(|step| step["run"].as_str()).find(|line| line.contains("--shard")).unwrap();
-    let word = line.split("--shard ").nth(1).unwrap().split(" --").next().unwrap();
-    let shards: Vec<Shard> = numbers
-        .iter()
-        .map(|number| word.replace("${{ matrix.shard }}", &number.to_string()).parse().unwrap())
-        .collect();
-    are_the_whole(&shards);
-    assert_eq!(job["strategy"]["fail-fast"], false);
-}
-
-#[test]
-fn the_pods_of_an_indexed_job_cover_all_shards() {
-    let job: Value = serde_yaml::from_str(&manifest("kubernetes-job.yml")).unwrap();
-    let spec = &job["spec"];
-    assert_eq!((&job["kind"], &spec["completionMode"]), (&"Job".into(), &"Indexed".into()));
-    let line = spec["template"]["spec"]["containers"][0]["args"][0].as_str().unwrap();
-    let completions = spec["completions"].as_u64().unwrap();
-    let shards: Vec<Shard> =
-        (0..completions).map(|index| shard_in_shell(line, &[("JOB_COMPLETION_INDEX", index.to_string())])).collect();
-    are_the_whole(&shards);
-}
-
-#[test]
-fn the_tasks_of_a_slurm_array_cover_all_shards() {
-    let script = manifest("slurm.sbatch");
-    let checked = Command::new("bash").args(["-n", &scenario("campaigns/slurm.sbatch")]).output().unwrap();
-    assert!(checked.status.success(), "{}", text(&checked.stderr));
-    let array = script.lines().find_map(|line| line.strip_prefix("#SBATCH --array=1-")).unwrap();
-    let count: u64 = array.parse().unwrap();
-    let line = script.lines().find(|line| line.contains("--shard")).unwrap();
-    let shards: Vec<Shard> = (1..=count)
-        .map(|task| {
-            let variables = [("shard", task.to_string()), ("SLURM_ARRAY_TASK_COUNT", count.to_string())];
-            shard_in_shell(line, &variables)
-        })
-        .collect();
-    are_the_whole(&shards);
 }
 
 /// The last line of a command's JSON output, without its duration.

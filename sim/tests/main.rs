@@ -25,6 +25,7 @@ mod released_api;
 mod reports;
 mod shards;
 mod syscalls;
+mod templates;
 mod tidy;
 mod tidy_rules;
 mod transactions;
