@@ -1,7 +1,8 @@
 """Upgrades a cluster one node at a time under load, rolls one back, turns on TLS and rotates the CA.
 
-    main.py OLD_STORMGLASS NEW_STORMGLASS STORM
+    main.py OLD_STORMGLASS NEW_STORMGLASS STORM [OLD_CLUSTER_VERSION]
 
+The old program must have the given cluster version, or without one a lower version than the new program.
 No acknowledged write may be lost, the history must be linearizable, and 99.9% of the requests must succeed.
 """
 
@@ -26,15 +27,19 @@ def cluster_version(cluster: Cluster) -> int:
     return int(json.loads(cluster.command("cluster", "status", "--json").stdout)["transitions"]["cluster_version"])
 
 
-def upgrade(cluster: Cluster, old: str, new: str) -> Iterator[str]:
+def upgrade(cluster: Cluster, old: str, new: str, old_version: int | None) -> Iterator[str]:
     first, second, third = cluster.nodes
     for node, program in [(first, new), (second, new), (first, old), (first, new), (third, new)]:
         yield f"{'upgrade' if program == new else 'roll back'} {node.name}"
         cluster.restart(node, program)
     yield "raise the cluster version"
     before = cluster_version(cluster)
-    cluster.must("cluster", "upgrade")
-    if cluster_version(cluster) <= before:
+    if old_version not in (None, before):
+        raise RuntimeError(f"{old} is another release: its cluster is at version {before}, not {old_version}")
+    newest = json.loads(cluster.must("cluster", "upgrade", "--json"))["cluster_version"]
+    if cluster_version(cluster) != newest:
+        raise RuntimeError(f"the cluster is not at version {newest} after its upgrade")
+    if old_version is None and newest <= before:
         raise RuntimeError(f"{old} is not an older release: its cluster was at version {before} already")
     yield "use the old client"
     cluster.must("put", "written", "by the old client", program=old)
@@ -70,7 +75,7 @@ def rotate_ca(cluster: Cluster) -> Iterator[str]:
     cluster.tls = ssl.create_default_context(cadata=authorities[1])
 
 
-def run(cluster: Cluster, old: str, new: str, storm: str) -> list[str]:
+def run(cluster: Cluster, old: str, new: str, storm: str, old_version: int | None) -> list[str]:
     """Returns the violations."""
     for node in cluster.nodes:
         cluster.start(node, old)
@@ -79,7 +84,7 @@ def run(cluster: Cluster, old: str, new: str, storm: str) -> list[str]:
     for name, (options, _) in KEYSPACES.items():
         cluster.must("keyspace", "create", name, *options, program=old)
     load = Load(cluster, clients=6)
-    for steps in [upgrade(cluster, old, new), turn_on_tls(cluster, new), rotate_ca(cluster)]:
+    for steps in [upgrade(cluster, old, new, old_version), turn_on_tls(cluster, new), rotate_ca(cluster)]:
         for step in steps:
             time.sleep(STEP_SECONDS)
             load.phase = step
@@ -100,6 +105,10 @@ def run(cluster: Cluster, old: str, new: str, storm: str) -> list[str]:
     history.write_text("\n".join(load.history))
     if subprocess.run([storm, "check", str(history), "--model", "register"], check=False).returncode != 0:
         violations.append("`storm check` did not pass the history")
+    if cluster_version(cluster) == old_version:
+        print("the cluster version has not changed, so the old program must still serve the data")
+        cluster.restart(cluster.nodes[0], old, "enforced")
+        return violations
     return violations + refuses_newer_data(cluster, old)
 
 
@@ -114,12 +123,13 @@ def refuses_newer_data(cluster: Cluster, old: str) -> list[str]:
 
 
 def main() -> int:
-    old, new, storm = (str(Path(program).resolve()) for program in sys.argv[1:])
+    old, new, storm = (str(Path(program).resolve()) for program in sys.argv[1:4])
+    old_version = int(sys.argv[4]) if len(sys.argv) > 4 else None
     folder = Path(tempfile.mkdtemp(prefix="upgrade-"))
     cluster = Cluster(folder, new)
     print(f"data and logs: {folder}")
     try:
-        violations = run(cluster, old, new, storm)
+        violations = run(cluster, old, new, storm, old_version)
     finally:
         for node in cluster.nodes:
             cluster.stop(node)
