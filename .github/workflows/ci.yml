@@ -18,6 +18,6 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq strace sqlite3 redis-server python3-venv
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq strace jq sqlite3 redis-server python3-venv
       - run: rustup update stable && rustup default stable && rustup component add clippy rustfmt
       - run: .ci/run
