@@ -1,8 +1,8 @@
 //! Generates `sim/museum/README.md` from the records, so that no score is written by hand.
 //!
-//! The score counts every mutant, also those without a record.
+//! The page has one score. Searches with different limits are listed, but never added up.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use super::generated::{Score, Totals};
@@ -13,18 +13,27 @@ const HEAD: &str = "\
 # Mutants
 
 Each file here is a known bug: one that another database had, or one that this design invites. `storm museum` builds the mutants into a
-scratch copy of the source tree and searches for each as for an unknown bug. The share that it finds is the simulator's score.
+scratch copy of the source tree and searches for each as for an unknown bug.
 
 Nearly all mutants share one program, in which the environment variable `STORM_MUTANT` switches one on by its number. The production
 source has no such switch. A mutant that changes a constant, a type or a signature gets a build of its own.
 
-Every mutant gets the same search. The scenario library (`storm run`) has five shares of the CPU time, and generated scenarios
+";
+
+const RECORDED: &str = "\
+## Recorded cases
+
+Without `--generated`, all campaigns search, and the failing case is recorded. The records are from searches of different lengths, so they
+do not add up to a score.
+
+The scenario library (`storm run`) has five shares of the CPU time, and generated scenarios
 (`storm fuzz swarm`) have two; crash states and disk faults (`storm crashes`), `storm transactions`, `storm consensus` and `storm threads` have one each.
 A campaign that never executes the mutated files is left out. The unchanged program (`control`) must pass.
-An interrupted run resumes, and a longer `--time` repeats only the searches that found nothing.
+An interrupted run resumes, and a longer `--time` repeats only the searches that found nothing. The library's share of `--time` must cover
+one pass of it, whose cost `storm fuzz --seeds 1..1 --json` prints.
 
 If the search misses a mutant, a *directed run* tries its previous failing case and the campaign that its file names. That shows that a
-check detects the bug, but does not count in the score. `storm museum --replay` runs only the failing case that is recorded for each
+check detects the bug. `storm museum --replay` runs only the failing case that is recorded for each
 mutant. A change of timing or of the generator can make such a case pass; search for that mutant again then.
 
 - **seeds**: how many the successful campaign had tried, in the median search.
@@ -32,16 +41,17 @@ mutant. A change of timing or of the generator can make such a case pass; search
 - **shrunk to**: what `storm shrink` leaves in 20 seconds of the first failing generated scenario with twenty faults or more, or else of
   the scenario that the search found.
 
-The checks have been adapted to many of these mutants, including those marked `blind`, so the score is a regression check. The benchmarks give
-its [time limits](../docs/benchmarks.md#mutation-score), and the results for [held-out mutants](../docs/benchmarks.md#held-out-mutants).
-
 ";
 
 const GENERATED: &str = "\
-## Score of the generated campaign alone
+## Mutation score
 
 `storm museum --generated` gives each mutant the seeds of `storm fuzz swarm` from `--first-seed` on. A mutant is *reached* in a seed that executes the
-block around its edits, *behaves differently* if that seed's traces change, and is *detected* if the seed fails.
+block around its edits, *behaves differently* if that seed's traces change, and is *detected* if the seed fails. On a 2 GHz Xeon, a CPU
+second is about two seeds. Each result is from the source tree in which that mutant was last searched for.
+
+The checks and the generator have been adapted to many of these mutants, including those marked `blind`, so the score is a regression check.
+[Held-out mutants](../docs/benchmarks.md#held-out-mutants) are found less often.
 
 ";
 
@@ -65,29 +75,15 @@ pub(super) fn page(mutants: &[Mutant], results: &Results, scores: &BTreeMap<Stri
     let mut page = HEAD.to_string();
     let bugs: Vec<(&Mutant, Option<&Record>)> =
         mutants.iter().filter(|exhibit| exhibit.name != CONTROL).map(|bug| (bug, results.of(&bug.name))).collect();
-    let is_blind = |(bug, _): &&(&Mutant, Option<&Record>)| bug.definition.blind;
-    let all: Vec<_> = bugs.iter().collect();
-    let blind: Vec<_> = bugs.iter().filter(is_blind).collect();
     page.push_str(&generated_alone(mutants, scores));
-    page.push_str("## Score of all campaigns together\n\n");
-    put(&mut page, &format!("- {}", score("all mutants", &all)));
-    let records = || all.iter().filter_map(|(_, record)| *record);
-    let directed = records().filter(|record| record.directed.is_some()).count();
-    if directed > 0 {
-        put(&mut page, &format!("- {directed} more fail in a directed run"));
-    }
-    let earlier = all.iter().filter(|(_, record)| record.is_some_and(|record| results.is_earlier(record))).count();
+    page.push_str(RECORDED);
+    let earlier = bugs.iter().filter(|(_, record)| record.is_some_and(|record| results.is_earlier(record))).count();
     if earlier > 0 {
-        put(&mut page, &format!("- {earlier} were last searched for in an earlier source tree"));
-    }
-    if !blind.is_empty() {
-        let of = "mutants marked `blind`";
-        put(&mut page, &format!("- {}", score(of, &blind)));
+        put(&mut page, &format!("{earlier} mutants were last searched for in an earlier source tree."));
     }
     let is_earlier = results.of(CONTROL).is_some_and(|record| results.is_earlier(record));
     let when = if is_earlier { ", in an earlier source tree" } else { "" };
-    put(&mut page, &format!("- control: {}{when}", control(results.of(CONTROL))));
-    page.push_str("\n## Mutants\n\n");
+    put(&mut page, &format!("The control: {}{when}.\n", control(results.of(CONTROL))));
     put(&mut page, "| mutant | origin | found by | check | seeds | CPU s | shrunk to |");
     put(&mut page, "|---|---|---|---|--:|--:|---|");
     bugs.iter().for_each(|(bug, record)| put(&mut page, &row(bug, *record)));
@@ -104,30 +100,6 @@ pub(super) fn page(mutants: &[Mutant], results: &Results, scores: &BTreeMap<Stri
     page + TAIL
 }
 
-/// How many were found, and how fast most of them were.
-fn score(of: &str, bugs: &[&(&Mutant, Option<&Record>)]) -> String {
-    let looked_for: Vec<&Record> = bugs.iter().filter_map(|(_, record)| *record).collect();
-    if looked_for.is_empty() {
-        return format!("{of}: none of {} scored yet", bugs.len());
-    }
-    let found: Vec<_> = looked_for.iter().filter_map(|record| record.median()).collect();
-    let percent = found.len() * 100 / bugs.len().max(1);
-    let mut seeds: Vec<u64> = found.iter().filter_map(|search| Some(search.found.as_ref()?.seeds)).collect();
-    let mut seconds: Vec<f64> = found.iter().map(|search| search.processor_seconds).collect();
-    seeds.sort_unstable();
-    seconds.sort_by(f64::total_cmp);
-    let middle = found.len() / 2;
-    let how_fast = match (seeds.get(middle), seconds.get(middle), seconds.last()) {
-        (Some(seeds), Some(seconds), Some(most)) => {
-            format!("; half of them within {seeds} seeds and {seconds:.1} CPU s, the slowest took {most:.0} CPU s")
-        }
-        _ => String::new(),
-    };
-    let waiting = bugs.len() - looked_for.len();
-    let waiting = if waiting == 0 { String::new() } else { format!("; {waiting} not scored yet") };
-    format!("{of}: found {} of {} ({percent}%){how_fast}{waiting}", found.len(), bugs.len())
-}
-
 fn control(record: Option<&Record>) -> String {
     let Some(record) = record else { return "not run yet".to_string() };
     let seconds: f64 = record.searches.iter().map(|search| search.processor_seconds).sum();
@@ -141,8 +113,9 @@ fn control(record: Option<&Record>) -> String {
 fn row(bug: &Mutant, record: Option<&Record>) -> String {
     let cell = |text: &str| text.replace('|', "\\|");
     let (title, origin) = (cell(&bug.definition.title), cell(&bug.definition.origin));
-    let begin = format!("| [{title}]({}.yaml) | {origin}", bug.name);
-    let Some(record) = record else { return format!("{begin} | not scored yet | | | | |") };
+    let blind = if bug.definition.blind { " `blind`" } else { "" };
+    let begin = format!("| [{title}]({}.yaml){blind} | {origin}", bug.name);
+    let Some(record) = record else { return format!("{begin} | no record | | | | |") };
     match record.median().and_then(|search| Some((search, search.found.as_ref()?))) {
         Some((search, found)) => {
             let (check, seeds, seconds) = (cell(&found.check), found.seeds, search.processor_seconds);
@@ -163,34 +136,51 @@ fn put(page: &mut String, line: &str) {
     writeln!(page, "{line}").expect("writing to a string cannot fail");
 }
 
-/// The totals for each first seed and time limit, and the mutants that were missed.
+/// The score of the search that most mutants got, its misses, and the mutants that got another search.
 fn generated_alone(mutants: &[Mutant], scores: &BTreeMap<String, Score>) -> String {
-    let scored: Vec<(&Mutant, &Score)> = mutants.iter().filter_map(|it| Some((it, scores.get(&it.name)?))).collect();
-    if scored.is_empty() {
-        return String::new();
+    let mut by_search = BTreeMap::<(u64, u64), Vec<(&Mutant, &Score)>>::new();
+    for mutant in mutants {
+        let Some(score) = scores.get(&mutant.name) else { continue };
+        by_search.entry((score.first_seed.unwrap_or(1), score.limit as u64)).or_default().push((mutant, score));
     }
+    let mut searches: Vec<_> = by_search.into_iter().collect();
+    searches.sort_by_key(|(_, scored)| std::cmp::Reverse(scored.len()));
+    let Some((((seed, limit), scored), others)) = searches.split_first() else { return String::new() };
+    let link = |mutant: &Mutant| format!("[{}]({}.yaml)", mutant.definition.title.replace('|', "\\|"), mutant.name);
+
     let mut page = GENERATED.to_string();
-    let search = |score: &Score| (score.first_seed.unwrap_or(1), score.limit as u64);
-    for (seed, limit) in scored.iter().map(|(_, score)| search(score)).collect::<BTreeSet<_>>() {
-        let totals = Totals::of(scored.iter().map(|(_, score)| *score).filter(|score| search(score) == (seed, limit)));
-        put(&mut page, &format!("- from seed {seed}, in {limit} CPU s each, {}", totals.text()));
+    let totals = Totals::of(scored.iter().map(|(_, score)| *score)).text();
+    put(&mut page, &format!("**With `--first-seed {seed} --time {limit}s`, {totals}.**"));
+    let left_out = mutants.iter().filter(|mutant| !mutant.is_control()).count().saturating_sub(scored.len());
+    if left_out > 0 {
+        put(&mut page, &format!("The other {left_out} have no result for this search."));
     }
     put(&mut page, "\n| missed | seeds | reached in | behaved differently in |\n|---|--:|--:|--:|");
     for (mutant, Score { seeds, reached, differed, .. }) in scored.iter().filter(|(_, score)| score.detected.is_none())
     {
-        let title = mutant.definition.title.replace('|', "\\|");
-        put(&mut page, &format!("| [{title}]({}.yaml) | {seeds} | {reached} | {differed} |", mutant.name));
+        put(&mut page, &format!("| {} | {seeds} | {reached} | {differed} |", link(mutant)));
+    }
+    if !others.is_empty() {
+        put(&mut page, "\n| outside the score | `--first-seed` | `--time` | result |\n|---|--:|--:|---|");
+    }
+    for ((seed, limit), scored) in others {
+        for (mutant, score) in scored {
+            let result = if score.detected.is_some() { "detected" } else { "**missed**" };
+            put(&mut page, &format!("| {} | {seed} | {limit}s | {result} |", link(mutant)));
+        }
     }
     page + "\n"
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::super::finder::{Finder, Finding, Search};
     use super::*;
 
     #[test]
-    fn the_page_has_the_score_and_the_misses_in_it() {
+    fn the_page_has_one_score_and_the_misses() {
         let folder = tempfile::tempdir().expect("create a temporary directory");
         let nothing = folder.path().join("nothing");
         let mut results = Results::read(&nothing, &folder.path().join("results.jsonl")).expect("no file");
@@ -225,10 +215,21 @@ mod tests {
             };
             results.add(record).expect("written");
         }
-        let page = page(&mutants, &results, &BTreeMap::new());
-        assert!(page.contains("all mutants: found 1 of 3 (33%); half of them within 17 seeds and 3.2 CPU s"), "{page}");
+        let score = |name: &str, limit: u64, is_detected: bool| {
+            let detected = is_detected.then(|| json!({ "seed": 1, "cpu_seconds": 1, "signature": "" }));
+            let score = json!({
+                "name": name, "patch": "", "source": "", "limit": limit, "seeds": 9, "reached": 2, "differed": 1,
+                "detected": detected,
+            });
+            (name.to_string(), serde_json::from_value(score).expect("a score"))
+        };
+        let scores = BTreeMap::from([score("001-a", 30, true), score("002-b", 30, false), score("003-c", 120, true)]);
+        let page = page(&mutants, &results, &scores);
+        assert!(page.contains("30s`, of 2 mutants: 2 reached, 2 behaved differently, 1 detected (50%)"), "{page}");
+        assert_eq!(page.matches('%').count(), 1, "{page}");
+        assert!(page.contains("| [unseen](003-c.yaml) | 1 | 120s | detected |"), "{page}");
         assert!(page.contains("| [a \\| b](001-a.yaml) | none | library | lost_writes | 17 | 3.2 |  |"), "{page}");
         assert!(page.contains("| **missed** | | | > 3 | |") && page.contains("- **late**"), "{page}");
-        assert!(page.contains("not scored yet") && page.contains("control: not run yet"), "{page}");
+        assert!(page.contains("no record") && page.contains("control: not run yet"), "{page}");
     }
 }
