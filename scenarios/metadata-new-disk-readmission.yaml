@@ -19,7 +19,6 @@ faults:
   - { at: 22s, wipe: { node: n3, down: 1s } }
 expect:
   lost_writes: 0
-  ever_lost_writes: 0
   stale_reads: 0
   linearizable: true
   availability: ">= 50%"

@@ -103,3 +103,24 @@ fn a_lost_disk_loses_writes_of_every_kind_of_keyspace_unless_they_are_replicated
         }
     }
 }
+
+#[test]
+fn an_undone_delete_of_a_set_is_lost_even_if_it_is_repeated() {
+    let again = "{ at: 2200ms, client: c0, kind: delete, key: k0 }";
+    for (target, later) in [("carts", ""), ("carts", again), ("cells", ""), ("cells", again)] {
+        let lines = format!(
+            "cluster: {{ nodes: 1, metadata: true }}\nworkload: {{ target: {target}, duration: 3s, operations: [\
+             {{ at: 0s, client: c0, kind: write, key: k0 }}, {{ at: 400ms, client: c0, kind: delete, key: k0 }}, {later}] }}\n\
+             faults: [{{ at: 500ms, restore_backup: {{ node: n1, taken: 300ms, down: 10ms }} }}]\n{EXPECT}"
+        );
+        assert_eq!(row(&scenario(&lines).run(1).facts, "ever_lost_writes").observed, "1", "{lines}");
+    }
+}
+
+#[test]
+fn a_write_that_a_node_with_a_corrupt_disk_may_still_serve_is_in_doubt() {
+    let lines =
+        "cluster: { nodes: 1 }\nworkload: { duration: 2s }\nfaults: [{ at: 1s, bit_rot: { node: n1, file: current } }]";
+    let facts = scenario(&format!("{lines}\n{EXPECT}")).run(1).facts;
+    assert_eq!(row(&facts, "ever_lost_writes").held, Held::Undecided);
+}

@@ -72,7 +72,7 @@ fn told(budget: &Budget, nodes: &BTreeMap<NodeId, Damage>) -> String {
         .iter()
         .map(|(node, damage)| match damage {
             Damage::Refuses => format!("{node} may refuse to serve"),
-            Damage::Gone => format!("{node} was rebuilt"),
+            Damage::Gone => format!("{node} lost its disk"),
             Damage::Forgets => format!("{node} may lose data"),
         })
         .collect();

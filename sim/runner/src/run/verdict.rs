@@ -57,6 +57,8 @@ pub(super) struct Found {
     /// The writes that the final reads miss.
     pub(super) lost_writes: Findings,
     pub(super) ever_lost_writes: Findings,
+    /// Further writes that no disk had, but a running node may have.
+    pub(super) writes_in_doubt: usize,
     /// The result of the durability ledger; `None` if the run stores no rows.
     balance: Option<Balance>,
     pub(super) stale: Findings,
@@ -136,6 +138,7 @@ fn examine(
 ) -> Found {
     let mut losses = ledger::losses(plan, observed, history);
     let balance = ledger::check(plan, observed, &last, &mut losses);
+    let of_all_kinds = last.clone();
     let last = if sets.is_some() { FinalValues::new() } else { last };
     let reads = stale_reads::check(index);
     let mut lost_writes = lost_writes::check(index, &last, observed.settled_micros);
@@ -161,8 +164,16 @@ fn examine(
         false => Findings::default(),
     };
     losses.observe_reads(&stale, |read| ledger::is_conclusive(plan, read));
+    let mut at_the_end: Vec<&Anomaly> = lost_writes.anomalies.iter().collect();
+    // The cart checker reports a lost removal only as a resurrection, which in a final value has no read.
+    if plan.workload.target.kind() == Some(KeyspaceKind::Siblings) {
+        losses.observe_reads(&resurrections, |read| ledger::is_conclusive(plan, read));
+        at_the_end.extend(resurrections.anomalies.iter().filter(|anomaly| anomaly.operations.len() == 1));
+    }
+    let (ever_lost_writes, writes_in_doubt) = losses.close(&of_all_kinds, &at_the_end);
     Found {
-        ever_lost_writes: losses.close(&lost_writes),
+        ever_lost_writes,
+        writes_in_doubt,
         balance,
         lost_writes,
         stale,

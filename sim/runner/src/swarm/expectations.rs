@@ -68,12 +68,12 @@ fn guarantees(plan: &Scenario) -> Vec<Check> {
     let kind = plan.workload.target.kind();
     if kind.is_none() {
         // Each setting goes through Raft, so levels and clocks do not matter.
-        let strict = [
-            Check::Bound(Metric::LostWrites, NONE),
-            Check::Bound(Metric::EverLostWrites, NONE),
-            Check::Bound(Metric::StaleReads, NONE),
-            Check::Linearizable(true),
-        ];
+        let mut strict = vec![Check::Bound(Metric::LostWrites, NONE)];
+        // Settings are not followed on the disks, so beyond the budget this check would be undecided.
+        if plan.budget().keeps() {
+            strict.push(Check::Bound(Metric::EverLostWrites, NONE));
+        }
+        strict.extend([Check::Bound(Metric::StaleReads, NONE), Check::Linearizable(true)]);
         let converged = (plan.cluster.node_count > 1).then_some(Check::Converged);
         return strict.into_iter().chain(converged).collect();
     }

@@ -6,16 +6,19 @@
 //!   beaten by an earlier write (beaten.rs), or missing from the final read ─────────────────▶ lost
 //! ```
 //!
-//! A missing write may still be in a message, a hint or a memtable. It is not lost if it returns from there.
+//! A missing write may still be in a message, a hint or a memtable. It is not lost if it returns from there. A node that runs on a
+//! corrupt disk may serve what no image shows, so such a write is only in doubt.
 
 use std::collections::BTreeMap;
 
 use cluster::versioning::Stamp;
 
 use super::beaten::{Versions, beaten};
+use super::undone::{delete_of, undone};
 use super::writes::{Model, Presence, Writes, acknowledged_micros};
 use super::{Clocks, KeyState, Stored};
 use crate::check::describe::{mutation, seconds};
+use crate::check::lost_writes::FinalValues;
 use crate::check::removals::Rewrites;
 use crate::check::{Anomaly, AnomalyKind, Findings};
 use crate::history::{History, Operation, OperationKind, Outcome};
@@ -70,6 +73,8 @@ struct Absence {
     at_micros: u64,
     /// The read that missed it; `None` for a snapshot.
     read: Option<u32>,
+    /// Whether a running node may have had it in memory.
+    is_doubtful: bool,
 }
 
 struct Key<'h> {
@@ -112,6 +117,9 @@ impl<'h> Losses<'h> {
         let mut missing = Vec::new();
         for (name, key) in &self.keys {
             let mut state = None;
+            if matches!(self.sources.model, Model::Siblings | Model::Cells) {
+                missing.extend(undone(&self.sources, &key.writes, state.insert(state_of(name)), at_micros));
+            }
             for (write, until_micros) in &key.obligations {
                 if (write.invoked_micros..*until_micros).contains(&at_micros)
                     && self.is_missing(&key.writes, write, state.get_or_insert_with(|| state_of(name)), at_micros)
@@ -158,7 +166,13 @@ impl<'h> Losses<'h> {
     }
 
     /// Processes the next snapshot, which lacks the writes `missing`.
-    pub(crate) fn observe(&mut self, at_micros: u64, missing: Vec<u32>, state_of: impl Fn(&str) -> KeyState) {
+    pub(crate) fn observe(
+        &mut self,
+        at_micros: u64,
+        missing: Vec<u32>,
+        is_corrupt_node_running: bool,
+        state_of: impl Fn(&str) -> KeyState,
+    ) {
         let mut states = BTreeMap::new();
         let mut absences = std::mem::take(&mut self.absences);
         absences.retain(|id, _| {
@@ -167,32 +181,50 @@ impl<'h> Losses<'h> {
             !state.keepers.iter().filter_map(|node| state.copies.get(node)).any(|row| self.holds(row, write))
         });
         for id in missing {
-            absences.entry(id).or_default().push(Absence { at_micros, read: None });
+            let is_doubtful = is_corrupt_node_running && state_of(&self.operation(id).key).corruption.is_some();
+            absences.entry(id).or_default().push(Absence { at_micros, read: None, is_doubtful });
         }
         self.absences = absences;
     }
 
-    /// Takes the stale reads for which `is_conclusive` says that they would have found any copy.
-    pub(crate) fn observe_reads(&mut self, stale: &Findings, is_conclusive: impl Fn(&Operation) -> bool) {
-        for anomaly in &stale.anomalies {
+    /// Takes the anomalies of reads for which `is_conclusive` says that they would have found any copy.
+    pub(crate) fn observe_reads(&mut self, wrong: &Findings, is_conclusive: impl Fn(&Operation) -> bool) {
+        for anomaly in &wrong.anomalies {
             let [read, write, ..] = anomaly.operations[..] else { continue };
             let read = self.operation(read);
-            if is_conclusive(read) {
-                let absence = Absence { at_micros: read.invoked_micros, read: Some(read.id) };
-                self.absences.entry(write).or_default().push(absence);
+            let Outcome::Ok { value } = &read.outcome else { continue };
+            if let Some(missed) = self.missed(write, value, read.invoked_micros).filter(|_| is_conclusive(read)) {
+                let absence = Absence { at_micros: read.invoked_micros, read: Some(read.id), is_doubtful: false };
+                self.absences.entry(missed).or_default().push(absence);
             }
         }
     }
 
-    /// All lost writes, each once. `at_the_end` are the findings of the final reads.
-    pub(crate) fn close(self, at_the_end: &Findings) -> Findings {
+    /// What a wrong read has missed: the write that its anomaly names, or the delete of that write if it was returned.
+    fn missed(&self, id: u32, returned: &Option<String>, at_micros: u64) -> Option<u32> {
+        let write = self.operation(id);
+        if !contains(returned, write) {
+            return Some(id);
+        }
+        delete_of(&self.keys.get(write.key.as_str())?.writes, write, at_micros)
+    }
+
+    /// All lost writes, each once, and how many more are in doubt. `at_the_end` are the anomalies of the final values `last`.
+    pub(crate) fn close(self, last: &FinalValues, at_the_end: &[&Anomaly]) -> (Findings, usize) {
+        let final_value = |key: &str| last.get(key).unwrap_or(&None);
         let mut lost = BTreeMap::new();
+        let mut doubtful = Vec::new();
         for (id, absences) in &self.absences {
             let write = self.operation(*id);
+            if contains(final_value(&write.key), write) {
+                continue;
+            }
             let seen_micros = self.last_seen_micros(write);
             let lasting = absences.iter().filter(|absence| seen_micros < Some(absence.at_micros));
-            if let Some(absence) = lasting.min_by_key(|absence| absence.at_micros) {
-                lost.insert(*id, self.destroyed(write, absence));
+            match lasting.min_by_key(|absence| (absence.is_doubtful, absence.at_micros)) {
+                Some(absence) if absence.is_doubtful => doubtful.push(*id),
+                Some(absence) => drop(lost.insert(*id, self.destroyed(write, absence))),
+                None => {}
             }
         }
         let destroyed_micros: BTreeMap<u32, u64> = lost.iter().map(|(id, loss)| (*id, loss.at_micros)).collect();
@@ -204,14 +236,16 @@ impl<'h> Losses<'h> {
                 }
             }
         }
-        for anomaly in at_the_end.anomalies.iter().filter(|anomaly| anomaly.kind == AnomalyKind::LostWrite) {
-            if let Some(id) = anomaly.operations.first() {
-                lost.insert(*id, anomaly.clone());
+        for anomaly in at_the_end {
+            let named = anomaly.operations.first();
+            if let Some(id) = named.and_then(|id| self.missed(*id, final_value(&anomaly.key), anomaly.at_micros)) {
+                lost.insert(id, Anomaly { kind: AnomalyKind::LostWrite, ..(*anomaly).clone() });
             }
         }
+        doubtful.retain(|id| !lost.contains_key(id));
         let writes = self.keys.values().flat_map(|key| key.writes.all());
         let examined = writes.filter(|write| write.outcome.is_ok()).count() as u64;
-        Findings { examined, anomalies: lost.into_values().collect() }.sorted()
+        (Findings { examined, anomalies: lost.into_values().collect() }.sorted(), doubtful.len())
     }
 
     /// The last time at which a read or a replica certainly had the write.
@@ -233,7 +267,7 @@ impl<'h> Losses<'h> {
     fn destroyed(&self, write: &Operation, absence: &Absence) -> Anomaly {
         let at = seconds(absence.at_micros);
         match absence.read.map(|id| self.operation(id)) {
-            None => loss(write, None, absence.at_micros, format!("it was on no disk at {at}")),
+            None => loss(write, None, absence.at_micros, format!("no disk had a readable copy at {at}")),
             Some(read) => {
                 let how = format!("a read at level {} missed it at {at}, and it never returned", read.consistency);
                 loss(write, Some(read), acknowledged_micros(read), how)
@@ -244,6 +278,11 @@ impl<'h> Losses<'h> {
     fn operation(&self, id: u32) -> &'h Operation {
         &self.sources.history.operations[id as usize]
     }
+}
+
+/// Whether the result of a read includes the value of a write.
+fn contains(returned: &Option<String>, write: &Operation) -> bool {
+    returned.iter().flat_map(|values| values.split(' ')).any(|value| Some(value) == write.written.as_deref())
 }
 
 fn beaten_by(write: &Operation, winner: &Operation) -> Anomaly {

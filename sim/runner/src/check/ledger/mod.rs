@@ -19,6 +19,7 @@ mod clocks;
 mod losses;
 #[cfg(test)]
 mod tests;
+mod undone;
 mod writes;
 
 use std::collections::BTreeMap;
@@ -44,7 +45,7 @@ pub(crate) struct Stored {
     pub(crate) values: Vec<String>,
     /// Hash of the stored bytes. It distinguishes tombstones without interpreting their timestamps.
     pub(crate) fingerprint: Option<u64>,
-    /// The version of the row, if a key has one row.
+    /// The version of the row; for cells, that of the newest tombstone.
     pub(crate) version: Option<Stamp>,
 }
 

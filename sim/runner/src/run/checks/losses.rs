@@ -24,6 +24,12 @@ pub(super) fn at_any_time(Context { plan, observed, found, .. }: &Context<'_>) -
             if a linearizable read or a read of all replicas missed it"
                 .to_string();
         measured.is_lower_bound = !plan.budget_with(&budget::damaged(observed)).keeps();
+    } else if found.writes_in_doubt > 0 {
+        measured.text += &format!(", and {} in doubt", found.writes_in_doubt);
+        measured.caveat =
+            "some writes were on no readable disk, but a node with a corrupt disk may have had them in memory"
+                .to_string();
+        measured.is_lower_bound = true;
     }
     measured
 }

@@ -99,7 +99,7 @@ pub(super) fn check(
             let written = Opened::new(snapshot, &mut reader_of_written);
             missing = losses.missing(at_micros, |key| written.key(model, &snapshot.placements, key));
         }
-        losses.observe(at_micros, missing, state_of);
+        losses.observe(at_micros, missing, snapshot.is_corrupt_node_running, state_of);
     }
     let close = |(ledger, (.., last)): (Ledger<'_>, (_, _, _, _))| ledger.close(last, observed.settled_micros);
     let mut balances = ledgers.into_iter().zip(keyspaces).map(close);

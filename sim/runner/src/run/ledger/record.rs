@@ -34,6 +34,7 @@ pub(in crate::run) struct Snapshot {
     /// The placements since the previous snapshot; the last is the current one.
     pub(super) placements: Vec<Arc<Placement>>,
     pub(super) corrupt: BTreeMap<NodeId, Cause>,
+    pub(super) is_corrupt_node_running: bool,
     /// The node that loses copies right afterwards, and what is left of its disk.
     pub(super) loss: Option<(NodeId, Cause, Option<DiskImage>)>,
 }
@@ -192,7 +193,15 @@ impl Recorder {
         self.follow_placement(cluster);
         let state = self.lock();
         let (placements, corrupt) = (state.placements.clone(), state.corrupt.clone());
-        Snapshot { at_micros: self.simulator.now_micros(), disks: cluster.disks(), placements, corrupt, loss: None }
+        let is_corrupt_node_running = corrupt.keys().any(|node| cluster.member(*node).machine.is_running());
+        Snapshot {
+            is_corrupt_node_running,
+            at_micros: self.simulator.now_micros(),
+            disks: cluster.disks(),
+            placements,
+            corrupt,
+            loss: None,
+        }
     }
 
     fn keep(&self, snapshot: Snapshot) {

@@ -119,7 +119,7 @@ fn add(rows: &mut Rows, models: &Models, engine_key: &Bytes, row: Bytes) {
     let (Some(key), Some(decoded)) = (key_name(model, engine_key), decode(model, row.clone())) else { return };
     let stored = rows.entry(key).or_default();
     stored.values.extend(decoded.values);
-    stored.version = decoded.version;
+    stored.version = stored.version.max(decoded.version);
     stored.fingerprint = Some(xxh3_64_with_seed(&row, stored.fingerprint.unwrap_or(0)));
 }
 
@@ -143,7 +143,11 @@ pub(super) fn decode(model: Model, row: Bytes) -> Option<Stored> {
     }
     let row = Row::decode(row).ok()?;
     let values = row.value.iter().map(|value| value_text(value)).collect();
-    Some(Stored { values, fingerprint: None, version: (model != Model::Cells).then_some(row.stamp) })
+    Some(Stored {
+        values,
+        fingerprint: None,
+        version: (model != Model::Cells || row.value.is_none()).then_some(row.stamp),
+    })
 }
 
 /// The length-delimited protobuf fields at a path of tags; `None` if the message is malformed.
