@@ -4,7 +4,7 @@
 //!   a node works      it has run without a restart, with an accurate clock and untouched by faults, for `recovers_within`
 //!   a request is due  its coordinator works, and so do enough of its key's replicas, of the members and of the voters
 //!   a violation       due requests keep failing: through one node, or in one partition
-//!   vacuous           no request was due, or none after an outage
+//!   vacuous           no request was due, none after an outage, or the workload ends in one
 //! ```
 //!
 //! Faults on other nodes may stay. Single failures are tolerated, because frames are lost and writers conflict in a healthy cluster too.
@@ -230,6 +230,12 @@ struct Streaks {
 }
 
 impl Streaks {
+    /// A run of failures that has not ended, and is long enough to become a violation.
+    fn unfinished(&self) -> Option<String> {
+        let (of, (_, count)) = self.open.iter().find(|(_, (_, count))| *count >= FAILURES_LEAST)?;
+        Some(format!("the last {count} {of} failed"))
+    }
+
     fn note(&mut self, of: String, at_micros: u64, failure: Option<&str>) {
         let Some(failure) = failure else {
             self.open.remove(&of);
@@ -305,9 +311,12 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed, anomalies: &mut Vec<An
             streaks.note(format!("readiness checks of {node}"), during.start - zero, failure.as_deref());
         }
     }
-    let (held, result, note) = match (streaks.violation, unjudged.violation) {
+    let unfinished = streaks.unfinished().or(unjudged.unfinished());
+    let (held, result, note) = match (streaks.violation, unjudged.violation.or(unfinished)) {
         (Some(violation), _) => (Held::No, "no", violation),
-        (None, Some(outage)) => (Held::Vacuous, "unknown", format!("no request was due after an outage: {outage}")),
+        (None, Some(outage)) => {
+            (Held::Vacuous, "unknown", format!("the workload ended before a recovery could be judged: {outage}"))
+        }
         (None, None) if streaks.examined == 0 => (Held::Vacuous, "unknown", "no request was due".to_string()),
         (None, None) => (Held::Yes, "yes", String::new()),
     };
@@ -376,7 +385,7 @@ mod tests {
     fn an_outage_is_a_violation_only_while_enough_nodes_have_worked_for_long_enough() {
         assert_eq!(verdict(&[3], 10, "timed out"), Held::No, "a quorum works throughout");
         assert_eq!(verdict(&[2, 3], 4, "timed out"), Held::No, "the outage outlasts its cause");
-        assert_eq!(verdict(&[2, 3], 6, "timed out"), Held::Yes);
+        assert_eq!(verdict(&[2, 3], 6, "timed out"), Held::Vacuous, "the run ends too early to tell");
         assert_eq!(verdict(&[1], 10, "timed out"), Held::Vacuous, "no recovery was examined");
         assert_eq!(verdict(&[3], 10, "the node is overloaded"), Held::Yes);
     }

@@ -102,7 +102,7 @@ pub(in crate::run) fn latency(
     ExpectationFact {
         name: format!("latency {percentile}{of}{}", if includes_failed { ", failed ones too" } else { "" }),
         demanded: is.to_string(),
-        observed: time_text(micros),
+        observed: if counted.is_empty() { "none".to_string() } else { time_text(micros) },
         examined: counted.len() as u64,
         held,
         note,
