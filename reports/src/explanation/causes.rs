@@ -13,6 +13,8 @@ use super::Explanation;
 pub enum Need {
     /// Without it, no run failed the check.
     Needed,
+    /// Without it this seed passes the check, but another one fails.
+    NeededBySeed,
     /// The scenario is invalid without it.
     Required,
     /// The time ran out.
@@ -31,7 +33,6 @@ pub(super) struct Part {
 /// The scenario without its removed parts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct ShrunkRun {
-    seed: u64,
     detail: String,
     other_seeds: u64,
     other_seeds_failing: u64,
@@ -43,9 +44,9 @@ impl Explanation {
         self.parts.push(Part { key, value, need });
     }
 
-    /// Says how the scenario fails with `seed` and without its removed parts, and with how many other seeds.
-    pub fn set_shrunk_run(&mut self, seed: u64, detail: String, other_seeds_failing: u64, other_seeds: u64) {
-        self.shrunk = Some(ShrunkRun { seed, detail, other_seeds, other_seeds_failing });
+    /// Says how the scenario fails without its removed parts, and with how many other seeds.
+    pub fn set_shrunk_run(&mut self, detail: String, other_seeds_failing: u64, other_seeds: u64) {
+        self.shrunk = Some(ShrunkRun { detail, other_seeds, other_seeds_failing });
     }
 
     pub(super) fn parts_with(&self, need: Need) -> Vec<String> {
@@ -56,7 +57,8 @@ impl Explanation {
     /// The parts that shrinking could not remove, under their introductions.
     pub(super) fn remaining_parts(&self) -> Vec<(&'static str, Vec<String>)> {
         let groups = [
-            (Need::Needed, "The failure disappears without any one of these:"),
+            (Need::Needed, "The shrunk scenario passes without any one of these:"),
+            (Need::NeededBySeed, "This seed needs these, but another seed fails without them:"),
             (Need::Required, "The rest of the scenario is invalid without these:"),
             (Need::Untested, "The time ran out before these were tested:"),
         ];
@@ -69,14 +71,17 @@ impl Explanation {
         let mut sentences = Vec::new();
         let removed = self.parts_with(Need::Removed).len();
         if removed > 0 {
-            sentences.push(format!("Shrinking removed {removed} of {} faults and settings.", self.parts.len()));
+            sentences.push(format!(
+                "Shrinking removed {removed} of {} faults and settings; they may include a second cause.",
+                self.parts.len()
+            ));
         }
-        let Some(ShrunkRun { seed, detail, other_seeds, other_seeds_failing }) = &self.shrunk else { return sentences };
+        let Some(ShrunkRun { detail, other_seeds, other_seeds_failing }) = &self.shrunk else { return sentences };
         if removed == self.parts.len() {
             sentences.push("The check fails with the default settings and without faults.".to_string());
         }
         if *detail != self.detail {
-            sentences.push(format!("What is left fails with seed {seed}: {detail}."));
+            sentences.push(format!("What is left fails too: {detail}."));
         }
         sentences.push(if *other_seeds_failing == 0 {
             format!("None of {other_seeds} other seeds fails: timing matters, and a listed part may only preserve it.")

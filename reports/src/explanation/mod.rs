@@ -18,6 +18,9 @@ use self::causes::{Part, ShrunkRun};
 pub use self::history::KeyOperation;
 use crate::facts::{FaultFact, RunFacts};
 
+/// Fewer replays from each moment do not locate one.
+const REPLAYS_LEAST: u64 = 8;
+
 /// Why a run failed. Times are microseconds since the workload began.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Explanation {
@@ -123,6 +126,9 @@ impl Explanation {
         let Some((before, after)) = self.steepest_rise() else {
             return "No moment stands out: the share that fails never rises.".to_string();
         };
+        if after.replays < REPLAYS_LEAST {
+            return format!("With fewer than {REPLAYS_LEAST} replays from each moment, a rise may be chance.");
+        }
         let during = self.faults.iter().filter(|fault| (before.at_micros..=after.at_micros).contains(&fault.at_micros));
         let during: String =
             during.map(|fault| format!(" In that time a fault begins: {} {}.", fault.name, fault.targets)).collect();

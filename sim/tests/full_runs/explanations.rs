@@ -118,3 +118,16 @@ fn a_peak_of_memory_is_traced_to_large_values() {
     let settings = "workload: { duration: 300ms, value_bytes: 64KiB }";
     assert_causes(settings, &[], "memory: '<= 100KiB'", &["value_bytes"]);
 }
+
+#[test]
+fn a_fault_that_this_seed_needs_stays_although_another_seed_fails_without_it() {
+    let settings = "workload: { duration: 6s, consistency: { read: one } }";
+    let plan = scenario(&format!(
+        "{settings}\nfaults: [{{ at: 2s, for: 2s, isolate: {{ node: n1 }} }}]\nexpect: {{ stale_reads: 0 }}"
+    ));
+    let calm = sim::scenario::Scenario { faults: Vec::new(), ..plan.clone() };
+    let seed = (1..20).find(|seed| calm.run(*seed).facts.anomalies.is_empty()).expect("a seed without a race");
+    let text =
+        explain(&plan, seed, &Effort { branches: 0, jobs: 1, deadline: None }, &|_| ()).expect("it fails").text();
+    assert!(text.contains("- faults: { at: 2s"), "{text}");
+}

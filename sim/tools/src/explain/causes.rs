@@ -13,7 +13,7 @@ use super::{Effort, detail, same_failure};
 use crate::campaign::shrink::concrete::concrete;
 use crate::scenario::{Part, Parts, Scenario};
 
-/// A removal shifts the random choices, so a part stays only if the check passes without it with this many more seeds.
+/// A removal shifts the random choices, so a part that the seed needs is also left out with this many other seeds.
 const OTHER_SEEDS: u64 = 6;
 
 /// Up to this many occurrences of recurring and random faults are examined one by one.
@@ -39,7 +39,7 @@ pub(super) fn add(
         progress,
         kept: parts.all().to_vec(),
         tested: Vec::new(),
-        seed: scenario.seed,
+
         failure: unmet.clone(),
     };
     search.remove_groups(parts.all());
@@ -49,8 +49,8 @@ pub(super) fn add(
         explanation.add_part(part.key.clone(), part.value.clone(), need);
     }
     if let Some(shrunk) = parts.with_only(&search.kept).filter(|_| !effort.is_spent()) {
-        let failing = search.failures_with_other_seeds(&shrunk).len() as u64;
-        explanation.set_shrunk_run(search.seed, detail(&search.failure), failing, OTHER_SEEDS);
+        let failing = search.other_seeds_failing(&shrunk);
+        explanation.set_shrunk_run(detail(&search.failure), failing, OTHER_SEEDS);
     }
 }
 
@@ -58,9 +58,8 @@ struct Search<'s> {
     parts: &'s Parts,
     effort: &'s Effort,
     progress: &'s dyn Fn(String),
-    /// With these parts and `seed`, the check fails as `failure` says.
+    /// With these parts, the check fails as `failure` says.
     kept: Vec<Part>,
-    seed: u64,
     failure: ExpectationFact,
     /// The parts that could not be removed, and why not when that was last tried.
     tested: Vec<(Part, Need)>,
@@ -94,27 +93,20 @@ impl Search<'_> {
         (self.progress)(format!("shrinking: {} faults and settings are left", self.kept.len()));
         let rest: Vec<Part> = self.kept.iter().filter(|part| !group.contains(part)).cloned().collect();
         let Some(candidate) = self.parts.with_only(&rest) else { return Need::Required };
-        let mut found = self.failure_with(&candidate, self.seed);
-        if found.is_none() && tries_other_seeds {
-            found = self.failures_with_other_seeds(&candidate).into_iter().next();
-        }
-        let Some((seed, failure)) = found else { return Need::Needed };
+        // Another seed may fail for another reason, so it never replaces the run that is being explained.
+        let Some(failure) = same_failure(candidate.run(candidate.seed).facts, &self.failure) else {
+            let do_others_fail = tries_other_seeds && self.other_seeds_failing(&candidate) > 0;
+            return if do_others_fail { Need::NeededBySeed } else { Need::Needed };
+        };
         self.kept = rest;
-        self.seed = seed;
         self.failure = failure;
         Need::Removed
     }
 
-    fn failure_with(&self, candidate: &Scenario, seed: u64) -> Option<(u64, ExpectationFact)> {
-        Some((seed, same_failure(candidate.run(seed).facts, &self.failure)?))
-    }
-
-    fn failures_with_other_seeds(&self, candidate: &Scenario) -> Vec<(u64, ExpectationFact)> {
-        let Self { seed, failure, .. } = self;
-        self.effort.run_all(OTHER_SEEDS, |number| {
-            let seed = seed.wrapping_add(number + 1);
-            Some((seed, same_failure(candidate.run(seed).facts, failure)?))
-        })
+    fn other_seeds_failing(&self, candidate: &Scenario) -> u64 {
+        let failure = &self.failure;
+        let run = |number| same_failure(candidate.run(candidate.seed.wrapping_add(number + 1)).facts, failure);
+        self.effort.run_all(OTHER_SEEDS, run).len() as u64
     }
 
     fn need_of(&self, part: &Part) -> Need {
