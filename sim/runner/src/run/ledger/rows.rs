@@ -10,7 +10,6 @@ use std::path::Path;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use cluster::cells::Address;
 use cluster::versioning::Row;
 use cluster::world::NodeId;
 use engine::{Db, Direction, Options};
@@ -116,7 +115,7 @@ async fn scan(
 fn add(rows: &mut Rows, models: &Models, engine_key: &Bytes, row: Bytes) {
     let cold = || models.cold.get(cold::index_of(engine_key.get(PREFIX_BYTES..)?)?).copied();
     let Some(model) = (if is_of_workload(engine_key) { models.own } else { cold() }) else { return };
-    let (Some(key), Some(decoded)) = (key_name(model, engine_key), decode(model, row.clone())) else { return };
+    let (Some(key), Some(decoded)) = (key_name(engine_key), decode(model, row.clone())) else { return };
     let stored = rows.entry(key).or_default();
     stored.values.extend(decoded.values);
     stored.version = stored.version.max(decoded.version);
@@ -127,11 +126,10 @@ pub(super) fn is_of_workload(engine_key: &[u8]) -> bool {
     engine_key.get(PREFIX_BYTES) == Some(&b'k')
 }
 
-/// The key as the history names it.
-pub(super) fn key_name(model: Model, engine_key: &Bytes) -> Option<String> {
-    let key = engine_key.slice(PREFIX_BYTES.min(engine_key.len())..);
-    let key = if model == Model::Cells { Address::of_key(&key).ok()?.row } else { key };
-    String::from_utf8(key.to_vec()).ok()
+/// The key as the history names it. In the key of a cell or of its tombstone, a zero byte ends that name.
+pub(super) fn key_name(engine_key: &[u8]) -> Option<String> {
+    let name = engine_key.get(PREFIX_BYTES..)?.split(|byte| *byte == 0).next()?;
+    String::from_utf8(name.to_vec()).ok()
 }
 
 /// The value names and the version of a row.

@@ -33,7 +33,7 @@ impl StoreWatch {
             let Some(shared) = weak.upgrade().filter(|_| rows::is_of_workload(engine_key)) else { return };
             let (simulator, stores) = &*shared;
             let engine_key = Bytes::copy_from_slice(engine_key);
-            let Some(key) = rows::key_name(model, &engine_key) else { return };
+            let Some(key) = rows::key_name(&engine_key) else { return };
             let row = row.map(|row| rows::decode(model, Bytes::copy_from_slice(row)).unwrap_or_default());
             let mut stores = stores.lock().unwrap_or_else(PoisonError::into_inner);
             stores.logs.entry(key).or_default().note(simulator.now_micros() - zero_micros, row);
