@@ -18,6 +18,7 @@ pub mod contract;
 pub mod disk;
 pub mod network;
 pub mod observer;
+mod outcome;
 pub mod quantity;
 pub mod rng;
 pub mod tasks;
@@ -27,6 +28,7 @@ pub use clock::{Clock, Instant, WallTime};
 pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Space};
 pub use network::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
 pub use observer::{Limit, invariant, probe};
+pub use outcome::Outcome;
 pub use rng::Rng;
 pub use tasks::{TaskEnd, TaskHandle, Tasks};
 

@@ -11,7 +11,7 @@ use std::time::{Instant as SystemInstant, SystemTime, UNIX_EPOCH};
 use tokio::runtime::Handle;
 
 use super::standalone_runtime;
-use crate::world::{Clock, Instant, WallTime};
+use stormglass_world::{Clock, Instant, WallTime};
 
 /// The process's real clocks. All instances share one origin.
 #[derive(Debug, Clone, Copy)]

@@ -18,8 +18,8 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::RealWorld;
 use super::file::{Cached, fill_cached};
-use crate::world::contract;
-use crate::world::{Access, Disk, DiskErrorKind, File, Rng, TaskHandle, Tasks, World};
+use stormglass_world::contract;
+use stormglass_world::{Access, Disk, DiskErrorKind, File, Rng, TaskHandle, Tasks, World};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_real_world_keeps_the_contract() {

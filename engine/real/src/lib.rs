@@ -37,7 +37,7 @@ use rand::TryRng as _;
 use rand::rngs::SysRng;
 use tokio::runtime::{Builder, Runtime};
 
-use super::{Buggify, Rng, World};
+use stormglass_world::{Buggify, Rng, World};
 
 /// The world of a production process.
 #[derive(Debug, Clone)]

@@ -28,7 +28,7 @@ use tokio::runtime::Handle;
 
 use super::blocking::may_block;
 use super::file::RealFile;
-use crate::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, Space};
+use stormglass_world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, Space};
 
 /// How much of a file is overwritten at a time.
 const OVERWRITE_BYTES: usize = 1 << 20;

@@ -30,7 +30,7 @@ use tokio::sync::Mutex;
 
 use super::disk::on_io_thread;
 use super::tasks::background;
-use crate::world::{Access, DiskError, DiskErrorKind, File};
+use stormglass_world::{Access, DiskError, DiskErrorKind, File};
 
 /// An append of at most this many bytes is copied into the page cache on the caller's thread.
 const INLINE_APPEND_BYTES_MAX: usize = 256 * 1024;

@@ -14,7 +14,8 @@
 //!
 //! A world also decides whether to trigger rare but legal behaviour ([`Buggify`]). The real one never does.
 
-pub mod real;
+#[doc(inline)]
+pub use stormglass_real_world as real;
 
 pub use stormglass_world::{
     Access, Buggify, Clock, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Instant, Limit,

@@ -16,19 +16,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+pub use stormglass_world::Outcome;
 
 use crate::format::{Fault, Sequence};
 use crate::limits::{MAX_BATCH_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES};
 use crate::world::DiskError;
-
-/// Whether a failed operation may have taken effect.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Outcome {
-    /// The operation was not applied and never will be.
-    NotApplied,
-    /// The operation may or may not be present after the engine is reopened.
-    Unknown,
-}
 
 /// An engine error.
 #[derive(Debug, Clone, thiserror::Error)]

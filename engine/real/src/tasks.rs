@@ -25,7 +25,7 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::task::JoinHandle;
 
 use super::blocking::{block_on_io_thread, may_block};
-use crate::world::{TaskEnd, TaskHandle, Tasks};
+use stormglass_world::{TaskEnd, TaskHandle, Tasks};
 
 /// Futures larger than this are boxed first, because tokio moves a task about six times while starting and finishing it.
 const MOVED_BYTES_MAX: usize = 256;

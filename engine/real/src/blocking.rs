@@ -87,7 +87,7 @@ pub(super) fn block_on_io_thread(future: impl Future<Output = ()>) {
     block_on(future);
 }
 
-/// [`block_on`] for a future without a result. [`crate::blocking`] uses it.
+/// [`block_on`] for a future without a result. The engine's `blocking` module uses it.
 pub fn wait(future: Pin<&mut (dyn Future<Output = ()> + '_)>) {
     block_on(future);
 }
