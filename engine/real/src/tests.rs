@@ -19,7 +19,7 @@ use tokio::runtime::{Builder, Runtime};
 use super::RealWorld;
 use super::file::{Cached, fill_cached};
 use stormglass_world::contract;
-use stormglass_world::{Access, Disk, DiskErrorKind, File, Rng, TaskHandle, Tasks, World};
+use stormglass_world::{Access, AnyWorld, Disk, DiskErrorKind, File, Rng, TaskHandle, Tasks, World};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_real_world_keeps_the_contract() {
@@ -31,6 +31,20 @@ async fn the_real_world_keeps_the_contract() {
 async fn the_real_world_keeps_the_contract_on_one_thread() {
     let folder = tempfile::tempdir().unwrap();
     contract::conforms(&RealWorld::new(), folder.path()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_erased_world_keeps_the_contract() {
+    let folder = tempfile::tempdir().unwrap();
+    let world = AnyWorld::new(RealWorld::new());
+    contract::conforms(&world, folder.path()).await;
+    contract::sides::a_panic_is_reported(world.tasks()).await;
+}
+
+#[tokio::test]
+async fn an_erased_world_is_not_wrapped_again() {
+    let world = AnyWorld::new(RealWorld::new());
+    assert!(std::ptr::eq(AnyWorld::new(world.clone()).clock(), world.clock()));
 }
 
 #[tokio::test]

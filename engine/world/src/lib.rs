@@ -6,12 +6,14 @@
 //!   clock, disk, tasks, rng   the parts of a `World`            network    frames, which a `ClusterWorld` adds
 //!   buggify                   rare but legal behaviour          contract   checks that an implementation keeps the guarantees
 //!   observer                  probes, invariants and limits     quantity   sizes and counts with units
+//!   any                       type-erased worlds, for code that is compiled once
 //! ```
 //!
 //! Each trait documents what it does and does not guarantee. Only optional optimisations have a default body, so an incomplete
-//! implementation does not compile. Dispatch is static. Functions take the narrowest trait they need: one that only reads files is
+//! implementation does not compile. Functions take the narrowest trait they need: one that only reads files is
 //! generic over `Disk`, not `World`.
 
+pub mod any;
 pub mod buggify;
 pub mod clock;
 pub mod contract;
@@ -23,6 +25,7 @@ pub mod quantity;
 pub mod rng;
 pub mod tasks;
 
+pub use any::{AnyClusterWorld, AnyWorld};
 pub use buggify::{Buggify, linger};
 pub use clock::{Clock, Instant, WallTime};
 pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Space};

@@ -1,0 +1,170 @@
+//! Type-erased worlds, so that code written against them is compiled once for all implementations.
+//!
+//! ```text
+//!   AnyClusterWorld ──┬─▶ AnyWorld ──▶ AnyClock, AnyDisk (AnyFile, AnyLock), AnyTasks (AnyTaskHandle)
+//!                     └─▶ AnyNetwork
+//! ```
+//!
+//! Every method calls the implementation's at once, and the future it returns polls and drops the implementation's future when it is
+//! itself polled or dropped. Erasure therefore does not change a simulation's trace. A synchronous call allocates nothing, a call that
+//! returns a future boxes it, and a spawn also boxes the handle. Erasing an erased value returns it as it is.
+
+mod clock;
+mod disk;
+mod file;
+mod future;
+mod network;
+mod tasks;
+
+use std::any::Any;
+use std::fmt;
+use std::sync::Arc;
+
+pub use clock::AnyClock;
+pub use disk::{AnyDisk, AnyLock};
+pub use file::AnyFile;
+pub use future::BoxFuture;
+pub use network::AnyNetwork;
+pub use tasks::{AnyTaskHandle, AnyTasks};
+
+use crate::{Buggify, ClusterWorld, Rng, World};
+
+/// A [`World`] of any type. Cloning it increments one reference count.
+#[derive(Clone)]
+pub struct AnyWorld(Arc<Parts>);
+
+struct Parts {
+    clock: AnyClock,
+    disk: AnyDisk,
+    tasks: AnyTasks,
+    buggify: Buggify,
+    /// Owns the original world, which lives as long as any clone of the erased one.
+    rng: Box<dyn Fn(&str) -> Rng + Send + Sync>,
+}
+
+impl AnyWorld {
+    /// Erases the type of `world`. An [`AnyWorld`] or an [`AnyClusterWorld`] is not wrapped again.
+    pub fn new(world: impl World) -> Self {
+        if let Some(erased) = downcast::<Self>(&world) {
+            return erased.clone();
+        }
+        if let Some(erased) = downcast::<AnyClusterWorld>(&world) {
+            return erased.0.world.clone();
+        }
+        Self(Arc::new(Parts {
+            clock: AnyClock::new(world.clock().clone()),
+            disk: AnyDisk::new(world.disk().clone()),
+            tasks: AnyTasks::new(world.tasks().clone()),
+            buggify: world.buggify().clone(),
+            rng: Box::new(move |label| world.rng(label)),
+        }))
+    }
+}
+
+impl World for AnyWorld {
+    type Clock = AnyClock;
+    type Disk = AnyDisk;
+    type Tasks = AnyTasks;
+
+    #[inline]
+    fn clock(&self) -> &AnyClock {
+        &self.0.clock
+    }
+
+    #[inline]
+    fn disk(&self) -> &AnyDisk {
+        &self.0.disk
+    }
+
+    #[inline]
+    fn tasks(&self) -> &AnyTasks {
+        &self.0.tasks
+    }
+
+    fn rng(&self, label: &str) -> Rng {
+        (self.0.rng)(label)
+    }
+
+    #[inline]
+    fn buggify(&self) -> &Buggify {
+        &self.0.buggify
+    }
+}
+
+/// A [`ClusterWorld`] of any type. Cloning it increments one reference count.
+#[derive(Clone)]
+pub struct AnyClusterWorld(Arc<ClusterParts>);
+
+struct ClusterParts {
+    network: AnyNetwork,
+    world: AnyWorld,
+}
+
+impl AnyClusterWorld {
+    /// Erases the type of `world`. An [`AnyClusterWorld`] is not wrapped again.
+    pub fn new(world: impl ClusterWorld) -> Self {
+        if let Some(erased) = downcast::<Self>(&world) {
+            return erased.clone();
+        }
+        let network = AnyNetwork::new(world.network().clone());
+        Self(Arc::new(ClusterParts { network, world: AnyWorld::new(world) }))
+    }
+}
+
+impl World for AnyClusterWorld {
+    type Clock = AnyClock;
+    type Disk = AnyDisk;
+    type Tasks = AnyTasks;
+
+    #[inline]
+    fn clock(&self) -> &AnyClock {
+        self.0.world.clock()
+    }
+
+    #[inline]
+    fn disk(&self) -> &AnyDisk {
+        self.0.world.disk()
+    }
+
+    #[inline]
+    fn tasks(&self) -> &AnyTasks {
+        self.0.world.tasks()
+    }
+
+    fn rng(&self, label: &str) -> Rng {
+        self.0.world.rng(label)
+    }
+
+    #[inline]
+    fn buggify(&self) -> &Buggify {
+        self.0.world.buggify()
+    }
+}
+
+impl ClusterWorld for AnyClusterWorld {
+    type Network = AnyNetwork;
+
+    #[inline]
+    fn network(&self) -> &AnyNetwork {
+        &self.0.network
+    }
+}
+
+/// The optimiser decides this at compile time, and removes the branch that is not taken.
+#[inline]
+fn downcast<T: Any>(value: &impl Any) -> Option<&T> {
+    (value as &dyn Any).downcast_ref()
+}
+
+/// The traits do not require `Debug`, so an erased value shows only its name.
+macro_rules! debug_by_name {
+    ($($name:ident),*) => {$(
+        impl fmt::Debug for $name {
+            fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+                formatter.write_str(stringify!($name))
+            }
+        }
+    )*};
+}
+
+debug_by_name!(AnyWorld, AnyClusterWorld, AnyClock, AnyDisk, AnyFile, AnyLock, AnyTasks, AnyNetwork);
