@@ -17,7 +17,6 @@
 
 mod coverage;
 mod manifest;
-mod protocol;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -29,7 +28,7 @@ use serde::Serialize;
 
 pub use self::coverage::Coverage;
 pub use self::manifest::Manifest;
-pub(crate) use self::protocol::{BackupReply, BackupRequest, HoldRequest, HoldStage, HoldState};
+pub(crate) use crate::api::{BackupReply, BackupRequest, HoldRequest, HoldStage, HoldState};
 use crate::metadata::{FOLDER, mark_restored};
 use crate::replica::is_of_group;
 

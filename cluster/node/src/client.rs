@@ -11,6 +11,7 @@ mod backups;
 mod batch;
 mod cells;
 mod changes;
+mod compat;
 mod documents;
 mod feed;
 mod maintenance;
@@ -28,9 +29,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::Clock;
 
+use self::compat::LastExpiries;
 use crate::access::{Credential, Origin};
 use crate::api::{self, Encoding, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
-use crate::compat::client::LastExpiries;
 use crate::coordinator::{Completed, Failure, Level};
 use crate::limits;
 use crate::message::{Header, Message};
@@ -42,7 +43,7 @@ use crate::wire::{self, BackupState, HotState, RepairState};
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use session::Session;
 
-pub use crate::api::{MigrationReport, Unconverted};
+pub use crate::api::{Change, MigrationReport, Unconverted};
 pub use crate::feed::{Cursor, NotACursor};
 pub use crate::register::Requirement;
 pub use crate::versioning::{Expiry, TransactionId};
@@ -51,7 +52,7 @@ pub use batch::{BatchPut, Written};
 pub use cells::{Cell, CellPage};
 pub use changes::{Changed, Condition};
 pub use documents::Patched;
-pub use feed::{BuildProgress, Change, Events, Start, Watch};
+pub use feed::{BuildProgress, Events, Start, Watch};
 pub use pool::Pool;
 pub use queries::{Found, Wanted};
 pub use reads::Entry;
@@ -373,7 +374,7 @@ impl<W: ClusterWorld> Client<W> {
 
     /// Sends one request and waits for its reply.
     async fn execute<R: Rpc>(&mut self, request: R, timeout: Duration) -> Reported<R::Reply> {
-        self.exchange(R::KIND, request.into(), timeout).await.of::<R>()
+        self.exchange(R::KIND, request.into(), timeout).await.and_then(R::from_reply)
     }
 
     async fn exchange(&mut self, kind: api::Kind, request: api::Request, timeout: Duration) -> Reported<api::Reply> {
@@ -389,10 +390,7 @@ impl<W: ClusterWorld> Client<W> {
             reply = self.reply(kind, request, micros(timeout), &mut asked) => return reply,
             () = &mut deadline => {}
         }
-        Reported {
-            result: Err(Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {asked}"))),
-            report: None,
-        }
+        Reported::new(Err(Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {asked}"))), None)
     }
 
     async fn reply(
@@ -410,13 +408,13 @@ impl<W: ClusterWorld> Client<W> {
             return node.execute((*identity, number), origin, request, timeout_micros).await;
         }
         let request = request.encode(Encoding::Released, timeout_micros);
-        let sent = request.encoding();
+        let sent = Encoding::of(&request);
         self.world.network().send(Peer::Node(self.node), Message::Request(request).encode(Header::new(number, (0, 0))));
         loop {
             let (from, frame) = self.world.network().recv().await;
             let Ok((header, Message::Reply(reply))) = Message::decode(frame) else { continue };
             if from == Peer::Node(self.node) && header.request == number {
-                return Reported::decode(kind, sent, reply);
+                return api::Reply::decode(kind, sent, reply);
             }
         }
     }

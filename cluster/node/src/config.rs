@@ -31,12 +31,13 @@ mod raw;
 mod security;
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 use engine::{Durability, Options};
+use stormglass_group::is_wildcard;
 
 pub use self::raw::VARIABLE_PREFIX;
 use self::raw::{RawConfig, Size, with_nearest_key};
@@ -395,12 +396,6 @@ fn check_advertised(address: &str) -> Result<(), String> {
         ));
     }
     Ok(())
-}
-
-/// Whether `host:port` stands for all interfaces of the machine that binds it, as `0.0.0.0:7101` does.
-pub(crate) fn is_wildcard(address: &str) -> bool {
-    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
-    host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())
 }
 
 /// Finds the line of a key, for errors detected after parsing.

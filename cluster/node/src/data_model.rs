@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+pub(crate) use crate::api::Stated;
 use crate::documents::{DocumentError, Modification, check};
 use crate::metadata::{Keyspaces, Tracking};
 use crate::outcome::{Error, ErrorCode};
@@ -132,15 +133,6 @@ impl DataModel for Provisional {
     fn has_indexes(&self) -> bool {
         true
     }
-}
-
-/// What a writer says about the schema version of its value.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Stated {
-    Nothing,
-    /// It is derived from a value that this keyspace has just served.
-    AsServed,
-    Version(u32),
 }
 
 /// A keyspace's data model with the catalog of one moment. The default keyspace has neither.

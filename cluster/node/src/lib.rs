@@ -28,8 +28,6 @@
 
 #![warn(missing_docs, unreachable_pub)]
 
-pub mod access;
-mod api;
 pub mod backup;
 pub mod client;
 mod compat;
@@ -37,17 +35,14 @@ pub mod config;
 mod context;
 pub mod coordinator;
 mod data_model;
+pub mod documents;
 pub mod embedded;
 mod feed;
 mod healing;
 mod hints;
 mod kinds;
-pub mod maintenance;
 pub mod metadata;
-mod model;
 pub mod node;
-mod protocol;
-pub mod raft;
 mod register;
 mod repair;
 pub mod replica;
@@ -66,9 +61,17 @@ pub mod world;
 
 #[doc(hidden)]
 pub use api::{RequestClass, describe_request};
-pub use model::{cells, documents, limits, tables, versioning};
-use model::{internal_keys, order};
-pub use protocol::{Feature, outcome, replica_set, ring, wire};
-use protocol::{message, rpc};
+#[doc(hidden)]
+pub use compat::causes::is_caused_by_clients;
+use stormglass_api as api;
+pub use stormglass_api::maintenance;
+pub use stormglass_model::{cells, limits, tables, versioning};
+use stormglass_model::{internal_keys, order};
+#[doc(hidden)]
+pub use stormglass_protocol::message::Unreleased;
+pub use stormglass_protocol::{Feature, access, outcome, replica_set, ring, wire};
+use stormglass_protocol::{message, rpc};
+#[doc(inline)]
+pub use stormglass_raft as raft;
 use telemetry::{hot, status};
 pub use telemetry::{metrics, system, vitals};

@@ -340,10 +340,8 @@ impl<W: ClusterWorld> Node<W> {
     ) -> Reported<Reply> {
         let (sender, reply) = oneshot::channel();
         self.dispatch.submit(number, origin, Incoming::Decoded(request, timeout_micros), ReplyTo::InProcess(sender));
-        let ended = |_| Reported {
-            result: Err(Error::unknown(ErrorCode::Internal, "the request ended without a reply")),
-            report: None,
-        };
+        let ended =
+            |_| Reported::new(Err(Error::unknown(ErrorCode::Internal, "the request ended without a reply")), None);
         reply.await.unwrap_or_else(ended)
     }
 

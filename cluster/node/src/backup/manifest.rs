@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use engine::Error;
 use engine::world::{Access, Disk, DiskError, DiskErrorKind, File};
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 
 use super::Coverage;
 use crate::world::NodeId;
@@ -45,6 +46,15 @@ pub struct Manifest {
 }
 
 impl Manifest {
+    /// As a request carries it.
+    pub(crate) fn to_json(&self) -> Box<RawValue> {
+        serde_json::value::to_raw_value(self).expect("the keys of its maps are strings")
+    }
+
+    pub(crate) fn from_json(json: &RawValue) -> Result<Self, serde_json::Error> {
+        serde_json::from_str(json.get())
+    }
+
     /// Why the backup is incomplete; `None` if it is complete.
     pub fn defect(&self) -> Option<String> {
         if !self.is_committed {

@@ -72,7 +72,7 @@ pub async fn back_up_cluster<W: ClusterWorld>(
     let mut attempts = 0;
     let mut manifest = loop {
         let manifest = driver.describe(ids.next_u64(), number, without).await?;
-        driver.run(&BackupRequest::Checkpoint { manifest: manifest.clone() }, &manifest, &mut |_, _| ()).await;
+        driver.run(&BackupRequest::Checkpoint { manifest: manifest.to_json() }, &manifest, &mut |_, _| ()).await;
         attempts += 1;
         let has_placement_changed = driver.has_reply(&BackupReply::PlacementChanged);
         let copies = driver.is_done();

@@ -6,52 +6,17 @@
 //!
 //! A change that the scan missed was committed after the note, and is therefore published after it.
 
-use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::WallTime;
 
 use super::pool::placement_of;
-use super::reads::wall_time;
-use super::{Client, Cursor, Row};
-use crate::api::{BuildStatus, FeedPage, ReadFeed, Sequenced, malformed};
+use super::{Change, Client, Cursor, Row};
+use crate::api::{BuildStatus, FeedPage, ReadFeed, malformed};
 use crate::outcome::{Error, ErrorCode};
 use crate::ring::Placement;
-use crate::versioning::{Stamp, TransactionId};
 use crate::world::ClusterWorld;
-
-/// One committed change of a key. Values are as they are stored, so a migration's conversions appear as changes.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Change {
-    /// The key's partition.
-    pub shard: u16,
-    /// It rises within the shard, with gaps.
-    pub sequence: u64,
-    /// The key.
-    pub key: Bytes,
-    /// The version that the write returned.
-    pub version: Stamp,
-    /// `None` if the key had no value.
-    pub old_value: Option<Bytes>,
-    /// `None` for a deletion.
-    pub value: Option<Bytes>,
-    /// When the new value expires.
-    pub expires: Option<WallTime>,
-    /// The transaction that made it.
-    pub transaction: Option<TransactionId>,
-    /// Whether it deletes a value whose TTL has passed.
-    pub is_expiry: bool,
-}
-
-impl Cursor {
-    /// Continues after a change. That lets a reader store its place in the middle of a page.
-    pub fn advance(&mut self, change: &Change) {
-        self.seek(change.shard, change.sequence + 1);
-    }
-}
 
 /// Where a [`Watch`] begins.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -173,19 +138,8 @@ impl<W: ClusterWorld> Client<W> {
             return Err(Error::not_applied(ErrorCode::Unavailable, reason));
         }
         watch.cursor = Some(next);
-        let change = |Sequenced { shard, sequence, change }| Change {
-            shard: shard as u16,
-            sequence,
-            version: change.version(),
-            key: change.key,
-            old_value: change.old,
-            value: change.new,
-            expires: wall_time(NonZeroU64::new(change.expires_micros)),
-            transaction: change.transaction,
-            is_expiry: change.is_expiry,
-        };
         let is_at_end = is_at_end && watch.rows_from.is_none();
-        Ok(Events { rows: Vec::new(), changes: changes.into_iter().map(change).collect(), is_at_end })
+        Ok(Events { rows: Vec::new(), changes: changes.into_iter().map(Change::from).collect(), is_at_end })
     }
 
     /// The progress of a unique index of a keyspace, or with `None` of its feed.
@@ -212,5 +166,5 @@ impl<W: ClusterWorld> Client<W> {
 }
 
 fn of_read(error: Error) -> Error {
-    Error { outcome: crate::outcome::Outcome::NotApplied, ..error }
+    error.with_outcome(crate::outcome::Outcome::NotApplied)
 }

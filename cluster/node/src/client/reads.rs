@@ -56,7 +56,7 @@ impl<W: ClusterWorld> Client<W> {
     /// ```
     pub async fn read(&mut self, key: Bytes, level: impl Into<Option<Level>>, timeout: Duration) -> Reported<Entry> {
         if let Err(error) = limits::check_key(&key) {
-            return Reported { result: Err(error.into()), report: None };
+            return Reported::new(Err(error.into()), None);
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let token = self.token(&key);

@@ -85,7 +85,8 @@ impl RawSecurity {
             Some("permissive") => true,
             Some(other) => return Err(("mode", format!("invalid mode `{other}`: expected enforced or permissive"))),
         };
-        let mut policy = Policy { is_permissive, ..Policy::default() };
+        let mut policy = Policy::default();
+        policy.is_permissive = is_permissive;
         if let Some(names) = self.admin_certificates {
             names.iter().try_for_each(|name| check_principal_name(name)).map_err(|why| ("admin_certificates", why))?;
             policy.admin_certificates = names.into_iter().collect();

@@ -51,7 +51,7 @@ impl Access {
         let action = action.to_string();
         let target = format!("{target:.255}");
         let outcome = failure.code.as_str();
-        self.audit(|| AuditEvent { principal, action, target, outcome, is_denied: true, address });
+        self.audit(|| AuditEvent::denied(principal, action, target, outcome, address));
     }
 
     /// Checks a permission. `action` names the request in the audit log.
@@ -65,7 +65,7 @@ impl Access {
 impl<W: ClusterWorld> NodeContext<W> {
     /// Identifies a caller. `action` names the request in the audit log.
     pub(crate) fn authenticate(&self, origin: &Origin, action: &str) -> Result<Caller, Error> {
-        let Origin { credential, address } = origin;
+        let Origin { credential, address, .. } = origin;
         let Some(security) = self.access.security.get() else { return Ok(Caller::NODE) };
         let stored = || Some((self.confirmed_principals()?, self.coordinator.load().replica().guarded_time()));
         let caller = security.policy.authenticate(credential, stored).map(|caller| caller.at(*address));

@@ -65,7 +65,7 @@ pub(crate) struct Outcome<T, W: ClusterWorld> {
 impl<T, W: ClusterWorld> Outcome<T, W> {
     /// The outcome of a request that involved no quorum.
     pub(crate) fn of(result: Result<T, Error>) -> Self {
-        Self { completed: Reported { result, report: None }, follow_up: None }
+        Self { completed: Reported::new(result, None), follow_up: None }
     }
 
     pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Outcome<U, W> {

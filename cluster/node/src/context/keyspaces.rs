@@ -12,6 +12,7 @@ use std::time::Duration;
 use engine::world::{Clock, Instant};
 
 use super::NodeContext;
+pub(crate) use crate::api::Access;
 use crate::cells::Former;
 use crate::coordinator::Coordinator;
 use crate::data_model::{DataModel, Provisional, Rules};
@@ -25,13 +26,6 @@ const POLL: Duration = Duration::from_millis(5);
 
 /// Creates the data model of a kind, or of a registered name. Returns `None` for a name that this build lacks.
 pub(crate) type ModelFactory = fn(&Kind, Option<&str>, &[Former]) -> Option<Arc<dyn DataModel>>;
-
-/// Selects which of a keyspace's default consistency levels applies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Access {
-    Read,
-    Write,
-}
 
 /// The routing parameters of a client request.
 #[derive(Clone)]

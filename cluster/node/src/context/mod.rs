@@ -6,6 +6,7 @@
 mod access;
 mod epochs;
 mod keyspaces;
+mod peers;
 
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -17,6 +18,7 @@ use engine::world::{Clock, Tasks};
 pub(crate) use self::epochs::{FollowUp, FollowUpRunner, Operation, Outcome};
 use self::keyspaces::Coordinators;
 pub(crate) use self::keyspaces::{Access, ModelFactory, Route, Target};
+pub(crate) use self::peers::Sent;
 use crate::config::NodeConfig;
 use crate::coordinator::Coordinator;
 use crate::limits::MAX_TIMEOUT_MICROS;

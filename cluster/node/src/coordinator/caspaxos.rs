@@ -199,7 +199,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let Tried { completed, newer_epoch } = match self.begin_agreement(agreement) {
             Ok((asking, mut report)) => match self.look(agreement, &asking, &mut report).await {
                 Some(round) => self.conclude(agreement, round, report).0,
-                None => return Tried { completed: Reported { result: Ok(None), report: None }, newer_epoch: None },
+                None => return Tried { completed: Reported::new(Ok(None), None), newer_epoch: None },
             },
             Err(tried) => *tried,
         };
@@ -237,7 +237,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             Round::Beaten | Round::Silence => unreachable!("another ballot follows these"),
         };
         report.took_micros = self.micros_since(agreement.started);
-        (Tried { completed: Reported { result, report: Some(report) }, newer_epoch }, late)
+        (Tried { completed: Reported::new(result, Some(report)), newer_epoch }, late)
     }
 
     /// Whether other nodes have recently proposed for a key.

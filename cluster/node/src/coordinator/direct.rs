@@ -86,6 +86,6 @@ impl<W: ClusterWorld> Coordinator<W> {
         let took_micros = self.micros_since(started);
         let answers = BTreeMap::from([(self.node, Answer { said, after_micros: Some(took_micros), repaired: false })]);
         let report = ConsistencyReport { level, required: 1, coordinator: self.node, answers, took_micros };
-        Tried { completed: Reported { result: Ok(result), report: Some(report) }, newer_epoch: None }
+        Tried { completed: Reported::new(Ok(result), Some(report)), newer_epoch: None }
     }
 }

@@ -200,7 +200,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut report = late.operation.report.clone();
         report.took_micros = self.micros_since(started);
         late.hedge.trim(&mut report);
-        let completed = Reported { result, report: Some(report) };
+        let completed = Reported::new(result, Some(report));
         let unfinished = completed.result.is_ok() && (late.awaits_answers() || !late.operation.stale().is_empty());
         let tried = Tried { completed, newer_epoch: late.operation.newer_epoch };
         (tried, unfinished.then_some(late))

@@ -57,7 +57,7 @@ use crate::rpc::{Exchange, Exchanges, RequestNumbers};
 use crate::swim::DownNodes;
 use crate::versioning::ReadRow;
 use crate::versioning::{ClockWatch, Expires, HybridClock, Row, Stamp};
-use crate::wire::{self, ReplicaPut};
+use crate::wire::ReplicaPut;
 use crate::world::{ClusterWorld, NodeId};
 
 pub use availability::{Demand, Shortfall};
@@ -93,7 +93,7 @@ pub(crate) struct Tried<T> {
 
 impl<T> Tried<T> {
     pub(crate) fn refused(failure: Error) -> Self {
-        Self { completed: Reported { result: Err(failure), report: None }, newer_epoch: None }
+        Self { completed: Reported::new(Err(failure), None), newer_epoch: None }
     }
 
     /// Marks a failure as unknown if an earlier step may have stored the write.
@@ -103,7 +103,7 @@ impl<T> Tried<T> {
     }
 
     fn given_up(failure: Error, report: ConsistencyReport) -> Self {
-        Self { completed: Reported { result: Err(failure), report: Some(report) }, newer_epoch: None }
+        Self { completed: Reported::new(Err(failure), Some(report)), newer_epoch: None }
     }
 }
 
@@ -317,7 +317,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let newer_epoch = operation.newer_epoch;
         let mut report = operation.report;
         report.took_micros = self.micros_since(write.started);
-        let completed = Reported { result: result.map(|()| write.stamp), report: Some(report) };
+        let completed = Reported::new(result.map(|()| write.stamp), Some(report));
         (Tried { completed, newer_epoch }, late)
     }
 
@@ -422,20 +422,6 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     fn micros_since(&self, started: Instant) -> u64 {
         self.world.clock().now().saturating_since(started).as_micros() as u64
-    }
-}
-
-impl From<Stamp> for wire::Version {
-    fn from(stamp: Stamp) -> Self {
-        Self { time: stamp.time, node: u32::from(stamp.node.0) }
-    }
-}
-
-impl TryFrom<wire::Version> for Stamp {
-    type Error = std::num::TryFromIntError;
-
-    fn try_from(version: wire::Version) -> Result<Self, Self::Error> {
-        Ok(Self { time: version.time, node: NodeId(u16::try_from(version.node)?) })
     }
 }
 

@@ -161,7 +161,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 }
                 result => result,
             };
-        Tried { completed: Reported { result, report: None }, newer_epoch }
+        Tried { completed: Reported::new(result, None), newer_epoch }
     }
 
     /// Continues an empty page until it has a row. Tombstones and expired rows count towards a replica's limit, so a client with a small

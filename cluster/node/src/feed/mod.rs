@@ -11,7 +11,6 @@
 //!
 //! This module does no I/O; `replication/feed` does. `explore.rs` checks the rules.
 
-mod cursor;
 #[cfg(test)]
 mod explore;
 
@@ -21,7 +20,8 @@ use bytes::Bytes;
 use engine::world::Limit;
 use prost::Message;
 
-pub use self::cursor::{Cursor, NotACursor};
+pub(crate) use crate::api::Segment;
+pub use crate::api::{Cursor, NotACursor};
 use crate::versioning::{Stamp, StoredChange};
 
 /// The sequence numbers of one segment.
@@ -32,16 +32,6 @@ pub(crate) const APPEND_MAX: Limit<usize> = Limit::new("changes in an append to 
 
 /// A head is rewritten by every append, so it is kept small.
 const HEAD_BYTES: Limit<usize> = Limit::new("bytes in the head of a feed shard", 8 << 10, 1);
-
-/// Consecutive changes of a shard.
-#[derive(Clone, PartialEq, Eq, Message)]
-pub(crate) struct Segment {
-    #[prost(message, repeated, tag = "1")]
-    pub(crate) changes: Vec<StoredChange>,
-    /// When the last was appended, in microseconds since 1970.
-    #[prost(uint64, tag = "2")]
-    pub(crate) appended_micros: u64,
-}
 
 /// The end of a shard.
 #[derive(Clone, PartialEq, Eq, Message)]

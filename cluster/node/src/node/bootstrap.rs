@@ -13,7 +13,9 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::config::{NodeConfig, is_wildcard};
+use stormglass_group::is_wildcard;
+
+use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, ConfiguredNodes, Founding, Group, Member};

@@ -65,7 +65,7 @@ impl<W: ClusterWorld> Inbox<W> {
             return Metrics::add(&self.context.metrics.client_duplicates, 1);
         }
         let (encoding, incoming) = match message {
-            Message::Request(request) => (request.encoding(), Incoming::Encoded(request)),
+            Message::Request(request) => (Encoding::of(&request), Incoming::Encoded(request)),
             _ => (Encoding::Released, Incoming::NotARequest),
         };
         let origin = self.context.access.origin(client);
@@ -104,7 +104,7 @@ impl<W: ClusterWorld> Inbox<W> {
                 // It waits for other nodes, whose replies need the same budget. The sender's budget for clients covers it.
                 drop(held);
                 let number = (ClientId(u64::from(node.0)), header.request);
-                let reply_to = ReplyTo::Node(node, request.encoding());
+                let reply_to = ReplyTo::Node(node, Encoding::of(&request));
                 self.service.submit(number, &Credential::Node.into(), Incoming::Encoded(request), reply_to);
             }
             (Message::Reply(reply), _) => {

@@ -21,7 +21,6 @@
 
 mod acceptor;
 mod batch;
-mod condition;
 #[cfg(test)]
 mod explore;
 #[cfg(test)]
@@ -35,13 +34,13 @@ mod update;
 
 use crate::versioning::{ReadRow, Stamp};
 
+pub use crate::api::{Condition, Requirement};
+pub(crate) use crate::api::{Current, Resolution, Upkeep};
 pub(crate) use acceptor::{Acceptor, Promise, Refused};
 pub(crate) use batch::{BATCH_MAX, Decision, Newest, decide, is_observation};
-pub use condition::{Condition, Requirement};
 pub(crate) use leadership::Leadership;
-pub(crate) use proposer::{Ended, Proposer, Standing, Tally, Upkeep, Vote, Wanted};
-pub(crate) use state::Resolution;
-pub(crate) use update::{Current, Effect, Rejection, Update, Written};
+pub(crate) use proposer::{Ended, Proposer, Standing, Tally, Vote, Wanted};
+pub(crate) use update::{Effect, Rejection, Update, Written};
 
 /// A CASPaxos ballot, ordered by epoch, promise and stamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

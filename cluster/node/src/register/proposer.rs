@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::world::probe;
 
-use super::{Ballot, Current, Effect, Rejection, Resolution, Update, Written};
+use super::{Ballot, Current, Effect, Rejection, Resolution, Update, Upkeep, Written};
 use crate::replica_set::Configuration;
 use crate::versioning::{Applied, Holder, Intent, ReadRow, RequestId, Stamp, StoredChange, covers};
 use crate::world::NodeId;
@@ -27,19 +27,6 @@ pub(crate) enum Wanted {
     /// The same as the intent of a transaction.
     Stage(Holder, Update),
     Upkeep(Upkeep),
-}
-
-/// What nodes do to a row for transactions and feeds. Each can be repeated.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Upkeep {
-    /// Applies or removes the intent of a decided transaction, if the key still has it.
-    Resolve(Resolution),
-    /// Reads the key with a proposal, which outranks whatever a minority holds, and reaches every replica.
-    Rewrite,
-    /// Reads the changes that this feed lacks.
-    ReadOutbox(u32),
-    /// Removes the changes up to this version, which the feed has.
-    Trim(Stamp),
 }
 
 /// The row that a replica reports.

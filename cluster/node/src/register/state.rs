@@ -4,11 +4,8 @@
 //!   resolve a decided intent ─▶ delete an expired value ─▶ write, or stage an intent ─▶ the row to propose
 //! ```
 
-use super::{Ballot, Current, Ended, Newest, Written};
-use crate::versioning::{Agreed, Cause, Holder, Intent, Outbox, ReadRow, Receipts, Row, Stamp, Tagged, TransactionId};
-
-/// A transaction, and whether it has committed.
-pub(crate) type Resolution = (TransactionId, bool);
+use super::{Ballot, Current, Ended, Newest, Resolution, Written};
+use crate::versioning::{Agreed, Cause, Holder, Intent, Outbox, ReadRow, Receipts, Row, Stamp, Tagged};
 
 #[derive(Debug, Clone)]
 pub(super) struct State {

@@ -4,24 +4,10 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::api::Current;
 use crate::documents::DocumentError;
 use crate::outcome::Error;
-use crate::versioning::{Expires, ReadRow, Stamp, Tagged};
-
-/// The state of a register.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Current {
-    pub(crate) value: Option<Tagged>,
-    /// A tombstone has a version; a key that was never written has none.
-    pub(crate) version: Option<Stamp>,
-}
-
-impl Current {
-    pub(crate) fn of(row: Option<&ReadRow>) -> Self {
-        let version = row.map(ReadRow::version).filter(|version| *version != Stamp::NEVER);
-        Self { value: row.and_then(ReadRow::tagged), version }
-    }
-}
+use crate::versioning::{Expires, Tagged};
 
 /// A value to write, or a tombstone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

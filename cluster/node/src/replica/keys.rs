@@ -13,6 +13,9 @@ use bytes::{BufMut, Bytes, BytesMut};
 
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 
+// A row can hold a value, the value of an intent, and an outbox that is not yet full.
+const _: () = assert!(2 * crate::limits::MAX_VALUE_BYTES + (2 << 20) <= engine::limits::MAX_VALUE_BYTES);
+
 /// Bytes before the user key.
 pub(crate) const PREFIX_BYTES: usize = 6;
 

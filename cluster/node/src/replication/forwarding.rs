@@ -45,7 +45,7 @@ pub(super) async fn forward<W: ClusterWorld>(
     let mut completed = context.call_node(proposer, Box::new(request), timeout).await.unwrap_or_else(|| {
         probe("forwarding: the proposer does not answer");
         let reason = format!("timed out waiting for {proposer}, which proposes for this contended key");
-        Reported { result: Err(Error::unknown(ErrorCode::Timeout, reason)), report: None }
+        Reported::new(Err(Error::unknown(ErrorCode::Timeout, reason)), None)
     });
     let failure = completed.result.as_ref().err().filter(|failure| !failure.code.is_caller_error());
     // A timeout neither prolongs the forwarding nor ends it: the proposer may only be slow, and competing with it would keep it slow.

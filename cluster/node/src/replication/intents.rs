@@ -200,3 +200,18 @@ pub(super) async fn consult_record<W: ClusterWorld>(
         }
     }
 }
+
+impl<W: ClusterWorld> NodeContext<W> {
+    /// Answers for a transaction of this node.
+    pub(crate) async fn await_transaction(&self, AwaitTransaction { id, wounds, waits }: AwaitTransaction) -> Phase {
+        if wounds && self.transactions.wound(id) {
+            probe("transaction: an older request aborts a younger one");
+        }
+        let undecided: &[Phase] = if waits { &[Phase::Pending, Phase::Committing] } else { &[Phase::Committing] };
+        tokio::select! {
+            biased;
+            phase = self.transactions.leaves(id, undecided) => phase,
+            () = self.sleep(AwaitTransaction::WAIT) => self.transactions.phase(id),
+        }
+    }
+}

@@ -171,7 +171,7 @@ impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Propo
             if !matches!(outcome.completed.result, Ok(Ended::Blocked(_) | Ended::Covered(..))) {
                 return outcome;
             }
-            let Reported { result, report } = context.detach(outcome);
+            let Reported { result, report, .. } = context.detach(outcome);
             let obstacle = result.expect("it was just matched");
             let passing = intents::pass(context, (self.target, &self.key), obstacle, &mut approach, self.deadline);
             let result = match passing.await {
@@ -183,7 +183,7 @@ impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Propo
                 }
                 Err(failure) => Err(self.agreement.failed(failure)),
             };
-            return Outcome { completed: Reported { result, report }, follow_up: None };
+            return Outcome { completed: Reported::new(result, report), follow_up: None };
         }
     }
 }

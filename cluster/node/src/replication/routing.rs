@@ -17,8 +17,8 @@ use std::time::Duration;
 use engine::world::{Clock, Instant, probe};
 
 use super::linearizable::{Role, execute_as, look};
-use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Sent};
-use crate::context::{NodeContext, Outcome, Target};
+use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
+use crate::context::{NodeContext, Outcome, Sent, Target};
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::rpc::Numbered;
 use crate::versioning::RequestId;
@@ -137,7 +137,7 @@ impl<W: ClusterWorld> Routed<'_, W> {
             let now = clock.now();
             if now >= deadline {
                 let reason = format!("timed out waiting for {node}, which proposes for this key");
-                return Next::Reply(Reported { result: Err(Error::unknown(ErrorCode::Timeout, reason)), report: None });
+                return Next::Reply(Reported::new(Err(Error::unknown(ErrorCode::Timeout, reason)), None));
             }
             if now >= self.started + timeout {
                 check = deadline;
@@ -185,7 +185,7 @@ impl<W: ClusterWorld> Routed<'_, W> {
         }
         Some(match failure.code {
             ErrorCode::Timeout => {
-                Next::Reply(Reported { result: Err(failure.unknown_if(may_have_applied)), ..completed })
+                Next::Reply(Reported::new(Err(failure.unknown_if(may_have_applied)), completed.report))
             }
             code if code.is_caller_error() || matches!(code, ErrorCode::Overloaded | ErrorCode::Conflict) => {
                 self.target.coordinator.note_answered(node);

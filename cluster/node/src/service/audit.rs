@@ -4,9 +4,10 @@
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
+use super::rules::with_rule;
 use crate::access::{AuditEvent, Caller, Token};
 use crate::api::Request;
-use crate::backup::BackupRequest;
+use crate::backup::{BackupRequest, Manifest};
 use crate::metadata::command::{self, Command};
 use crate::outcome::Error;
 
@@ -22,31 +23,30 @@ pub(super) struct Action {
     pub(super) is_polled: bool,
 }
 
-impl Request {
-    /// `Some` for a request that changes the cluster or starts maintenance.
-    pub(super) fn action(&self) -> Option<Action> {
-        let (target, is_polled) = match self {
-            Self::Metadata(request) => match &**request {
-                command::Request::Change(command) => return Some(command_action(command)),
-                command::Request::Status
-                | command::Request::Read { .. }
-                | command::Request::CheckRecovery
-                | command::Request::Rejoin { mode: command::RejoinMode::List, .. } => return None,
-                command::Request::Transfer { to } => (to.to_string(), false),
-                command::Request::Bootstrap(_) | command::Request::Rejoin { .. } | command::Request::Recover => {
-                    (String::new(), false)
-                }
-            },
-            Self::ClusterBackup(backup) if matches!(**backup, BackupRequest::Checkpoint { .. }) => {
-                (format!("{:016x}", backup.id()), true)
+/// `Some` for a request that changes the cluster or starts maintenance.
+pub(super) fn action(request: &Request) -> Option<Action> {
+    let (target, is_polled) = match request {
+        Request::Metadata(request) => match &**request {
+            command::Request::Change(command) => return Some(command_action(command)),
+            command::Request::Status
+            | command::Request::Read { .. }
+            | command::Request::CheckRecovery
+            | command::Request::Rejoin { mode: command::RejoinMode::List, .. } => return None,
+            command::Request::Transfer { to } => (to.to_string(), false),
+            command::Request::Bootstrap(_) | command::Request::Rejoin { .. } | command::Request::Recover => {
+                (String::new(), false)
             }
-            Self::NodeBackup(backup) if backup.number != 0 => (backup.number.to_string(), false),
-            Self::Maintenance(request) => (format!("{:?} {:016x}", request.maintenance, request.id), true),
-            Self::Repair(repair) if repair.begin => (String::new(), false),
-            _ => return None,
-        };
-        Some(Action { name: self.with_rule(|name, _| name.to_string()), target, is_polled })
-    }
+        },
+        Request::ClusterBackup(backup) => {
+            let BackupRequest::Checkpoint { manifest } = &**backup else { return None };
+            (format!("{:016x}", Manifest::from_json(manifest).ok()?.id), true)
+        }
+        Request::NodeBackup(backup) if backup.number != 0 => (backup.number.to_string(), false),
+        Request::Maintenance(request) => (format!("{:?} {:016x}", request.maintenance, request.id), true),
+        Request::Repair(repair) if repair.begin => (String::new(), false),
+        _ => return None,
+    };
+    Some(Action { name: with_rule(request, |name, _| name.to_string()), target, is_polled })
 }
 
 /// Names a command as the log does, with the names among its fields. Other fields may hold users' values.
@@ -90,6 +90,6 @@ impl Auditor {
         };
         let Action { name, target, .. } = action;
         let principal = caller.name().to_string();
-        Some(AuditEvent { principal, action: name, target, outcome, is_denied: false, address: caller.address })
+        Some(AuditEvent::allowed(principal, name, target, outcome, caller.address))
     }
 }

@@ -87,7 +87,7 @@ impl<W: ClusterWorld> Handler<Box<BackupRequest>, W> for Arc<Backups<W>> {
         request: Box<BackupRequest>,
     ) -> Result<Outcome<(BackupReply, BackupState), W>, Error> {
         let request = *request;
-        Ok(Outcome::of(Ok(self.serve_backup(request))))
+        Ok(Outcome::of(Ok(self.serve_backup(request)?)))
     }
 }
 
@@ -148,13 +148,20 @@ impl<W: ClusterWorld> Backups<W> {
     }
 
     /// Starts or advances a cluster backup, and reports its progress.
-    fn serve_backup(self: &Arc<Self>, request: BackupRequest) -> (BackupReply, BackupState) {
+    fn serve_backup(self: &Arc<Self>, request: BackupRequest) -> Result<(BackupReply, BackupState), Error> {
+        let (id, manifest) = match &request {
+            BackupRequest::Checkpoint { manifest } => {
+                let manifest = Manifest::from_json(manifest).map_err(Error::invalid_request)?;
+                (manifest.id, Some(manifest))
+            }
+            BackupRequest::Copy { id } | BackupRequest::Commit { id } => (*id, None),
+        };
         let now = self.context.world.clock().now();
         let mut guard = self.backups();
         let backups = &mut *guard;
-        let reply = match (&mut backups.job, request) {
-            (Some(job), request) if job.id() == request.id() => job.ask(Stage::of(&request), now),
-            (job, BackupRequest::Checkpoint { manifest }) => {
+        let reply = match (&mut backups.job, manifest) {
+            (Some(job), _) if job.id() == id => job.ask(Stage::of(&request), now),
+            (job, Some(manifest)) => {
                 if backups.state.making != 0 || job.as_ref().is_some_and(Job::is_writing) {
                     BackupReply::Failed("another backup is running; wait for it to finish".to_string())
                 } else {
@@ -165,7 +172,7 @@ impl<W: ClusterWorld> Backups<W> {
             }
             _ => BackupReply::Failed("the node restarted, or another backup began".to_string()),
         };
-        (reply, backups.state.clone())
+        Ok((reply, backups.state.clone()))
     }
 
     async fn run_job(self: Arc<Self>, manifest: Manifest) {

@@ -346,7 +346,8 @@ fn get_reply(GetReply { value, version, siblings, expires, .. }: GetReply) -> Ge
 }
 
 fn item_failure(failure: Error) -> Error {
-    Error { message: shortened(&failure.message), ..failure }
+    let message = shortened(&failure.message);
+    failure.with_message(message)
 }
 
 fn shortened(message: &str) -> String {

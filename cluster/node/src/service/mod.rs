@@ -26,10 +26,13 @@ mod batch;
 mod catalog_tables;
 mod data;
 mod follow_up;
+mod handler;
 mod monitor;
 mod names;
+mod peer_requests;
 mod replicas;
 mod router;
+mod rules;
 mod statistics;
 mod system_tables;
 mod transactions;
@@ -46,12 +49,13 @@ use self::follow_up::FollowUps;
 pub(crate) use self::replicas::ReplicaService;
 use self::router::Handlers;
 use crate::access::{Caller, Origin};
-use crate::api::{Call, Encoding, Handler, Reply, Request};
+use crate::api::{Encoding, Reply, Request};
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
 use crate::message::{EncodedRequest, Header, Message};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, Reported};
+use crate::service::handler::{Call, Handler};
 use crate::workers::WorkerStatus;
 use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
@@ -109,9 +113,9 @@ impl<W: ClusterWorld> Service<W> {
             started = (!is_forwarded).then(|| self.handlers.monitor.statistics.begin(&self.context, &decoded));
             self.authorize(&caller, &decoded)?;
             if !is_forwarded {
-                decoded.check_no_internal_keyspace()?;
+                rules::check_no_internal_keyspace(&decoded)?;
             }
-            let slot = self.admission.admit(decoded.class(), &self.context.metrics)?;
+            let slot = self.admission.admit(rules::class(&decoded), &self.context.metrics)?;
             let timeout = self.context.timeout(timeout_micros);
             Ok((decoded, Call { caller, client, request, timeout, is_forwarded }, slot))
         });
@@ -119,10 +123,10 @@ impl<W: ClusterWorld> Service<W> {
             Ok(admitted) => admitted,
             Err(error) => {
                 started.into_iter().for_each(|started| started.refuse(&error));
-                return self.reply((client, request), Reported { result: Err(error), report: None }, reply_to);
+                return self.reply((client, request), Reported::new(Err(error), None), reply_to);
             }
         };
-        let action = self.context.access.security.get().and_then(|_| decoded.action());
+        let action = self.context.access.security.get().and_then(|_| audit::action(&decoded));
         let service = self.clone();
         let audited = action.map(|action| Box::new((call.caller.clone(), action)));
         // A read that the local replica can answer never waits.
@@ -162,8 +166,8 @@ impl<W: ClusterWorld> Service<W> {
 
     fn authorize(&self, caller: &Caller, request: &Request) -> Result<(), Error> {
         let access = &self.context.access;
-        request.with_rule(|name, need| access.authorize(caller, need, name))?;
-        request.item_needs().try_for_each(|need| access.authorize(caller, need, "transact"))?;
+        rules::with_rule(request, |name, need| access.authorize(caller, need, name))?;
+        rules::item_needs(request).try_for_each(|need| access.authorize(caller, need, "transact"))?;
         if caller.is_anonymous() {
             access.anonymous.fetch_add(1, Ordering::Relaxed);
         }
@@ -188,7 +192,7 @@ impl<W: ClusterWorld> Service<W> {
         };
         let sender = if matches!(peer, Peer::Node(_)) { self.context.sender_state() } else { None };
         let header = Header::new(request, self.context.cluster_and_epoch()).with_sender(sender);
-        self.context.world.network().send(peer, Message::Reply(reply.encode(encoding)).encode(header));
+        self.context.world.network().send(peer, Message::Reply(Reply::encode(reply, encoding)).encode(header));
     }
 
     fn count(&self, error: Option<&Error>) {

@@ -89,8 +89,10 @@ impl<W: ClusterWorld> Handler<TransactRequest, W> for TransactionService<W> {
         let TransactRequest { items: asked, never_waits, returns_values, .. } = request;
         let (mut items, mut keys) = (Vec::new(), BTreeSet::new());
         for (position, item) in asked.into_iter().enumerate() {
-            let named =
-                |error: Error| not_applied(Error { message: format!("items[{position}]: {}", error.message), ..error });
+            let named = |error: Error| {
+                let message = format!("items[{position}]: {}", error.message);
+                not_applied(error.with_message(message))
+            };
             if !keys.insert((item.keyspace.clone(), item.command.key.clone())) {
                 return Err(named(Error::invalid_request("an earlier item has the same key; combine them")));
             }

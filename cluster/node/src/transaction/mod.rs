@@ -22,30 +22,9 @@ use bytes::Bytes;
 use prost::Message;
 
 pub(crate) use self::running::{Running, Transactions};
+pub(crate) use crate::api::{KeyOf, Phase};
 use crate::register::Current;
 use crate::versioning::Intent;
-
-/// How far a transaction has come, by its coordinator's knowledge or by its record.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub(crate) enum Phase {
-    /// The coordinator does not know it, or it has no record. Without a record, an intent that is still there has been aborted.
-    Unknown = 0,
-    Pending = 1,
-    /// The coordinator has begun to change the record, and can no longer give up.
-    Committing = 2,
-    Committed = 3,
-    Aborted = 4,
-}
-
-/// A key of any keyspace.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Message)]
-pub(crate) struct KeyOf {
-    #[prost(uint32, tag = "1")]
-    pub(crate) keyspace: u32,
-    #[prost(bytes = "bytes", tag = "2")]
-    pub(crate) key: Bytes,
-}
 
 /// See the module.
 #[derive(Clone, PartialEq, Message)]

@@ -180,7 +180,7 @@ impl<W: ClusterWorld> Maintenance<W> {
         }
         let bytes_after = bytes(db.statistics());
         let blocks_healed = self.blocks_healed() - healed_before;
-        Ok(MaintenanceReport { bytes_before, bytes_after, blocks_healed, corruption: self.corruption() })
+        Ok(MaintenanceReport::new(bytes_before, bytes_after, blocks_healed, self.corruption()))
     }
 }
 

@@ -4,7 +4,8 @@
 //! A request that one node forwards to another is a `client_metadata`, and every reply to a request is a `client_reply`.
 
 use bytes::Bytes;
-use cluster::wire::{self, Body, Said, Unreleased};
+use cluster::Unreleased;
+use cluster::wire::{self, Body, Said};
 use cluster::world::Peer;
 use cluster::{RequestClass, describe_request};
 use engine::world::observer;

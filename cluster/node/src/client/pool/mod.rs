@@ -174,7 +174,7 @@ impl<W: ClusterWorld> Pool<W> {
         };
         let request = request.encode(Encoding::Released, timeout_micros);
         let mut tried = Vec::new();
-        let mut completed = Reported { result: Err(unreachable()), report: None };
+        let mut completed = Reported::new(Err(unreachable()), None);
         // The last node that was left without a reply. If there is no other, the request waits for it after all.
         let mut silent = None;
         loop {
@@ -186,7 +186,7 @@ impl<W: ClusterWorld> Pool<W> {
             silent = reply.is_none().then_some(node);
             is_in_doubt |= has_key && reply.is_none();
             if let Some(reply) = reply {
-                completed = Reported::decode(kind, request.encoding(), reply);
+                completed = api::Reply::decode(kind, Encoding::of(&request), reply);
                 is_in_doubt |= has_key && completed.result.as_ref().is_err_and(Error::is_unknown);
                 if !completed.result.as_ref().is_err_and(|error| may_fail_over(error, is_read)) {
                     break;

@@ -45,7 +45,7 @@ impl<W: ClusterWorld> Pool<W> {
         let key = request.command.key.clone();
         let mut numbered = shared.numbers.next(&key, deadline);
         let (mut tried, mut attempt) = (Vec::new(), 0);
-        let mut completed = Reported { result: Err(unreachable()), report: None };
+        let mut completed = Reported::new(Err(unreachable()), None);
         let mut silent = None;
         loop {
             let chosen = shared.choose(&request.keyspace, Some(&key), &tried);
@@ -60,8 +60,8 @@ impl<W: ClusterWorld> Pool<W> {
             silent = reply.is_none().then_some(node);
             // The next attempt replaces this result, unless the time is up.
             let no_reply = Error::unknown(ErrorCode::Timeout, format!("timed out: {node} has stopped responding"));
-            completed = reply.map_or(Reported { result: Err(no_reply), report: None }, |reply| {
-                Reported::decode(api::Kind::Register, Encoding::Typed, reply)
+            completed = reply.map_or(Reported::new(Err(no_reply), None), |reply| {
+                api::Reply::decode(api::Kind::Register, Encoding::Typed, reply)
             });
             // Only a ballot can void an earlier attempt, and an error may come before it.
             completed.result = completed.result.map_err(|error| error.unknown_if(attempt > 0));

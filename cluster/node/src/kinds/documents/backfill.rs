@@ -85,7 +85,7 @@ impl Left {
     fn note(&mut self, key: &[u8], reason: String) {
         self.count += 1;
         if self.examples.len() < EXAMPLES_MAX {
-            self.examples.push(Unconverted { key: key.to_vec(), reason });
+            self.examples.push(Unconverted::new(key.to_vec(), reason));
         }
     }
 }
@@ -154,12 +154,12 @@ impl Migrations {
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let progress = all.get(name).filter(|progress| open.is_some_and(|open| progress.id == open.id));
         let Left { count, examples } = progress.map(|progress| progress.left_before.clone()).unwrap_or_default();
-        MigrationReport {
-            schema_version: versions.number(versions.target),
-            other_schema_version: open.map(|_| versions.number(versions.target.other())),
-            unconverted: count,
-            examples,
-        }
+        let mut report = MigrationReport::default();
+        report.schema_version = versions.number(versions.target);
+        report.other_schema_version = open.map(|_| versions.number(versions.target.other()));
+        report.unconverted = count;
+        report.examples = examples;
+        report
     }
 }
 

@@ -17,23 +17,12 @@ use crate::cells::{Deleted, Layout, NotACell, Retention, Scopes, row_of};
 use crate::data_model::DataModel;
 use crate::metadata::Kind;
 use crate::outcome::{Error, ErrorCode};
-use crate::ring::{PartitionId, Partitioner, Token};
+use crate::ring::Partitioner;
 
 pub(super) const REGISTRATION: Registration = Registration::new(Kind::WIDE, |kind, history| {
     let layout = if let Kind::Wide(layout) = kind { layout.clone() } else { Layout::default() };
     Arc::new(Retention { layout, history: history.to_vec() })
 });
-
-impl Partitioner for Layout {
-    fn partition_of(&self, key: &[u8], partitions: u32) -> PartitionId {
-        if self.is_ordered() {
-            PartitionId(self.partition_of_range(self.range_of(key), partitions))
-        } else {
-            // Hash only the row key, so that a row's cells stay together.
-            Token::of(&key[..Scopes::of(key).row]).partition(partitions)
-        }
-    }
-}
 
 impl DataModel for Retention {
     fn partitioner(self: Arc<Self>) -> Option<Arc<dyn Partitioner>> {

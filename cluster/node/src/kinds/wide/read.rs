@@ -135,7 +135,7 @@ impl<W: ClusterWorld> Operation<W> for CellRead<'_, W> {
         level: Level,
         timeout: Duration,
     ) -> (Tried<CellsFound>, Option<Late>) {
-        let tried = |result, newer_epoch| (Tried { completed: Reported { result, report: None }, newer_epoch }, None);
+        let tried = |result, newer_epoch| (Tried { completed: Reported::new(result, None), newer_epoch }, None);
         let deadline = coordinator.world().clock().now() + timeout;
         let coordinator = &*match self.context.with_current_retention(coordinator, deadline).await {
             Ok(current) => current,

@@ -30,7 +30,7 @@ impl<W: World> Replica<W> {
         else {
             return;
         };
-        if !crate::world::sampling::is_due(at) {
+        if !stormglass_group::sampling::is_due(at) {
             return;
         }
         let keyspace = self.placement.keyspace();

@@ -83,7 +83,7 @@ pub(crate) async fn run_one<W: ClusterWorld>(
 
 /// Only the commit can apply a transaction, whatever became of the other writes.
 pub(crate) fn not_applied(error: Error) -> Error {
-    Error { outcome: crate::outcome::Outcome::NotApplied, ..error }
+    error.with_outcome(crate::outcome::Outcome::NotApplied)
 }
 
 /// The keyspace of the records, which the first transaction of a cluster creates.

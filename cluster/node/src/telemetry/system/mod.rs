@@ -9,6 +9,7 @@
 //!
 //! Recording a request takes four atomic additions. Everything else is computed on read.
 
+mod compat;
 mod latencies;
 mod operations;
 mod requests;
@@ -21,7 +22,7 @@ pub(crate) use requests::{Ended, Requests, add_key};
 pub use samples::Sample;
 pub(crate) use samples::{Samples, Totals};
 
-pub use crate::compat::tables::TABLES;
+pub use compat::TABLES;
 
 /// The names and descriptions of the system tables.
 pub const SYSTEM_TABLES: &[(&str, &str)] = &[

@@ -1,0 +1,28 @@
+//! The Raft group that replicates the metadata of a Stormglass cluster.
+//!
+//! ```text
+//!   group         the node's handle, the task that runs its member, and forwarding to the leader
+//!   member        drives Raft, storage and the state machine in the required order
+//!   store         durable state, in a separate engine      steps       writes larger than one batch
+//!   voters        the choice of voters and learners        comparison  how two logs relate
+//!   acknowledged  what each disk has acknowledged          listened    the addresses that this node has had
+//!   compat        the released handle                      sampling    how often a costly invariant is checked
+//! ```
+
+mod acknowledged;
+mod comparison;
+mod compat;
+mod group;
+mod listened;
+mod member;
+#[doc(hidden)]
+pub mod sampling;
+mod steps;
+mod store;
+mod voters;
+
+pub use group::{Group, View};
+pub use listened::is_wildcard;
+pub use member::{Clearance, ConfiguredNodes, Ties};
+pub use store::OpenError;
+pub use store::{FOLDER, mark_restored};

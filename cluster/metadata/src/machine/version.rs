@@ -1,0 +1,107 @@
+//! The cluster version, which determines how members apply commands. [`Feature`] says what each version adds.
+//!
+//! ```text
+//!   1   e59ae59
+//!   2   161a69c; the leader upgrades to it automatically
+//!   3   ec931bdf
+//!   4   this build
+//! ```
+//!
+//! From 3 on, the version is set at bootstrap, or by an operator once every member supports it.
+
+use stormglass_protocol::Feature;
+use stormglass_protocol::ring::Handover;
+use stormglass_world::NodeId;
+
+use super::handover::HANDOVER;
+use super::outcome::{Done, Refused};
+use super::records::Member;
+use super::state::Metadata;
+use super::stored_text;
+use super::table::Table;
+
+/// The newest cluster version of this build.
+pub const CLUSTER_VERSION: u32 = 4;
+
+/// The cluster version that every build supports.
+const BASE_VERSION: u32 = 2;
+
+/// Each later cluster version, with the lowest protocol version of a build that supports it.
+const PROTOCOL_VERSIONS: [(u32, u32); 2] = [(3, 5), (4, 6)];
+
+/// A document that builds before cluster version 4 do not know, so that they refuse to open the metadata. Their clients do not read it.
+pub(super) const FORMAT: &str = "format";
+
+/// The lowest protocol version of a build that supports a cluster version.
+fn protocol_version_for(cluster_version: u32) -> u32 {
+    PROTOCOL_VERSIONS.iter().rfind(|(version, _)| *version <= cluster_version).map_or(0, |(_, needs)| *needs)
+}
+
+/// The highest protocol version of a build that supports nothing beyond a cluster version.
+#[doc(hidden)]
+pub fn newest_protocol_version_of(cluster_version: u32) -> u32 {
+    PROTOCOL_VERSIONS.iter().find(|(version, _)| *version > cluster_version).map_or(u32::MAX, |(_, needs)| needs - 1)
+}
+
+/// The newest cluster version that all these members support.
+#[doc(hidden)]
+pub fn newest_supported<'a>(members: impl Iterator<Item = &'a Member>) -> u32 {
+    let oldest = members.map(|member| member.speaks).min().unwrap_or(u32::MAX);
+    PROTOCOL_VERSIONS.iter().rfind(|(_, needs)| *needs <= oldest).map_or(BASE_VERSION, |(version, _)| *version)
+}
+
+/// Stores a cluster version, and the documents that it adds.
+pub(super) fn record_version(table: &mut Table, version: u32) {
+    table.put("rules".to_string(), &version);
+    if Feature::Handover.is_in(version) {
+        let handover: Handover = table.get(HANDOVER).unwrap_or_default();
+        table.put(HANDOVER.to_string(), &handover.at_version(version));
+    }
+    if Feature::NativeCommands.is_in(version) {
+        table.put(FORMAT.to_string(), &version);
+    }
+}
+
+impl Metadata {
+    /// The cluster version.
+    pub fn version(&self) -> u32 {
+        self.table.get("rules").unwrap_or(1)
+    }
+
+    /// Whether the cluster version has a feature.
+    pub fn supports(&self, feature: Feature) -> bool {
+        feature.is_in(self.version())
+    }
+
+    pub(super) fn upgrade(&mut self, version: u32) -> Result<Done, Refused> {
+        // While an older build is a member, this must return the same rejection as that build.
+        let may_skip =
+            self.version() >= BASE_VERSION && version > self.version() && Feature::NativeCommands.is_in(version);
+        if !(may_skip || version == self.version() + 1) || version > newest_supported(self.members().values()) {
+            return Err(Refused::OtherRules { asked: version, rules: self.version() });
+        }
+        record_version(&mut self.table, version);
+        if Feature::Handover.is_in(version) {
+            self.next_epoch();
+        }
+        Ok(Done::Rules(version))
+    }
+
+    /// Whether a build with this protocol version supports the cluster version.
+    pub fn admits_build(&self, speaks: u32) -> bool {
+        speaks >= protocol_version_for(self.version())
+    }
+
+    pub(super) fn check_build(&self, node: NodeId, speaks: u32) -> Result<(), Refused> {
+        if self.admits_build(speaks) {
+            return Ok(());
+        }
+        let version = self.version();
+        Err(Refused::TooOld {
+            gate: stored_text::version_gate(version),
+            needs: protocol_version_for(version),
+            node,
+            speaks,
+        })
+    }
+}

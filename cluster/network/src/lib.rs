@@ -1,0 +1,112 @@
+//! The production I/O implementation of a cluster process: the engine's real world plus framed TCP.
+//!
+//! ```text
+//!   network.rs     TcpNetwork: addresses, routing of sends, statistics
+//!   link.rs        outbound link: queue, dialling, backoff              listener.rs   inbound connections
+//!   connection.rs  one established connection, both directions          inbox.rs      hands frames to the node
+//!   queue.rs       bounded send queue              handshake.rs, frame.rs   the wire format
+//!   proxy.rs       fault-injecting proxies for local clusters
+//!   close_reason.rs  why a connection closes
+//!   guard.rs       where TLS plugs in              unauthenticated.rs   bounds before authentication
+//! ```
+//!
+//! Only this module uses sockets and tokio's timers. Sends drop frames instead of blocking, which the protocols must tolerate
+//! anyway: `rpc` retries.
+
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module implements the real network")]
+
+mod close_reason;
+mod compat;
+mod connection;
+pub mod contract;
+mod frame;
+mod guard;
+mod handshake;
+mod inbox;
+mod link;
+mod listener;
+mod network;
+mod proxy;
+mod queue;
+mod unauthenticated;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use stormglass_real_world::{RealClock, RealDisk, RealTasks, RealWorld};
+use stormglass_world::{Buggify, ClientId, ClusterWorld, NodeId, Rng, World};
+
+pub use close_reason::{Ending, EventHook, NetworkEvent};
+pub use guard::{Channel, Duplex, Guard, Handshake, Pending};
+pub use handshake::PROTOCOL_VERSION;
+pub use link::LinkStatistics;
+pub use network::{NetworkStatistics, TcpNetwork, TcpSettings, cluster_hash};
+pub use proxy::{Link, Proxy};
+pub use queue::{QueueLimits, QueueStatistics};
+pub use unauthenticated::{AuthenticationSlot, MeteredStream, Unauthenticated};
+
+/// The world of a production node, or of a client of one.
+#[derive(Clone)]
+pub struct RealClusterWorld {
+    world: RealWorld,
+    network: TcpNetwork,
+}
+
+impl RealClusterWorld {
+    /// The process's world and its end of the network.
+    pub fn new(world: RealWorld, network: TcpNetwork) -> Self {
+        Self { world, network }
+    }
+
+    /// A new client's world, connected without TLS to the node at `address` (`host:port`), and that node's id. It reconnects by itself.
+    pub async fn connect(address: &str) -> Result<(Self, NodeId), Ending> {
+        Self::connect_through(address, None).await
+    }
+
+    /// Like [`RealClusterWorld::connect`], with a guard that secures the connection.
+    pub async fn connect_through(address: &str, guard: Option<Arc<dyn Guard>>) -> Result<(Self, NodeId), Ending> {
+        let world = RealWorld::new();
+        let identity = ClientId(world.rng("client").next_u64());
+        let settings = TcpSettings::new(0, world.rng("reconnect"));
+        let network = TcpNetwork::client_guarded(identity, BTreeMap::new(), settings, guard);
+        let node = network.dial(address).await?;
+        Ok((Self::new(world, network), node))
+    }
+}
+
+impl World for RealClusterWorld {
+    type Clock = RealClock;
+    type Disk = RealDisk;
+    type Tasks = RealTasks;
+
+    fn clock(&self) -> &RealClock {
+        self.world.clock()
+    }
+
+    fn disk(&self) -> &RealDisk {
+        self.world.disk()
+    }
+
+    fn tasks(&self) -> &RealTasks {
+        self.world.tasks()
+    }
+
+    fn rng(&self, label: &str) -> Rng {
+        self.world.rng(label)
+    }
+
+    fn buggify(&self) -> &Buggify {
+        self.world.buggify()
+    }
+}
+
+impl ClusterWorld for RealClusterWorld {
+    type Network = TcpNetwork;
+
+    fn network(&self) -> &TcpNetwork {
+        &self.network
+    }
+}
+
+#[cfg(test)]
+mod tests;

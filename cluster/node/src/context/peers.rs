@@ -1,0 +1,64 @@
+//! Sends a request to another node, whose service runs it with the permissions of a node.
+//! Ask `supports` first for a request that older builds lack; they answer `upgrade_required`.
+
+use std::future::poll_fn;
+use std::marker::PhantomData;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use engine::world::Clock;
+
+use crate::Feature;
+use crate::api::{Encoding, Reply, Request, Rpc};
+use crate::context::NodeContext;
+use crate::message::{EncodedReply, Header, Message};
+use crate::outcome::Reported;
+use crate::rpc::Exchange;
+use crate::world::{ClusterWorld, Network, NodeId, Peer};
+
+/// A request that another node has not answered yet.
+pub(crate) struct Sent<R> {
+    exchange: Exchange<EncodedReply>,
+    encoding: Encoding,
+    request: PhantomData<fn() -> R>,
+}
+
+impl<R: Rpc> Sent<R> {
+    pub(crate) fn poll_reply(&mut self, context: &mut Context<'_>) -> Poll<Reported<R::Reply>> {
+        self.exchange
+            .poll_reply(context)
+            .map(|(_, reply)| Reply::decode(R::KIND, self.encoding, reply).and_then(R::from_reply))
+    }
+}
+
+impl<W: ClusterWorld> NodeContext<W> {
+    /// Sends a request once and waits for the reply; `None` on timeout, which leaves the outcome unknown.
+    pub(crate) async fn call_node<R: Rpc>(
+        &self,
+        node: NodeId,
+        request: R,
+        timeout: Duration,
+    ) -> Option<Reported<R::Reply>> {
+        let clock = self.world.clock();
+        let deadline = clock.now() + timeout;
+        let mut sent = self.send_to_node(node, request, timeout);
+        tokio::select! {
+            biased;
+            reply = poll_fn(|context| sent.poll_reply(context)) => Some(reply),
+            () = clock.sleep_until(deadline) => None,
+        }
+    }
+
+    /// Sends a request once. The other node works on it for up to `timeout`.
+    pub(crate) fn send_to_node<R: Rpc>(&self, node: NodeId, request: R, timeout: Duration) -> Sent<R> {
+        let exchange = self.forwarded.open();
+        let request: Request = request.into();
+        let is_typed = self.coordinator().placement().supports(Feature::TypedRequests);
+        let encoding = if is_typed { Encoding::Typed } else { Encoding::Released };
+        let encoded = request.encode(encoding, (timeout.as_micros() as u64).max(1));
+        let encoding = Encoding::of(&encoded);
+        let header = Header::new(exchange.number(), self.cluster_and_epoch()).with_sender(self.sender_state());
+        self.world.network().send(Peer::Node(node), Message::Request(encoded).encode(header));
+        Sent { exchange, encoding, request: PhantomData }
+    }
+}

@@ -1,0 +1,26 @@
+//! What executes a request.
+//! A handler without state of its own implements [`Handler`] for `NodeContext`.
+
+use std::time::Duration;
+
+use crate::access::Caller;
+use crate::api::Rpc;
+use crate::context::Outcome;
+use crate::outcome::Error;
+use crate::world::{ClientId, ClusterWorld};
+
+/// Who is calling, and how long the call may take.
+#[derive(Debug, Clone)]
+pub(crate) struct Call {
+    pub(crate) caller: Caller,
+    pub(crate) client: ClientId,
+    pub(crate) request: u64,
+    pub(crate) timeout: Duration,
+    /// Whether another node received it first.
+    pub(crate) is_forwarded: bool,
+}
+
+/// Executes one type of request. `Err` means that the request was rejected before any replica was contacted.
+pub(crate) trait Handler<R: Rpc, W: ClusterWorld> {
+    fn handle(&self, call: Call, request: R) -> impl Future<Output = Result<Outcome<R::Reply, W>, Error>> + Send;
+}

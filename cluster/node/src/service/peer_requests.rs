@@ -1,0 +1,27 @@
+//! The handlers of requests that only nodes send.
+//! They have no state of their own.
+
+use super::handler::{Call, Handler};
+use crate::api::{AwaitTransaction, ExchangeMarks, MarksSeen, PhaseReply};
+use crate::context::{NodeContext, Outcome};
+use crate::outcome::Error;
+use crate::world::{ClusterWorld, NodeId};
+
+impl<W: ClusterWorld> Handler<AwaitTransaction, W> for NodeContext<W> {
+    async fn handle(&self, call: Call, request: AwaitTransaction) -> Result<Outcome<PhaseReply, W>, Error> {
+        if !call.is_forwarded {
+            return Err(Error::invalid_request("only a node may send this request"));
+        }
+        Ok(Outcome::of(Ok(PhaseReply { phase: self.await_transaction(request).await.into() })))
+    }
+}
+
+impl<W: ClusterWorld> Handler<ExchangeMarks, W> for NodeContext<W> {
+    async fn handle(&self, call: Call, request: ExchangeMarks) -> Result<Outcome<MarksSeen, W>, Error> {
+        let caller = u16::try_from(call.client.0).ok().filter(|_| call.is_forwarded).map(NodeId);
+        let caller = caller.ok_or_else(|| Error::invalid_request("only a node exchanges marks"))?;
+        let mut marks = self.witness.marks();
+        request.mark.into_iter().for_each(|mark| marks.note(caller, mark));
+        Ok(Outcome::of(Ok(MarksSeen { marks: marks.of(caller) })))
+    }
+}

@@ -1,0 +1,91 @@
+//! A request and its reply on the wire, before `api` decodes them.
+//! A typed request names its type with a tag. The requests of earlier releases also have a released form, which only `compat` reads.
+
+use bytes::Bytes;
+
+use crate::outcome::{Error, ErrorCode, FailureKind};
+use crate::wire::{Body, ClientReply, Report};
+
+#[derive(Debug, Clone, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "the large variant is the common one")]
+pub enum EncodedRequest {
+    Typed(Box<Call>),
+    Released(Body),
+}
+
+#[derive(Debug, Clone, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "the large variant is the common one")]
+pub enum EncodedReply {
+    Typed(Box<Return>),
+    Released(ClientReply),
+}
+
+impl EncodedRequest {
+    /// Its size on the wire, without the header.
+    pub fn encoded_len(&self) -> usize {
+        match self {
+            Self::Typed(call) => prost::Message::encoded_len(&**call),
+            Self::Released(body) => body.encoded_len(),
+        }
+    }
+}
+
+/// A typed request.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Call {
+    /// The request's tag in the table of `api`.
+    #[prost(uint32, tag = "1")]
+    pub tag: u32,
+    #[prost(uint64, tag = "2")]
+    pub timeout_micros: u64,
+    #[prost(bytes = "bytes", tag = "3")]
+    pub payload: Bytes,
+}
+
+/// The reply to a [`Call`].
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Return {
+    #[prost(message, optional, tag = "1")]
+    error: Option<EncodedError>,
+    #[prost(bytes = "bytes", tag = "2")]
+    payload: Bytes,
+    #[prost(message, optional, tag = "3")]
+    pub report: Option<Report>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct EncodedError {
+    /// The name of an [`ErrorCode`].
+    #[prost(string, tag = "1")]
+    code: String,
+    /// False if the outcome is unknown, so that a missing field is safe.
+    #[prost(bool, tag = "2")]
+    is_not_applied: bool,
+    #[prost(string, tag = "3")]
+    message: String,
+    /// Stands in for a code that the receiver does not know.
+    #[prost(uint32, tag = "4")]
+    kind: u32,
+}
+
+impl Return {
+    pub fn new(result: Result<Bytes, Error>, report: Option<Report>) -> Self {
+        let encoded = |error: Error| EncodedError {
+            code: error.code.as_str().to_string(),
+            is_not_applied: !error.is_unknown(),
+            message: error.message,
+            kind: error.kind.to_wire(),
+        };
+        match result {
+            Ok(payload) => Self { error: None, payload, report },
+            Err(error) => Self { error: Some(encoded(error)), payload: Bytes::new(), report },
+        }
+    }
+
+    pub fn into_result(self) -> Result<Bytes, Error> {
+        let Some(EncodedError { code, is_not_applied, message, kind }) = self.error else { return Ok(self.payload) };
+        let kind = FailureKind::from_wire(kind);
+        let code = ErrorCode::named(&code).unwrap_or(kind.general_code());
+        Err(Error { kind, ..Error::not_applied(code, message).unknown_if(!is_not_applied) })
+    }
+}

@@ -1,0 +1,182 @@
+//! The layout of a frame, as protobuf. Tags are never reused, and every build ignores those that it does not know.
+//!
+//! ```text
+//!   1..7 header │ 10..46 a released body │ 47, 48 a typed request or reply │ 49.. newer bodies │ 100.. what accompanies some messages
+//! ```
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use prost::Message as _;
+use stormglass_model::order::Order;
+
+use super::{
+    Call, Claim, EncodedReply, EncodedRequest, Header, Message, ReplicaRequest, Return, SenderState, batch, compat,
+};
+use crate::wire::{
+    Acknowledgement, Acknowledgements, Body, LogPosition, MalformedMessage, Mark, PeerState, Responder, SPEAK_VERSION,
+    StateHash,
+};
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct Envelope {
+    /// [`SPEAK_VERSION`] of the sender.
+    #[prost(uint32, tag = "1")]
+    version: u32,
+    #[prost(fixed64, tag = "2")]
+    request: u64,
+    #[prost(uint64, tag = "3")]
+    epoch: u64,
+    #[prost(fixed64, tag = "4")]
+    cluster: u64,
+    #[prost(uint32, tag = "5")]
+    keyspace: u32,
+    #[prost(uint32, tag = "6")]
+    replication: u32,
+    /// The minimum protocol version needed to understand the message; 0 for any.
+    #[prost(uint32, tag = "7")]
+    needs: u32,
+    #[prost(
+        oneof = "Body",
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 39, 45, 46"
+    )]
+    released: Option<Body>,
+    #[prost(message, optional, boxed, tag = "47")]
+    call: Option<Box<Call>>,
+    #[prost(message, optional, boxed, tag = "48")]
+    returned: Option<Box<Return>>,
+    #[prost(message, optional, boxed, tag = "49")]
+    claim: Option<Box<Claim>>,
+    #[prost(message, repeated, tag = "50")]
+    writes: Vec<batch::Write>,
+    #[prost(message, repeated, tag = "51")]
+    replies: Vec<batch::Reply>,
+    #[prost(message, optional, tag = "52")]
+    membership_notice: Option<()>,
+    #[prost(fixed64, tag = "100")]
+    responds_to_disk: u64,
+    #[prost(string, tag = "101")]
+    responder_address: String,
+    #[prost(btree_map = "uint32, string", tag = "102")]
+    responder_peers: BTreeMap<u32, String>,
+    #[prost(fixed64, tag = "103")]
+    acknowledged_cluster: u64,
+    #[prost(message, repeated, tag = "104")]
+    acknowledged_disks: Vec<Acknowledgement>,
+    #[prost(message, optional, tag = "105")]
+    leader_state: Option<StateHash>,
+    #[prost(message, optional, tag = "106")]
+    sender_state: Option<StateHash>,
+    #[prost(bool, tag = "107")]
+    is_sender_detached: bool,
+    #[prost(message, repeated, tag = "108")]
+    snapshot_history: Vec<StateHash>,
+    #[prost(message, optional, tag = "109")]
+    responder_state: Option<PeerState>,
+    #[prost(message, optional, tag = "110")]
+    recovered_from: Option<LogPosition>,
+    #[prost(message, optional, tag = "111")]
+    mark: Option<Mark>,
+    #[prost(bool, tag = "112")]
+    is_descending: bool,
+}
+
+impl Message {
+    /// The frame of this message.
+    #[doc(hidden)]
+    pub fn encode(self, header: Header) -> Bytes {
+        let Header { request, cluster, epoch, keyspace, sender, mark } = header;
+        let (keyspace, replication) = keyspace.unwrap_or_default();
+        let mut envelope = Envelope {
+            version: SPEAK_VERSION,
+            request,
+            epoch,
+            cluster,
+            keyspace,
+            replication: replication as u32,
+            sender_state: sender.map(|sender| sender.state),
+            is_sender_detached: sender.is_some_and(|sender| sender.is_detached),
+            mark,
+            is_descending: matches!(&self, Self::Replica(ReplicaRequest::Scan(scan)) if scan.order == Order::Descending),
+            ..Envelope::default()
+        };
+        match self {
+            Self::Request(EncodedRequest::Typed(call)) => {
+                envelope.released = Some(compat::refused_by_older_nodes());
+                envelope.call = Some(call);
+            }
+            Self::Reply(EncodedReply::Typed(returned)) => envelope.returned = Some(returned),
+            Self::Replica(ReplicaRequest::Claim(claim)) => envelope.claim = Some(Box::new(claim)),
+            Self::ReplicaBatch(writes) => envelope.writes = batch::encode_writes(writes),
+            Self::ReplicaReplies(replies) => envelope.replies = batch::encode_replies(replies),
+            Self::Raft(message, acknowledgements) => {
+                envelope.released = Some(Body::Group(message));
+                if !acknowledgements.is_empty() {
+                    envelope.acknowledged_cluster = acknowledgements.cluster;
+                    envelope.acknowledged_disks = acknowledgements.disks;
+                    envelope.leader_state = acknowledgements.leader;
+                    envelope.snapshot_history = acknowledgements.history;
+                    envelope.recovered_from = acknowledgements.recovered_from;
+                }
+            }
+            Self::Identity(identity, responder) => {
+                envelope.released = Some(Body::Stranger(identity));
+                envelope.responds_to_disk = responder.to_disk;
+                envelope.responder_address = responder.address;
+                envelope.responder_peers = responder.peers;
+                envelope.responder_state = responder.state;
+            }
+            Self::MembershipNotice => envelope.membership_notice = Some(()),
+            other => envelope.released = compat::into_body(other),
+        }
+        envelope.encode_to_vec().into()
+    }
+
+    /// Decodes a frame. Byte fields share the frame's memory.
+    #[doc(hidden)]
+    pub fn decode(frame: Bytes) -> Result<(Header, Self), MalformedMessage> {
+        let envelope = Envelope::decode(frame).map_err(|error| MalformedMessage::NotAMessage(error.to_string()))?;
+        if envelope.needs > SPEAK_VERSION {
+            return Err(MalformedMessage::OtherVersion(envelope.needs));
+        }
+        let header = Header {
+            request: envelope.request,
+            cluster: envelope.cluster,
+            epoch: envelope.epoch,
+            keyspace: (envelope.keyspace != 0).then_some((envelope.keyspace, envelope.replication as usize)),
+            sender: envelope.sender_state.map(|state| SenderState { state, is_detached: envelope.is_sender_detached }),
+            mark: envelope.mark,
+        };
+        let mut message = match (envelope.call, envelope.returned, envelope.released) {
+            (Some(call), ..) => Self::Request(EncodedRequest::Typed(call)),
+            (_, Some(returned), _) => Self::Reply(EncodedReply::Typed(returned)),
+            (.., Some(body)) => compat::from_body(body),
+            _ if envelope.membership_notice.is_some() => Self::MembershipNotice,
+            _ if !envelope.writes.is_empty() => Self::ReplicaBatch(batch::decode_writes(envelope.writes)?),
+            _ if !envelope.replies.is_empty() => Self::ReplicaReplies(batch::decode_replies(envelope.replies)),
+            _ => Self::Replica(ReplicaRequest::Claim(*envelope.claim.ok_or(MalformedMessage::UnknownBody)?)),
+        };
+        match &mut message {
+            Self::Raft(_, acknowledgements) => {
+                *acknowledgements = Acknowledgements {
+                    cluster: envelope.acknowledged_cluster,
+                    disks: envelope.acknowledged_disks,
+                    leader: envelope.leader_state,
+                    history: envelope.snapshot_history,
+                    recovered_from: envelope.recovered_from,
+                };
+            }
+            Self::Identity(_, responder) => {
+                *responder = Responder {
+                    to_disk: envelope.responds_to_disk,
+                    address: envelope.responder_address,
+                    peers: envelope.responder_peers,
+                    state: envelope.responder_state,
+                };
+            }
+            Self::Replica(ReplicaRequest::Scan(scan)) => scan.order = Order::descending_if(envelope.is_descending),
+            _ => {}
+        }
+        Ok((header, message))
+    }
+}

@@ -1,0 +1,117 @@
+//! Requests to a replica, and its reply.
+//! One reply type serves them all, because every reply carries the replica's epoch and time, and a quorum shares one queue.
+
+use bytes::Bytes;
+use stormglass_model::order::Order;
+
+use crate::outcome::Error;
+use crate::wire::{
+    CellsCost, ReplicaCells, ReplicaCompare, ReplicaCompared, ReplicaFill, ReplicaGet, ReplicaHeal, ReplicaHints,
+    ReplicaMissing, ReplicaPut, ReplicaRow, ReplicaSettle, ReplicaUpdate, ReplicaVote, ReplicaVoted, Version,
+};
+
+/// Each variant names the fields of [`ReplicaReply`] that answer it.
+#[derive(Debug, Clone, PartialEq)]
+pub enum ReplicaRequest {
+    /// `row`.
+    Get(ReplicaGet),
+    /// `version`.
+    Put(ReplicaPut),
+    /// `row`.
+    Update(ReplicaUpdate),
+    /// `voted`, with `row` or `version`.
+    Vote(ReplicaVote),
+    /// `voted` and `row`.
+    Claim(Claim),
+    /// `rows`, `complete_until` and `undecided`.
+    Scan(ScanRequest),
+    /// `rows`, `complete_until` and `cells_cost`.
+    Cells(Box<ReplicaCells>),
+    /// Asks whether the replica can serve reads and writes. `unguarded_micros`, or a refusal.
+    Probe,
+    /// `rows`, `complete_until` and `compared`.
+    Fill(ReplicaFill),
+    /// Lists the ranges that have rows, from this one on. `rows` and `complete_until`.
+    Inventory {
+        from: Bytes,
+    },
+    /// `compared`, like all that follow.
+    Compare(ReplicaCompare),
+    Missing(ReplicaMissing),
+    Heal(ReplicaHeal),
+    Settle(ReplicaSettle),
+    Hints(ReplicaHints),
+}
+
+impl ReplicaRequest {
+    /// Whether the reply acknowledges something that the replica has stored.
+    pub fn is_write(&self) -> bool {
+        match self {
+            Self::Put(_) | Self::Update(_) | Self::Heal(_) | Self::Settle(_) | Self::Hints(_) => true,
+            Self::Vote(vote) => vote.ballot.is_some() || vote.row.is_some(),
+            Self::Claim(_) => true,
+            _ => false,
+        }
+    }
+}
+
+/// Asks an acceptor to promise a key's whole partition, and for that key's row.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Claim {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub key: Bytes,
+    #[prost(message, optional, tag = "2")]
+    pub promise: Option<Version>,
+    /// False once a majority has promised. The request then writes nothing, except on a replica that missed the first.
+    #[prost(bool, tag = "3")]
+    pub is_first: bool,
+}
+
+/// Reads a page of rows from all partitions that the replica holds, including tombstones.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct ScanRequest {
+    /// The inclusive start key, or index entry.
+    pub from: Bytes,
+    /// The exclusive end; empty for none.
+    pub until: Bytes,
+    pub limit: u32,
+    /// Whether the reply lists the rows that do not count as votes.
+    pub is_linearizable: bool,
+    /// Makes this a scan in index order.
+    pub index: Option<Box<IndexRange>>,
+    pub order: Order,
+}
+
+/// A range of a secondary index.
+#[derive(Debug, Clone, PartialEq)]
+pub struct IndexRange {
+    pub id: u64,
+    /// The half-open range of values, in order-preserving encoding (`documents/ordered.rs`).
+    pub bounds: (Vec<u8>, Vec<u8>),
+    /// Whether to order by whole values instead of by index entries.
+    pub in_value_order: bool,
+}
+
+/// A replica's answer.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct ReplicaReply {
+    pub refused: Option<Error>,
+    /// The replica's epoch, if it refused the request for having an older one.
+    pub newer_epoch: u64,
+    /// The replica's guarded time when it replied, in microseconds since 1970.
+    pub wall_micros: u64,
+    /// Its wall clock as it reads. Older builds do not guard their time, and leave this out.
+    pub unguarded_micros: Option<u64>,
+    pub row: Option<Bytes>,
+    /// The version that the replica holds now.
+    pub version: Option<Version>,
+    /// In key order, or in that of the scan.
+    pub rows: Vec<ReplicaRow>,
+    /// The boundary up to which every row is in the page; empty when the page reaches the end.
+    pub complete_until: Bytes,
+    /// The positions of rows that do not count as votes.
+    pub undecided: Vec<u32>,
+    pub compared: Option<Box<ReplicaCompared>>,
+    pub voted: Option<Box<ReplicaVoted>>,
+    pub cells_cost: Option<Box<CellsCost>>,
+}

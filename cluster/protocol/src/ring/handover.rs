@@ -1,0 +1,114 @@
+//! The part of a placement from cluster version 3 on: pending sources, abandoned disks, changed replication factors, and the version.
+//!
+//! ```text
+//!   {"pending":[{"replication":3,"member":"n4","backlog":{"sources":["n1"],..},"partitions":[2,7]}],
+//!    "factors":{"2":{"now":1,"next":3}}, "abandoned":[]}
+//! ```
+//!
+//! Keyspaces with the same replication factor share their replica sets, and so their backlogs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use stormglass_world::NodeId;
+
+use super::PartitionId;
+use crate::Feature;
+use crate::replica_set::Backlog;
+
+/// The current and next replication factor; equal unless it is changing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct Factor {
+    pub now: usize,
+    pub next: usize,
+}
+
+#[doc(hidden)]
+impl Factor {
+    pub fn stable(replication: usize) -> Self {
+        Self { now: replication, next: replication }
+    }
+}
+
+/// Backlogs by replication factor, partition and member.
+#[doc(hidden)]
+pub type Backlogs = BTreeMap<(usize, PartitionId, NodeId), Backlog>;
+
+/// Partitions in which a member has the same backlog.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Pending {
+    replication: usize,
+    member: NodeId,
+    backlog: Backlog,
+    partitions: BTreeSet<PartitionId>,
+}
+
+/// The hand-over record of a placement.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct Handover {
+    pending: Vec<Pending>,
+    /// By keyspace id. Overrides the keyspace's own record, which a node may know from another epoch.
+    pub factors: BTreeMap<u32, Factor>,
+    /// Nodes whose old disks an operator has declared lost.
+    pub abandoned: BTreeSet<NodeId>,
+    /// Absent at cluster version 3. Older clients reject a placement with a further document, but ignore a further field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cluster_version: Option<u32>,
+    /// The epoch that began with the latest change feed or unique index. A node proposes only once it has applied that change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tracking_epoch: Option<u64>,
+}
+
+#[doc(hidden)]
+impl Handover {
+    pub fn at_version(self, version: u32) -> Self {
+        Self { cluster_version: (version > Feature::Handover.since()).then_some(version), ..self }
+    }
+
+    pub fn cluster_version(&self) -> u32 {
+        self.cluster_version.unwrap_or(Feature::Handover.since())
+    }
+
+    pub fn is_resizing(&self) -> bool {
+        self.factors.values().any(|factor| factor.now != factor.next)
+    }
+
+    /// The backlogs in one replica set.
+    pub(crate) fn of_set(&self, replication: usize, partition: PartitionId) -> BTreeMap<NodeId, Backlog> {
+        let is_it = |pending: &&Pending| pending.replication == replication && pending.partitions.contains(&partition);
+        self.pending.iter().filter(is_it).map(|pending| (pending.member, pending.backlog.clone())).collect()
+    }
+
+    /// The partitions that each pending source must still hand over.
+    pub fn sources(&self) -> BTreeMap<NodeId, BTreeSet<PartitionId>> {
+        let mut sources: BTreeMap<NodeId, BTreeSet<PartitionId>> = BTreeMap::new();
+        for Pending { backlog, partitions, .. } in &self.pending {
+            backlog.sources.iter().for_each(|source| sources.entry(*source).or_default().extend(partitions));
+        }
+        sources
+    }
+
+    pub fn backlogs(&self) -> Backlogs {
+        let mut all = Backlogs::new();
+        for Pending { replication, member, backlog, partitions } in &self.pending {
+            all.extend(partitions.iter().map(|partition| ((*replication, *partition, *member), backlog.clone())));
+        }
+        all
+    }
+
+    /// Replaces all backlogs, dropping abandoned sources and backlogs with no source left.
+    pub fn set_backlogs(&mut self, backlogs: Backlogs) {
+        let mut groups: BTreeMap<_, BTreeSet<PartitionId>> = BTreeMap::new();
+        for ((replication, partition, member), mut backlog) in backlogs {
+            backlog.sources.retain(|source| !self.abandoned.contains(source));
+            if !backlog.sources.is_empty() {
+                groups.entry((replication, member, backlog)).or_default().insert(partition);
+            }
+        }
+        let pending =
+            |((replication, member, backlog), partitions)| Pending { replication, member, backlog, partitions };
+        self.pending = groups.into_iter().map(pending).collect();
+    }
+}

@@ -1,0 +1,44 @@
+//! The payloads of messages between processes: protobuf by derive, so that fields can be added without breaking older nodes.
+//! `protocol/message` puts them into frames. [`encode`] and [`decode`] do that with the released [`Body`].
+
+mod cells;
+#[doc(hidden)]
+pub mod compat;
+mod documents;
+mod group;
+mod messages;
+mod operators;
+mod replicas;
+mod stamps;
+mod survival;
+
+pub use self::survival::{LogPosition, Mark, PeerState};
+pub use cells::*;
+pub use documents::*;
+pub use group::{Acknowledgement, Acknowledgements, Responder, StateHash};
+pub use group::{Entry, GroupMessage, IdentityReply, Members, Restored, Said};
+pub use messages::*;
+pub use operators::*;
+pub use replicas::*;
+
+pub use compat::{
+    Body, ClientMetadata, ClientReply, ClientStatus, Envelope, Failure, FoundBy, Message, ReplicaReply, ReplicaScan,
+    Stranger, decode, encode, encode_in,
+};
+
+/// The protocol version of this build.
+pub const SPEAK_VERSION: u32 = 6;
+
+/// Why a frame cannot be decoded.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum MalformedMessage {
+    /// Not protobuf of the expected shape.
+    #[error("malformed message: {0}")]
+    NotAMessage(String),
+    /// The message requires a newer protocol version.
+    #[error("the message requires protocol version {0}, but this build supports {SPEAK_VERSION}; upgrade this build")]
+    OtherVersion(u32),
+    /// A message kind that this build does not know.
+    #[error("the message body is missing or of an unknown type")]
+    UnknownBody,
+}
