@@ -1,8 +1,10 @@
 //! The deterministic simulator and its tools. It runs the real engine and cluster code, and a seed determines every event.
 //!
-//! This crate builds `storm` (`src/bin/storm`), and re-exports the library under its released paths. The code is in nested packages:
+//! This crate builds `storm`, and re-exports the library under its released paths. The code is in nested packages:
 //!
 //! ```text
+//!   program   stormglass-sim       the `main` of `storm`
+//!   cli       stormglass-sim-cli   its commands
 //!   tools     stormglass-tools     campaigns, crash states, model checking, the CAP and amplification reports, real nodes
 //!   runner    stormglass-runner    scenarios, their generator, and one run of the database with its checks
 //!   harness   stormglass-harness   faults

@@ -1,0 +1,1 @@
+../../backup-without-a-node.yaml

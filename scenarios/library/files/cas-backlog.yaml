@@ -1,0 +1,1 @@
+../../cas-backlog.yaml

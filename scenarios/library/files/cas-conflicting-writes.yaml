@@ -1,0 +1,1 @@
+../../cas-conflicting-writes.yaml

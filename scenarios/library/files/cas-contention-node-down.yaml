@@ -1,0 +1,1 @@
+../../cas-contention-node-down.yaml

@@ -1,0 +1,1 @@
+../../cas-distant-coordinators.yaml

@@ -1,0 +1,1 @@
+../../cas-during-rebalance.yaml

@@ -1,0 +1,1 @@
+../../cas-hot-key-batching.yaml

@@ -1,0 +1,1 @@
+../../cas-not-applied.yaml

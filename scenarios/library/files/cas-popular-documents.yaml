@@ -1,0 +1,1 @@
+../../cas-popular-documents.yaml

@@ -1,0 +1,1 @@
+../../cas-proposer-killed.yaml

@@ -1,0 +1,1 @@
+../../cas-read-committed-value.yaml

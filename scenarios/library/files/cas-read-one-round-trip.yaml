@@ -1,0 +1,1 @@
+../../cas-read-one-round-trip.yaml

@@ -1,0 +1,1 @@
+../../cas-read-only-majority.yaml

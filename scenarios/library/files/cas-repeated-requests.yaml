@@ -1,0 +1,1 @@
+../../cas-repeated-requests.yaml

@@ -1,0 +1,1 @@
+../../cas-slow-vote.yaml

@@ -1,0 +1,1 @@
+../../clock-correction-after-start.yaml

@@ -1,0 +1,1 @@
+../../clock-far-future-version.yaml

@@ -1,0 +1,1 @@
+../../clock-fast-node-stops-writes.yaml

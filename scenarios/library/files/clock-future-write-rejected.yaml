@@ -1,0 +1,1 @@
+../../clock-future-write-rejected.yaml

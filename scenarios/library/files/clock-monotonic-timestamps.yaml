@@ -1,0 +1,1 @@
+../../clock-monotonic-timestamps.yaml

@@ -1,0 +1,1 @@
+../../clock-partial-rejection.yaml

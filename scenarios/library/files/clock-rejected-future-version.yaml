@@ -1,0 +1,1 @@
+../../clock-rejected-future-version.yaml

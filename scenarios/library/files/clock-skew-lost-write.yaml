@@ -1,0 +1,1 @@
+../../clock-skew-lost-write.yaml

@@ -1,0 +1,1 @@
+../../clock-skewed-minority.yaml

@@ -1,0 +1,1 @@
+../../clock-slow-overwrite.yaml

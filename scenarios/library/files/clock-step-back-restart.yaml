@@ -1,0 +1,1 @@
+../../clock-step-back-restart.yaml

@@ -1,0 +1,1 @@
+../../clock-sustained-skew.yaml

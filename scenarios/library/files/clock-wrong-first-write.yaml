@@ -1,0 +1,1 @@
+../../clock-wrong-first-write.yaml

@@ -1,0 +1,1 @@
+../../clock-wrong-time-server.yaml

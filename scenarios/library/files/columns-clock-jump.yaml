@@ -1,0 +1,1 @@
+../../columns-clock-jump.yaml

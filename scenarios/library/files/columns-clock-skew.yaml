@@ -1,0 +1,1 @@
+../../columns-clock-skew.yaml

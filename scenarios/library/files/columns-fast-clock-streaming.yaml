@@ -1,0 +1,1 @@
+../../columns-fast-clock-streaming.yaml

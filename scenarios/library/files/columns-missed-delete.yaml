@@ -1,0 +1,1 @@
+../../columns-missed-delete.yaml

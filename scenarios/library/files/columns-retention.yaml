@@ -1,0 +1,1 @@
+../../columns-retention.yaml

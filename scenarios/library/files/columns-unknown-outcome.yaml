@@ -1,0 +1,1 @@
+../../columns-unknown-outcome.yaml

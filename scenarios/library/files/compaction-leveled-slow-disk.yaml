@@ -1,0 +1,1 @@
+../../compaction-leveled-slow-disk.yaml

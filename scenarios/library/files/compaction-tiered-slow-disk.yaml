@@ -1,0 +1,1 @@
+../../compaction-tiered-slow-disk.yaml

@@ -1,0 +1,1 @@
+../../compaction-with-headroom.yaml

@@ -1,0 +1,1 @@
+../../consistency-causal-overwrite.yaml

@@ -1,0 +1,1 @@
+../../consistency-contended-key.yaml

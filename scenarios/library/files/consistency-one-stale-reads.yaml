@@ -1,0 +1,1 @@
+../../consistency-one-stale-reads.yaml

@@ -1,0 +1,1 @@
+../../consistency-quorum-fresh-reads.yaml

@@ -1,0 +1,1 @@
+../../consistency-racing-writes.yaml

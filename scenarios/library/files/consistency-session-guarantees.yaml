@@ -1,0 +1,1 @@
+../../consistency-session-guarantees.yaml

@@ -1,0 +1,1 @@
+../../consistency-write-all-read-one.yaml

@@ -1,0 +1,1 @@
+../../consistency-write-one-read-all.yaml

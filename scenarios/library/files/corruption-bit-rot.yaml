@@ -1,0 +1,1 @@
+../../corruption-bit-rot.yaml

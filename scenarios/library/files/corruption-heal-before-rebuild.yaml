@@ -1,0 +1,1 @@
+../../corruption-heal-before-rebuild.yaml

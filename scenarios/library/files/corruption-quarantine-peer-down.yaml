@@ -1,0 +1,1 @@
+../../corruption-quarantine-peer-down.yaml

@@ -1,0 +1,1 @@
+../../corruption-stale-wal-block.yaml

@@ -1,0 +1,1 @@
+../../corruption-transient-read-error.yaml

@@ -1,0 +1,1 @@
+../../crash-coordinator-mid-write.yaml

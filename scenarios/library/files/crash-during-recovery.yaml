@@ -1,0 +1,1 @@
+../../crash-during-recovery.yaml

@@ -1,0 +1,1 @@
+../../crash-during-wal-rotation.yaml

@@ -1,0 +1,1 @@
+../../crash-graceful-shutdown.yaml

@@ -1,0 +1,1 @@
+../../crash-kill-then-power-loss.yaml

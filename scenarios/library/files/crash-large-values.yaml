@@ -1,0 +1,1 @@
+../../crash-large-values.yaml

@@ -1,0 +1,1 @@
+../../crash-loop-single-node.yaml

@@ -1,0 +1,1 @@
+../../crash-rolling-power-loss.yaml

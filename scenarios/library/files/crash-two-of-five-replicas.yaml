@@ -1,0 +1,1 @@
+../../crash-two-of-five-replicas.yaml

@@ -1,0 +1,1 @@
+../../disk-directory-errors.yaml

@@ -1,0 +1,1 @@
+../../disk-failed-sync.yaml

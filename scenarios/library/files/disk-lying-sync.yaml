@@ -1,0 +1,1 @@
+../../disk-lying-sync.yaml

@@ -1,0 +1,1 @@
+../../disk-read-error-at-one.yaml

@@ -1,0 +1,1 @@
+../../disk-slow-replica.yaml

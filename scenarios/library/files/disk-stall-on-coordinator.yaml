@@ -1,0 +1,1 @@
+../../disk-stall-on-coordinator.yaml

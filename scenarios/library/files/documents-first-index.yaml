@@ -1,0 +1,1 @@
+../../documents-first-index.yaml

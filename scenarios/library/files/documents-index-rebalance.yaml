@@ -1,0 +1,1 @@
+../../documents-index-rebalance.yaml

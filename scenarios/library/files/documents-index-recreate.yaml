@@ -1,0 +1,1 @@
+../../documents-index-recreate.yaml

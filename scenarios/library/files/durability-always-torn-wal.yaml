@@ -1,0 +1,1 @@
+../../durability-always-torn-wal.yaml

@@ -1,0 +1,1 @@
+../../durability-cluster-power-loss.yaml

@@ -1,0 +1,1 @@
+../../durability-none-kill.yaml

@@ -1,0 +1,1 @@
+../../durability-none-power-loss.yaml

@@ -1,0 +1,1 @@
+../../durability-slow-sync.yaml

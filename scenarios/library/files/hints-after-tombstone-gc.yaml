@@ -1,0 +1,1 @@
+../../hints-after-tombstone-gc.yaml

@@ -1,0 +1,1 @@
+../../hints-full-disk.yaml

@@ -1,0 +1,1 @@
+../../hints-hot-key.yaml

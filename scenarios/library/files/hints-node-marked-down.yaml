@@ -1,0 +1,1 @@
+../../hints-node-marked-down.yaml

@@ -1,0 +1,1 @@
+../../hints-own-replica.yaml

@@ -1,0 +1,1 @@
+../../keyspace-default-levels.yaml

@@ -1,0 +1,1 @@
+../../keyspace-drop-and-recreate.yaml

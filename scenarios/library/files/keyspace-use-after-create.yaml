@@ -1,0 +1,1 @@
+../../keyspace-use-after-create.yaml

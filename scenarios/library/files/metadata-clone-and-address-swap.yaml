@@ -1,0 +1,1 @@
+../../metadata-clone-and-address-swap.yaml

@@ -1,0 +1,1 @@
+../../metadata-duplicate-proposal.yaml

@@ -1,0 +1,1 @@
+../../metadata-isolated-leader.yaml

@@ -1,0 +1,1 @@
+../../metadata-log-compaction-crash.yaml

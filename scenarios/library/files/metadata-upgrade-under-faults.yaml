@@ -1,0 +1,1 @@
+../../metadata-upgrade-under-faults.yaml

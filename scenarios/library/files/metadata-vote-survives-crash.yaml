@@ -1,0 +1,1 @@
+../../metadata-vote-survives-crash.yaml

@@ -1,0 +1,1 @@
+../../metadata-vote-synced-first.yaml

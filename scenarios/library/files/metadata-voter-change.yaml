@@ -1,0 +1,1 @@
+../../metadata-voter-change.yaml

@@ -1,0 +1,1 @@
+../../network-data-centre-partition.yaml

@@ -1,0 +1,1 @@
+../../network-duplicate-ack.yaml

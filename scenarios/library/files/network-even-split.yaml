@@ -1,0 +1,1 @@
+../../network-even-split.yaml

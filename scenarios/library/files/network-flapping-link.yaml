@@ -1,0 +1,1 @@
+../../network-flapping-link.yaml

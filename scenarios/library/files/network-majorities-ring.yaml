@@ -1,0 +1,1 @@
+../../network-majorities-ring.yaml

@@ -1,0 +1,1 @@
+../../network-message-loss.yaml

@@ -1,0 +1,1 @@
+../../network-one-way-partition.yaml

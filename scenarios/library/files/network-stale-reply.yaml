@@ -1,0 +1,1 @@
+../../network-stale-reply.yaml

@@ -1,0 +1,1 @@
+../../overload-goodput.yaml

@@ -1,0 +1,1 @@
+../../overload-short-disk-stall.yaml

@@ -1,0 +1,1 @@
+../../overload-stalled-disk-memory.yaml

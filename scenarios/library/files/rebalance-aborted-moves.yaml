@@ -1,0 +1,1 @@
+../../rebalance-aborted-moves.yaml

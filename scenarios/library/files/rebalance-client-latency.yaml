@@ -1,0 +1,1 @@
+../../rebalance-client-latency.yaml

@@ -1,0 +1,1 @@
+../../rebalance-former-owner.yaml

@@ -1,0 +1,1 @@
+../../rebalance-frequent-epochs.yaml

@@ -1,0 +1,1 @@
+../../rebalance-leader-crashes.yaml

@@ -1,0 +1,1 @@
+../../rebalance-lossy-links.yaml

@@ -1,0 +1,1 @@
+../../rebalance-without-hints.yaml

@@ -1,0 +1,1 @@
+../../rebalance-zone-loss.yaml

@@ -1,0 +1,1 @@
+../../rebuild-accept-loss.yaml

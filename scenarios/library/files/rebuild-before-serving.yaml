@@ -1,0 +1,1 @@
+../../rebuild-before-serving.yaml

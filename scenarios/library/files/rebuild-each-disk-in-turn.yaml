@@ -1,0 +1,1 @@
+../../rebuild-each-disk-in-turn.yaml

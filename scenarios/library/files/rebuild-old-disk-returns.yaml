@@ -1,0 +1,1 @@
+../../rebuild-old-disk-returns.yaml

@@ -1,0 +1,1 @@
+../../repair-anti-entropy.yaml

@@ -1,0 +1,1 @@
+../../repair-client-latency.yaml

@@ -1,0 +1,1 @@
+../../repair-read-missing-key.yaml

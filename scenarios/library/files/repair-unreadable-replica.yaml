@@ -1,0 +1,1 @@
+../../repair-unreadable-replica.yaml

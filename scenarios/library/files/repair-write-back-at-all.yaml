@@ -1,0 +1,1 @@
+../../repair-write-back-at-all.yaml

@@ -1,0 +1,1 @@
+../../rollback-deleted-keys.yaml

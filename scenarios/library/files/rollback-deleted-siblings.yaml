@@ -1,0 +1,1 @@
+../../rollback-deleted-siblings.yaml

@@ -1,0 +1,1 @@
+../../rollback-during-rebuild.yaml

@@ -1,0 +1,1 @@
+../../rollback-new-leader.yaml

@@ -1,0 +1,1 @@
+../../rollback-one-replica.yaml

@@ -1,0 +1,1 @@
+../../rollback-repeated-restarts.yaml

@@ -1,0 +1,1 @@
+../../rollback-triggers-rebuild.yaml

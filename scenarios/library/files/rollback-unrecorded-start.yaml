@@ -1,0 +1,1 @@
+../../rollback-unrecorded-start.yaml

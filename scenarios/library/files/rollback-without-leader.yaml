@@ -1,0 +1,1 @@
+../../rollback-without-leader.yaml

@@ -1,0 +1,1 @@
+../../scan-data-centre-rebalance.yaml

@@ -1,0 +1,1 @@
+../../scan-failed-reread.yaml

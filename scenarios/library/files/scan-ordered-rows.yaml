@@ -1,0 +1,1 @@
+../../scan-ordered-rows.yaml

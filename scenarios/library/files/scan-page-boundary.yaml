@@ -1,0 +1,1 @@
+../../scan-page-boundary.yaml

@@ -1,0 +1,1 @@
+../../security-token-revocation.yaml

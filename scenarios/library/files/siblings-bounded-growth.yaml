@@ -1,0 +1,1 @@
+../../siblings-bounded-growth.yaml

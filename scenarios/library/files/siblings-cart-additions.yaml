@@ -1,0 +1,1 @@
+../../siblings-cart-additions.yaml

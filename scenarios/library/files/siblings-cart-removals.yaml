@@ -1,0 +1,1 @@
+../../siblings-cart-removals.yaml

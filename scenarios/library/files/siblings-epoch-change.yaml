@@ -1,0 +1,1 @@
+../../siblings-epoch-change.yaml

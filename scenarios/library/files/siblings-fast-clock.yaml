@@ -1,0 +1,1 @@
+../../siblings-fast-clock.yaml

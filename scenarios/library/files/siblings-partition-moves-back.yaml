@@ -1,0 +1,1 @@
+../../siblings-partition-moves-back.yaml

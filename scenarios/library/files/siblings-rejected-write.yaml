@@ -1,0 +1,1 @@
+../../siblings-rejected-write.yaml

@@ -1,0 +1,1 @@
+../../siblings-silent-replica.yaml

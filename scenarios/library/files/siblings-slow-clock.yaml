@@ -1,0 +1,1 @@
+../../siblings-slow-clock.yaml

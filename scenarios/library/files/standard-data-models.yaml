@@ -1,0 +1,1 @@
+../../standard-data-models.yaml

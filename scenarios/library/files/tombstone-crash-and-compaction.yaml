@@ -1,0 +1,1 @@
+../../tombstone-crash-and-compaction.yaml

@@ -1,0 +1,1 @@
+../../tombstone-delayed-write.yaml

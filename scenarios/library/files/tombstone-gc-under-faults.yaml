@@ -1,0 +1,1 @@
+../../tombstone-gc-under-faults.yaml

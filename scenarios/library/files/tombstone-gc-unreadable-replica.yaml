@@ -1,0 +1,1 @@
+../../tombstone-gc-unreadable-replica.yaml

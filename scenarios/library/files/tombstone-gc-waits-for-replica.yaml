@@ -1,0 +1,1 @@
+../../tombstone-gc-waits-for-replica.yaml

@@ -1,0 +1,1 @@
+../../tombstone-gc-wide-rows.yaml

@@ -1,0 +1,1 @@
+../../tombstone-replica-down.yaml

@@ -1,0 +1,1 @@
+../../tombstone-watermark-restart.yaml

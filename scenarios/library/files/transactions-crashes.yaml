@@ -1,0 +1,1 @@
+../../transactions-crashes.yaml

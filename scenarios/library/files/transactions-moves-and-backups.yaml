@@ -1,0 +1,1 @@
+../../transactions-moves-and-backups.yaml

@@ -1,0 +1,116 @@
+//! `storm`: the simulator's command line. It replays scenarios by seed and reports their verdicts.
+//!
+//! Exit codes: 0 all checks passed; 1 an expectation failed or the run was vacuous; 2 invalid input or usage; 3 environment failure; 4
+//! undecided within the given bound.
+//!
+//! Most modules are one command each. `arguments` declares them all.
+
+mod amplify;
+mod amplify_odds;
+mod amplify_theory;
+mod arguments;
+mod campaign;
+mod check;
+mod consensus;
+mod coverage;
+mod crashes;
+mod determinism;
+mod diff;
+mod dynamodb;
+mod explain;
+mod fuzz;
+mod generate;
+mod list;
+mod museum;
+mod named;
+mod progress;
+mod replica_sets;
+mod report;
+mod results;
+mod run;
+mod shrink;
+mod signals;
+mod syscalls;
+mod threads;
+mod transactions;
+mod transactions_check;
+
+use std::process::ExitCode;
+
+use clap::Parser;
+use reports::facts::Verdict;
+
+use arguments::{Arguments, Command};
+
+/// Runs the command given on the command line, and returns its exit code.
+pub fn main() -> ExitCode {
+    let arguments = Arguments::parse();
+    let json = arguments.json;
+    stormglass_sim_dynamodb::register();
+    let done = match &arguments.command {
+        Command::Run(run) => run::run(run, json),
+        Command::Fuzz(fuzz) => fuzz::fuzz(fuzz, json),
+        Command::Shrink(shrink) => shrink::shrink(shrink, json),
+        Command::Explain(explain) => explain::explain(explain, json),
+        Command::Determinism(determinism) => determinism::determinism(determinism, json),
+        Command::Diff(diff) => diff::diff(diff, json),
+        Command::Dynamodb(dynamodb) => dynamodb::dynamodb(dynamodb, json),
+        Command::Crashes(crashes) => crashes::crashes(crashes, json),
+        Command::Check(arguments) => check::check(arguments, json),
+        Command::Generate(arguments) => generate::generate(arguments, json),
+        Command::Syscalls(syscalls) => syscalls::syscalls(syscalls, json),
+        Command::Threads(threads) => threads::threads(threads, json),
+        Command::Transactions(transactions) => transactions::transactions(transactions, json),
+        Command::Consensus(consensus) => consensus::consensus(consensus, json),
+        Command::ReplicaSets(arguments) => Ok(replica_sets::replica_sets(arguments, json)),
+        Command::Amplify(amplify) => amplify::amplify(amplify, json),
+        Command::List(list) => list::list(list, json),
+        Command::Museum(museum) => museum::museum(museum, json),
+        Command::Coverage(coverage) => coverage::coverage(coverage, json),
+        Command::Report(report) => report::report(report, json),
+    };
+    done.unwrap_or_else(|failed| failed.report(json))
+}
+
+/// A command failure, with its exit code.
+#[derive(Debug)]
+struct Failed {
+    code: u8,
+    message: String,
+}
+
+impl Failed {
+    /// 2: bad input or usage.
+    fn usage(message: impl ToString) -> Self {
+        Self { code: 2, message: message.to_string() }
+    }
+
+    /// 3: the environment failed.
+    fn environment(message: impl ToString) -> Self {
+        Self { code: 3, message: message.to_string() }
+    }
+
+    fn report(self, json: bool) -> ExitCode {
+        if json {
+            print(&serde_json::json!({ "error": self.message, "exit_code": self.code }).to_string());
+        } else {
+            eprintln!("storm: {}", self.message);
+        }
+        ExitCode::from(self.code)
+    }
+}
+
+/// The exit code of a verdict.
+fn exit_code(verdict: Verdict) -> u8 {
+    match verdict {
+        Verdict::Holds => 0,
+        Verdict::Fails | Verdict::Vacuous => 1,
+        Verdict::Undecided => 4,
+    }
+}
+
+/// Prints one line. A closed pipe (`| head`) is not an error.
+fn print(line: &str) {
+    use std::io::Write;
+    let _ = writeln!(std::io::stdout(), "{line}");
+}
