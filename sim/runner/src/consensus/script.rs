@@ -8,7 +8,7 @@
 //!   n2 > n1 pre-voted t1 yes => n1: candidate t1, stores vote n1      and its effect on the receiver
 //! ```
 //!
-//! `REWRITE=1 cargo test -p stormglass-runner script` regenerates the expected output; review the diff. The
+//! `REWRITE=1 cargo test -p sim-unit-tests --test runner script` regenerates the expected output; review the diff. The
 //! properties in `invariants` are checked after every line.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -336,7 +336,7 @@ fn play(script: &str) -> String {
 
 #[test]
 fn every_script_produces_its_recorded_output() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/consensus/scripts");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../runner/src/consensus/scripts");
     let mut scripts: Vec<_> = std::fs::read_dir(&folder)
         .expect("the scripts are readable")
         .map(|entry| entry.expect("the scripts are readable").path())
