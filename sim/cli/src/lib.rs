@@ -42,12 +42,16 @@ use reports::facts::Verdict;
 
 use arguments::{Arguments, Command};
 
+const IS_LINUX: bool = cfg!(target_os = "linux");
+
 /// Runs the command given on the command line, and returns its exit code.
 pub fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let json = arguments.json;
     stormglass_sim_dynamodb::register();
     let done = match &arguments.command {
+        Command::Syscalls(_) if !IS_LINUX => Err(Failed::needs_linux("syscalls", "trace system calls")),
+        Command::Threads(_) if !IS_LINUX => Err(Failed::needs_linux("threads", "evict files from the page cache")),
         Command::Run(run) => run::run(run, json),
         Command::Fuzz(fuzz) => fuzz::fuzz(fuzz, json),
         Command::Shrink(shrink) => shrink::shrink(shrink, json),
@@ -88,6 +92,12 @@ impl Failed {
     /// 3: the environment failed.
     fn environment(message: impl ToString) -> Self {
         Self { code: 3, message: message.to_string() }
+    }
+
+    fn needs_linux(command: &str, purpose: &str) -> Self {
+        Self::environment(format!(
+            "`storm {command}` needs Linux to {purpose}; run it in a Linux container or virtual machine"
+        ))
     }
 
     fn report(self, json: bool) -> ExitCode {

@@ -12,7 +12,7 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, getpid, kill_process, set_child_subreaper};
+use rustix::process::{Pid, Signal, kill_process};
 
 /// The trap keeps the supervisor alive when the command signals its own process group. The command does not inherit it.
 const SUPERVISOR: &str = r#"trap : HUP INT TERM; "$@"; status=$?; kill -STOP $$; exit $status"#;
@@ -24,10 +24,11 @@ const PATIENCE: Duration = Duration::from_secs(10);
 pub(crate) fn supervised(command: &Command) -> Command {
     let mut supervisor = Command::new("sh");
     supervisor.args(["-c", SUPERVISOR, "sh"]).arg(command.get_program()).args(command.get_args()).process_group(0);
+    #[cfg(target_os = "linux")]
     #[expect(unsafe_code, reason = "only the new process can make itself a subreaper")]
     // SAFETY: the closure makes two system calls, and neither allocates nor takes a lock.
     unsafe {
-        supervisor.pre_exec(|| Ok(set_child_subreaper(Some(getpid()))?));
+        supervisor.pre_exec(|| Ok(rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?));
     }
     supervisor
 }

@@ -93,12 +93,20 @@ pub enum Error {
     /// The caller cancelled the test.
     #[error("interrupted")]
     Interrupted,
+    /// The operating system is not Linux.
+    #[error("tracing and supervising a command needs Linux; run this in a Linux container or virtual machine")]
+    Platform,
 }
 
 impl Error {
     /// Whether the machine is at fault rather than the input.
     pub fn is_environment(&self) -> bool {
-        matches!(self, Self::Strace { .. } | Self::Io { .. } | Self::Interrupted)
+        matches!(self, Self::Strace { .. } | Self::Io { .. } | Self::Interrupted | Self::Platform)
+    }
+
+    /// Only Linux has strace and subreapers.
+    pub(crate) fn require_linux() -> Result<(), Self> {
+        if cfg!(target_os = "linux") { Ok(()) } else { Err(Self::Platform) }
     }
 
     /// For `map_err`: attaches a path to an I/O error.

@@ -36,6 +36,7 @@ use crate::triage::Triage;
 ///
 /// Fails if the options are invalid, either command fails without a crash, or the workload cannot be modelled.
 pub fn crash_test(options: &Options, cancel: &AtomicBool, watch: &mut dyn FnMut(Progress)) -> Result<Report, Error> {
+    Error::require_linux()?;
     let started = Instant::now();
     let original = Original::read(options.validate()?)?;
     let out = Out::new(options.out.as_deref(), &original.path)?;

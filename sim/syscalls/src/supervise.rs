@@ -28,6 +28,7 @@ pub fn run(
     time: Duration,
     cancel: &AtomicBool,
 ) -> Result<(Option<String>, String), Error> {
+    Error::require_linux()?;
     let failed = Error::io(Path::new("a temporary file"));
     let log = tempfile::NamedTempFile::new().map_err(&failed)?;
     if captures {

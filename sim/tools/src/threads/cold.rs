@@ -13,7 +13,6 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use engine::world::Rng;
-use rustix::fs::{Advice, fadvise};
 
 const PAGE_BYTES: u64 = 4_096;
 
@@ -32,13 +31,26 @@ pub(super) fn forget_one(directory: &Path, rng: &mut Rng) {
 fn forget(path: &Path, rng: &mut Rng) -> io::Result<()> {
     let file = File::open(path)?;
     let pages = file.metadata()?.len().div_ceil(PAGE_BYTES);
-    // Dirty pages stay cached. Disable readahead, which would reload the evicted pages.
-    fadvise(&file, 0, None, Advice::DontNeed)?;
-    fadvise(&file, 0, None, Advice::Random)?;
+    evict(&file)?;
     for _ in 0..rng.below(KEPT_MOST + 1).min(pages) {
         file.read_at(&mut [0], rng.below(pages) * PAGE_BYTES)?;
     }
     Ok(())
+}
+
+#[cfg(target_os = "linux")]
+fn evict(file: &File) -> io::Result<()> {
+    use rustix::fs::{Advice, fadvise};
+
+    // Dirty pages stay cached. Disable readahead, which would reload the evicted pages.
+    fadvise(file, 0, None, Advice::DontNeed)?;
+    fadvise(file, 0, None, Advice::Random)?;
+    Ok(())
+}
+
+#[cfg(not(target_os = "linux"))]
+fn evict(_file: &File) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 #[cfg(test)]
