@@ -274,8 +274,16 @@ impl Wake for MainWake {
 }
 
 /// Runs until `main` completes, scheduling tasks with `order`. Panics on deadlock.
-pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Output = T>) -> T {
+pub(super) fn run<T>(shared: &Arc<Shared>, order: Rng, main: impl Future<Output = T>) -> T {
     let mut main = pin!(main);
+    let mut result = None;
+    run_until_ready(shared, order, &mut |context| main.as_mut().poll(context).map(|value| result = Some(value)));
+    result.expect("the loop ends only when `main` is ready")
+}
+
+/// Not generic, so that only this crate compiles the loop.
+#[inline(never)]
+fn run_until_ready(shared: &Arc<Shared>, mut order: Rng, poll_main: &mut dyn FnMut(&mut Context<'_>) -> Poll<()>) {
     let main_wake = Arc::new(MainWake { shared: Arc::clone(shared), is_ready: AtomicBool::new(false) });
     let main_waker = Waker::from(Arc::clone(&main_wake));
     main_waker.wake_by_ref();
@@ -290,8 +298,8 @@ pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Out
                     current::set_running(None);
                     causes::running(None);
                     main_wake.is_ready.store(false, Ordering::Relaxed);
-                    if let Poll::Ready(value) = main.as_mut().poll(&mut Context::from_waker(&main_waker)) {
-                        return value;
+                    if poll_main(&mut Context::from_waker(&main_waker)).is_ready() {
+                        return;
                     }
                 }
             }

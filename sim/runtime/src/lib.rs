@@ -169,7 +169,7 @@ where
             sealed
         });
         let mut sealed = None;
-        safety_net::above(seed, || around(seed, &mut || sealed = simulate.take().map(|simulate| simulate())));
+        safety_net::above(seed, &mut || around(seed, &mut || sealed = simulate.take().map(|simulate| simulate())));
         Sealed { cpu_micros: thread_cpu_micros(), ..sealed.expect("`around` calls its argument once") }
     });
     let run = run.expect("the OS can spawn a thread").join();

@@ -11,17 +11,18 @@
 
 /// Runs `body` inside madsim's runtime.
 #[cfg(all(madsim, any(feature = "madsim", stormglass_checkout)))]
-pub(super) fn above<T>(seed: u64, body: impl FnOnce() -> T) -> T {
+#[inline(never)]
+pub(super) fn above(seed: u64, body: &mut dyn FnMut()) {
     use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
     let runtime = madsim::runtime::Runtime::with_seed_and_config(seed, madsim::Config::default());
     // madsim prints a line about its own task for each panic that unwinds through it.
     let result = runtime.block_on(async move { catch_unwind(AssertUnwindSafe(body)) });
-    result.unwrap_or_else(|panic| resume_unwind(panic))
+    result.unwrap_or_else(|panic| resume_unwind(panic));
 }
 
 /// Runs `body` without madsim.
 #[cfg(not(all(madsim, any(feature = "madsim", stormglass_checkout))))]
-pub(super) fn above<T>(_seed: u64, body: impl FnOnce() -> T) -> T {
-    body()
+pub(super) fn above(_seed: u64, body: &mut dyn FnMut()) {
+    body();
 }

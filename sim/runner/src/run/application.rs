@@ -12,6 +12,7 @@ use cluster::node::Node;
 use cluster::world::NodeId;
 
 use super::nodes::Cluster;
+use super::workloads::Boxed;
 use super::{FAULTS, inject};
 use crate::scenario::Scenario;
 use crate::world::{NodeWorld, Recording, Simulator, run_sealed_recording};
@@ -78,6 +79,16 @@ pub fn host<F>(plan: &Scenario, seed: u64, application: impl FnOnce(Stage) -> F 
 where
     F: Future<Output = ()> + Send + 'static,
 {
+    host_boxed(plan, seed, Box::new(|stage| Box::pin(application(stage))))
+}
+
+/// Not generic, so that the caller's crate does not compile the cluster again.
+#[inline(never)]
+fn host_boxed(
+    plan: &Scenario,
+    seed: u64,
+    application: Box<dyn FnOnce(Stage) -> Boxed<'static, ()> + Send>,
+) -> Result<(), String> {
     let plan = Arc::new(plan.clone());
     let hosted = run_sealed_recording(Recording::default(), seed, move |simulator| async move {
         simulator.limit_time(u64::MAX);

@@ -154,8 +154,16 @@ impl Executor {
     }
 
     /// Runs until `main` is done; drops all other tasks then.
-    pub(super) fn run<T>(mut self, main: impl Future<Output = T>) -> T {
+    pub(super) fn run<T>(self, main: impl Future<Output = T>) -> T {
         let mut main = pin!(main);
+        let mut result = None;
+        self.run_until_ready(&mut |context| main.as_mut().poll(context).map(|value| result = Some(value)));
+        result.expect("the loop ends only when `main` is ready")
+    }
+
+    /// Not generic, so that only this crate compiles the loop.
+    #[inline(never)]
+    fn run_until_ready(mut self, poll_main: &mut dyn FnMut(&mut Context<'_>) -> Poll<()>) {
         let mut tasks: Vec<Option<(Work, Arc<TaskWake>)>> = vec![None];
         let main_wake = self.waker(MAIN);
         let main_waker = Waker::from(Arc::clone(&main_wake));
@@ -168,9 +176,9 @@ impl Executor {
             };
             if task == MAIN {
                 main_wake.is_ready.store(false, Ordering::Relaxed);
-                if let Poll::Ready(value) = main.as_mut().poll(&mut Context::from_waker(&main_waker)) {
+                if poll_main(&mut Context::from_waker(&main_waker)).is_ready() {
                     self.end(tasks);
-                    return value;
+                    return;
                 }
             } else if let Some((work, wake)) = &mut tasks[task] {
                 wake.is_ready.store(false, Ordering::Relaxed);

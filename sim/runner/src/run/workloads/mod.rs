@@ -53,6 +53,8 @@ pub fn of(plan: &Scenario) -> &'static dyn Workload {
     of_target(plan.workload.target)
 }
 
+/// Inlining it would compile every workload again in the caller's crate.
+#[inline(never)]
 pub(super) fn of_target(target: WorkloadKind) -> &'static dyn Workload {
     operations_of::<ClientWorld>(target)
 }
