@@ -25,9 +25,9 @@ const ONLY_IN_A_WORLD: [(&str, &str); 10] = [
     ("std::env::var", "pub fn h() -> Option<String> { std::env::var(\"x\").ok() }"),
     ("std::net::TcpStream::connect", "pub fn i() { drop(std::net::TcpStream::connect(\"x:1\")); }"),
     (
-        "engine::world::buggify::Buggify::drawn",
-        "pub mod world { pub mod buggify { pub struct Buggify; impl Buggify { pub fn drawn() {} } } } \
-         pub fn j() { world::buggify::Buggify::drawn() }",
+        "stormglass_world::buggify::Buggify::drawn",
+        "pub mod buggify { pub struct Buggify; impl Buggify { pub fn drawn() {} } } \
+         pub fn j() { buggify::Buggify::drawn() }",
     ),
 ];
 
@@ -115,7 +115,7 @@ fn configuration(name: &str) -> String {
 fn clippy(name: &str, source: &str) -> Output {
     let directory = tempfile::tempdir().expect("a directory for the test");
     let folder = directory.path();
-    let manifest = "[package]\nname = \"engine\"\nversion = \"0.0.0\"\nedition = \"2024\"\n[workspace]\n";
+    let manifest = "[package]\nname = \"stormglass-world\"\nversion = \"0.0.0\"\nedition = \"2024\"\n[workspace]\n";
     fs::create_dir(folder.join("src")).expect("the directory is writable");
     for (path, content) in [("Cargo.toml", manifest), ("src/lib.rs", source), (".clippy.toml", &configuration(name))] {
         fs::write(folder.join(path), content).expect("the directory is writable");
