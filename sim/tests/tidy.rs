@@ -7,39 +7,26 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use crate::program::cargo;
+use crate::tidy_rules::packages::{self, Package};
 use crate::tidy_rules::source::Source;
 use crate::tidy_rules::{Violation, api, files, layers, words};
 
-const CRATES: &[&str] = &[
-    "engine",
-    "engine/features",
-    "engine/world",
-    "cluster",
-    "cluster/node",
-    "cluster/real-node",
-    "cluster/schema",
-    "cluster/server",
-    "cluster/commands",
-    "cluster/dynamodb",
-    "cluster/bench",
-    "cluster/cli",
-    "cluster/text",
-    "sim",
-    "sim/dynamodb",
-    "sim/node",
-    "sim/runner",
-    "sim/runtime",
-    "sim/check",
-    "sim/harness",
-    "sim/syscalls",
-    "sim/tools",
-    "reports",
-];
+#[test]
+fn every_package_but_the_facades_can_be_published() {
+    none(members().iter().flat_map(packages::publishing).collect());
+}
+
+#[test]
+fn no_package_exceeds_40000_lines() {
+    none(folders().filter_map(|name| packages::size(&sources_of(&name))).collect());
+}
 
 #[test]
 fn crates_depend_only_on_lower_layers() {
     let mut violations: Vec<Violation> = sources().iter().flat_map(layers::crates).collect();
-    for name in CRATES {
+    for name in folders() {
+        assert!(layers::layer(&name).is_some(), "add {name} to `LAYERS` in sim/tests/tidy_rules/layers.rs");
         let path = format!("{name}/Cargo.toml");
         violations.extend(layers::manifest(&path, &read(&root().join(&path))));
     }
@@ -54,21 +41,14 @@ fn only_the_roots_name_the_real_world() {
 #[test]
 fn top_level_modules_have_no_import_cycles() {
     // The runtime is one unit: each of its modules extends the same `State`.
-    none(
-        CRATES
-            .iter()
-            .filter(|name| **name != "sim/runtime")
-            .flat_map(|name| layers::cycles(&sources_of(name)))
-            .collect(),
-    );
+    none(folders().filter(|name| name != "sim/runtime").flat_map(|name| layers::cycles(&sources_of(&name))).collect());
 }
 
 #[test]
 fn ring_and_coordinator_name_no_data_model() {
     let mut violations = Vec::new();
-    for folder in ["cluster/node/src/protocol/ring/", "cluster/node/src/coordinator/"] {
-        let sources: Vec<Source> =
-            sources_of("cluster/node").into_iter().filter(|source| source.path.starts_with(folder)).collect();
+    for folder in ["cluster/protocol/src/ring/", "cluster/node/src/coordinator/"] {
+        let sources: Vec<&Source> = sources().iter().filter(|source| source.path.starts_with(folder)).collect();
         assert!(!sources.is_empty(), "no sources in {folder}");
         for source in &sources {
             for (line, code) in source.production_lines() {
@@ -84,8 +64,7 @@ fn ring_and_coordinator_name_no_data_model() {
 #[test]
 fn no_new_public_type_is_exhaustive() {
     let released = read(&root().join(".ci/api/ccebf750/exhaustive.txt"));
-    let libraries = CRATES.iter().chain(&["scenarios"]);
-    none(libraries.flat_map(|name| api::new_exhaustive_types(&sources_of(name), &released)).collect());
+    none(api::new_exhaustive_types(sources(), &released));
 }
 
 #[test]
@@ -131,8 +110,10 @@ fn every_integration_test_is_a_module_of_its_program() {
 
 #[test]
 fn the_rules_find_the_sources_of_every_crate() {
-    for name in CRATES {
-        assert!(sources_of(name).iter().any(|source| source.path.ends_with("/src/lib.rs")), "no sources of {name}");
+    for name in folders() {
+        let is_root =
+            |source: &Source| ["lib", "main"].iter().any(|root| source.path == format!("{name}/src/{root}.rs"));
+        assert!(sources_of(&name).iter().any(is_root), "no sources of {name}");
     }
 }
 
@@ -140,12 +121,32 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate is in the repository").to_path_buf()
 }
 
-fn sources() -> &'static [Source] {
-    static ALL: LazyLock<Vec<Source>> = LazyLock::new(|| CRATES.iter().flat_map(|name| sources_of(name)).collect());
+fn members() -> &'static [Package] {
+    static ALL: LazyLock<Vec<Package>> = LazyLock::new(|| {
+        let output = cargo().args(["metadata", "--offline", "--no-deps", "--format-version=1"]).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let mut metadata: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+        serde_json::from_value(metadata["packages"].take()).unwrap()
+    });
+    &ALL
+}
+
+/// The folders of the packages that have sources of their own.
+fn folders() -> impl Iterator<Item = String> {
+    members().iter().filter(|package| !package.has_only_tests()).map(|package| from_root(package.folder()))
+}
+
+/// Every Rust file of the workspace.
+pub(crate) fn sources() -> &'static [Source] {
+    static ALL: LazyLock<Vec<Source>> = LazyLock::new(|| folders().flat_map(|name| read_sources(&name)).collect());
     &ALL
 }
 
 fn sources_of(name: &str) -> Vec<Source> {
+    sources().iter().filter(|source| source.package() == name).cloned().collect()
+}
+
+fn read_sources(name: &str) -> Vec<Source> {
     let folders = ["src", "tests", "benches", "examples"].map(|folder| root().join(name).join(folder));
     let paths = folders.iter().flat_map(|folder| files_below(folder, "rs"));
     paths.map(|path| Source::new(&from_root(&path), &read(&path))).collect()
@@ -195,10 +196,10 @@ fn lines(violations: impl IntoIterator<Item = Violation>) -> Vec<usize> {
 #[test]
 fn a_crate_that_names_one_above_it_is_found_in_code_and_manifest() {
     let text = "//! The cluster:: is above.\nuse bytes::Bytes;\nuse {cluster::ring, madsim::task};\nlet x = reports::text(y);\n";
-    assert_eq!(lines(layers::crates(&Source::new("engine/src/a.rs", text))), [3, 3, 4]);
+    assert_eq!(lines(layers::crates(&Source::new("engine/lsm/src/a.rs", text))), [3, 3, 4]);
     assert_eq!(lines(layers::crates(&Source::new("sim/src/a.rs", text))), NO_LINES);
     let own = "use crate::cluster::x;\nuse super::sim::y;\nlet z = \"cluster::ring\";\n";
-    assert_eq!(lines(layers::crates(&Source::new("engine/src/a.rs", own))), NO_LINES);
+    assert_eq!(lines(layers::crates(&Source::new("engine/lsm/src/a.rs", own))), NO_LINES);
 
     let manifest = "[package]\nname = \"cluster\"\n[dependencies]\nbytes = \"1\"\nmadsim.workspace = true\n[dev-dependencies.sim]\npath = \"x\"\n";
     assert_eq!(lines(layers::manifest("cluster/Cargo.toml", manifest)), [5, 6]);
@@ -215,13 +216,23 @@ fn the_real_world_named_outside_the_roots_is_found() {
 
 #[test]
 fn two_modules_that_import_each_other_are_reported_with_both_locations() {
-    let wal = Source::new("engine/src/wal/mod.rs", "use crate::world::Disk;\nuse crate::{\n    Key,\n};\n");
-    let format = Source::new("engine/src/format/key.rs", "fn a() {}\nuse super::super::wal::Wal;\n");
-    let root = Source::new("engine/src/lib.rs", "pub mod wal;\npub use format::key::Key;\n");
+    let wal = Source::new("engine/lsm/src/wal/mod.rs", "use crate::world::Disk;\nuse crate::{\n    Key,\n};\n");
+    let format = Source::new("engine/lsm/src/format/key.rs", "fn a() {}\nuse super::super::wal::Wal;\n");
+    let root = Source::new("engine/lsm/src/lib.rs", "pub mod wal;\npub use format::key::Key;\n");
     let violations = layers::cycles(&[wal, format, root]);
     assert_eq!(lines(violations.clone()), [2]);
     let message = violations[0].to_string();
-    assert!(message.contains("engine/src/format/key.rs:2") && message.contains("engine/src/wal/mod.rs:2"), "{message}");
+    assert!(
+        message.contains("engine/lsm/src/format/key.rs:2") && message.contains("engine/lsm/src/wal/mod.rs:2"),
+        "{message}"
+    );
+}
+
+#[test]
+fn a_cycle_through_compat_is_found() {
+    let compat = Source::new("engine/lsm/src/compat.rs", "use crate::wal::Wal;\n");
+    let wal = Source::new("engine/lsm/src/wal.rs", "use crate::compat::Released;\n");
+    assert_eq!(lines(layers::cycles(&[compat, wal])), [1]);
 }
 
 #[test]
@@ -249,57 +260,57 @@ fn a_nested_package_that_depends_on_a_higher_one_is_found() {
 #[test]
 fn modules_that_import_one_way_or_only_in_tests_are_no_cycle() {
     let wal = Source::new(
-        "engine/src/wal/mod.rs",
+        "engine/lsm/src/wal/mod.rs",
         "use crate::format::Key;\nuse super::format::Block;\nuse self::part::Part;\n",
     );
     let format = Source::new(
-        "engine/src/format/mod.rs",
+        "engine/lsm/src/format/mod.rs",
         "use super::key;\n#[cfg(test)]\nmod tests {\n    use crate::wal::Wal;\n}\n",
     );
-    let inner = Source::new("engine/src/format/key.rs", "use super::block;\nuse crate::format::wal;\n");
+    let inner = Source::new("engine/lsm/src/format/key.rs", "use super::block;\nuse crate::format::wal;\n");
     assert_eq!(layers::cycles(&[wal, format, inner]), []);
 }
 
 #[test]
 fn a_file_without_a_header_or_with_too_short_a_one_is_found() {
     let found = |path: &str, text: &str| files::header(&Source::new(path, text)).is_some();
-    assert!(found("engine/src/a.rs", "use x;\n//! Late.\n//! Too late.\n"));
-    assert!(found("engine/src/a.rs", "//! One line.\n//!\nuse x;\n"));
-    assert!(!found("engine/src/a.rs", "//! One line.\n//!\n//! And another.\nuse x;\n"));
+    assert!(found("engine/lsm/src/a.rs", "use x;\n//! Late.\n//! Too late.\n"));
+    assert!(found("engine/lsm/src/a.rs", "//! One line.\n//!\nuse x;\n"));
+    assert!(!found("engine/lsm/src/a.rs", "//! One line.\n//!\n//! And another.\nuse x;\n"));
     assert!(found("engine/tests/a.rs", "use x;\n"));
-    assert!(!found("engine/src/format/record_tests.rs", "//! One line.\nuse x;\n"));
+    assert!(!found("engine/lsm/src/format/record_tests.rs", "//! One line.\nuse x;\n"));
     assert!(!found("engine/tests/a.rs", "//! One line.\nuse x;\n"));
 }
 
 #[test]
 fn a_file_of_601_lines_is_found() {
-    assert_eq!(lines(files::length(&Source::new("engine/src/a.rs", &"x\n".repeat(601)))), [601]);
-    assert_eq!(lines(files::length(&Source::new("engine/src/a.rs", &"x\n".repeat(600)))), NO_LINES);
+    assert_eq!(lines(files::length(&Source::new("engine/lsm/src/a.rs", &"x\n".repeat(601)))), [601]);
+    assert_eq!(lines(files::length(&Source::new("engine/lsm/src/a.rs", &"x\n".repeat(600)))), NO_LINES);
 }
 
 #[test]
 fn a_library_without_its_map_is_found() {
     let found = |path: &str, text: &str| files::map(&Source::new(path, text)).is_some();
-    assert!(found("engine/src/lib.rs", "//! The engine.\n\n// the path of one write\n"));
-    assert!(!found("engine/src/lib.rs", "//! The engine.\n//! ## Path of\n//! one write\n"));
+    assert!(found("engine/lsm/src/lib.rs", "//! The engine.\n\n// the path of one write\n"));
+    assert!(!found("engine/lsm/src/lib.rs", "//! The engine.\n//! ## Path of\n//! one write\n"));
     assert!(found("cluster/node/src/lib.rs", "//! The node, and its modules.\n"));
     assert!(!found("cluster/cli/src/lib.rs", "//! The commands, and their modules.\n"));
-    assert!(found("reports/src/lib.rs", "//! Reports.\n"));
-    assert!(!found("reports/src/lib.rs", "//! Reports, and its modules.\n"));
-    assert!(!found("engine/src/wal/mod.rs", "//! No map is needed.\n"));
+    assert!(found("reports/render/src/lib.rs", "//! Reports.\n"));
+    assert!(!found("reports/render/src/lib.rs", "//! Reports, and its modules.\n"));
+    assert!(!found("engine/lsm/src/wal/mod.rs", "//! No map is needed.\n"));
 }
 
 #[test]
 fn banned_words_are_found_in_production_code_only() {
     let text = "a.unwrap();\nb.unwrap ( );\ntodo!();\nmy_todo!();\nlet c = \"dbg!\"; // unimplemented!()\ndbg!(d);\n#[cfg(test)]\nmod tests {\n    fn e() { f.unwrap(); todo!() }\n}\ng.unwrap_or(h);\n";
-    assert_eq!(lines(words::banned(&Source::new("engine/src/a.rs", text))), [1, 2, 3, 6]);
+    assert_eq!(lines(words::banned(&Source::new("engine/lsm/src/a.rs", text))), [1, 2, 3, 6]);
     assert_eq!(lines(words::banned(&Source::new("engine/benches/a.rs", text))), NO_LINES);
 }
 
 #[test]
 fn a_test_switch_on_anything_but_a_module_is_found() {
     let text = "#[cfg(test)]\nuse a;\nif cfg!(test) { b(); }\n#[cfg(any(test, feature = \"c\"))]\nfn d() {}\n#[cfg_attr(test, e)]\nfn f() {}\n#[cfg(test)]\n#[path = \"x.rs\"]\npub(crate) mod tests;\n#[cfg(madsim)]\nfn latest() {}\n";
-    let mut found = lines(words::banned(&Source::new("engine/src/a.rs", text)));
+    let mut found = lines(words::banned(&Source::new("engine/lsm/src/a.rs", text)));
     found.sort_unstable();
     assert_eq!(found, [1, 3, 4, 6]);
 }
@@ -326,11 +337,11 @@ fn a_new_exhaustive_type_is_found_unless_it_is_hidden_or_released() {
     let types = "pub struct Old { pub b: u8, pub a: u8 }\npub enum New { A }\npub struct Grown { pub a: u8, pub b: u8 }\n\
                  #[non_exhaustive] pub enum Open { A } #[doc(hidden)] pub struct Glue; pub struct Opaque(u8); pub(crate) struct Own;";
     let sources = [
-        Source::new("engine/src/lib.rs", "pub mod a; #[doc(hidden)] pub mod glue;"),
-        Source::new("engine/src/a.rs", types),
-        Source::new("engine/src/glue/deep.rs", types),
+        Source::new("engine/lsm/src/lib.rs", "pub mod a; #[doc(hidden)] pub mod glue;"),
+        Source::new("engine/lsm/src/a.rs", types),
+        Source::new("engine/lsm/src/glue/deep.rs", types),
     ];
     let found = api::new_exhaustive_types(&sources, "Old a b\nGrown a");
     let places: Vec<_> = found.iter().map(|violation| (violation.path.as_str(), violation.line)).collect();
-    assert_eq!(places, [("engine/src/a.rs", 2), ("engine/src/a.rs", 3)]);
+    assert_eq!(places, [("engine/lsm/src/a.rs", 2), ("engine/lsm/src/a.rs", 3)]);
 }

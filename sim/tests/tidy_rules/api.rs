@@ -1,6 +1,6 @@
 //! A new public type can gain fields and variants: it has a private field, is `#[non_exhaustive]`, or is hidden from the documentation.
 //!
-//! A released type is recognized by its shape, which is its name with those of its fields or variants. So it may move to any file,
+//! A released type is recognized by its shape, which is its name with those of its fields or variants. So it may move to any package,
 //! and take a new name if it is re-exported under the former one.
 
 use std::collections::BTreeSet;
@@ -10,7 +10,7 @@ use syn::{Attribute, Item, Meta, Visibility};
 use super::Violation;
 use super::source::Source;
 
-/// The exhaustive public types in one library's `sources` whose shapes are not among the lines of `released`.
+/// The exhaustive public types in the libraries among `sources` whose shapes are not among the lines of `released`.
 pub(crate) fn new_exhaustive_types(sources: &[Source], released: &str) -> Vec<Violation> {
     let released: BTreeSet<&str> = released.lines().collect();
     let is_library = |source: &&Source| {

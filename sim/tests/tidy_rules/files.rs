@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   *.rs               opens with `//!`: two lines at least, one in tests and benches; 600 lines at most
-//!   src/lib.rs         lists the crate's modules; in engine, cluster/node and sim/runner, also the path of one write
+//!   src/lib.rs         lists the crate's modules; in engine/lsm, cluster/node and sim/runner, also the path of one write
 //!   scenarios/*.yaml   says in `about` what it teaches
 //! ```
 //!
@@ -42,9 +42,10 @@ pub(crate) fn map(source: &Source) -> Option<Violation> {
         return None;
     }
     let sign = match source.package() {
-        "engine" | "cluster/node" | "sim/runner" => "path of one write",
+        "engine/lsm" | "cluster/node" | "sim/runner" => "path of one write",
         // These crates only re-export.
         "cluster" | "sim" => "packages",
+        "engine" | "reports" | "scenarios" => "released",
         _ => "modules",
     };
     let header: Vec<&str> = header_lines(&source.text).map(|line| line.trim_start_matches("//!").trim()).collect();

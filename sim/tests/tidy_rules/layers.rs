@@ -1,4 +1,4 @@
-//! Dependencies point one way: `engine <- cluster <- sim -> reports`, and within `cluster`, `node <- server <- commands <- bench <- cli`.
+//! Dependencies point one way: `engine <- cluster <- sim -> reports`, and from package to package as in `LAYERS`.
 //!
 //! ```text
 //!   engine    uses no cluster, sim, reports, madsim       cluster   uses no sim, reports, madsim
@@ -9,31 +9,75 @@
 //! ```
 //!
 //! Cycles are checked between the top-level modules of a crate. A re-export in `lib.rs` counts as the module that it comes from.
-//! Any module may use `compat`, which converts between released and working types, and so knows the modules of both.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use super::Violation;
 use super::source::{Source, package_of, paths};
 
-/// The crates that may not be named, by the crate that would name them.
-fn forbidden(package: &str) -> &'static [&'static str] {
-    match package {
-        "engine" => &["cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "reports", "madsim"],
-        "cluster/node" | "cluster/real-node" | "cluster/dynamodb" => {
-            &["stormglass_server", "stormglass_commands", "stormglass_cli", "clap", "sim", "reports", "madsim"]
-        }
-        "cluster/server" => &["stormglass_commands", "stormglass_cli", "clap", "sim", "reports", "madsim"],
-        "cluster/commands" => &["stormglass_bench", "stormglass_cli", "sim", "reports", "madsim"],
-        "cluster" | "cluster/bench" | "cluster/cli" => &["sim", "reports", "madsim"],
-        "reports" => &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "madsim"],
-        "engine/world" | "engine/features" | "cluster/schema" | "cluster/text" | "sim/runtime" | "sim/check"
-        | "sim/harness" | "sim/syscalls" => {
-            &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim"]
-        }
-        "sim/dynamodb" | "sim/node" | "sim/runner" | "sim/tools" => &["sim"],
-        _ => &[],
-    }
+/// The folder of each package, lowest first, with the names that the packages before it must not use.
+const LAYERS: &[(&str, &[&str])] = &[
+    ("engine/features", &["stormglass_features"]),
+    ("engine/world", &["stormglass_world"]),
+    ("cluster/text", &["stormglass_text"]),
+    ("reports/render", &["stormglass_reports", "reports"]),
+    ("reports", &[]),
+    ("scenarios/library", &["stormglass_scenarios"]),
+    ("scenarios", &[]),
+    ("sim/runtime", &["stormglass_runtime"]),
+    ("sim/check", &["stormglass_check"]),
+    ("sim/syscalls", &["stormglass_syscalls"]),
+    ("sim/harness", &["stormglass_harness"]),
+    ("engine/real", &["stormglass_real_world"]),
+    ("cluster/model", &["stormglass_model"]),
+    ("cluster/raft", &["stormglass_raft"]),
+    ("cluster/protocol", &["stormglass_protocol"]),
+    ("cluster/metadata", &["stormglass_metadata"]),
+    ("cluster/api", &["stormglass_api"]),
+    ("cluster/network", &["stormglass_network"]),
+    ("cluster/client", &["stormglass_client"]),
+    ("cluster/schema", &["stormglass_schema", "jsonschema"]),
+    ("engine/lsm", &["stormglass_engine", "engine"]),
+    ("engine", &[]),
+    ("cluster/group", &["stormglass_group"]),
+    ("cluster/node", &["stormglass_node", "cluster"]),
+    ("cluster/dynamodb", &["stormglass_dynamodb"]),
+    ("cluster/server", &["stormglass_server"]),
+    ("cluster/commands", &["stormglass_commands"]),
+    ("cluster/bench", &["stormglass_bench"]),
+    ("cluster/cli", &["stormglass_cli"]),
+    ("cluster/program", &[]),
+    ("cluster", &[]),
+    ("sim/runner", &["stormglass_runner"]),
+    ("sim/replay", &[]),
+    ("sim/dynamodb", &["stormglass_sim_dynamodb"]),
+    ("sim/tools", &["stormglass_tools"]),
+    ("sim/cli", &["stormglass_sim_cli"]),
+    ("sim/program", &[]),
+    ("sim", &["sim"]),
+];
+
+/// The position of a package in `LAYERS`.
+pub(crate) fn layer(package: &str) -> Option<usize> {
+    LAYERS.iter().position(|(folder, _)| *folder == package)
+}
+
+/// Whether `package` must not name the crate `name`.
+fn is_forbidden(package: &str, name: &str) -> bool {
+    let Some((owner, _)) = LAYERS.iter().find(|(_, names)| names.contains(&name)) else {
+        return match name {
+            "madsim" => !package.starts_with("sim"),
+            "clap" => package.starts_with("cluster") && layer(package) < layer("cluster/commands"),
+            _ => false,
+        };
+    };
+    let usable: &[&str] = match package.split('/').next() {
+        Some("engine") => &["engine"],
+        Some("cluster") => &["engine", "cluster"],
+        Some("reports") => &["engine/features", "reports"],
+        _ => &["engine", "cluster", "reports", "scenarios", "sim"],
+    };
+    layer(owner) > layer(package) || !usable.iter().any(|folder| owner.starts_with(folder))
 }
 
 /// Code that names a crate above its own.
@@ -42,7 +86,7 @@ pub(crate) fn crates(source: &Source) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (line, path) in paths(&lines) {
         let first = path.split("::").next().unwrap_or_default().trim();
-        if forbidden(source.package()).contains(&first) {
+        if is_forbidden(source.package(), first) {
             violations.push(upward(&source.path, line, source.package(), first));
         }
     }
@@ -63,7 +107,7 @@ pub(crate) fn manifest(path: &str, text: &str) -> Vec<Violation> {
         }
         for name in names {
             let name = name.trim_matches('"');
-            if in_dependencies && forbidden(package).contains(&name.replace('-', "_").as_str()) {
+            if in_dependencies && is_forbidden(package, &name.replace('-', "_")) {
                 violations.push(upward(path, index + 1, package, name));
             }
         }
@@ -82,17 +126,17 @@ fn upward(path: &str, line: usize, package: &str, named: &str) -> Violation {
 /// Code that names the real world anywhere but where a program is wired.
 pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
     let roots = [
-        "engine/src/world/",
-        "engine/src/open.rs",
+        "engine/lsm/src/world.rs",
+        "engine/lsm/src/open.rs",
+        "cluster/network/",
         "cluster/node/src/world/",
         "cluster/node/src/compat/ending.rs",
-        "cluster/real-node/",
         "cluster/server/",
         "cluster/commands/",
         "cluster/bench/",
         "cluster/cli/",
-        "sim/src/bin/storm/syscalls.rs",
-        "sim/src/bin/storm/amplify.rs",
+        "sim/cli/src/syscalls.rs",
+        "sim/cli/src/amplify.rs",
         "sim/tools/src/real/",
         "sim/tools/src/syscalls/real.rs",
         "sim/tools/src/threads/",
@@ -102,7 +146,8 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
     }
     let named = paths(&source.production_lines()).into_iter().filter(|(_, path)| {
         let segments: Vec<&str> = path.split("::").map(str::trim).collect();
-        segments.windows(2).any(|pair| pair == ["world", "real"])
+        matches!(segments[0], "stormglass_real_world" | "stormglass_network")
+            || segments.windows(2).any(|pair| pair == ["world", "real"])
     });
     let remedy = "only a program may use `world::real`; make this code generic over `World`, or over the part of it that it needs";
     named.map(|(line, _)| Violation::new(&source.path, line, remedy)).collect()
@@ -119,7 +164,7 @@ pub(crate) fn cycles(sources: &[Source]) -> Vec<Violation> {
         for (line, path) in paths(&source.production_lines()) {
             let Some(name) = name_at_root(&module, &path) else { continue };
             let imported = reexports.get(&name).cloned().unwrap_or(name);
-            if imported != top && imported != "compat" {
+            if imported != top {
                 imports.entry((top.clone(), imported)).or_insert_with(|| (source.path.clone(), line));
             }
         }

@@ -4,6 +4,7 @@
 //!   Source { path, text } ──▶ rule ──▶ [Violation { path, line, remedy }]
 //!   source.rs   what is code, what is comment, string or test; what a file imports
 //!   layers.rs   dependencies between crates, uses of the real world, import cycles
+//!   packages.rs names, facades and sizes of packages
 //!   api.rs      new public types can grow
 //!   files.rs    headers, lengths, maps
 //!   words.rs    what production code may not contain
@@ -15,6 +16,7 @@
 pub(crate) mod api;
 pub(crate) mod files;
 pub(crate) mod layers;
+pub(crate) mod packages;
 pub(crate) mod source;
 pub(crate) mod words;
 

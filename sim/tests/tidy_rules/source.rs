@@ -8,6 +8,7 @@
 //! Blanking keeps every line where it was, so a line number in the code is one in the file.
 
 /// One file of the repository.
+#[derive(Clone)]
 pub(crate) struct Source {
     /// From the root of the repository, with forward slashes: `engine/src/wal/mod.rs`.
     pub(crate) path: String,
@@ -47,29 +48,8 @@ impl Source {
 
 /// The folder of the package that contains a path, such as `engine` or `cluster/node`.
 pub(crate) fn package_of(path: &str) -> &str {
-    let nested = [
-        "engine/world",
-        "cluster/node",
-        "engine/features",
-        "cluster/real-node",
-        "cluster/schema",
-        "cluster/server",
-        "cluster/commands",
-        "cluster/dynamodb",
-        "cluster/bench",
-        "cluster/cli",
-        "cluster/text",
-        "sim/dynamodb",
-        "sim/node",
-        "sim/runner",
-        "sim/runtime",
-        "sim/check",
-        "sim/harness",
-        "sim/syscalls",
-        "sim/tools",
-    ];
-    let contains = |folder: &&str| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'));
-    nested.into_iter().find(contains).unwrap_or_else(|| path.split('/').next().unwrap_or_default())
+    let ends = ["/src/", "/tests/", "/benches/", "/examples/", "/Cargo.toml"].iter().filter_map(|part| path.find(part));
+    &path[..ends.min().unwrap_or(path.len())]
 }
 
 /// The text with everything that is not code turned into spaces; line breaks and the quotes of strings stay.
