@@ -3,12 +3,13 @@
 //! The sites and the probes are read from the sources, which detects unreachable sites, duplicate names and outdated lists.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::path::Path;
 
 use reports::facts::Verdict;
 use sim::run::run;
 use sim::scenario;
+use stormglass_sim_cli::sources::is_database;
+
+use crate::tidy::sources;
 
 use crate::quick_or_thorough;
 
@@ -82,16 +83,15 @@ fn scenarios_can_list_every_site_and_no_other() {
 fn every_probe_is_listed_and_no_other() {
     let listed: BTreeSet<String> = sim::world::PROBES.keys().cloned().collect();
     let mut in_sources = names(probes_in);
-    in_sources.extend(variants("api/mod.rs", "codec::table! {").iter().map(|name| format!("request: {name}")));
-    in_sources
-        .extend(variants("metadata/command.rs", "pub enum Command {").iter().map(|name| format!("command: {name}")));
+    in_sources.extend(variants("codec::table! {").iter().map(|name| format!("request: {name}")));
+    in_sources.extend(variants("pub enum Command {").iter().map(|name| format!("command: {name}")));
     assert_eq!(in_sources, listed, "update sim/runner/src/world/probes.yaml");
 }
 
-/// The names that begin the lines of a block in a file of the node.
-fn variants(file: &str, opening: &str) -> Vec<String> {
-    let text =
-        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../cluster/node/src").join(file)).unwrap();
+/// The names that begin the lines of a block, which only one file of the database has.
+fn variants(opening: &str) -> Vec<String> {
+    let files: Vec<&str> = database().filter(|text| text.lines().any(|line| line == opening)).collect();
+    let [text] = files[..] else { panic!("{} files have `{opening}`", files.len()) };
     let lines = text.lines().skip_while(|line| *line != opening).take_while(|line| *line != "}");
     let entries =
         lines.filter_map(|line| line.strip_prefix("    ")).filter(|line| line.starts_with(char::is_uppercase));
@@ -106,25 +106,17 @@ fn sites() -> BTreeSet<String> {
 /// The names that `find` finds in the engine and the node. Each must occur once.
 fn names(find: fn(&str) -> Vec<String>) -> BTreeSet<String> {
     let mut places: BTreeMap<String, usize> = BTreeMap::new();
-    for name in ["engine", "cluster/node"] {
-        visit(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name).join("src"), find, &mut places);
+    for name in database().flat_map(find) {
+        *places.entry(name).or_default() += 1;
     }
     let twice: Vec<&String> = places.iter().filter(|(_, places)| **places > 1).map(|(name, _)| name).collect();
     assert!(twice.is_empty(), "duplicate names: {twice:?}");
     places.into_keys().collect()
 }
 
-fn visit(folder: &Path, find: fn(&str) -> Vec<String>, places: &mut BTreeMap<String, usize>) {
-    for entry in fs::read_dir(folder).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() {
-            visit(&path, find, places);
-        } else if !path.ends_with("world/buggify.rs") {
-            for name in find(&fs::read_to_string(&path).unwrap()) {
-                *places.entry(name).or_default() += 1;
-            }
-        }
-    }
+/// The text of each source file of the database.
+fn database() -> impl Iterator<Item = &'static str> {
+    sources().iter().filter(|source| is_database(&source.path)).map(|source| source.text.as_str())
 }
 
 /// The name in each call of `probe`. Other functions of that name do not begin with a string.

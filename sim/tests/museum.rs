@@ -37,9 +37,9 @@ fn a_mutant_survives_a_move_and_is_refused_by_name_once_its_code_has_changed() {
     };
     let notes = "title: a\norigin: b\nmechanism: c\ncheck: d\ncampaign: e\n";
     write("sim/museum/001-a.yaml", &format!("{notes}edits: [{{ item: close, replace: sync();, with: '' }}]"));
-    write("engine/src/a.rs", "fn close() { sync(); }");
+    write("engine/lsm/src/a.rs", "fn close() { sync(); }");
     assert!(museum(folder.path(), &["--check"]).status.success());
-    write("engine/src/a.rs", "");
+    write("engine/lsm/src/a.rs", "");
     write("cluster/node/src/b.rs", "fn close() {\n    // Durable.\n    sync();\n}");
     assert!(museum(folder.path(), &["--check"]).status.success());
     write("cluster/node/src/b.rs", "fn close() { flush(); }");

@@ -1,76 +1,11 @@
-//! Command-line arguments and their help text.
-//! Invalid arguments are usage errors: clap reports them and exits with code 2.
+//! The arguments of `run`, `crashes` and `list`, and the seed ranges that many commands take.
+//! The other commands declare their arguments in their own modules.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, ValueEnum};
 use stormglass_tools::campaign::Shard;
-
-/// Deterministic simulation testing for Stormglass: runs the real database code with faults chosen by a seed.
-#[derive(Debug, Parser)]
-#[command(
-    name = "storm",
-    version,
-    max_term_width = 100,
-    after_help = "Exit codes: 0 all checks passed; 1 an expectation failed, or too little happened to prove anything; 2 invalid input \
-    or usage; 3 environment failure; 4 undecided within the given bound.\n\n\
-    Examples:\n  \
-    storm list\n  \
-    storm run standard --seed 42"
-)]
-pub(crate) struct Arguments {
-    /// Print JSON.
-    #[arg(long, global = true)]
-    pub(crate) json: bool,
-    #[command(subcommand)]
-    pub(crate) command: Command,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum Command {
-    /// Replay one scenario with one seed, and print the verdict.
-    Run(Run),
-    /// Run scenarios over many seeds on all cores, and shrink the failures.
-    Fuzz(crate::fuzz::Fuzz),
-    /// Minimize a failing scenario while preserving its failure.
-    Shrink(crate::shrink::Shrink),
-    /// Show what led to a failure, and when it became inevitable.
-    Explain(crate::explain::Explain),
-    /// Check that rerunning the same seeds, in this process and in another, gives identical traces.
-    Determinism(crate::determinism::Determinism),
-    /// Show where two runs diverge.
-    Diff(crate::diff::Diff),
-    /// Serve DynamoDB's protocol from a simulated cluster, and run an application's tests against its faults.
-    Dynamodb(crate::dynamodb::Dynamodb),
-    /// Simulate power loss at every I/O boundary of the storage engine, and check recovery.
-    Crashes(Crashes),
-    /// Check an operation history from any database for linearizability.
-    Check(crate::check::Check),
-    /// Generate a linearizable or non-linearizable history for testing checkers.
-    Generate(crate::generate::Generate),
-    /// Trace the system calls of any program, or of stormglass, simulate power loss between them, and check recovery.
-    Syscalls(crate::syscalls::Syscalls),
-    /// Stress-test the engine with real threads on a real disk.
-    Threads(crate::threads::Threads),
-    /// Test the engine's concurrent transactions, or check a transaction history.
-    Transactions(crate::transactions::Transactions),
-    /// Check Raft's safety properties in randomized executions, or exhaustively for a small group.
-    Consensus(crate::consensus::Consensus),
-    /// Model-check the replica set protocol, and show why each of its rules is needed.
-    ReplicaSets(crate::replica_sets::ReplicaSets),
-    /// Predict the write, read and space amplification of a workload under a compaction strategy.
-    Amplify(crate::amplify::Amplify),
-    /// List the scenario library by topic.
-    List(List),
-    /// Write a standalone HTML report on a run, a campaign, quorum trade-offs or amplification.
-    #[command(after_help = "Example:\n  storm report run standard --seed 42 --out out/run")]
-    Report(crate::report::Report),
-    /// Mutation testing: build known bugs into a copy of the source tree, and measure which of them are found.
-    Museum(crate::museum::Museum),
-    /// List the engine and cluster functions that no simulated run reaches, largest first.
-    Coverage(crate::coverage::Coverage),
-}
 
 #[derive(Debug, Args)]
 #[command(

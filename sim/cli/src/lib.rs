@@ -3,7 +3,7 @@
 //! Exit codes: 0 all checks passed; 1 an expectation failed or the run was vacuous; 2 invalid input or usage; 3 environment failure; 4
 //! undecided within the given bound.
 //!
-//! Most modules are one command each. `arguments` declares them all.
+//! Most modules are one command each. `command_line` declares them all.
 
 mod amplify;
 mod amplify_odds;
@@ -11,6 +11,7 @@ mod amplify_theory;
 mod arguments;
 mod campaign;
 mod check;
+mod command_line;
 mod consensus;
 mod coverage;
 mod crashes;
@@ -30,6 +31,8 @@ mod results;
 mod run;
 mod shrink;
 mod signals;
+#[doc(hidden)]
+pub mod sources;
 mod syscalls;
 mod threads;
 mod transactions;
@@ -40,7 +43,7 @@ use std::process::ExitCode;
 use clap::Parser;
 use reports::facts::Verdict;
 
-use arguments::{Arguments, Command};
+use command_line::{Arguments, Command};
 
 const IS_LINUX: bool = cfg!(target_os = "linux");
 

@@ -60,12 +60,12 @@ struct Record {
 /// First line and column, last line and column, count, file, expanded file, kind.
 type Region = [u64; 8];
 
-/// The functions below `folders` of `root`, by file and line.
-pub(super) fn functions(json: &[u8], root: &Path, folders: &[&str]) -> Result<Vec<Function>, serde_json::Error> {
+/// The functions of the database, by file and line.
+pub(super) fn functions(json: &[u8], root: &Path) -> Result<Vec<Function>, serde_json::Error> {
     let export: Export = serde_json::from_slice(json)?;
     let (mut whole, mut bodies) = (BTreeMap::new(), Vec::new());
     for record in export.data.into_iter().flat_map(|data| data.functions) {
-        let Some(file) = record.filenames.first().and_then(|file| within(file, root, folders)) else { continue };
+        let Some(file) = record.filenames.first().and_then(|file| within(file, root)) else { continue };
         let mut lines = BTreeMap::new();
         for [first, _, last, _, count, file, _, kind] in record.regions {
             for line in (first..=last).filter(|_| file == 0 && kind == CODE) {
@@ -101,11 +101,11 @@ fn add(whole: &mut BTreeMap<(String, u64), Function>, function: Function) {
     }
 }
 
-/// The path relative to `root`, if it is inside one of `folders`.
-fn within(file: &str, root: &Path, folders: &[&str]) -> Option<String> {
+/// The path relative to `root`, if it belongs to the database.
+fn within(file: &str, root: &Path) -> Option<String> {
     let path = Path::new(file);
     let file = path.strip_prefix(root).unwrap_or(path).to_str()?.replace('\\', "/");
-    folders.iter().any(|folder| file.starts_with(folder)).then_some(file)
+    crate::sources::is_database(&file).then_some(file)
 }
 
 /// Shortens a path to `Type::name` without generics. Also returns whether it is a closure, which includes async function bodies.
@@ -196,7 +196,7 @@ mod tests {
     fn read(records: &[serde_json::Value]) -> Vec<Function> {
         let json =
             serde_json::json!({ "data": [{ "files": [], "functions": records }], "version": "3.0.1" }).to_string();
-        functions(json.as_bytes(), Path::new("/root"), &["engine/src/"]).expect("an export")
+        functions(json.as_bytes(), Path::new("/root")).expect("an export")
     }
 
     #[test]
@@ -231,7 +231,7 @@ mod tests {
 
     #[test]
     fn an_invalid_export_is_rejected() {
-        assert!(functions(b"{}", Path::new("/"), &[]).is_err());
-        assert!(functions(b"", Path::new("/"), &[]).is_err());
+        assert!(functions(b"{}", Path::new("/")).is_err());
+        assert!(functions(b"", Path::new("/")).is_err());
     }
 }

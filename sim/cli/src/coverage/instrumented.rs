@@ -15,10 +15,10 @@ use std::process::{Command, Stdio};
 use crate::Failed;
 
 const WRAPPER: &str = "#!/bin/sh
-# Written by `storm coverage`: instruments these packages.
+# Written by `storm coverage`: instruments the packages that may have code of the database.
 case $CARGO_PKG_NAME in
-engine | stormglass-node | stormglass-sim-node | stormglass-runner | stormglass-tools | sim)
-    exec \"$@\" -C instrument-coverage ;;
+stormglass-check | stormglass-features | stormglass-harness | stormglass-reports | stormglass-runtime | stormglass-scenarios) ;;
+stormglass-* | sim) exec \"$@\" -C instrument-coverage ;;
 esac
 exec \"$@\"
 ";
@@ -33,7 +33,7 @@ const BUILD: &str = "build";
 pub(super) fn root() -> Result<PathBuf, Failed> {
     let here = std::env::current_dir().map_err(Failed::environment)?;
     let is_root = |folder: &&Path| {
-        ["Cargo.toml", "engine/src", "cluster/node/src", "sim/src"].iter().all(|part| folder.join(part).exists())
+        ["Cargo.toml", "engine/lsm", "cluster/node", "sim/cli"].iter().all(|part| folder.join(part).exists())
     };
     let root = here.ancestors().find(is_root).map(Path::to_path_buf);
     root.ok_or_else(|| Failed::usage("no source tree found: run `storm coverage` in the repository"))

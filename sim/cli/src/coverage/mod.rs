@@ -27,9 +27,6 @@ use self::tools::{Tools, printed};
 use crate::arguments::parse_seeds;
 use crate::{Failed, named, print, progress, results};
 
-/// The code whose coverage is measured.
-const FOLDERS: [&str; 2] = ["engine/src/", "cluster/node/src/"];
-
 /// The file that explains uncovered code.
 const REASONS: &str = "sim/coverage.yaml";
 
@@ -142,11 +139,11 @@ fn functions(tools: &Tools, root: &Path, storm: &Path, counts: &Path) -> Result<
     tools::asked(&mut merge)?;
     let mut export = Command::new(&tools.cov);
     export.args(["export", "--skip-branches", "--skip-expansions", "--instr-profile"]).arg(&merged).arg(storm);
-    export.args(FOLDERS.map(|folder| root.join(folder)));
+    export.args(["engine", "cluster"].map(|folder| root.join(folder)));
     let ended = export.stdin(Stdio::null()).output();
     let ended = ended.map_err(|error| Failed::environment(format!("{}: {error}", tools.cov.display())))?;
     let json = printed("llvm-cov", ended)?;
-    export::functions(&json, root, &FOLDERS).map_err(|error| Failed::environment(format!("llvm-cov: {error}")))
+    export::functions(&json, root).map_err(|error| Failed::environment(format!("llvm-cov: {error}")))
 }
 
 /// The raw profile files.

@@ -3,8 +3,8 @@
 //! ```text
 //!   - reason: "production only: calls the operating system"
 //!     code:
-//!       - engine/src/world/real/*                 one or more files; `*` matches any characters
-//!       - engine/src/db/mod.rs Db::forget         one function of a file
+//!       - engine/real/src/*                       one or more files; `*` matches any characters
+//!       - engine/lsm/src/db/mod.rs Db::forget     one function of a file
 //! ```
 //!
 //! An entry that explains nothing is out of date: its function was removed, renamed or covered.

@@ -58,7 +58,7 @@ The checks and the generator have been adapted to many of these mutants, includi
 const TAIL: &str = "
 ## Adding a mutant
 
-1. Choose a mistake in `engine/src` or `cluster/node/src` that a reviewer could miss.
+1. Choose a mistake in the engine, the node or a package below the node that a reviewer could miss.
 2. Copy a file here to `NNN-name.yaml` with a new number. Fill in `title`, `origin`, `mechanism`, `check` and `campaign`; `blind: true`
    marks a held-out mutant. Each edit names an `item` (`function`, `CONSTANT`, `Type` or `Type::method`), the code to `replace`, and what
    to replace it `with`. Both need balanced brackets, and the code must occur once in items of that name. The file, layout and comments do

@@ -15,7 +15,9 @@ use std::time::Instant;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::anchor::Files;
+use super::switch;
 use crate::Failed;
+use crate::sources::is_database;
 
 /// Not needed for the build.
 const LEFT_OUT: [&str; 3] = ["engine/fuzz/", "sim/museum/", "engine/benches/peers/"];
@@ -33,7 +35,7 @@ pub(super) struct Built {
     pub(super) seconds: f64,
 }
 
-/// See the module.
+/// A locked output folder, with its copy of the source tree.
 pub(super) struct Scratch {
     root: PathBuf,
     out: PathBuf,
@@ -50,17 +52,13 @@ pub(super) fn root() -> Result<PathBuf, Failed> {
         .map_err(|why| Failed::usage(format!("mutants are built from source: run this in the repository ({why})")))
 }
 
-/// The library sources of the engine and the cluster.
+/// The library sources of the engine and the cluster, and the file that gets the switch.
 pub(super) fn mutable_files(root: &Path) -> Result<Files, Failed> {
-    let is_mutable = |file: &String| {
-        let in_library = ["engine/src/", "cluster/node/src/"].iter().any(|folder| file.starts_with(folder));
-        in_library && file.ends_with(".rs") && !file.contains("/src/bin/")
-    };
     let read = |file: String| {
         let path = root.join(&file);
         Ok((file, fs::read_to_string(&path).map_err(|error| failed_at(&path, error))?))
     };
-    files(root)?.into_iter().filter(is_mutable).map(read).collect()
+    files(root)?.into_iter().filter(|file| is_database(file) || file == switch::ROOT).map(read).collect()
 }
 
 impl Scratch {

@@ -1,7 +1,7 @@
 //! Writes mutants into the text of source files: one directly, or many behind a run-time switch.
 //!
 //! ```text
-//!   { a(); b(); }   ─▶   { if engine::active_mutant("mutant 17") == 17 { a(); } else { a(); b(); } }
+//!   { a(); b(); }   ─▶   { if active_mutant("mutant 17") == 17 { a(); } else { a(); b(); } }
 //! ```
 //!
 //! The switch encloses the smallest block that has all of a mutant's edits in an item, so bindings keep their scope. It exists only in the
@@ -20,8 +20,8 @@ pub(super) const VARIABLE: &str = "STORM_MUTANT";
 pub(super) const COUNTING: &str = "STORM_COUNT_MUTANTS";
 pub(super) const PROBE_PREFIX: &str = "mutant ";
 
-/// Gets the function that reads the variable. Both `engine` and `cluster` can call it there.
-const ROOT: &str = "engine/src/lib.rs";
+/// Gets the function that reads the variable. Every package of the database can call it there.
+pub(super) const ROOT: &str = "engine/world/src/lib.rs";
 
 /// The files with these edits applied.
 pub(super) fn applied(files: &Files, sites: &[Site]) -> Files {
@@ -39,7 +39,7 @@ pub(super) fn switched<'a>(files: &Files, sites: impl IntoIterator<Item = (u32, 
     let mut by_file: BTreeMap<&str, Vec<Branch>> = BTreeMap::new();
     for (number, site) in sites {
         let block = site.block.clone().expect("a site without a block gets its own build");
-        let owner = if site.file.starts_with("engine/") { "crate" } else { "engine" };
+        let owner = if site.file == ROOT { "crate" } else { "stormglass_world" };
         let body = spliced(&files[&site.file], block.clone(), &site.edits);
         let code = format!(" if {owner}::active_mutant(\"{PROBE_PREFIX}{number}\") == {number} {{{body}}} else");
         by_file.entry(&site.file).or_default().push(Branch { block, code });
@@ -57,7 +57,7 @@ pub fn active_mutant(probe: &'static str) -> u32 {{
     let number = || std::env::var("{VARIABLE}").map_or(0, |number| number.parse().expect("a mutant's number"));
     let (active, counts) = *ACTIVE.get_or_init(|| (number(), std::env::var_os("{COUNTING}").is_some()));
     if counts {{
-        crate::world::probe(probe);
+        crate::probe(probe);
     }}
     active
 }}
@@ -108,7 +108,7 @@ mod tests {
     const PROGRAM: &str = "const BASE: u32 = 1;\n\
         fn total() -> u32 { let mut sum = BASE; for step in 0..3 { sum += step; } sum }\n\
         fn main() { print!(\"{}\", total()); }\n\
-        mod world { pub fn probe(_: &str) {} }\n";
+        fn probe(_: &str) {}\n";
 
     fn sites(files: &Files, edits: &[(&str, &str, &str)]) -> Vec<Site> {
         let mut mutant = Mutant::control();

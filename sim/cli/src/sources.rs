@@ -1,0 +1,25 @@
+//! Which files of the repository are the database: the engine, the node and the packages below the node.
+//! Mutants, coverage and the lists of probes concern these files. A new package in `engine` or `cluster` is included by default.
+
+/// The folders that do not run on a node's `World`, or stand above the node.
+const EXCLUDED: [&str; 13] = [
+    "engine/benches/",
+    "engine/features/",
+    "engine/fuzz/",
+    "engine/world/",
+    "cluster/bench/",
+    "cluster/benches/",
+    "cluster/cli/",
+    "cluster/commands/",
+    "cluster/dynamodb/",
+    "cluster/program/",
+    "cluster/schema/",
+    "cluster/server/",
+    "cluster/text/",
+];
+
+/// Whether `file`, a path from the root of the repository, is a source file of the database.
+pub fn is_database(file: &str) -> bool {
+    let is_below = |folders: &[&str]| folders.iter().any(|folder| file.starts_with(folder));
+    is_below(&["engine/", "cluster/"]) && !is_below(&EXCLUDED) && file.contains("/src/") && file.ends_with(".rs")
+}
