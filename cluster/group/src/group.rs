@@ -36,7 +36,10 @@ use stormglass_protocol::ring::Placement;
 use stormglass_protocol::rpc::{Exchanges, Lineage};
 use stormglass_protocol::wire::{self, GroupMessage, MetadataAsk, MetadataReply};
 use stormglass_raft::{HardState, Membership, Snapshot, Stored};
-use stormglass_world::{Clock, ClusterWorld, Instant, Network, NodeId, Peer, Tasks, probe};
+use stormglass_world::any::BoxFuture;
+use stormglass_world::{
+    AnyClusterWorld, AnyWorld, Clock, ClusterWorld, Instant, Network, NodeId, Peer, Tasks, World, probe,
+};
 use tokio::sync::{Notify, mpsc, oneshot};
 
 use super::member::{Caller, Event, Participant};
@@ -61,9 +64,9 @@ pub struct View {
     pub hash: u64,
 }
 
-struct Shared<W: ClusterWorld> {
-    world: W,
-    db: Db<W>,
+struct Shared {
+    world: AnyClusterWorld,
+    db: Db<AnyWorld>,
     between_batches: Arc<tokio::sync::Mutex<()>>,
     node: NodeId,
     inbox: mpsc::Sender<Event>,
@@ -111,91 +114,98 @@ struct Shared<W: ClusterWorld> {
 }
 
 /// A handle to the metadata group. Clones share one member.
-pub struct Group<W: ClusterWorld> {
-    shared: Arc<Shared<W>>,
+pub struct Group {
+    shared: Arc<Shared>,
 }
 
-impl<W: ClusterWorld> Clone for Group<W> {
+impl Clone for Group {
     fn clone(&self) -> Self {
         Self { shared: self.shared.clone() }
     }
 }
 
-impl<W: ClusterWorld> Group<W> {
+impl Group {
     /// Starts this node's member from its disk. An empty disk bootstraps from `founding` if that is given, and otherwise waits
     /// until a cluster adds it.
     ///
     /// A node that lost its disk must start without `founding`, because it may already have voted.
-    pub async fn start(world: W, node: NodeId, data: &Path, founding: Option<&Founding>) -> Result<Self, OpenError> {
-        let (store, mut found) = Store::open(world.clone(), data).await?;
-        let db = store.db().clone();
-        let between_batches = store.between_batches.clone();
-        let starts = found.starts;
-        let is_restored = found.restored.is_some();
-        if is_restored {
-            // A restored log may conflict with those of other members. The term and vote are safe to keep.
-            found.stored = Stored { hard_state: found.stored.hard_state, ..Stored::default() };
-        }
-        let identity = match (found.identity, founding) {
-            (Some(identity), _) => identity,
-            (None, Some(founding)) => {
-                let identity;
-                (identity, found.stored, found.metadata, found.applied) = begin(node, founding)?;
-                identity
+    pub fn start<'a>(
+        world: AnyClusterWorld,
+        node: NodeId,
+        data: &'a Path,
+        founding: Option<&'a Founding>,
+    ) -> BoxFuture<'a, Result<Self, OpenError>> {
+        Box::pin(async move {
+            let (store, mut found) = Store::open(AnyWorld::new(world.clone()), data).await?;
+            let db = store.db().clone();
+            let between_batches = store.between_batches.clone();
+            let starts = found.starts;
+            let is_restored = found.restored.is_some();
+            if is_restored {
+                // A restored log may conflict with those of other members. The term and vote are safe to keep.
+                found.stored = Stored { hard_state: found.stored.hard_state, ..Stored::default() };
             }
-            (None, None) => {
-                found.applied = 0;
-                Identity { cluster: 0, disk: world.rng("disk").next_u64().max(1) }
-            }
-        };
-        let mut participant = Participant::new(world.clone(), node, identity, found, store);
-        participant.persist_identity().await?;
-        let (inbox, events) = mpsc::channel(INBOX_EVENTS_MAX);
-        let view = ArcSwap::from_pointee(view(&participant));
-        let placement = participant.placement().unwrap_or_else(Placement::nowhere);
-        let placement = ArcSwap::from_pointee(placement);
-        let is_learning = AtomicBool::new(false);
-        let keyspaces = ArcSwap::new(participant.metadata().keyspaces().clone());
-        let keyspaces_bell = Notify::new();
-        let exchanges = Exchanges::new(world.rng("metadata exchanges").next_u64());
-        let shared = Arc::new(Shared {
-            world: world.clone(),
-            db,
-            between_batches,
-            node,
-            inbox,
-            view,
-            outgoing_voters: ArcSwap::default(),
-            placement,
-            placement_bell: Notify::new(),
-            keyspaces,
-            keyspaces_bell,
-            principals: ArcSwap::new(participant.metadata().principals().clone()),
-            is_learning,
-            exchanges,
-            has_file: AtomicBool::new(false),
-            addresses_sent: AtomicU64::new(0),
-            addresses_published: AtomicU64::new(0),
-            bootstraps_by: OnceLock::new(),
-            waits_for: ArcSwapOption::empty(),
-            out_of_service: ArcSwapOption::empty(),
-            is_held_back: AtomicBool::new(false),
-            awaits_move: AtomicBool::new(false),
-            moved: ArcSwapOption::empty(),
-            is_rolled_back: AtomicBool::new(false),
-            rollback_bell: Notify::new(),
-            matches_leader: AtomicBool::new(false),
-            match_bell: Notify::new(),
-            lineage: participant.lineage().clone(),
-            starts: AtomicU64::new(starts),
-            is_restored,
-            follows_at_start: participant.metadata().follows(),
-            has_disk_failed: AtomicBool::new(false),
-            is_advertised: AtomicBool::new(false),
-        });
-        participant.publish_lineage();
-        drop(world.tasks().spawn("metadata group", task::run(shared.clone(), participant, events)));
-        Ok(Self { shared })
+            let identity = match (found.identity, founding) {
+                (Some(identity), _) => identity,
+                (None, Some(founding)) => {
+                    let identity;
+                    (identity, found.stored, found.metadata, found.applied) = begin(node, founding)?;
+                    identity
+                }
+                (None, None) => {
+                    found.applied = 0;
+                    Identity { cluster: 0, disk: world.rng("disk").next_u64().max(1) }
+                }
+            };
+            let mut participant = Participant::new(world.clone(), node, identity, found, store);
+            participant.persist_identity().await?;
+            let (inbox, events) = mpsc::channel(INBOX_EVENTS_MAX);
+            let view = ArcSwap::from_pointee(view(&participant));
+            let placement = participant.placement().unwrap_or_else(Placement::nowhere);
+            let placement = ArcSwap::from_pointee(placement);
+            let is_learning = AtomicBool::new(false);
+            let keyspaces = ArcSwap::new(participant.metadata().keyspaces().clone());
+            let keyspaces_bell = Notify::new();
+            let exchanges = Exchanges::new(world.rng("metadata exchanges").next_u64());
+            let shared = Arc::new(Shared {
+                world: world.clone(),
+                db,
+                between_batches,
+                node,
+                inbox,
+                view,
+                outgoing_voters: ArcSwap::default(),
+                placement,
+                placement_bell: Notify::new(),
+                keyspaces,
+                keyspaces_bell,
+                principals: ArcSwap::new(participant.metadata().principals().clone()),
+                is_learning,
+                exchanges,
+                has_file: AtomicBool::new(false),
+                addresses_sent: AtomicU64::new(0),
+                addresses_published: AtomicU64::new(0),
+                bootstraps_by: OnceLock::new(),
+                waits_for: ArcSwapOption::empty(),
+                out_of_service: ArcSwapOption::empty(),
+                is_held_back: AtomicBool::new(false),
+                awaits_move: AtomicBool::new(false),
+                moved: ArcSwapOption::empty(),
+                is_rolled_back: AtomicBool::new(false),
+                rollback_bell: Notify::new(),
+                matches_leader: AtomicBool::new(false),
+                match_bell: Notify::new(),
+                lineage: participant.lineage().clone(),
+                starts: AtomicU64::new(starts),
+                is_restored,
+                follows_at_start: participant.metadata().follows(),
+                has_disk_failed: AtomicBool::new(false),
+                is_advertised: AtomicBool::new(false),
+            });
+            participant.publish_lineage();
+            drop(world.tasks().spawn("metadata group", task::run(shared.clone(), participant, events)));
+            Ok(Self { shared })
+        })
     }
 
     /// The latest published state.
@@ -216,7 +226,7 @@ impl<W: ClusterWorld> Group<W> {
 
     /// The storage engine that holds the metadata.
     #[doc(hidden)]
-    pub fn db(&self) -> &Db<W> {
+    pub fn db(&self) -> &Db<AnyWorld> {
         &self.shared.db
     }
 
@@ -312,7 +322,7 @@ impl<W: ClusterWorld> Group<W> {
     /// Fetches the placement because `from` is in a newer epoch, unless a fetch is already in flight. The leader is asked first, since
     /// the metadata of `from` may have diverged.
     #[doc(hidden)]
-    pub fn learn_placement(&self, from: NodeId) -> Option<impl Future<Output = ()> + Send + use<W>> {
+    pub fn learn_placement(&self, from: NodeId) -> Option<impl Future<Output = ()> + Send + use<>> {
         if self.shared.is_learning.swap(true, Ordering::Relaxed) {
             return None;
         }
@@ -371,13 +381,15 @@ impl<W: ClusterWorld> Group<W> {
     }
 
     /// Persists all state and closes the store.
-    pub async fn close(&self) -> Result<(), engine::Error> {
-        let (closed, done) = oneshot::channel();
-        // A stopped member has nothing to close.
-        if self.shared.inbox.send(Event::Close(closed)).await.is_err() {
-            return Ok(());
-        }
-        done.await.unwrap_or(Ok(()))
+    pub fn close(&self) -> BoxFuture<'_, Result<(), engine::Error>> {
+        Box::pin(async move {
+            let (closed, done) = oneshot::channel();
+            // A stopped member has nothing to close.
+            if self.shared.inbox.send(Event::Close(closed)).await.is_err() {
+                return Ok(());
+            }
+            done.await.unwrap_or(Ok(()))
+        })
     }
 
     /// Delivers a message from another member. Drops it if the inbox is full, which Raft tolerates.
@@ -457,63 +469,74 @@ impl<W: ClusterWorld> Group<W> {
     }
 
     /// Handles a request forwarded by another node.
-    pub async fn answer(&self, ask: MetadataAsk) -> MetadataReply {
-        let reply = match decode_request(&ask.request) {
-            Ok(request) => self.request_here(request, (ask.client, ask.sequence), ask.since).await,
-            Err(error) => Response::rejected(
-                ErrorCode::UpgradeRequired,
-                format!("the metadata leader cannot parse the request and may need an upgrade: {error}"),
-            ),
-        };
-        MetadataReply { reply: encode_response(reply) }
+    pub fn answer(&self, ask: MetadataAsk) -> BoxFuture<'_, MetadataReply> {
+        Box::pin(async move {
+            let reply = match decode_request(&ask.request) {
+                Ok(request) => self.request_here(request, (ask.client, ask.sequence), ask.since).await,
+                Err(error) => Response::rejected(
+                    ErrorCode::UpgradeRequired,
+                    format!("the metadata leader cannot parse the request and may need an upgrade: {error}"),
+                ),
+            };
+            MetadataReply { reply: encode_response(reply) }
+        })
     }
 
     /// Executes a client request, forwarding it to the leader if needed. `number` is the client id and sequence number.
     #[doc(hidden)]
-    pub async fn execute(&self, request: Request, number: (u64, u64), timeout: Duration) -> Result<Answer, Error> {
-        let clock = self.shared.world.clock();
-        let deadline = clock.now() + timeout;
-        let since = self.view().status.applied;
-        let is_local = request.is_local();
-        let mut may_have_applied = false;
-        let mut leader = self.view().status.leader;
-        loop {
-            let reply = match leader {
-                Some(leader) if leader != self.shared.node && !is_local => {
-                    self.forward(leader, &request, (number, since), timeout / 3).await
+    pub fn execute(
+        &self,
+        request: Request,
+        number: (u64, u64),
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Answer, Error>> {
+        Box::pin(async move {
+            let clock = self.shared.world.clock();
+            let deadline = clock.now() + timeout;
+            let since = self.view().status.applied;
+            let is_local = request.is_local();
+            let mut may_have_applied = false;
+            let mut leader = self.view().status.leader;
+            loop {
+                let reply = match leader {
+                    Some(leader) if leader != self.shared.node && !is_local => {
+                        self.forward(leader, &request, (number, since), timeout / 3).await
+                    }
+                    _ => tokio::select! {
+                        biased;
+                        reply = self.request_here(request.clone(), number, since) => reply,
+                        () = clock.sleep_until(deadline) => Response::Unknown(match is_local {
+                            true => "this node is still working on the request; look at its status before running it elsewhere".to_string(),
+                            false => "this node is the metadata leader but cannot reach a quorum".to_string(),
+                        }),
+                    },
+                };
+                let is_over = clock.now() + PAUSE >= deadline;
+                let why = match reply {
+                    // An earlier attempt may still commit without this node.
+                    Response::NotStarted(error) if !is_local || is_over => {
+                        return Err(error.unknown_if(may_have_applied));
+                    }
+                    Response::NotStarted(error) => error.message,
+                    Response::Done(answer) => return Ok(answer),
+                    Response::Rejected(error) => return Err(error),
+                    Response::Unknown(why) => {
+                        probe("metadata: a request has an unknown outcome");
+                        may_have_applied |= request.has_effect();
+                        why
+                    }
+                    Response::NotLeader { .. } => "no metadata leader is reachable".to_string(),
+                };
+                if is_over {
+                    let error = Error::not_applied(ErrorCode::Timeout, format!("timed out: {why}"))
+                        .unknown_if(may_have_applied);
+                    let has_no_cluster = !may_have_applied && self.view().status.cluster == 0;
+                    return Err(if has_no_cluster { error.with_code(ErrorCode::NoCluster) } else { error });
                 }
-                _ => tokio::select! {
-                    biased;
-                    reply = self.request_here(request.clone(), number, since) => reply,
-                    () = clock.sleep_until(deadline) => Response::Unknown(match is_local {
-                        true => "this node is still working on the request; look at its status before running it elsewhere".to_string(),
-                        false => "this node is the metadata leader but cannot reach a quorum".to_string(),
-                    }),
-                },
-            };
-            let is_over = clock.now() + PAUSE >= deadline;
-            let why = match reply {
-                // An earlier attempt may still commit without this node.
-                Response::NotStarted(error) if !is_local || is_over => return Err(error.unknown_if(may_have_applied)),
-                Response::NotStarted(error) => error.message,
-                Response::Done(answer) => return Ok(answer),
-                Response::Rejected(error) => return Err(error),
-                Response::Unknown(why) => {
-                    probe("metadata: a request has an unknown outcome");
-                    may_have_applied |= request.has_effect();
-                    why
-                }
-                Response::NotLeader { .. } => "no metadata leader is reachable".to_string(),
-            };
-            if is_over {
-                let error =
-                    Error::not_applied(ErrorCode::Timeout, format!("timed out: {why}")).unknown_if(may_have_applied);
-                let has_no_cluster = !may_have_applied && self.view().status.cluster == 0;
-                return Err(if has_no_cluster { error.with_code(ErrorCode::NoCluster) } else { error });
+                clock.sleep_until(clock.now() + PAUSE).await;
+                leader = self.view().status.leader;
             }
-            clock.sleep_until(clock.now() + PAUSE).await;
-            leader = self.view().status.leader;
-        }
+        })
     }
 
     async fn request_here(&self, request: Request, (client, sequence): (u64, u64), since: u64) -> Response {
@@ -557,7 +580,7 @@ impl<W: ClusterWorld> Group<W> {
     }
 }
 
-impl<W: ClusterWorld> Shared<W> {
+impl Shared {
     /// Adopts a placement if its epoch is newer.
     fn advance(&self, placement: Placement) {
         let placement = Arc::new(placement);
@@ -584,6 +607,6 @@ pub(super) fn begin(
     Ok((Identity { cluster: founding.cluster, disk }, stored, metadata, 1))
 }
 
-fn view<W: ClusterWorld>(participant: &Participant<W>) -> View {
+fn view(participant: &Participant) -> View {
     View { status: participant.status(), hash: participant.metadata().hash() }
 }

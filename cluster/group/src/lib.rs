@@ -11,7 +11,7 @@
 
 mod acknowledged;
 mod comparison;
-mod compat;
+pub mod compat;
 mod group;
 mod listened;
 mod member;

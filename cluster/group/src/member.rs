@@ -44,7 +44,7 @@ use stormglass_protocol::ring::Placement;
 use stormglass_protocol::rpc::Lineage;
 use stormglass_protocol::wire::{Acknowledgements, GroupMessage, IdentityReply, Responder, SPEAK_VERSION};
 use stormglass_raft::{Machine, Outputs, Settings};
-use stormglass_world::{Clock, ClusterWorld, NodeId, probe};
+use stormglass_world::{AnyClusterWorld, Clock, NodeId, World, probe};
 use tokio::sync::oneshot;
 
 use self::addresses::Addresses;
@@ -127,9 +127,9 @@ impl Stopped {
 }
 
 /// A member of the metadata group. See the module docs.
-pub(super) struct Participant<W: ClusterWorld> {
-    local: Local<W>,
-    writer: Writer<W>,
+pub(super) struct Participant {
+    local: Local,
+    writer: Writer,
     requests: Requests,
     contacts: Contacts,
     leadership: Leadership,
@@ -148,9 +148,9 @@ pub(super) struct Participant<W: ClusterWorld> {
     awaiting_persistence: Vec<oneshot::Sender<()>>,
 }
 
-impl<W: ClusterWorld> Participant<W> {
+impl Participant {
     /// `found` is what the store holds, or what a bootstrap puts there. `identity` is written first if `found` has none.
-    pub(super) fn new(world: W, node: NodeId, identity: Identity, found: Found, store: Store<W>) -> Self {
+    pub(super) fn new(world: AnyClusterWorld, node: NodeId, identity: Identity, found: Found, store: Store) -> Self {
         let rng = world.rng("elections");
         // Both normally take thousands of changes. The site is evaluated once per process, so an active site always fires.
         let is_hasty =
@@ -402,7 +402,7 @@ impl<W: ClusterWorld> Participant<W> {
 }
 
 /// What the group's task publishes.
-impl<W: ClusterWorld> Participant<W> {
+impl Participant {
     pub(super) fn metadata(&self) -> &Metadata {
         &self.local.metadata
     }

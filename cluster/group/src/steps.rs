@@ -11,7 +11,7 @@
 use std::sync::Arc;
 
 use engine::{Batch, Db};
-use stormglass_world::{Limit, World};
+use stormglass_world::{AnyWorld, Limit};
 use tokio::sync::{Mutex, Notify};
 
 /// Size limits of a batch and of a snapshot piece, well below the engine's limits.
@@ -61,12 +61,12 @@ impl Steps {
 
     /// Writes the batches in order, syncing each, and holds `between_batches` if there are several. They may use the disk's reserve,
     /// because freeing space takes a metadata change. `progress` is notified before each batch but the first.
-    pub(super) fn write<W: World>(
+    pub(super) fn write(
         mut self,
-        db: Db<W>,
+        db: Db<AnyWorld>,
         between_batches: Arc<Mutex<()>>,
         progress: Arc<Notify>,
-    ) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
+    ) -> impl Future<Output = Result<(), engine::Error>> + Send + use<> {
         self.next();
         async move {
             let _held = if self.before.len() > 1 { Some(between_batches.lock().await) } else { None };

@@ -27,7 +27,7 @@ use stormglass_metadata::{Metadata, Unreadable};
 use stormglass_protocol::rpc::HISTORY_LENGTH;
 use stormglass_protocol::wire::{Acknowledgements, Entry, Members, StateHash};
 use stormglass_raft::{HardState, Persist, Snapshot, Stored};
-use stormglass_world::{Limit, NodeId, World, probe};
+use stormglass_world::{AnyWorld, Limit, NodeId, World, probe};
 use tokio::sync::{Mutex, Notify};
 
 use super::listened::Listened;
@@ -113,7 +113,7 @@ fn options() -> Options {
 
 /// Marks a store as restored from a backup. It gets a new disk id, and its log and vote no longer count.
 #[doc(hidden)]
-pub async fn mark_restored<W: World>(world: W, folder: &Path) -> Result<(), engine::Error> {
+pub async fn mark_restored(world: AnyWorld, folder: &Path) -> Result<(), engine::Error> {
     let disk = world.rng("disk").next_u64().max(1);
     let (db, _) = Db::open(world, folder, Options { create_if_missing: false, ..options() }).await?;
     let marked = mark(&db, disk).await;
@@ -121,7 +121,7 @@ pub async fn mark_restored<W: World>(world: W, folder: &Path) -> Result<(), engi
     marked
 }
 
-async fn mark<W: World>(db: &Db<W>, disk: u64) -> Result<(), engine::Error> {
+async fn mark(db: &Db<AnyWorld>, disk: u64) -> Result<(), engine::Error> {
     let (cluster, before) =
         db.get(b"identity").await?.and_then(|identity| two_numbers(&identity.value)).unwrap_or((0, 0));
     let batch = Batch::new()
@@ -133,8 +133,8 @@ async fn mark<W: World>(db: &Db<W>, disk: u64) -> Result<(), engine::Error> {
 }
 
 /// The member's durable storage.
-pub(super) struct Store<W: World> {
-    db: Db<W>,
+pub(super) struct Store {
+    db: Db<AnyWorld>,
     /// Held during a write of several batches, so that no checkpoint has only some of them.
     pub(super) between_batches: Arc<Mutex<()>>,
     /// Notified when such a write has completed a batch, and goes on.
@@ -147,13 +147,13 @@ pub(super) struct Store<W: World> {
     is_restored: bool,
 }
 
-impl<W: World> Store<W> {
-    pub(super) fn db(&self) -> &Db<W> {
+impl Store {
+    pub(super) fn db(&self) -> &Db<AnyWorld> {
         &self.db
     }
 
     /// Opens the store under the data directory, creating it if needed.
-    pub(super) async fn open(world: W, data: &Path) -> Result<(Self, Found), OpenError> {
+    pub(super) async fn open(world: AnyWorld, data: &Path) -> Result<(Self, Found), OpenError> {
         let (db, _) = Db::open(world, &data.join(FOLDER), options()).await?;
         let all = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
         let records = db.scan(engine::db::all_keys(), all, &db.snapshot()).await?.entries;
@@ -186,7 +186,7 @@ impl<W: World> Store<W> {
     }
 
     /// Persists `write`, with one sync unless it is large. Do not call again until the future completes.
-    pub(super) fn write(&mut self, write: Write) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
+    pub(super) fn write(&mut self, write: Write) -> impl Future<Output = Result<(), engine::Error>> + Send + use<> {
         self.steps(write).write(self.db.clone(), self.between_batches.clone(), self.progress.clone())
     }
 
@@ -229,7 +229,7 @@ impl<W: World> Store<W> {
         snapshot: &Snapshot,
         documents: (Changed, u64),
         history: StoredHashes,
-    ) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
+    ) -> impl Future<Output = Result<(), engine::Error>> + Send + use<> {
         let mut steps = Steps::default();
         put_pieces(&mut steps, snapshot);
         put_history(&mut steps, history);

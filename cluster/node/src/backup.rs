@@ -17,20 +17,19 @@
 
 mod coverage;
 mod manifest;
+mod store;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
-use engine::backup::{self as parts, Checkpoint, Removed};
-use engine::world::{DiskErrorKind, World, probe};
-use engine::{Db, Error, Options};
+use engine::Error;
+use engine::backup::{self as parts, Removed};
 use serde::Serialize;
+use stormglass_world::{AnyWorld, World};
 
 pub use self::coverage::Coverage;
 pub use self::manifest::Manifest;
+pub(crate) use self::store::NodeCheckpoint;
 pub(crate) use crate::api::{BackupReply, BackupRequest, HoldRequest, HoldStage, HoldState};
-use crate::metadata::{FOLDER, mark_restored};
-use crate::replica::is_of_group;
 
 /// A backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -78,81 +77,7 @@ pub struct Restored {
 ///
 /// Those of [`parts::backup`] and [`Db::open`].
 pub async fn backup<W: World>(world: W, directory: &Path, backups: &Path) -> Result<Made, Error> {
-    let rows = open(world.clone(), directory).await?;
-    let made = backup_with_metadata(world, &rows, directory, backups).await;
-    rows.close().await?;
-    made
-}
-
-async fn backup_with_metadata<W: World>(
-    world: W,
-    rows: &Db<W>,
-    directory: &Path,
-    backups: &Path,
-) -> Result<Made, Error> {
-    let copy = async |metadata: Option<&Db<W>>| {
-        let checkpoint = NodeCheckpoint::of(Checkpoint::of(rows).await?, metadata).await?;
-        checkpoint.back_up(&world, backups, None, None, |_, _| ()).await
-    };
-    let metadata = match open(world.clone(), &directory.join(FOLDER)).await {
-        Err(Error::Missing { .. }) => return copy(None).await,
-        opened => opened?,
-    };
-    let made = copy(Some(&metadata)).await;
-    metadata.close().await?;
-    made
-}
-
-/// Checkpoints of a node's rows and metadata, both taken before either is copied.
-pub(crate) struct NodeCheckpoint<W: World> {
-    rows: Checkpoint<W>,
-    metadata: Option<Checkpoint<W>>,
-}
-
-impl<W: World> NodeCheckpoint<W> {
-    /// Checkpoints the metadata after the rows, so that it includes all their keyspaces.
-    pub(crate) async fn of(rows: Checkpoint<W>, metadata: Option<&Db<W>>) -> Result<Self, Error> {
-        let metadata = match metadata {
-            Some(db) => Some(Checkpoint::of(db).await?),
-            None => None,
-        };
-        Ok(Self { rows, metadata })
-    }
-
-    /// Copies both parts. The manifest is durable before the backup can be listed.
-    pub(crate) async fn back_up(
-        self,
-        world: &W,
-        backups: &Path,
-        number: Option<u32>,
-        manifest: Option<&Manifest>,
-        progress: impl FnMut(u64, u64),
-    ) -> Result<Made, Error> {
-        let (Self { rows, metadata }, mut made_of_metadata) = (self, None);
-        let made = rows.back_up(backups, number, progress, async |number| {
-            if let Some(metadata) = metadata {
-                let folder = backups.join(FOLDER);
-                probe("backup: the metadata is copied");
-                made_of_metadata = Some(metadata.back_up(&folder, Some(number), |_, _| (), async |_| Ok(())).await?);
-            }
-            match manifest {
-                Some(manifest) => {
-                    probe("backup: the manifest is stored");
-                    manifest.store(world.disk(), backups).await?
-                }
-                // An interrupted backup of this number may have left one.
-                None => Manifest::remove(world.disk(), backups, number).await?,
-            }
-            Ok(())
-        });
-        Ok(Made { rows: made.await?, metadata: made_of_metadata })
-    }
-}
-
-/// Opens a directory for copying, with compaction disabled.
-async fn open<W: World>(world: W, directory: &Path) -> Result<Db<W>, Error> {
-    let options = Options { create_if_missing: false, compaction_jobs: 0, ..Options::default() };
-    Ok(Db::open(world, directory, options).await?.0)
+    store::backup(AnyWorld::new(world), directory, backups).await
 }
 
 /// Lists the backups in a directory, oldest first. `verify` reads every byte. An incomplete cluster backup is listed with
@@ -162,40 +87,7 @@ async fn open<W: World>(world: W, directory: &Path) -> Result<Db<W>, Error> {
 ///
 /// Those of [`parts::list`].
 pub async fn list<W: World>(world: &W, backups: &Path, verify: bool) -> Result<Vec<Listed>, Error> {
-    let mut metadata = list_part(world, &backups.join(FOLDER), verify).await.or_else(absent)?;
-    let rows = list_part(world, backups, verify).await?;
-    let mut listed = Vec::new();
-    for (number, rows) in rows {
-        let metadata = metadata.remove(&number).transpose();
-        let mut backup = rows.and_then(|rows| Ok(Backup { rows, metadata: metadata? }));
-        if backup.is_ok() {
-            backup = Manifest::require_complete(world.disk(), backups, number).await.and(backup);
-        }
-        listed.push(Listed { number, backup });
-    }
-    Ok(listed)
-}
-
-type Part = BTreeMap<u32, Result<parts::Backup, Error>>;
-
-async fn list_part<W: World>(world: &W, backups: &Path, verify: bool) -> Result<Part, Error> {
-    let mut part = Part::new();
-    for parts::Listed { number, mut backup } in parts::list(world.disk(), backups).await? {
-        if verify && backup.is_ok() {
-            backup = parts::verify(world.disk(), backups, Some(number)).await;
-        }
-        part.insert(number, backup);
-    }
-    Ok(part)
-}
-
-/// Treats a missing backup directory as empty.
-fn absent<T: Default>(error: Error) -> Result<T, Error> {
-    match error {
-        Error::NotThis { .. } => Ok(T::default()),
-        Error::Disk(disk) if disk.kind == DiskErrorKind::NotFound => Ok(T::default()),
-        error => Err(error),
-    }
+    store::list(&AnyWorld::new(world.clone()), backups, verify).await
 }
 
 /// Removes a backup and the tables that no other backup references.
@@ -204,11 +96,7 @@ fn absent<T: Default>(error: Error) -> Result<T, Error> {
 ///
 /// Those of [`parts::remove`].
 pub async fn remove<W: World>(world: &W, backups: &Path, number: u32) -> Result<Removed, Error> {
-    let rows = parts::remove(world.disk(), backups, number).await?;
-    // If a crash leaves only the metadata part, the next backup with this number overwrites it.
-    let metadata = parts::remove(world.disk(), &backups.join(FOLDER), number).await.or_else(absent)?;
-    Manifest::remove(world.disk(), backups, number).await?;
-    Ok(Removed { tables: rows.tables + metadata.tables, bytes: rows.bytes + metadata.bytes })
+    store::remove(&AnyWorld::new(world.clone()), backups, number).await
 }
 
 /// Restores backup `number` (default: the latest) into `directory`, which must be missing or empty.
@@ -219,16 +107,10 @@ pub async fn remove<W: World>(world: &W, backups: &Path, number: u32) -> Result<
 pub async fn restore<W: World>(
     world: W,
     backups: &Path,
-    mut number: Option<u32>,
+    number: Option<u32>,
     directory: &Path,
 ) -> Result<Restored, Error> {
-    if number.is_none() {
-        number = parts::list(world.disk(), backups).await?.last().map(|listed| listed.number);
-    }
-    if let Some(number) = number {
-        Manifest::require_complete(world.disk(), backups, number).await?;
-    }
-    restore_incomplete(world, backups, number, directory).await
+    store::restore(AnyWorld::new(world), backups, number, directory).await
 }
 
 /// Like [`restore`], but also accepts an incomplete cluster backup, which may lack acknowledged writes.
@@ -242,32 +124,5 @@ pub async fn restore_incomplete<W: World>(
     number: Option<u32>,
     directory: &Path,
 ) -> Result<Restored, Error> {
-    let mut metadata = None;
-    let rows = parts::restore_with(world.disk(), backups, number, directory, async |number| {
-        metadata = restore_metadata(&world, &backups.join(FOLDER), number, &directory.join(FOLDER)).await?;
-        Ok(())
-    });
-    let rows = rows.await?;
-    let lacks_metadata = metadata.is_none() && {
-        let (db, _) = Db::open_read_only(world, directory, Options::default()).await?;
-        is_of_group(&db).await?
-    };
-    Ok(Restored { backup: Backup { rows, metadata }, lacks_metadata })
-}
-
-async fn restore_metadata<W: World>(
-    world: &W,
-    backups: &Path,
-    number: u32,
-    directory: &Path,
-) -> Result<Option<parts::Backup>, Error> {
-    // Verify before creating anything: creating a directory cannot be undone.
-    let found = match parts::verify(world.disk(), backups, Some(number)).await {
-        Ok(found) => found,
-        Err(error) => return absent(error),
-    };
-    parts::restore(world.disk(), backups, Some(number), directory).await?;
-    probe("backup: restored metadata is marked");
-    mark_restored(world.clone(), directory).await?;
-    Ok(Some(found))
+    store::restore_incomplete(AnyWorld::new(world), backups, number, directory).await
 }

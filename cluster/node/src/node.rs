@@ -1,4 +1,4 @@
-//! A cluster node, generic over the world. This module opens the storage engine and wires the components together.
+//! A cluster node in any world. `start.rs` opens the storage engine and wires the components together.
 //!
 //! ```text
 //!   Network ─▶ inbox.rs ─┬─▶ Service ────────▶ replication ─▶ coordinator ─▶ replicas
@@ -6,128 +6,92 @@
 //!                            metadata group, workers
 //! ```
 //!
-//! `bootstrap.rs` creates a cluster from a configured member list, `dispatch.rs` starts the workers, and `inspect.rs` has the node's read-only accessors.
+//! `bootstrap.rs` creates a cluster from a configured member list, `workers.rs` starts the workers, and `inspect.rs` has the node's read-only accessors.
 
 mod access;
 mod bootstrap;
-mod dispatch;
 mod health;
 mod inbox;
 mod inspect;
+mod start;
+mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use bytes::Bytes;
-use engine::world::Clock;
-use engine::{Db, Recovery};
+use engine::Recovery;
+use stormglass_group::Group;
+use stormglass_world::{AnyClusterWorld, Clock, World};
 use tokio::sync::oneshot;
 
-use self::dispatch::Dispatch;
 use self::inbox::Inbox;
 use crate::access::Origin;
 use crate::api::{Reply, Request};
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
-use crate::coordinator::Coordinator;
-use crate::kinds;
 use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
-use crate::metadata::{CLUSTER_VERSION, Founding, Group, Ties};
-use crate::metrics::Metrics;
+use crate::metadata::{CLUSTER_VERSION, Founding};
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::replica::{Epochs, GcWatermarks, LoadError, NodeTime, Replica};
-use crate::ring::Placement;
 pub use crate::service::usual_folder as usual_backups_folder;
-use crate::service::{Admission, Incoming, ReplicaService, ReplyTo, Service};
+use crate::service::{Admission, Incoming, ReplyTo, Service};
 pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;
-use crate::startup::ownership::{self, Before};
-use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, begin_run, placement_record};
-use crate::world::network::Reservation;
-use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
+use crate::workers::WorkerStatus;
+use crate::world::{ClientId, ClusterWorld, Network, NodeId};
 
 /// The polling interval while draining requests.
 const DRAIN_POLL: Duration = Duration::from_millis(2);
 
-/// Loads the tombstone GC watermarks and the guarded time.
-async fn times<W: ClusterWorld>(
-    world: &W,
-    db: &Db<W>,
-    config: &NodeConfig,
-) -> Result<(GcWatermarks, NodeTime), StartError> {
-    let watermarks = GcWatermarks::load(db, world.clock().now()).await;
-    let watermarks = watermarks.map_err(|error| match error {
-        LoadError::Engine(error) => StartError::Engine(error),
-        LoadError::Malformed(_) => StartError::PlacementRecord { reason: error.to_string() },
-    })?;
-    Ok((watermarks, NodeTime::load(world, db, config.max_clock_offset).await))
-}
-
 /// A running node. Clones are the same node.
+#[derive(Clone)]
 pub struct Node<W: ClusterWorld> {
-    parts: Arc<Parts<W>>,
-    /// The same parts.
-    dispatch: Arc<dyn Dispatch>,
-    recovery: Recovery,
+    parts: Arc<Parts>,
+    world: W,
+    group: Option<crate::metadata::Group<W>>,
 }
 
-struct Parts<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+/// The node itself. It does not name the type of its world, and so is compiled once.
+struct Parts {
+    context: Arc<NodeContext>,
     admission: Arc<Admission>,
-    service: Arc<Service<W>>,
-    inbox: Inbox<W>,
-    workers: WorkerStatus<W>,
+    service: Arc<Service>,
+    inbox: Inbox,
+    workers: WorkerStatus,
     migrations: Arc<Migrations>,
     /// The number of in-process clients created so far.
     clients: AtomicU64,
-}
-
-impl<W: ClusterWorld> Clone for Node<W> {
-    fn clone(&self) -> Self {
-        Self { parts: self.parts.clone(), dispatch: self.dispatch.clone(), recovery: self.recovery.clone() }
-    }
+    recovery: Recovery,
 }
 
 impl<W: ClusterWorld> Node<W> {
     /// Opens a node with static membership whose members never lose a disk, as in the simulator. The node handles no requests until
     /// [`Node::serve`] is called.
     pub async fn start(world: W, config: NodeConfig) -> Result<Self, StartError> {
-        let placement = Arc::new(config.placement()?);
-        let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
-        claim(&opened.0, &config.data, &ownership::of_fixed_members(&config)).await?;
-        let epochs = Epochs::new(placement.epoch(), placement.epoch());
-        let (watermarks, time) = times(&world, &opened.0, &config).await?;
-        Ok(Self::assemble(world, config, opened, placement, (epochs, watermarks, time), None))
+        let parts = Parts::start_fixed(AnyClusterWorld::new(world.clone()), config).await?;
+        Ok(Self::of(world, parts))
     }
 
     /// Opens a node that gets its cluster state from the metadata group: from its disk, from `founding` if the disk has none, or from the
     /// cluster that adds it. A node that has lost its disk must not bootstrap again.
     pub async fn start_in_group(world: W, config: NodeConfig, founding: Option<&Founding>) -> Result<Self, StartError> {
-        Self::start_unlisted(world, config, founding, 0).await
-    }
-
-    async fn start_unlisted(
-        world: W,
-        config: NodeConfig,
-        founding: Option<&Founding>,
-        pinned: u64,
-    ) -> Result<Self, StartError> {
-        let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
-        claim(&opened.0, &config.data, &ownership::of_group(config.node)).await?;
-        Self::join(world, config, opened, founding, pinned).await
+        let parts = Parts::start_unlisted(AnyClusterWorld::new(world.clone()), config, founding, 0).await?;
+        Ok(Self::of(world, parts))
     }
 
     /// Opens a node as `stormglass serve` does. With a `cluster` id, it never bootstraps and belongs to no other cluster.
     pub async fn start_as_configured(world: W, config: NodeConfig, cluster: Option<u64>) -> Result<Self, StartError> {
         let pinned = cluster.unwrap_or(0);
-        match config.is_in_group {
-            true => Self::start_unlisted(world, config, None, pinned).await,
-            false => Self::start_listed(world, config, (BTreeMap::new(), CLUSTER_VERSION), pinned).await,
-        }
+        let erased = AnyClusterWorld::new(world.clone());
+        let starting = if config.is_in_group {
+            Parts::start_unlisted(erased, config, None, pinned)
+        } else {
+            Parts::start_listed(erased, config, BTreeMap::new(), CLUSTER_VERSION, pinned)
+        };
+        Ok(Self::of(world, starting.await?))
     }
 
     /// Opens a node whose configuration lists the members. They bootstrap the cluster together once; after that the metadata group controls
@@ -153,109 +117,16 @@ impl<W: ClusterWorld> Node<W> {
         zones: BTreeMap<NodeId, String>,
         cluster_version: u32,
     ) -> Result<Self, StartError> {
-        Self::start_listed(world, config, (zones, cluster_version), 0).await
+        let parts = Parts::start_listed(AnyClusterWorld::new(world.clone()), config, zones, cluster_version, 0).await?;
+        Ok(Self::of(world, parts))
     }
 
-    async fn start_listed(
-        world: W,
-        config: NodeConfig,
-        (zones, cluster_version): (BTreeMap<NodeId, String>, u32),
-        pinned: u64,
-    ) -> Result<Self, StartError> {
-        let placement = config.placement()?;
-        let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
-        let before = ownership::claim_by_file(&opened.0, &config, &placement).await?;
-        let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
-        let node = Self::join(world, config, opened, founding.as_ref(), pinned).await?;
-        let config = &node.context().config;
-        let group = node.group().expect("`join` starts the metadata group");
-        if founding.is_some() {
-            ownership::join_group(&node.context().db(), config.node).await?;
-        }
-        if group.view().status.cluster == 0 {
-            group.bootstrap_from(bootstrap::nodes_of(config, zones, cluster_version));
-        }
-        Ok(node)
+    fn of(world: W, parts: Parts) -> Self {
+        let group = parts.context.group.clone().map(Into::into);
+        Self { parts: Arc::new(parts), world, group }
     }
 
-    async fn join(
-        world: W,
-        config: NodeConfig,
-        (db, recovery): (Db<W>, Recovery),
-        founding: Option<&Founding>,
-        pinned: u64,
-    ) -> Result<Self, StartError> {
-        let stored = placement_record::load(&db).await?;
-        let founding = founding.filter(|_| stored.is_none());
-        let group = Group::start(world.clone(), config.node, &config.data, founding).await?;
-        group.read_addresses(config.nodes.clone());
-        if group.is_restored() {
-            placement_record::forget(&db).await?;
-        }
-        let stored = stored.filter(|_| !group.is_restored());
-        let cluster = group.view().status.cluster;
-        if let Err(error) = ownership::check_pinned(&db, &config, pinned, (cluster, group.follows_at_start())).await {
-            group.close().await?;
-            return Err(error);
-        }
-        group.tie(Ties { rows: stored.as_ref().map_or(0, Placement::cluster), pinned });
-        let stored = stored.filter(|stored| stored.cluster() == cluster);
-        let stored_epoch = stored.as_ref().map_or(0, Placement::epoch);
-        stored.into_iter().for_each(|stored| group.adopt_placement(stored));
-        let placement = group.placement();
-        let epochs = Epochs::new(placement.epoch(), stored_epoch).of_lineage(group.lineage().clone());
-        // A disk cannot be a stale copy on its first start.
-        if group.starts() > 1 {
-            epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);
-        }
-        let (watermarks, time) = times(&world, &db, &config).await?;
-        let disk = group.view().status.disk;
-        let node = Self::assemble(world, config, (db, recovery), placement, (epochs, watermarks, time), Some(group));
-        begin_run(node.context(), disk, &node.recovery).await;
-        Ok(node)
-    }
-
-    fn assemble(
-        world: W,
-        config: NodeConfig,
-        (db, recovery): (Db<W>, Recovery),
-        placement: Arc<Placement>,
-        (epochs, watermarks, time): (Epochs, GcWatermarks, NodeTime),
-        group: Option<Group<W>>,
-    ) -> Self {
-        let metrics = Arc::new(Metrics::default());
-        let admission = Arc::new(Admission::new(world.buggify().fires_one_in(2, "a node has room for few requests")));
-        let disk = group.as_ref().map_or(0, |group| group.view().status.disk);
-        let own = (config.node, disk);
-        let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);
-        let replica = Replica::new(
-            world.clone(),
-            db,
-            own,
-            placement.clone(),
-            (epochs, watermarks, time),
-            offset,
-            metrics.clone(),
-        );
-        let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
-        let context = NodeContext::new(config, group, coordinator, kinds::model_of);
-        let workers = WorkerStatus::new(&context);
-        let migrations = Arc::<Migrations>::default();
-        let service = Arc::new(Service::new(context.clone(), admission.clone(), &workers, migrations.clone()));
-        let inbox = Inbox {
-            context: context.clone(),
-            service: service.clone(),
-            replicas: Arc::new(ReplicaService::new(context.clone(), admission.clone(), workers.repairs.clone())),
-            gossip: Arc::default(),
-            client_requests: Mutex::default(),
-            forwarded: Mutex::default(),
-        };
-        let parts = Parts { context, admission, service, inbox, workers, migrations, clients: AtomicU64::new(0) };
-        let parts = Arc::new(parts);
-        Self { dispatch: parts.clone(), parts, recovery }
-    }
-
-    fn context(&self) -> &Arc<NodeContext<W>> {
+    fn context(&self) -> &Arc<NodeContext> {
         &self.parts.context
     }
 
@@ -267,12 +138,12 @@ impl<W: ClusterWorld> Node<W> {
     /// Declares that the other nodes can reach this node at its address in the configuration, as with `advertise` in
     /// [`ServeConfig`](crate::config::ServeConfig). That address then replaces the one in the metadata. Call before [`Node::serve`].
     pub fn advertise(&self) {
-        self.group().into_iter().for_each(Group::advertise);
+        self.context().group.as_ref().into_iter().for_each(Group::advertise);
     }
 
     /// Makes the node refuse to bootstrap a cluster that has none of these nodes, unless the set is empty. Call before [`Node::serve`].
     pub fn set_initial_members(&self, nodes: BTreeSet<NodeId>) {
-        if let Some(group) = self.group() {
+        if let Some(group) = self.context().group.as_ref() {
             group.set_initial_members(nodes);
         }
     }
@@ -289,14 +160,9 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Serves until the task that runs it is cancelled, or the process ends.
     pub async fn serve(&self) {
-        self.dispatch.start_workers();
-        // A future that held the trait object itself would not be `Send` in every context.
-        let node = self.clone();
-        self.world().network().deliver_reserved(move |from, frame, held| node.receive(from, frame, held)).await;
-    }
-
-    fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
-        self.dispatch.receive(from, frame, held);
+        self.parts.start_workers();
+        let parts = self.parts.clone();
+        self.world.network().deliver_reserved(move |from, frame, held| parts.inbox.receive(from, frame, held)).await;
     }
 
     /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.
@@ -321,7 +187,7 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Its clock, disk and network, for a front end in its process.
     pub fn world(&self) -> &W {
-        &self.context().world
+        &self.world
     }
 
     /// Allocates an id for an in-process client.
@@ -339,7 +205,12 @@ impl<W: ClusterWorld> Node<W> {
         timeout_micros: u64,
     ) -> Reported<Reply> {
         let (sender, reply) = oneshot::channel();
-        self.dispatch.submit(number, origin, Incoming::Decoded(request, timeout_micros), ReplyTo::InProcess(sender));
+        self.parts.service.submit(
+            number,
+            origin,
+            Incoming::Decoded(request, timeout_micros),
+            ReplyTo::InProcess(sender),
+        );
         let ended =
             |_| Reported::new(Err(Error::unknown(ErrorCode::Internal, "the request ended without a reply")), None);
         reply.await.unwrap_or_else(ended)
@@ -348,7 +219,7 @@ impl<W: ClusterWorld> Node<W> {
     /// Makes all writes durable and closes the engines, so that the next start needs no recovery.
     pub async fn close(&self) -> Result<(), engine::Error> {
         // Close both, even if the first fails.
-        let closed = match self.group() {
+        let closed = match self.context().group.as_ref() {
             Some(group) => group.close().await,
             None => Ok(()),
         };

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use stormglass_world::{Clock, ClusterWorld, NodeId};
+use stormglass_world::{Clock, ClusterWorld, NodeId, World};
 
 use super::Group;
 use crate::member::{Clearance, ConfiguredNodes, Event, LISTENING, Ties};
 
-impl<W: ClusterWorld> Group<W> {
+impl Group {
     /// Call before the member receives any message.
     #[doc(hidden)]
     pub fn tie(&self, ties: Ties) {

@@ -4,14 +4,14 @@
 use std::time::Duration;
 
 use stormglass_protocol::ring::has_partitioner;
-use stormglass_world::{Clock, ClusterWorld};
+use stormglass_world::Clock;
 
 use super::Group;
 
 /// Polling interval while waiting for a keyspace's metadata.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-impl<W: ClusterWorld> Group<W> {
+impl Group {
     /// Whether this node can place the keys of a keyspace.
     #[doc(hidden)]
     pub fn can_place(&self, keyspace: u32) -> bool {

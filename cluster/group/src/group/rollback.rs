@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 use super::Group;
 use crate::member::Event;
 
-impl<W: ClusterWorld> Group<W> {
+impl Group {
     /// Whether this node's disk has lost log entries that it acknowledged, and so may have lost rows too.
     #[doc(hidden)]
     pub fn is_rolled_back(&self) -> bool {

@@ -6,17 +6,13 @@ use std::sync::atomic::Ordering;
 
 use stormglass_metadata::Diverged;
 use stormglass_protocol::rpc::Contact;
-use stormglass_world::{Clock, ClusterWorld};
+use stormglass_world::{Clock, World};
 use tokio::sync::mpsc;
 
 use super::{Shared, view};
 use crate::member::{Event, Participant, Stopped, TICK};
 
-pub(super) async fn run<W: ClusterWorld>(
-    shared: Arc<Shared<W>>,
-    mut participant: Participant<W>,
-    mut events: mpsc::Receiver<Event>,
-) {
+pub(super) async fn run(shared: Arc<Shared>, mut participant: Participant, mut events: mpsc::Receiver<Event>) {
     let clock = shared.world.clock().clone();
     let mut next_tick = clock.now() + TICK;
     loop {

@@ -48,13 +48,13 @@ impl Addresses {
         self.announces_when_lost = true;
     }
 
-    pub(super) fn configure<W: ClusterWorld>(&mut self, local: &Local<W>, addresses: BTreeMap<NodeId, String>) {
+    pub(super) fn configure(&mut self, local: &Local, addresses: BTreeMap<NodeId, String>) {
         self.of_file = addresses;
         self.reach_members(local);
     }
 
     /// Tells the network where to reach each member.
-    pub(super) fn reach_members<W: ClusterWorld>(&mut self, local: &Local<W>) {
+    pub(super) fn reach_members(&mut self, local: &Local) {
         let members = &local.members;
         let Self { of_file, routes, .. } = self;
         routes.keep_current(|node| members.get(&node).map(|member| member.address.as_str()));
@@ -67,9 +67,9 @@ impl Addresses {
     }
 
     /// Handles the sender's address in a message. Returns false if the message may come from a copy of a member, and must be dropped.
-    pub(super) fn hear_sender<W: ClusterWorld>(
+    pub(super) fn hear_sender(
         &mut self,
-        local: &Local<W>,
+        local: &Local,
         from: NodeId,
         message: &GroupMessage,
         is_restored: bool,
@@ -118,12 +118,7 @@ impl Addresses {
     }
 
     /// What this node adds to its identity in response to `message`.
-    pub(super) fn responder<W: ClusterWorld>(
-        &self,
-        local: &Local<W>,
-        from: NodeId,
-        message: &GroupMessage,
-    ) -> Responder {
+    pub(super) fn responder(&self, local: &Local, from: NodeId, message: &GroupMessage) -> Responder {
         let has_moved =
             |member: &Member| member.disk == message.from_disk && !["", &member.address].contains(&&*message.address);
         let peer = |(node, member): (&NodeId, &Member)| {
@@ -137,9 +132,9 @@ impl Addresses {
     }
 
     /// Handles a response to a probe, from the process with this disk.
-    pub(super) fn hear_response<W: ClusterWorld>(
+    pub(super) fn hear_response(
         &mut self,
-        local: &Local<W>,
+        local: &Local,
         from: NodeId,
         disk: u64,
         responder: Responder,
@@ -173,18 +168,18 @@ impl Addresses {
     }
 
     /// Whether a member is known to have left its recorded address.
-    pub(super) fn has_moved<W: ClusterWorld>(&self, local: &Local<W>, node: NodeId) -> bool {
+    pub(super) fn has_moved(&self, local: &Local, node: NodeId) -> bool {
         if node == local.node { self.moved(local).is_some() } else { self.routes.detour(node).is_some() }
     }
 
     /// The address that this node announces.
-    pub(super) fn announced<W: ClusterWorld>(&self, local: &Local<W>) -> String {
+    pub(super) fn announced(&self, local: &Local) -> String {
         let recorded = || Some(local.members.get(&local.node)?.address.clone());
         self.moved(local).map(|(address, _)| address).or_else(recorded).unwrap_or_default()
     }
 
     /// The current address and the recorded one, if the node has moved away from the recorded one.
-    pub(super) fn moved<W: ClusterWorld>(&self, local: &Local<W>) -> Option<(String, String)> {
+    pub(super) fn moved(&self, local: &Local) -> Option<(String, String)> {
         let own = local.members.get(&local.node)?;
         let listens = self.of_file.get(&local.node)?;
         let is_advertised = self.is_advertised && own.address != *listens;
@@ -192,7 +187,7 @@ impl Addresses {
     }
 
     /// The listen addresses to persist, if they have changed.
-    pub(super) fn take_unsaved<W: ClusterWorld>(&mut self, local: &Local<W>, is_restored: bool) -> Option<&Listened> {
+    pub(super) fn take_unsaved(&mut self, local: &Local, is_restored: bool) -> Option<&Listened> {
         let listens = self.of_file.get(&local.node)?;
         if local.members.get(&local.node).is_some_and(|own| own.address == *listens) {
             // From now on, `cluster move` decides. But a restored node may yet get the metadata of a later backup, with a later address.
@@ -206,7 +201,7 @@ impl Addresses {
     }
 
     /// Announces a move of this node, and probes the members that may have moved.
-    pub(super) fn tick<W: ClusterWorld>(&mut self, local: &Local<W>, contacts: &Contacts) {
+    pub(super) fn tick(&mut self, local: &Local, contacts: &Contacts) {
         let now = local.now();
         let Self { of_file, routes, .. } = self;
         let is_lost = contacts.is_lost(local);

@@ -16,7 +16,7 @@ use stormglass_metadata::{Answer, Founding, Member, PeerIdentity, newest_protoco
 use stormglass_protocol::message::Message;
 use stormglass_protocol::outcome::ErrorCode;
 use stormglass_protocol::wire::{IdentityReply, Responder, SPEAK_VERSION};
-use stormglass_world::{ClusterWorld, NodeId};
+use stormglass_world::NodeId;
 
 use super::affiliation::Affiliation;
 use super::local::Local;
@@ -129,7 +129,7 @@ impl Bootstrap {
     }
 
     /// What a node without a cluster waits for.
-    pub(super) fn waits_for<W: ClusterWorld>(&self, local: &Local<W>) -> Option<String> {
+    pub(super) fn waits_for(&self, local: &Local) -> Option<String> {
         let from_file = self.from_file.as_ref().filter(|_| local.identity.cluster == 0)?;
         match from_file.decide(local.node, local.identity.disk) {
             Step::Wait(reason) => Some(reason),
@@ -138,11 +138,7 @@ impl Bootstrap {
     }
 
     /// Probes the other nodes in the file. Returns the cluster to bootstrap, if this node is responsible.
-    pub(super) fn tick<W: ClusterWorld>(
-        &mut self,
-        local: &mut Local<W>,
-        affiliation: &Affiliation,
-    ) -> Option<Founding> {
+    pub(super) fn tick(&mut self, local: &mut Local, affiliation: &Affiliation) -> Option<Founding> {
         if local.identity.cluster != 0 {
             self.from_file = None;
         }
@@ -162,9 +158,9 @@ impl Bootstrap {
     }
 
     /// Handles the identity of another node in the file. Returns its cluster, if it has just bootstrapped one with this disk.
-    pub(super) fn hear_identity<W: ClusterWorld>(
+    pub(super) fn hear_identity(
         &mut self,
-        local: &Local<W>,
+        local: &Local,
         from: NodeId,
         peer: PeerIdentity,
         record: &Bytes,
@@ -177,7 +173,7 @@ impl Bootstrap {
     }
 
     /// Sends the bootstrap record to the other nodes at once, so that they do not reject this node's next messages.
-    pub(super) fn announce<W: ClusterWorld>(&self, local: &Local<W>) {
+    pub(super) fn announce(&self, local: &Local) {
         if local.members.keys().next() != Some(&local.node) || self.record.is_empty() {
             return;
         }
@@ -196,11 +192,7 @@ impl Bootstrap {
 }
 
 /// The response to a bootstrap request that this node must not execute.
-pub(super) fn refusal<W: ClusterWorld>(
-    local: &Local<W>,
-    affiliation: &Affiliation,
-    founding: &Founding,
-) -> Option<Response> {
+pub(super) fn refusal(local: &Local, affiliation: &Affiliation, founding: &Founding) -> Option<Response> {
     let node = local.node;
     let objection = affiliation
         .forbids_bootstrap(node, founding.cluster)

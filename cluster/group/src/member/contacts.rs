@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use stormglass_protocol::wire::{GroupMessage, Said};
-use stormglass_world::{Clock, ClusterWorld, Instant, NodeId};
+use stormglass_world::{Clock, Instant, NodeId, World};
 
 use super::local::Local;
 
@@ -56,7 +56,7 @@ impl Contacts {
     }
 
     /// Whether another node has not been heard from recently.
-    pub(super) fn is_silent<W: ClusterWorld>(&self, local: &Local<W>, node: NodeId) -> bool {
+    pub(super) fn is_silent(&self, local: &Local, node: NodeId) -> bool {
         node != local.node && !self.has_heard(node, DOWN_AFTER, local.now())
     }
 
@@ -66,12 +66,12 @@ impl Contacts {
     }
 
     /// Whether this member neither leads nor has heard from a leader recently.
-    pub(super) fn is_lost<W: ClusterWorld>(&self, local: &Local<W>) -> bool {
+    pub(super) fn is_lost(&self, local: &Local) -> bool {
         !local.machine.is_leader() && self.without_leader(local.now()) > LOST_AFTER
     }
 
     /// Notes when and why this node became the leader.
-    pub(super) fn note_election<W: ClusterWorld>(&mut self, local: &Local<W>) {
+    pub(super) fn note_election(&mut self, local: &Local) {
         if !local.machine.is_leader() {
             self.election = None;
         } else if self.election.is_none() {

@@ -7,13 +7,13 @@ use stormglass_metadata::compat::decode_entry;
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::wire::{GroupMessage, StateHash};
 use stormglass_raft::{self as raft, Body, Persist};
-use stormglass_world::{ClusterWorld, Network, Peer, probe};
+use stormglass_world::{ClusterWorld, Network, Peer, World, probe};
 
 use super::writer::Promised;
 use super::{Participant, Stopped};
 use crate::store::{Identity, StoredHashes, Write};
 
-impl<W: ClusterWorld> Participant<W> {
+impl Participant {
     /// Performs all work that results from the processed events. If `is_due`, applied state is persisted now instead of with the next
     /// write.
     pub(crate) async fn carry_out(&mut self, is_due: bool) -> Result<(), Stopped> {

@@ -8,7 +8,6 @@ use stormglass_protocol::message::SenderState;
 use stormglass_protocol::rpc::{Contact, Lineage};
 use stormglass_protocol::wire::{Acknowledgements, StateHash};
 use stormglass_raft::{Message, MessageBody};
-use stormglass_world::ClusterWorld;
 
 use super::local::Local;
 use crate::comparison::Comparison;
@@ -21,12 +20,12 @@ pub(super) struct Forks {
     comparison: Comparison,
 }
 
-fn history_owner<W: ClusterWorld>(local: &Local<W>) -> (u64, u64) {
+fn history_owner(local: &Local) -> (u64, u64) {
     (local.identity.cluster, local.identity.disk)
 }
 
 impl Forks {
-    pub(super) fn new<W: ClusterWorld>(local: &Local<W>, stored: StoredHashes) -> Self {
+    pub(super) fn new(local: &Local, stored: StoredHashes) -> Self {
         let forks = Self::default();
         let own =
             stored.into_iter().filter(|(owner, state)| *owner == history_owner(local) && state.index <= local.applied);
@@ -51,36 +50,31 @@ impl Forks {
         self.comparison.has_matched
     }
 
-    pub(super) fn contradicts<W: ClusterWorld>(&self, local: &Local<W>, state: StateHash) -> bool {
+    pub(super) fn contradicts(&self, local: &Local, state: StateHash) -> bool {
         self.lineage.history().contradicts(local.identity.cluster, state)
     }
 
     /// Notes the state after an entry.
-    pub(super) fn applied<W: ClusterWorld>(&mut self, local: &Local<W>, is_provisional: bool) {
+    pub(super) fn applied(&mut self, local: &Local, is_provisional: bool) {
         self.comparison.applied(local.state_hash());
         self.record_state(local, is_provisional);
     }
 
-    fn record_state<W: ClusterWorld>(&self, local: &Local<W>, is_provisional: bool) {
+    fn record_state(&self, local: &Local, is_provisional: bool) {
         if local.applied > 0 && !is_provisional {
             self.lineage.history().record(history_owner(local), [local.state_hash()]);
         }
     }
 
     /// The hashes for the next write, including that of the current state.
-    pub(super) fn take_unsaved<W: ClusterWorld>(&self, local: &Local<W>, is_provisional: bool) -> StoredHashes {
+    pub(super) fn take_unsaved(&self, local: &Local, is_provisional: bool) -> StoredHashes {
         self.record_state(local, is_provisional);
         // Older builds cannot open a store that has these records.
         if local.metadata.supports(Feature::ForkDetection) { self.lineage.history().take_unsaved() } else { Vec::new() }
     }
 
     /// Adds what the receiver of `message` compares its metadata with.
-    pub(super) fn add_hashes<W: ClusterWorld>(
-        &self,
-        local: &Local<W>,
-        message: &Message,
-        disks: Acknowledgements,
-    ) -> Acknowledgements {
+    pub(super) fn add_hashes(&self, local: &Local, message: &Message, disks: Acknowledgements) -> Acknowledgements {
         match &message.body {
             _ if !local.metadata.supports(Feature::ForkDetection) => disks,
             MessageBody::Heartbeat { .. } => Acknowledgements { leader: Some(local.state_hash()), ..disks },
@@ -103,9 +97,9 @@ impl Forks {
         }
     }
 
-    pub(super) fn compare_with_leader<W: ClusterWorld>(
+    pub(super) fn compare_with_leader(
         &mut self,
-        local: &Local<W>,
+        local: &Local,
         message: &Message,
         heard: &Acknowledgements,
         is_provisional: bool,
@@ -124,7 +118,7 @@ impl Forks {
         }
     }
 
-    fn compare_heartbeat<W: ClusterWorld>(&mut self, local: &Local<W>, term: u64, leader: Option<StateHash>) {
+    fn compare_heartbeat(&mut self, local: &Local, term: u64, leader: Option<StateHash>) {
         // A deposed leader must not stop a member that follows a later one.
         let counts = term >= local.machine.status().term || self.comparison.contact() == Contact::Detached;
         match leader.filter(|state| counts && self.contradicts(local, *state)) {
@@ -134,7 +128,7 @@ impl Forks {
     }
 
     /// Takes the hashes of the entries that a snapshot skips, unless they show that it would replace another history.
-    fn adopt_history<W: ClusterWorld>(&mut self, local: &Local<W>, states: &[StateHash], is_provisional: bool) {
+    fn adopt_history(&mut self, local: &Local, states: &[StateHash], is_provisional: bool) {
         self.record_state(local, is_provisional);
         let mut history = self.lineage.history();
         match states.iter().find(|state| history.contradicts(local.identity.cluster, **state)) {
@@ -144,14 +138,14 @@ impl Forks {
     }
 
     /// Lets the rest of the node see the current state.
-    pub(super) fn publish<W: ClusterWorld>(&self, local: &Local<W>, is_provisional: bool) {
+    pub(super) fn publish(&self, local: &Local, is_provisional: bool) {
         self.record_state(local, is_provisional);
         let is_comparable = local.metadata.supports(Feature::ForkDetection) && !is_provisional;
         self.lineage.set_current(is_comparable.then(|| (local.identity.cluster, local.state_hash())));
         self.lineage.set_contact(self.comparison.contact());
     }
 
-    pub(super) fn tick<W: ClusterWorld>(&mut self, local: &Local<W>) {
+    pub(super) fn tick(&mut self, local: &Local) {
         self.comparison.tick();
         if local.machine.is_leader() && local.applied == local.machine.log().last_index() {
             self.comparison.note_current();

@@ -7,7 +7,7 @@ use std::time::Duration;
 use stormglass_metadata::PeerIdentity;
 use stormglass_metadata::command::Command;
 use stormglass_protocol::Feature;
-use stormglass_world::{ClusterWorld, Instant, NodeId};
+use stormglass_world::{Instant, NodeId};
 
 use super::contacts::Contacts;
 use super::local::Local;
@@ -49,12 +49,7 @@ impl Leadership {
     }
 
     /// Handles the identity that a member reported. Returns the command that records its first disk.
-    pub(super) fn hear_identity<W: ClusterWorld>(
-        &mut self,
-        local: &Local<W>,
-        from: NodeId,
-        peer: PeerIdentity,
-    ) -> Option<Command> {
+    pub(super) fn hear_identity(&mut self, local: &Local, from: NodeId, peer: PeerIdentity) -> Option<Command> {
         let member = local.members.get(&from).filter(|_| local.machine.is_leader())?;
         if member.disk == peer.disk && peer.cluster == local.identity.cluster {
             // The member is back at its address.
@@ -68,12 +63,7 @@ impl Leadership {
     }
 
     /// Returns the commands to propose. `address` is the one that this node announces.
-    pub(super) fn tick<W: ClusterWorld>(
-        &mut self,
-        local: &mut Local<W>,
-        contacts: &Contacts,
-        address: &str,
-    ) -> Vec<Command> {
+    pub(super) fn tick(&mut self, local: &mut Local, contacts: &Contacts, address: &str) -> Vec<Command> {
         if !local.machine.is_leader() {
             self.mismatches.clear();
             self.leads_since = None;
@@ -110,18 +100,14 @@ impl Leadership {
     }
 
     /// Decides on a command only if this leader's last one was applied, or never entered the log.
-    fn once_applied<W: ClusterWorld>(
-        &mut self,
-        local: &Local<W>,
-        decide: impl FnOnce(&Self) -> Option<Command>,
-    ) -> Option<Command> {
+    fn once_applied(&mut self, local: &Local, decide: impl FnOnce(&Self) -> Option<Command>) -> Option<Command> {
         let last_index = local.machine.status().last_index;
         let command = if local.applied >= self.awaited_index.min(last_index) { decide(self)? } else { return None };
         self.awaited_index = last_index + 1;
         Some(command)
     }
 
-    fn choose_voters<W: ClusterWorld>(&self, local: &mut Local<W>, contacts: &Contacts) {
+    fn choose_voters(&self, local: &mut Local, contacts: &Contacts) {
         let replaced = self.new_disks(local).map(|(node, _)| node).collect();
         let is_silent = |node| node != local.node && !contacts.has_heard(node, RESPONSIVE, local.now());
         let has_led_long = self.leads_since.is_some_and(|since| local.now().saturating_since(since) >= self.dead_after);
@@ -136,14 +122,14 @@ impl Leadership {
     }
 
     /// The members that returned with another disk. A node of another cluster at a member's address says nothing about that member.
-    fn new_disks<W: ClusterWorld>(&self, local: &Local<W>) -> impl Iterator<Item = (NodeId, PeerIdentity)> {
+    fn new_disks(&self, local: &Local) -> impl Iterator<Item = (NodeId, PeerIdentity)> {
         self.mismatches.iter().map(|(node, peer)| (*node, *peer)).filter(|(node, peer)| {
             is_related(local, peer) && local.members.get(node).is_some_and(|member| member.disk != peer.disk)
         })
     }
 
     /// Readmits a member with a new disk, once its old disk has left the Raft membership.
-    fn readmission<W: ClusterWorld>(&self, local: &Local<W>) -> Option<Command> {
+    fn readmission(&self, local: &Local) -> Option<Command> {
         let in_group = local.machine.status().membership.nodes();
         let (node, peer) =
             self.new_disks(local).find(|(node, peer)| may_join(local, peer) && !in_group.contains(node))?;
@@ -154,10 +140,10 @@ impl Leadership {
 
 /// Whether a node belongs to no other cluster. The cluster that this one was recovered from counts as its own: the node may have
 /// been restored from an earlier backup.
-fn is_related<W: ClusterWorld>(local: &Local<W>, peer: &PeerIdentity) -> bool {
+fn is_related(local: &Local, peer: &PeerIdentity) -> bool {
     [0, local.identity.cluster, local.metadata.follows()].contains(&peer.cluster)
 }
 
-fn may_join<W: ClusterWorld>(local: &Local<W>, peer: &PeerIdentity) -> bool {
+fn may_join(local: &Local, peer: &PeerIdentity) -> bool {
     is_related(local, peer) && local.metadata.admits_build(peer.speaks)
 }

@@ -9,12 +9,12 @@ use stormglass_protocol::Feature;
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::wire::{Acknowledgements, GroupMessage, LogPosition, StateHash};
 use stormglass_raft::{Body, Machine, Outputs, Settings, Stored};
-use stormglass_world::{Clock, ClusterWorld, Instant, Network, NodeId, Peer, Rng};
+use stormglass_world::{AnyClusterWorld, Clock, ClusterWorld, Instant, Network, NodeId, Peer, Rng, World};
 
 use crate::store::Identity;
 
-pub(super) struct Local<W: ClusterWorld> {
-    pub(super) world: W,
+pub(super) struct Local {
+    pub(super) world: AnyClusterWorld,
     pub(super) node: NodeId,
     pub(super) identity: Identity,
     /// Whether the identity is still to be written.
@@ -30,7 +30,7 @@ pub(super) struct Local<W: ClusterWorld> {
     pub(super) rng: Rng,
 }
 
-impl<W: ClusterWorld> Local<W> {
+impl Local {
     pub(super) fn now(&self) -> Instant {
         self.world.clock().now()
     }

@@ -7,18 +7,13 @@ use stormglass_metadata::Refused;
 use stormglass_metadata::command::Command;
 use stormglass_protocol::Feature;
 use stormglass_protocol::outcome::{Error, ErrorCode};
-use stormglass_world::{ClusterWorld, NodeId};
+use stormglass_world::NodeId;
 
 use super::addresses::Addresses;
 use super::contacts::Contacts;
 use super::local::Local;
 
-pub(super) fn check<W: ClusterWorld>(
-    command: &Command,
-    local: &Local<W>,
-    contacts: &Contacts,
-    addresses: &Addresses,
-) -> Result<(), Error> {
+pub(super) fn check(command: &Command, local: &Local, contacts: &Contacts, addresses: &Addresses) -> Result<(), Error> {
     let refused = |code, message: String| Err(Error::not_applied(code, message));
     if let Some(feature) = command.feature().filter(|feature| !local.metadata.supports(*feature)) {
         return refused(ErrorCode::UpgradeRequired, feature.needs_upgrade());
@@ -68,7 +63,7 @@ pub(super) fn check<W: ClusterWorld>(
     }
 }
 
-fn is_handing_over<W: ClusterWorld>(local: &Local<W>, node: NodeId) -> bool {
+fn is_handing_over(local: &Local, node: NodeId) -> bool {
     let is_pending = local.metadata.handover().is_some_and(|handover| handover.sources().contains_key(&node));
     is_pending && local.metadata.held(node) == Ok(0)
 }

@@ -14,7 +14,7 @@ use std::time::Duration;
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::{LogPosition, PeerState};
 use stormglass_raft::{HardState, Membership, Snapshot, Stored};
-use stormglass_world::{ClusterWorld, NodeId};
+use stormglass_world::NodeId;
 
 use super::contacts::Contacts;
 use super::local::Local;
@@ -46,8 +46,8 @@ fn better_survivor(own: LogPosition, others: impl Iterator<Item = (NodeId, PeerS
 }
 
 /// Fails if a recovery on this node could replace a healthy group, split the cluster, or discard what another survivor knows.
-pub(super) fn check<W: ClusterWorld>(
-    local: &Local<W>,
+pub(super) fn check(
+    local: &Local,
     contacts: &Contacts,
     successors: &Successors,
     survivors: &Survivors,
@@ -78,7 +78,7 @@ pub(super) fn check<W: ClusterWorld>(
 }
 
 /// Makes this node the only voter of a new cluster, which follows its present one.
-pub(super) fn start_alone<W: ClusterWorld>(local: &mut Local<W>) {
+pub(super) fn start_alone(local: &mut Local) {
     let status = local.machine.status();
     local.identity.cluster = local.new_id();
     local.is_identity_unsaved = true;

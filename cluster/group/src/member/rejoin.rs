@@ -15,7 +15,7 @@ use stormglass_metadata::for_clients;
 use stormglass_protocol::Feature;
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::LogPosition;
-use stormglass_world::{ClusterWorld, Instant, NodeId};
+use stormglass_world::{Instant, NodeId};
 
 use super::local::Local;
 
@@ -59,11 +59,7 @@ impl Successors {
     }
 
     /// The history records of the changes that this member has and `cluster` lacks. Below cluster version 4 they are unknown.
-    pub(super) fn changes_lost<W: ClusterWorld>(
-        &self,
-        local: &Local<W>,
-        cluster: u64,
-    ) -> Result<BTreeMap<String, Value>, Error> {
+    pub(super) fn changes_lost(&self, local: &Local, cluster: u64) -> Result<BTreeMap<String, Value>, Error> {
         let Some((_, end)) = self.recovered_from.filter(|(of, _)| *of == cluster) else {
             if !local.metadata.supports(Feature::RecoveryPoints) {
                 return Ok(BTreeMap::new());

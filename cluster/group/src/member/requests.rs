@@ -12,7 +12,7 @@ use stormglass_metadata::compat::encode_entry;
 use stormglass_metadata::{Answer, Rejection, for_clients};
 use stormglass_protocol::outcome::ErrorCode;
 use stormglass_raft::Refusal;
-use stormglass_world::{Clock, ClusterWorld, Instant, NodeId, probe};
+use stormglass_world::{Clock, Instant, NodeId, World, probe};
 use tokio::sync::oneshot;
 
 use super::backlog::Backlog;
@@ -74,7 +74,7 @@ pub(super) struct Requests {
 
 impl Requests {
     /// Queues a change for the next call of [`Requests::propose`].
-    pub(super) fn queue<W: ClusterWorld>(&mut self, local: &Local<W>, command: Command, caller: Caller) {
+    pub(super) fn queue(&mut self, local: &Local, command: Command, caller: Caller) {
         if matches!(command, Command::Set { .. }) && self.backlog().is_some_and(|it| it.is_overloaded(local.now())) {
             probe("metadata: a change of a setting is shed");
             return caller.respond(Response::not_started(ErrorCode::Overloaded, "the metadata leader is overloaded"));
@@ -110,7 +110,7 @@ impl Requests {
         Some(Backlog { changes: self.proposed.len(), oldest_proposed: oldest.at, last_applied: self.last_applied? })
     }
 
-    pub(super) fn propose<W: ClusterWorld>(&mut self, local: &mut Local<W>) {
+    pub(super) fn propose(&mut self, local: &mut Local) {
         if self.queued.is_empty() {
             return;
         }
@@ -146,13 +146,7 @@ impl Requests {
     }
 
     /// Begins a linearizable read.
-    pub(super) fn begin_read<W: ClusterWorld>(
-        &mut self,
-        local: &mut Local<W>,
-        prefix: String,
-        after: String,
-        caller: Caller,
-    ) {
+    pub(super) fn begin_read(&mut self, local: &mut Local, prefix: String, after: String, caller: Caller) {
         self.reads_begun += 1;
         match local.machine.read(self.reads_begun) {
             Ok(outputs) => {
@@ -164,7 +158,7 @@ impl Requests {
     }
 
     /// Answers the reads whose read index has been applied.
-    pub(super) fn answer_reads<W: ClusterWorld>(&mut self, local: &mut Local<W>) {
+    pub(super) fn answer_reads(&mut self, local: &mut Local) {
         for ready in std::mem::take(&mut local.outputs.reads) {
             if ready.index.is_some_and(|index| index > local.applied) {
                 local.outputs.reads.push(ready);
@@ -185,7 +179,7 @@ impl Requests {
 }
 
 /// Reads a page of documents from local state.
-pub(super) fn read_page<W: ClusterWorld>(local: &Local<W>, prefix: &str, after: &str) -> Response {
+pub(super) fn read_page(local: &Local, prefix: &str, after: &str) -> Response {
     let mut bytes = 0;
     let page = local.metadata.documents(prefix, after).take(DOCUMENTS_MAX).take_while(|(_, document)| {
         let is_first = bytes == 0;
@@ -199,7 +193,7 @@ pub(super) fn read_page<W: ClusterWorld>(local: &Local<W>, prefix: &str, after: 
     Response::Done(Answer::Documents { applied: local.applied, documents: documents.collect() })
 }
 
-pub(super) fn transfer_leadership<W: ClusterWorld>(local: &mut Local<W>, to: NodeId) -> Response {
+pub(super) fn transfer_leadership(local: &mut Local, to: NodeId) -> Response {
     local.machine.transfer(to).map_or_else(refused, |outputs| {
         local.outputs.and_then(outputs);
         Response::Done(Answer::Transferring)

@@ -18,7 +18,7 @@ use std::time::Duration;
 use stormglass_metadata::{Member, Metadata, PeerIdentity, RestoredDisk};
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::{self, SPEAK_VERSION};
-use stormglass_world::{ClusterWorld, Instant, NodeId};
+use stormglass_world::{Instant, NodeId};
 
 use super::local::Local;
 
@@ -153,7 +153,7 @@ impl Restored {
     }
 
     /// Why the node does not serve yet.
-    pub(super) fn waits_for<W: ClusterWorld>(&self, local: &Local<W>) -> String {
+    pub(super) fn waits_for(&self, local: &Local) -> String {
         match self.decide(local.node, &local.members, local.now()) {
             Step::Wait(reason) => reason,
             Step::Restart => format!("{} was restored from a backup and is about to restart the cluster", local.node),
@@ -161,19 +161,19 @@ impl Restored {
     }
 
     /// Whether all members were restored, and this one has the most recent metadata.
-    pub(super) fn may_restart<W: ClusterWorld>(&self, local: &Local<W>, started: Instant) -> bool {
+    pub(super) fn may_restart(&self, local: &Local, started: Instant) -> bool {
         let now = local.now();
         now.saturating_since(started) >= LISTENING && self.decide(local.node, &local.members, now) == Step::Restart
     }
 
     /// Fails if an operator may not force this node to form a cluster with the reachable members.
-    pub(super) fn check_recovery<W: ClusterWorld>(&self, local: &Local<W>) -> Result<(), Error> {
+    pub(super) fn check_recovery(&self, local: &Local) -> Result<(), Error> {
         let obstacle = self.successor(local.node, &self.present(local.now()));
         obstacle.map_or(Ok(()), |message| Err(Error::not_applied(ErrorCode::InvalidState, message)))
     }
 
     /// The disks of this node and of the reachable members. The others are readmitted when they return.
-    pub(super) fn disks<W: ClusterWorld>(&self, local: &Local<W>) -> BTreeMap<NodeId, RestoredDisk> {
+    pub(super) fn disks(&self, local: &Local) -> BTreeMap<NodeId, RestoredDisk> {
         let disk = |(node, other): (NodeId, Other)| {
             let is_filled = other.progress.is_some_and(|progress| progress.is_filled);
             (node, RestoredDisk { disk: other.peer.disk, speaks: other.peer.speaks, is_filled })

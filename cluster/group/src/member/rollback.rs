@@ -4,7 +4,6 @@
 use stormglass_protocol::Feature;
 use stormglass_protocol::wire::Acknowledgements;
 use stormglass_raft::{Message, MessageBody};
-use stormglass_world::ClusterWorld;
 
 use super::local::Local;
 use crate::acknowledged::Acknowledged;
@@ -21,7 +20,7 @@ impl Rollbacks {
     }
 
     /// On the leader, records the match indexes. Only committed entries count, because a later leader may truncate the others.
-    pub(super) fn tick<W: ClusterWorld>(&mut self, local: &Local<W>) {
+    pub(super) fn tick(&mut self, local: &Local) {
         self.acknowledged.tick(|node| local.members.contains_key(&node));
         // Older builds cannot open a store that has this record.
         if !local.machine.is_leader() || !local.metadata.supports(Feature::RollbackDetection) {
@@ -37,12 +36,7 @@ impl Rollbacks {
     }
 
     /// The acknowledgements to send with a message.
-    pub(super) fn to_send<W: ClusterWorld>(
-        &self,
-        local: &Local<W>,
-        message: &Message,
-        to_disk: u64,
-    ) -> Acknowledgements {
+    pub(super) fn to_send(&self, local: &Local, message: &Message, to_disk: u64) -> Acknowledgements {
         let is_to_voter = local.machine.log().membership().0.is_voter(message.to);
         match message.body {
             MessageBody::PreVoted { .. } | MessageBody::Voted { .. } => self.acknowledged.of_all(),
@@ -57,7 +51,7 @@ impl Rollbacks {
     }
 
     /// Must precede the message that carried them, whose entries would hide the rollback.
-    pub(super) fn hear_acknowledgements<W: ClusterWorld>(&mut self, local: &Local<W>, heard: &Acknowledgements) {
+    pub(super) fn hear_acknowledgements(&mut self, local: &Local, heard: &Acknowledgements) {
         if heard.cluster != local.identity.cluster {
             return;
         }
@@ -71,7 +65,7 @@ impl Rollbacks {
     }
 
     /// Notices a message that shows a rollback of this disk.
-    pub(super) fn hear<W: ClusterWorld>(&mut self, local: &Local<W>, message: &Message) {
+    pub(super) fn hear(&mut self, local: &Local, message: &Message) {
         self.is_rolled_back |= local.machine.is_rolled_back(message);
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use stormglass_metadata::PeerIdentity;
 use stormglass_protocol::wire::PeerState;
-use stormglass_world::{ClusterWorld, Instant, NodeId};
+use stormglass_world::{Instant, NodeId};
 
 use super::contacts::Contacts;
 use super::local::Local;
@@ -31,7 +31,7 @@ pub(super) struct Survivors {
 }
 
 /// This member's state, for the node that probed it.
-pub(super) fn own_state<W: ClusterWorld>(local: &Local<W>, contacts: &Contacts, prober: NodeId) -> Option<PeerState> {
+pub(super) fn own_state(local: &Local, contacts: &Contacts, prober: NodeId) -> Option<PeerState> {
     (local.applied > 0).then(|| PeerState {
         log: local.log_position(),
         applied: local.applied,
@@ -42,7 +42,7 @@ pub(super) fn own_state<W: ClusterWorld>(local: &Local<W>, contacts: &Contacts, 
 
 impl Survivors {
     /// `address` is the one that this node announces.
-    pub(super) fn tick<W: ClusterWorld>(&mut self, local: &Local<W>, contacts: &Contacts, address: &str) {
+    pub(super) fn tick(&mut self, local: &Local, contacts: &Contacts, address: &str) {
         if local.machine.is_leader() || contacts.without_leader(local.now()) < PROBING_AFTER {
             *self = Self::default();
             return;
@@ -56,13 +56,7 @@ impl Survivors {
         }
     }
 
-    pub(super) fn hear<W: ClusterWorld>(
-        &mut self,
-        local: &Local<W>,
-        from: NodeId,
-        peer: PeerIdentity,
-        state: PeerState,
-    ) {
+    pub(super) fn hear(&mut self, local: &Local, from: NodeId, peer: PeerIdentity, state: PeerState) {
         if peer.cluster == local.identity.cluster {
             self.is_removed |= !state.lists_prober && state.applied > local.applied;
             self.states.insert(from, (local.now(), state));

@@ -5,7 +5,7 @@ use stormglass_metadata::command::{RejoinMode, Response};
 use stormglass_metadata::{Answer, Founding, Metadata};
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_raft::{Outputs, Stored};
-use stormglass_world::{ClusterWorld, probe};
+use stormglass_world::probe;
 use tokio::sync::oneshot;
 
 use super::rejoin::{self, Successors};
@@ -44,7 +44,7 @@ fn respond(reply: Option<oneshot::Sender<Response>>, response: Response) {
     let _ = reply.map(|reply| reply.send(response));
 }
 
-impl<W: ClusterWorld> Participant<W> {
+impl Participant {
     pub(super) async fn bootstrap(&mut self) -> Result<(), Stopped> {
         let Some((founding, reply)) = self.pending.bootstrap.take() else { return Ok(()) };
         self.finish_write().await?;

@@ -9,7 +9,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use stormglass_raft::{Mark, Message};
-use stormglass_world::{Clock, ClusterWorld, Instant};
+use stormglass_world::{Clock, Instant};
 
 use super::TICK;
 use super::contacts::Contacts;
@@ -41,8 +41,8 @@ struct InFlight {
     began: Instant,
 }
 
-pub(super) struct Writer<W: ClusterWorld> {
-    pub(super) store: Store<W>,
+pub(super) struct Writer {
+    pub(super) store: Store,
     in_flight: Option<InFlight>,
     /// Whether an applied change must be persisted at once, because the node depends on it.
     pub(super) is_urgent: bool,
@@ -50,8 +50,8 @@ pub(super) struct Writer<W: ClusterWorld> {
     log_entries_max: u64,
 }
 
-impl<W: ClusterWorld> Writer<W> {
-    pub(super) fn new(store: Store<W>, log_entries_max: u64) -> Self {
+impl Writer {
+    pub(super) fn new(store: Store, log_entries_max: u64) -> Self {
         Self { store, in_flight: None, is_urgent: false, log_entries_max }
     }
 
@@ -86,7 +86,7 @@ impl<W: ClusterWorld> Writer<W> {
     }
 
     /// Whether the log has grown too long.
-    pub(super) fn should_compact(&self, local: &Local<W>, contacts: &Contacts) -> bool {
+    pub(super) fn should_compact(&self, local: &Local, contacts: &Contacts) -> bool {
         let log = local.machine.log();
         // Wait until the log outweighs the metadata, so that a snapshot costs no more to write than the log it replaces.
         let is_heavy = log.bytes() > LOG_BYTES_MAX.max(local.metadata.bytes());
@@ -105,7 +105,7 @@ impl<W: ClusterWorld> Writer<W> {
     }
 
     /// Takes a snapshot, and begins to replace the log with it.
-    pub(super) fn begin_compaction(&mut self, local: &mut Local<W>, history: StoredHashes) {
+    pub(super) fn begin_compaction(&mut self, local: &mut Local, history: StoredHashes) {
         let snapshot = local.machine.compact(local.applied, local.metadata.encode()).clone();
         // Also write the documents as of the snapshot index, because later entries are applied on top of them.
         let documents = (local.metadata.take_changed(), local.applied);

@@ -4,11 +4,11 @@
 use bytes::Bytes;
 use stormglass_metadata::Metadata;
 use stormglass_raft::{Machine, Message, MessageBody};
-use stormglass_world::{World, invariant};
+use stormglass_world::invariant;
 
 use super::{Found, Store, decode_snapshot, decode_vote, log_key};
 
-impl<W: World> Store<W> {
+impl Store {
     /// `message` is about to be sent.
     pub(crate) fn check_promise(&self, message: &Message) {
         let Some((shadow, _)) = self.db.shadow() else { return };

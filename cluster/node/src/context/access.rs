@@ -7,12 +7,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwapOption;
-use engine::world::{Clock, Instant};
+use stormglass_world::{Clock, Instant, World};
 
 use super::NodeContext;
 use crate::access::{AuditEvent, Caller, Credential, Need, Origin, Principals, Security};
 use crate::outcome::Error;
-use crate::world::{ClientId, ClusterWorld};
+use crate::world::ClientId;
 
 /// See the module.
 #[derive(Default)]
@@ -62,7 +62,7 @@ impl Access {
     }
 }
 
-impl<W: ClusterWorld> NodeContext<W> {
+impl NodeContext {
     /// Identifies a caller. `action` names the request in the audit log.
     pub(crate) fn authenticate(&self, origin: &Origin, action: &str) -> Result<Caller, Error> {
         let Origin { credential, address, .. } = origin;

@@ -10,34 +10,33 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::{NodeContext, Target};
 use crate::coordinator::{Coordinator, Late, Tried};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, Level, Reported};
-use crate::world::ClusterWorld;
 
 /// A request that can be attempted once in each epoch.
-pub(crate) trait Operation<W: ClusterWorld>: Send {
+pub(crate) trait Operation: Send {
     /// The result of a successful attempt.
     type Output: Send;
 
     /// Runs in the epoch of `coordinator`, for at most `timeout`.
     fn attempt(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         level: Level,
         timeout: Duration,
     ) -> impl Future<Output = (Tried<Self::Output>, Option<Late>)> + Send;
 }
 
-impl<W: ClusterWorld, O: Operation<W>> Operation<W> for &mut O {
+impl<O: Operation> Operation for &mut O {
     type Output = O::Output;
 
     fn attempt(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         level: Level,
         timeout: Duration,
     ) -> impl Future<Output = (Tried<Self::Output>, Option<Late>)> + Send {
@@ -46,40 +45,40 @@ impl<W: ClusterWorld, O: Operation<W>> Operation<W> for &mut O {
 }
 
 /// Runs the follow-ups of operations that are not a client's whole request.
-pub(crate) trait FollowUpRunner<W: ClusterWorld>: Send + Sync {
-    fn spawn(self: Arc<Self>, follow_up: FollowUp<W>);
+pub(crate) trait FollowUpRunner: Send + Sync {
+    fn spawn(self: Arc<Self>, follow_up: FollowUp);
 }
 
 /// The read repair or hinting that remains after replying to a client.
-pub(crate) struct FollowUp<W: ClusterWorld> {
-    pub(crate) coordinator: Arc<Coordinator<W>>,
+pub(crate) struct FollowUp {
+    pub(crate) coordinator: Arc<Coordinator>,
     pub(crate) late: Late,
 }
 
 /// The result of a request, its consistency report, and any work that remains.
-pub(crate) struct Outcome<T, W: ClusterWorld> {
+pub(crate) struct Outcome<T> {
     pub(crate) completed: Reported<T>,
-    pub(crate) follow_up: Option<FollowUp<W>>,
+    pub(crate) follow_up: Option<FollowUp>,
 }
 
-impl<T, W: ClusterWorld> Outcome<T, W> {
+impl<T> Outcome<T> {
     /// The outcome of a request that involved no quorum.
     pub(crate) fn of(result: Result<T, Error>) -> Self {
         Self { completed: Reported::new(result, None), follow_up: None }
     }
 
-    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Outcome<U, W> {
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Outcome<U> {
         self.and_then(|value| Ok(convert(value)))
     }
 
-    pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Error>) -> Outcome<U, W> {
+    pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Error>) -> Outcome<U> {
         Outcome { completed: self.completed.and_then(convert), follow_up: self.follow_up }
     }
 }
 
-impl<W: ClusterWorld> NodeContext<W> {
+impl NodeContext {
     /// Starts what remains of an operation in a task of its own, and returns the rest.
-    pub(crate) fn detach<T>(&self, Outcome { completed, follow_up }: Outcome<T, W>) -> Reported<T> {
+    pub(crate) fn detach<T>(&self, Outcome { completed, follow_up }: Outcome<T>) -> Reported<T> {
         if let Some((follow_up, runner)) = follow_up.zip(self.follow_ups.get().and_then(Weak::upgrade)) {
             runner.spawn(follow_up);
         }
@@ -87,11 +86,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// Runs `operation` until an attempt ends within its epoch, or the target's timeout expires.
-    pub(crate) async fn across_epochs<O: Operation<W>>(
-        &self,
-        target: &Target<W>,
-        mut operation: O,
-    ) -> Outcome<O::Output, W> {
+    pub(crate) async fn across_epochs<O: Operation>(&self, target: &Target, mut operation: O) -> Outcome<O::Output> {
         let clock = self.world.clock();
         let mut coordinator = target.coordinator.clone();
         let started = clock.now();
@@ -115,10 +110,10 @@ impl<W: ClusterWorld> NodeContext<W> {
     /// timeout.
     pub(crate) async fn follow(
         &self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         newer_epoch: Option<u64>,
         deadline: Instant,
-    ) -> Option<Arc<Coordinator<W>>> {
+    ) -> Option<Arc<Coordinator>> {
         let (group, epoch) = (self.group.as_ref()?, newer_epoch?);
         tokio::select! {
             biased;

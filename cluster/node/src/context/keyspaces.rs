@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use engine::world::{Clock, Instant};
+use stormglass_world::{Clock, Instant, World};
 
 use super::NodeContext;
 pub(crate) use crate::api::Access;
@@ -19,7 +19,6 @@ use crate::data_model::{DataModel, Provisional, Rules};
 use crate::metadata::{Conflict, Keyspaces, Kind, is_internal};
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::ring::{DATA_KEYSPACE, Placement, has_partitioner};
-use crate::world::ClusterWorld;
 
 /// The polling interval while waiting for metadata.
 const POLL: Duration = Duration::from_millis(5);
@@ -42,8 +41,8 @@ pub(crate) struct Route {
 
 /// A request resolved to its keyspace's coordinator and settings.
 #[derive(Clone)]
-pub(crate) struct Target<W: ClusterWorld> {
-    pub(crate) coordinator: Arc<Coordinator<W>>,
+pub(crate) struct Target {
+    pub(crate) coordinator: Arc<Coordinator>,
     pub(crate) level: Level,
     pub(crate) conflict: Conflict,
     /// Empty for the default keyspace.
@@ -56,14 +55,14 @@ pub(crate) struct Target<W: ClusterWorld> {
     model: Option<Arc<dyn DataModel>>,
 }
 
-impl<W: ClusterWorld> Target<W> {
+impl Target {
     /// Charges a wait to the request's timeout.
     pub(crate) fn spend(&mut self, time: Duration) {
         (self.timeout, self.waited) = (self.timeout.saturating_sub(time), self.waited + time);
     }
 
     /// This target in the current epoch, with the time that is left.
-    pub(crate) fn until(&self, context: &NodeContext<W>, deadline: Instant) -> Self {
+    pub(crate) fn until(&self, context: &NodeContext, deadline: Instant) -> Self {
         let mut later = self.clone();
         later.spend(self.timeout.saturating_sub(deadline.saturating_since(context.world.clock().now())));
         // The replicas of a keyspace that is gone refuse.
@@ -72,13 +71,13 @@ impl<W: ClusterWorld> Target<W> {
     }
 
     /// How values are validated and converted now.
-    pub(crate) fn rules(&self, context: &NodeContext<W>) -> Rules {
+    pub(crate) fn rules(&self, context: &NodeContext) -> Rules {
         let rules = |model| Rules::new(model, self.keyspace.clone(), context.keyspaces());
         self.model.clone().map(rules).unwrap_or_default()
     }
 
     /// Like [`Target::rules`], but first waits for the schema version of the current epoch.
-    pub(crate) async fn current_rules(&self, context: &NodeContext<W>, deadline: Instant) -> Result<Rules, Error> {
+    pub(crate) async fn current_rules(&self, context: &NodeContext, deadline: Instant) -> Result<Rules, Error> {
         if self.model.as_ref().is_some_and(|model| model.has_schema_versions()) {
             context.wait_for_metadata(deadline).await?;
         }
@@ -91,13 +90,13 @@ impl<W: ClusterWorld> Target<W> {
 }
 
 /// The coordinators of named keyspaces, created on demand in each epoch.
-pub(super) struct Coordinators<W: ClusterWorld> {
+pub(super) struct Coordinators {
     models: ModelFactory,
-    cached: Mutex<BTreeMap<u32, Cached<W>>>,
+    cached: Mutex<BTreeMap<u32, Cached>>,
 }
 
-struct Cached<W: ClusterWorld> {
-    coordinator: Arc<Coordinator<W>>,
+struct Cached {
+    coordinator: Arc<Coordinator>,
     /// The last catalog that had the definition for which it was created.
     catalog: Arc<Keyspaces>,
 }
@@ -107,7 +106,7 @@ fn definition(catalog: &Keyspaces, keyspace: u32) -> Option<(Kind, Option<&str>,
     catalog.name_of(keyspace).map(|name| (catalog.kind(name), catalog.model(name), catalog.former_limits(name)))
 }
 
-impl<W: ClusterWorld> Coordinators<W> {
+impl Coordinators {
     pub(super) fn new(models: ModelFactory) -> Self {
         Self { models, cached: Mutex::default() }
     }
@@ -115,10 +114,10 @@ impl<W: ClusterWorld> Coordinators<W> {
     /// A keyspace's coordinator in the epoch of `base`.
     fn get(
         &self,
-        base: &Coordinator<W>,
+        base: &Coordinator,
         catalog: Arc<Keyspaces>,
         (keyspace, replication): (u32, usize),
-    ) -> Result<Arc<Coordinator<W>>, Error> {
+    ) -> Result<Arc<Coordinator>, Error> {
         let epoch = base.placement().epoch();
         let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(found) = cached.get_mut(&keyspace).filter(|found| found.coordinator.placement().epoch() == epoch)
@@ -157,9 +156,9 @@ impl<W: ClusterWorld> Coordinators<W> {
     }
 }
 
-impl<W: ClusterWorld> NodeContext<W> {
+impl NodeContext {
     /// Resolves a client request, waiting within its timeout for metadata that this node lacks.
-    pub(crate) async fn resolve(&self, route: Route) -> Result<Target<W>, Error> {
+    pub(crate) async fn resolve(&self, route: Route) -> Result<Target, Error> {
         let level = match route.level {
             Level::OF_KEYSPACE => None,
             level => Some(Level::from_wire(level).map_err(invalid_level)?),
@@ -182,7 +181,7 @@ impl<W: ClusterWorld> NodeContext<W> {
         Ok(Target { waited: target.waited + waited, ..target })
     }
 
-    async fn resolve_named(&self, route: Route, level: Option<Level>) -> Result<Target<W>, Error> {
+    async fn resolve_named(&self, route: Route, level: Option<Level>) -> Result<Target, Error> {
         let Some(group) = &self.group else {
             let reason = "a cluster with static membership has no named keyspaces";
             return Err(Error::invalid(ErrorCode::KeyspaceNotFound, reason));
@@ -244,9 +243,9 @@ impl<W: ClusterWorld> NodeContext<W> {
     /// leave out cells that the new limits keep, so this waits.
     pub(crate) async fn with_current_retention(
         &self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         deadline: Instant,
-    ) -> Result<Arc<Coordinator<W>>, Error> {
+    ) -> Result<Arc<Coordinator>, Error> {
         let placement = coordinator.placement();
         loop {
             // The epoch is read first, because another thread may advance it.
@@ -262,7 +261,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The coordinator of a placement's keyspace in the current epoch.
-    pub(crate) fn successor(&self, placement: &Placement) -> Result<Arc<Coordinator<W>>, Error> {
+    pub(crate) fn successor(&self, placement: &Placement) -> Result<Arc<Coordinator>, Error> {
         match placement.keyspace() {
             DATA_KEYSPACE => Ok(self.coordinator()),
             keyspace => self.coordinator_of(keyspace, placement.replication()),
@@ -270,7 +269,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The coordinator of a locally known keyspace, by name; the empty name is the default keyspace.
-    pub(crate) fn coordinator_of_name(&self, name: &str) -> Result<Arc<Coordinator<W>>, Error> {
+    pub(crate) fn coordinator_of_name(&self, name: &str) -> Result<Arc<Coordinator>, Error> {
         if name.is_empty() {
             return Ok(self.coordinator());
         }
@@ -282,7 +281,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The coordinator of a locally known keyspace, by id. `None` before this node has joined a cluster.
-    pub(crate) fn coordinator_for(&self, keyspace: u32) -> Option<Arc<Coordinator<W>>> {
+    pub(crate) fn coordinator_for(&self, keyspace: u32) -> Option<Arc<Coordinator>> {
         if keyspace == DATA_KEYSPACE {
             return Some(self.coordinator()).filter(|coordinator| coordinator.placement().epoch() > 0);
         }
@@ -291,7 +290,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The coordinator of a keyspace in the current epoch. Fails if the keyspace was dropped.
-    pub(crate) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator<W>>, Error> {
+    pub(crate) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator>, Error> {
         let catalog = self.keyspaces();
         if keyspace <= DATA_KEYSPACE || self.group.is_none() || catalog.is_removed(keyspace) {
             let reason =

@@ -13,7 +13,8 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use engine::Db;
-use engine::world::{Clock, Tasks};
+use stormglass_group::Group;
+use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Tasks, World};
 
 pub(crate) use self::epochs::{FollowUp, FollowUpRunner, Operation, Outcome};
 use self::keyspaces::Coordinators;
@@ -23,21 +24,21 @@ use crate::config::NodeConfig;
 use crate::coordinator::Coordinator;
 use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::message::{EncodedReply, SenderState};
-use crate::metadata::{Group, Keyspaces};
+use crate::metadata::Keyspaces;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
 use crate::rpc::Exchanges;
 use crate::swim::DownNodes;
 use crate::transaction::Transactions;
 use crate::witness::Witness;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// See the module.
-pub(crate) struct NodeContext<W: ClusterWorld> {
-    pub(crate) world: W,
+pub(crate) struct NodeContext {
+    pub(crate) world: AnyClusterWorld,
     pub(crate) config: NodeConfig,
     /// The source of epochs; `None` with static membership.
-    pub(crate) group: Option<Group<W>>,
+    pub(crate) group: Option<Group>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) down: Arc<DownNodes>,
     pub(crate) access: access::Access,
@@ -48,17 +49,17 @@ pub(crate) struct NodeContext<W: ClusterWorld> {
     /// For the tasks that a request leaves behind.
     this: Weak<Self>,
     /// Set by the service.
-    pub(crate) follow_ups: OnceLock<Weak<dyn FollowUpRunner<W>>>,
+    pub(crate) follow_ups: OnceLock<Weak<dyn FollowUpRunner>>,
     /// The coordinator of the default keyspace.
-    coordinator: ArcSwap<Coordinator<W>>,
-    of_keyspaces: Coordinators<W>,
+    coordinator: ArcSwap<Coordinator>,
+    of_keyspaces: Coordinators,
 }
 
-impl<W: ClusterWorld> NodeContext<W> {
+impl NodeContext {
     pub(crate) fn new(
         config: NodeConfig,
-        group: Option<Group<W>>,
-        coordinator: Coordinator<W>,
+        group: Option<Group>,
+        coordinator: Coordinator,
         models: ModelFactory,
     ) -> Arc<Self> {
         let origin = crate::rpc::new_origin(coordinator.world());
@@ -84,7 +85,7 @@ impl<W: ClusterWorld> NodeContext<W> {
     }
 
     /// The default keyspace's coordinator in the current epoch. The epoch never decreases, even across threads.
-    pub(crate) fn coordinator(&self) -> Arc<Coordinator<W>> {
+    pub(crate) fn coordinator(&self) -> Arc<Coordinator> {
         let coordinator = self.coordinator.load_full();
         let Some(group) = &self.group else { return coordinator };
         let placement = group.placement();
@@ -92,13 +93,13 @@ impl<W: ClusterWorld> NodeContext<W> {
             return coordinator;
         }
         let next = Arc::new(coordinator.in_epoch_of(placement));
-        let is_newer = |present: &Coordinator<W>| next.placement().epoch() > present.placement().epoch();
+        let is_newer = |present: &Coordinator| next.placement().epoch() > present.placement().epoch();
         self.coordinator.rcu(|present| if is_newer(present) { next.clone() } else { present.clone() });
         self.coordinator.load_full()
     }
 
     /// The storage engine that holds this node's rows.
-    pub(crate) fn db(&self) -> Db<W> {
+    pub(crate) fn db(&self) -> Db<AnyWorld> {
         self.coordinator().replica().db().clone()
     }
 

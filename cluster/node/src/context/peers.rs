@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use engine::world::Clock;
+use stormglass_world::{Clock, World};
 
 use crate::Feature;
 use crate::api::{Encoding, Reply, Request, Rpc};
@@ -31,7 +31,7 @@ impl<R: Rpc> Sent<R> {
     }
 }
 
-impl<W: ClusterWorld> NodeContext<W> {
+impl NodeContext {
     /// Sends a request once and waits for the reply; `None` on timeout, which leaves the outcome unknown.
     pub(crate) async fn call_node<R: Rpc>(
         &self,

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::fail_fast::{Wanted as Asked, in_vain};
 use super::leaderships::Led;
@@ -31,7 +31,7 @@ use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer
 use crate::replica_set::Configuration;
 use crate::versioning::{Intent, ReadRow, RequestId, Stamp};
 use crate::wire::ReplicaVote;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The initial bound of the random backoff after a preemption. It doubles each time.
 const PAUSE: Duration = Duration::from_millis(2);
@@ -172,7 +172,7 @@ impl Agreement {
     }
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// Runs a linearizable request in the current epoch. Pass the second result, if any, to
     /// [`Coordinator::await_late`].
     pub(crate) async fn agree(&self, agreement: &mut Agreement) -> (Tried<Ended>, Option<LateWrite>) {

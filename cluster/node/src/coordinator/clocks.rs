@@ -9,13 +9,13 @@
 use std::sync::PoisonError;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, WallTime};
+use stormglass_world::{Clock, Instant, WallTime, World};
 
 use super::{Coordinator, majority};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::outcome::{Error, ErrorCode};
 use crate::versioning::{ClockWatch, Expires, Readings, Stamp, Standing, has_expired};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The interval after which an unanswered probe is resent.
 const PATIENCE: Duration = Duration::from_millis(250);
@@ -29,7 +29,7 @@ const A_MOMENT: Duration = Duration::from_millis(50);
 /// For this long after a clock jump, even writes below a quorum wait for a probe.
 const RECENT: Duration = Duration::from_secs(1);
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// Fails if this node's clock disagrees with the majority.
     pub(super) fn check_clock(&self) -> Result<(), Error> {
         if self.is_out_of_step() { Err(self.out_of_step()) } else { Ok(()) }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use stormglass_world::{Clock, Instant, World};
 
 use super::{Answer, ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
 use crate::message::{ReplicaReply, ReplicaRequest};
@@ -14,7 +14,6 @@ use crate::outcome::Reported;
 use crate::replica::{Origin, serve_replica};
 use crate::versioning::{ReadRow, Stamp};
 use crate::wire::{ReplicaGet, ReplicaPut};
-use crate::world::ClusterWorld;
 
 /// How far the direct path has taken a request.
 pub(super) enum Direct<T> {
@@ -24,7 +23,7 @@ pub(super) enum Direct<T> {
     NotAsked,
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     pub(super) async fn get_directly(
         &self,
         key: &Bytes,

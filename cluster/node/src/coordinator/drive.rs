@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::direct::Direct;
 use super::fail_fast::{Wanted, in_vain};
@@ -21,7 +21,7 @@ use crate::replica::Origin;
 use crate::rpc::Exchange;
 use crate::versioning::{ReadRow, Stamp};
 use crate::wire::{ReplicaGet, ReplicaPut};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// How long to wait for slow replicas after replying to the client, in order to repair them.
 const LATE: Duration = Duration::from_secs(1);
@@ -118,7 +118,7 @@ impl LateWrite {
     }
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     pub(super) async fn drive_write(
         &self,
         operation: &mut WriteOperation,

@@ -8,13 +8,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use engine::world::Clock;
+use stormglass_world::{Clock, World};
 
 use super::{Coordinator, Demand};
 use crate::message::ReplicaRequest;
 use crate::metadata::Keyspaces;
 use crate::ring::PartitionId;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The reasons why writes would fail, each with a remedy.
 #[derive(Debug, Default)]
@@ -76,7 +76,7 @@ impl Tally {
     }
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// What keeps writes to the default keyspace and to `keyspaces` from succeeding. `patience` is the timeout for probing the replicas.
     pub(crate) async fn obstacles(&self, keyspaces: &Keyspaces, patience: Duration) -> Obstacles {
         let mut obstacles = Obstacles::default();

@@ -9,10 +9,10 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::{ConsistencyReport, Coordinator, Counted};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// Nodes whose ids are equal modulo this share their latencies, so that a sample takes no lock.
 const SLOTS: usize = 256;
@@ -64,7 +64,7 @@ impl ReadLatencies {
     }
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// Chooses which of `replicas` a read asks first, given that it needs `required` answers within `timeout`.
     pub(super) fn hedge(
         &self,

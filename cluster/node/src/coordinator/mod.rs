@@ -44,22 +44,23 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, WallTime};
+use stormglass_world::{AnyClusterWorld, Clock, Instant, WallTime, World};
 
 use crate::data_model::DataModel;
 use crate::limits;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
+pub use crate::outcome::{
+    Answer, Completed, ConsistencyReport, Failure, FailureKind, Level, LevelError, Said, majority,
+};
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Origin, Replica};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges, RequestNumbers};
 use crate::swim::DownNodes;
-use crate::versioning::ReadRow;
-use crate::versioning::{ClockWatch, Expires, HybridClock, Row, Stamp};
+use crate::versioning::{ClockWatch, Expires, HybridClock, ReadRow, Row, Stamp};
 use crate::wire::ReplicaPut;
-use crate::world::{ClusterWorld, NodeId};
-
+use crate::world::NodeId;
 pub use availability::{Demand, Shortfall};
 pub(crate) use caspaxos::Agreement;
 use direct::Direct;
@@ -76,10 +77,6 @@ pub(crate) use scan_quorum::Through;
 pub(crate) use siblings::NotBegun;
 pub(crate) use unpublished::{Backlog, Shard};
 pub(crate) use write::join;
-
-pub use crate::outcome::{
-    Answer, Completed, ConsistencyReport, Failure, FailureKind, Level, LevelError, Said, majority,
-};
 
 /// How long a write waits for the local read of its key's version.
 const LOCAL_READ_TIMEOUT: Duration = Duration::from_millis(100);
@@ -130,13 +127,13 @@ pub struct Page {
 
 /// Coordinates operations on behalf of one node.
 #[derive(Clone)]
-pub(crate) struct Coordinator<W: ClusterWorld> {
-    world: W,
+pub(crate) struct Coordinator {
+    world: AnyClusterWorld,
     node: NodeId,
     placement: Arc<Placement>,
-    replica: Replica<W>,
+    replica: Replica,
     exchanges: Exchanges,
-    outbox: Arc<Outbox<W>>,
+    outbox: Arc<Outbox>,
     read_latencies: Arc<hedging::ReadLatencies>,
     clock: Arc<Mutex<HybridClock>>,
     watch: Arc<Mutex<ClockWatch>>,
@@ -156,12 +153,12 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     max_clock_offset: Duration,
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     pub(crate) fn new(
-        world: W,
+        world: AnyClusterWorld,
         node: NodeId,
         placement: Arc<Placement>,
-        replica: Replica<W>,
+        replica: Replica,
         max_clock_offset: Duration,
         metrics: Arc<Metrics>,
     ) -> Self {
@@ -223,7 +220,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         Ok(Self { replica, placement, outbox, ..self.clone() })
     }
 
-    pub(crate) fn world(&self) -> &W {
+    pub(crate) fn world(&self) -> &AnyClusterWorld {
         &self.world
     }
 
@@ -235,7 +232,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         &self.metrics
     }
 
-    pub(crate) fn replica(&self) -> &Replica<W> {
+    pub(crate) fn replica(&self) -> &Replica {
         &self.replica
     }
 

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
 
 use bytes::Bytes;
-use engine::world::{Tasks, linger, probe};
+use stormglass_world::{Tasks, World, linger, probe};
 
 use crate::Feature;
 use crate::message::{BATCH_WRITES_MAX, Header, Message, ReplicaRequest};
@@ -24,16 +24,16 @@ use crate::world::{ClusterWorld, Network, NodeId, Peer};
 const BUSY_EXCHANGES: usize = 6;
 
 /// For one keyspace in one epoch.
-pub(super) struct Outbox<W: ClusterWorld> {
+pub(super) struct Outbox {
     node: NodeId,
-    replica: Replica<W>,
+    replica: Replica,
     exchanges: Exchanges,
     /// By replica. A task has been started for them unless there are none.
     waiting: Mutex<BTreeMap<NodeId, Vec<(u64, ReplicaRequest)>>>,
 }
 
-impl<W: ClusterWorld> Outbox<W> {
-    pub(super) fn new(node: NodeId, replica: Replica<W>, exchanges: Exchanges) -> Arc<Self> {
+impl Outbox {
+    pub(super) fn new(node: NodeId, replica: Replica, exchanges: Exchanges) -> Arc<Self> {
         Arc::new(Self { node, replica, exchanges, waiting: Mutex::default() })
     }
 

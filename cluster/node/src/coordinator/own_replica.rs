@@ -5,14 +5,13 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use stormglass_world::{Clock, World};
 
 use super::{Coordinator, Listing};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
 use crate::wire::ReplicaGet;
-use crate::world::ClusterWorld;
 
 /// One replica's page of a scan.
 pub(crate) struct OwnPage {
@@ -21,7 +20,7 @@ pub(crate) struct OwnPage {
     pub(crate) next: Option<Bytes>,
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     pub(crate) async fn get_own(&self, key: &Bytes, timeout: Duration) -> Option<Option<ReadRow>> {
         let request = ReplicaRequest::Get(ReplicaGet { key: key.clone() });
         let reply = self.ask_own([self.placement.partition_of(key)], request, timeout).await?;

@@ -9,7 +9,7 @@
 
 use std::sync::Arc;
 
-use engine::world::{Clock, probe};
+use stormglass_world::{Clock, World, probe};
 
 use super::caspaxos::{Agreement, Asking, Prepared, Round, above_batch};
 use super::leaderships::{Led, Seat};
@@ -20,9 +20,8 @@ use crate::message::{Claim, ReplicaRequest};
 use crate::register::{Ballot, Wanted};
 use crate::replica::OwnState;
 use crate::versioning::{ReadRow, Stamp};
-use crate::world::ClusterWorld;
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// `None` if the key needs a ballot of its own. `last` is the row of this node's previous proposal for the key.
     pub(super) async fn prepare_as_leader(
         &self,

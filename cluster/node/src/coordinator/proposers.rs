@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use engine::world::Clock;
+use stormglass_world::{Clock, World};
 
 use super::vote_latency::VoteLatency;
 use super::{Coordinator, Instant};
@@ -15,7 +15,7 @@ use crate::message::ReplicaRequest;
 use crate::ring::PartitionId;
 use crate::rpc::Numbered;
 use crate::versioning::Stamp;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// A suspicion lasts at least this long, and then until the node replies to anything, but no longer than the second limit.
 const SUSPICION_MIN: Duration = Duration::from_secs(1);
@@ -39,7 +39,7 @@ impl Proposers {
     }
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// The node that should propose for a key, apart from those in `failed`. `None` if that is this node, or if no replica is left.
     pub(crate) fn remote_proposer(&self, key: &[u8], failed: &[NodeId]) -> Option<NodeId> {
         self.proposer_of(self.placement.partition_of(key), failed).filter(|node| *node != self.node)

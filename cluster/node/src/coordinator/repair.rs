@@ -21,7 +21,7 @@ use crate::ring::PartitionId;
 use crate::wire::{
     RepairRange, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaMissing, ReplicaRow, ReplicaSettle,
 };
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The timeout and number of attempts for each request. All repair requests are idempotent.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -58,7 +58,7 @@ enum Failed {
     Stopped(Stopped),
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// Reconciles a page across all responding replicas. Returns the start of the next page.
     pub(crate) async fn repair_page(
         &self,

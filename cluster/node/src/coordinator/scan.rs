@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Limit, probe};
+use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use super::quorum::wanted;
 use super::read::ReadOperation;
@@ -33,7 +33,7 @@ use crate::replica::PAGE_BYTES;
 use crate::ring::{PartitionId, Placement};
 use crate::rpc::together;
 use crate::versioning::{self, ReadRow, Siblings, Stamp, Tagged};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
 const CONCURRENT_READS: Limit<usize> = Limit::new("rows of a scan read again concurrently", 128, 1);
@@ -144,7 +144,7 @@ enum Merged {
     Differs(Bytes),
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// Reads one page.
     pub(crate) async fn scan(
         &self,

@@ -10,7 +10,7 @@
 //! was certainly not applied, or on the same replica, which recognizes the retry.
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use stormglass_world::{Clock, Instant, World};
 
 use super::{Coordinator, Level, NewWrite};
 use crate::Feature;
@@ -18,7 +18,7 @@ use crate::message::ReplicaRequest;
 use crate::outcome::{Error, ErrorCode};
 use crate::versioning::Row;
 use crate::wire::ReplicaUpdate;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// Why a write was not begun.
 pub(crate) struct NotBegun {
@@ -35,7 +35,7 @@ impl From<Error> for NotBegun {
     }
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// The hybrid time of a new write. It is kept across epochs, so that a replica recognizes a retry. A fast clock is corrected:
     /// the other replicas would refuse the key's row until its time had come.
     pub(crate) async fn time_of_update(&self, key: &[u8], level: Level, deadline: Instant) -> Result<u64, Error> {

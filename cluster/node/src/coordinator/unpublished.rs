@@ -11,7 +11,6 @@ use tokio::sync::Notify;
 use super::Coordinator;
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
-use crate::world::ClusterWorld;
 
 /// Further keys are not noted while a node has this many bytes of them.
 const BYTES_MAX: usize = 16 << 20;
@@ -52,7 +51,7 @@ impl State {
     }
 }
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     fn backlogs(&self) -> MutexGuard<'_, State> {
         self.unpublished.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::caspaxos::{Agreement, Asking, MOMENT, Round};
 use super::hedging::Hedge;
@@ -20,9 +20,9 @@ use crate::replica_set::Configuration;
 use crate::rpc::Exchange;
 use crate::versioning::{ReadRow, Stamp};
 use crate::wire::ReplicaVoted;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
-impl<W: ClusterWorld> Coordinator<W> {
+impl Coordinator {
     /// Sends a request to all replicas and waits for `required` votes in each replica set.
     pub(super) async fn gather_votes(
         &self,
@@ -164,8 +164,8 @@ pub(super) struct Votes {
 }
 
 impl Votes {
-    pub(super) fn ask<W: ClusterWorld>(
-        coordinator: &Coordinator<W>,
+    pub(super) fn ask(
+        coordinator: &Coordinator,
         (asking, required): (&Asking, usize),
         ask: &ReplicaRequest,
         timeout: Duration,
@@ -178,7 +178,7 @@ impl Votes {
         Self { exchange, first: None, held: BTreeMap::new(), is_beaten: false, hedge, may_be_stored: false }
     }
 
-    fn ask_the_rest<W: ClusterWorld>(&mut self, coordinator: &Coordinator<W>) {
+    fn ask_the_rest(&mut self, coordinator: &Coordinator) {
         if let Some((hedge, ask)) = &mut self.hedge {
             coordinator.ask(&self.exchange, &coordinator.widen(hedge), ask);
         }
@@ -190,12 +190,7 @@ impl Votes {
     }
 
     /// Resends the request to the replicas that have not responded.
-    pub(super) fn ask_again<W: ClusterWorld>(
-        &mut self,
-        coordinator: &Coordinator<W>,
-        asking: &Asking,
-        ask: &ReplicaRequest,
-    ) {
+    pub(super) fn ask_again(&mut self, coordinator: &Coordinator, asking: &Asking, ask: &ReplicaRequest) {
         let silent: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !self.held.contains_key(node)).collect();
         self.hedge.iter_mut().for_each(|(hedge, _)| drop(coordinator.widen(hedge)));
         // Replicas drop a repeated request id.

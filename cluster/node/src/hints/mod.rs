@@ -19,9 +19,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use engine::world::{Limit, World, probe};
 use engine::{Batch, Db, ScanLimits};
 use prost::Message;
+use stormglass_world::{AnyWorld, Limit, probe};
 use tokio::sync::Notify;
 
 use crate::replica::{PREFIX_BYTES, system_key};
@@ -145,7 +145,7 @@ impl Hints {
     }
 
     /// Rebuilds the accounting from the stored hints at startup.
-    pub(crate) async fn load<W: World>(&self, db: &Db<W>) -> Result<(), engine::Error> {
+    pub(crate) async fn load(&self, db: &Db<AnyWorld>) -> Result<(), engine::Error> {
         let mut from = Bound::Included(system_key(NAME));
         let until = Bound::Excluded(system_key(b"hint0"));
         loop {
@@ -165,7 +165,7 @@ impl Hints {
     }
 
     /// Writes the buffered hints.
-    pub(crate) async fn store<W: World>(&self, db: &Db<W>) -> Result<(), engine::Error> {
+    pub(crate) async fn store(&self, db: &Db<AnyWorld>) -> Result<(), engine::Error> {
         let (waiting, first) = {
             let mut queues = self.lock();
             queues.waiting_bytes = 0;
@@ -193,7 +193,7 @@ impl Hints {
     }
 
     /// Reads the oldest hints for a node, up to `bytes`.
-    pub(crate) async fn page<W: World>(&self, db: &Db<W>, node: NodeId, bytes: usize) -> Result<Page, engine::Error> {
+    pub(crate) async fn page(&self, db: &Db<AnyWorld>, node: NodeId, bytes: usize) -> Result<Page, engine::Error> {
         let keys = (Bound::Included(name(node, 0)), Bound::Excluded(name(node, u64::MAX)));
         let found = db.scan(keys, ScanLimits { entries: usize::MAX, bytes }, &db.snapshot()).await?;
         let mut page = Page { hints: Vec::new(), last: 0, bytes: 0 };
@@ -221,7 +221,7 @@ impl Hints {
     }
 
     /// Deletes a page of hints that were delivered or are no longer needed.
-    pub(crate) async fn forget<W: World>(&self, db: &Db<W>, node: NodeId, page: &Page) -> Result<(), engine::Error> {
+    pub(crate) async fn forget(&self, db: &Db<AnyWorld>, node: NodeId, page: &Page) -> Result<(), engine::Error> {
         db.write(Batch::new().delete_range(name(node, 0), Some(&name(node, page.last + 1)))).await?;
         let mut queues = self.lock();
         let queue = queues.of.entry(node).or_default();

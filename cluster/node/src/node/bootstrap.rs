@@ -13,15 +13,16 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_group::is_wildcard;
+use stormglass_group::{Group, is_wildcard};
+use stormglass_world::World;
 
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Answer, ConfiguredNodes, Founding, Group, Member};
+use crate::metadata::{Answer, ConfiguredNodes, Founding, Member};
 use crate::ring::Token;
 use crate::workers::{Next, Worker};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The name prefix of member documents.
 const MEMBER: &str = "member/";
@@ -55,21 +56,21 @@ pub(super) fn nodes_of(config: &NodeConfig, zones: BTreeMap<NodeId, String>, clu
 }
 
 /// Reports this node's configured addresses for members that have none in the metadata.
-pub(super) struct AddressReporter<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
-    group: Group<W>,
+pub(super) struct AddressReporter {
+    context: Arc<NodeContext>,
+    group: Group,
     /// The client id and the last request number for the metadata group.
     client: u64,
     number: u64,
 }
 
-impl<W: ClusterWorld> AddressReporter<W> {
-    pub(super) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
+impl AddressReporter {
+    pub(super) fn new(context: Arc<NodeContext>, group: Group) -> Self {
         Self { client: context.world.rng("addresses").next_u64(), number: 0, context, group }
     }
 }
 
-impl<W: ClusterWorld> Worker for AddressReporter<W> {
+impl Worker for AddressReporter {
     const NAME: &str = "addresses";
 
     async fn step(&mut self) -> Next {

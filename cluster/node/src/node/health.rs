@@ -10,18 +10,20 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use engine::world::{DiskError, DiskErrorKind};
 use engine::{Db, Error, Options};
+use stormglass_group::Group;
+use stormglass_world::any::BoxFuture;
+use stormglass_world::{AnyWorld, DiskError, DiskErrorKind};
 
-use super::Node;
-use crate::metadata::{FOLDER, Group};
+use super::{Node, Parts};
+use crate::metadata::FOLDER;
 use crate::vitals::Vitals;
 use crate::world::ClusterWorld;
 
 impl<W: ClusterWorld> Node<W> {
     /// The figures for monitoring. The node probes the other replicas, and waits up to `timeout` for them.
     pub async fn vitals(&self, timeout: Duration) -> Vitals {
-        self.parts.service.handlers.monitor.vitals(timeout).await
+        self.parts.vitals(timeout).await
     }
 
     /// Checks that the node serves its replicas and can write to some keyspace at that keyspace's level. It waits up to `timeout`
@@ -31,8 +33,7 @@ impl<W: ClusterWorld> Node<W> {
     ///
     /// The reason why it is not ready.
     pub async fn check_ready(&self, timeout: Duration) -> Result<(), String> {
-        let health = self.parts.service.handlers.monitor.health(&self.keyspaces(), timeout).await;
-        health.not_ready().map_or(Ok(()), Err)
+        self.parts.check_ready(timeout).await
     }
 
     /// Tests the disk with a small write. Call it every few seconds, so that the health of an idle node shows a hung or failed disk too.
@@ -48,12 +49,12 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Reads the backup folder for [`Node::vitals`], if a minute has passed or a backup has ended. Call it every second.
     pub async fn survey_backups(&self) {
-        self.parts.service.handlers.backups.survey().await;
+        self.parts.survey_backups().await;
     }
 
     /// Whether a disk failure has stopped the node's writes until its data is reopened.
     pub fn needs_reopening(&self) -> bool {
-        self.engine_statistics().poisoned.is_some() || self.group().is_some_and(Group::has_disk_failed)
+        self.engine_statistics().poisoned.is_some() || self.context().group.as_ref().is_some_and(Group::has_disk_failed)
     }
 
     /// Checks that the disk accepts writes and that the data would open. Until then the node is more useful as it is, serving reads.
@@ -62,23 +63,14 @@ impl<W: ClusterWorld> Node<W> {
     ///
     /// The failure that reopening would meet.
     pub async fn check_reopening(&self) -> Result<(), Error> {
-        let (context, data) = (self.context(), &self.context().config.data);
-        let metadata = self.group().map(|group| (group.db().clone(), data.join(FOLDER)));
-        for (db, directory) in [(context.db(), data.clone())].into_iter().chain(metadata) {
-            db.probe_disk().await?;
-            Db::open_read_only(context.world.clone(), &directory, Options::default()).await?.0.close().await?;
-        }
-        match self.parts.service.handlers.monitor.has_room().await {
-            true => Ok(()),
-            false => Err(DiskError::new(DiskErrorKind::NoSpace, "reopen", data).into()),
-        }
+        self.parts.check_reopening().await
     }
 
     /// Closes both engines, whatever state they are in, and unlocks the data directory. The caller must then stop the node's tasks.
     pub async fn release(&self) {
         // A failed engine reports its failure again, and still releases its lock.
         let _ = self.close().await;
-        if let Some(group) = self.group() {
+        if let Some(group) = self.context().group.as_ref() {
             let _ = group.db().close().await;
         }
     }
@@ -86,5 +78,45 @@ impl<W: ClusterWorld> Node<W> {
     /// Sets how often this process has reopened the node's data, for its status and metrics.
     pub fn set_reopenings(&self, count: u64) {
         self.parts.service.handlers.monitor.reopenings.store(count, Ordering::Relaxed);
+    }
+}
+
+impl Parts {
+    fn vitals(&self, timeout: Duration) -> BoxFuture<'_, Vitals> {
+        Box::pin(async move { self.service.handlers.monitor.vitals(timeout).await })
+    }
+
+    fn check_ready(&self, timeout: Duration) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(async move {
+            let health = self.service.handlers.monitor.health(&self.context.keyspaces(), timeout).await;
+            health.not_ready().map_or(Ok(()), Err)
+        })
+    }
+
+    fn survey_backups(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            self.service.handlers.backups.survey().await;
+        })
+    }
+
+    fn check_reopening(&self) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            let context = &self.context;
+            let data = &context.config.data;
+            let metadata = self.context.group.as_ref().map(|group| (group.db().clone(), data.join(FOLDER)));
+            for (db, directory) in [(context.db(), data.clone())].into_iter().chain(metadata) {
+                db.probe_disk().await?;
+                Db::open_read_only(AnyWorld::new(context.world.clone()), &directory, Options::default())
+                    .await?
+                    .0
+                    .close()
+                    .await?;
+            }
+            if self.service.handlers.monitor.has_room().await {
+                Ok(())
+            } else {
+                Err(DiskError::new(DiskErrorKind::NoSpace, "reopen", data).into())
+            }
+        })
     }
 }

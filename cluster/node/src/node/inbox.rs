@@ -8,13 +8,13 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use engine::world::{Clock, Tasks};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Tasks, World};
 
 use crate::access::Credential;
 use crate::api::Encoding;
 use crate::context::NodeContext;
 use crate::message::{Header, Message, ReplicaReply};
-use crate::metadata::Group;
 use crate::metrics::Metrics;
 use crate::rpc::{Duplicates, RecentRequests};
 use crate::service::{Incoming, ReplicaService, ReplyTo, Service};
@@ -23,17 +23,17 @@ use crate::workers::GossipInbox;
 use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
-pub(super) struct Inbox<W: ClusterWorld> {
-    pub(super) context: Arc<NodeContext<W>>,
-    pub(super) service: Arc<Service<W>>,
-    pub(super) replicas: Arc<ReplicaService<W>>,
+pub(super) struct Inbox {
+    pub(super) context: Arc<NodeContext>,
+    pub(super) service: Arc<Service>,
+    pub(super) replicas: Arc<ReplicaService>,
     pub(super) gossip: Arc<GossipInbox>,
     pub(super) client_requests: Mutex<Duplicates>,
     /// Deduplicates the requests forwarded by other nodes.
     pub(super) forwarded: Mutex<RecentRequests>,
 }
 
-impl<W: ClusterWorld> Inbox<W> {
+impl Inbox {
     /// `held` is the frame's share of the receive budget. A client's request or a replica request keeps it until it is answered.
     pub(super) fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
         match (from, Message::decode(frame)) {
@@ -147,7 +147,7 @@ impl<W: ClusterWorld> Inbox<W> {
     }
 
     /// Passes a forwarded metadata request to this node's member of the metadata group.
-    fn answer_for_node(&self, group: &Group<W>, node: NodeId, header: Header, request: MetadataAsk) {
+    fn answer_for_node(&self, group: &Group, node: NodeId, header: Header, request: MetadataAsk) {
         if header.cluster != group.placement().cluster() {
             return self.count_malformed();
         }

@@ -5,11 +5,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use engine::{BacklogPart, Recovery};
+use stormglass_group::Group;
+use stormglass_world::World;
+use stormglass_world::any::BoxFuture;
 
-use super::Node;
+use super::{Node, Parts};
 use crate::cells::Selection;
 use crate::kinds::wide;
-use crate::metadata::{Group, Keyspaces};
+use crate::metadata::Keyspaces;
 use crate::metrics::Metrics;
 use crate::system::{LatencyHistogram, OperationCount};
 use crate::transfer::Progress;
@@ -19,7 +22,7 @@ use crate::world::{ClusterWorld, NodeId};
 impl<W: ClusterWorld> Node<W> {
     /// The result of the engine's recovery at startup.
     pub fn recovery(&self) -> &Recovery {
-        &self.recovery
+        &self.parts.recovery
     }
 
     /// The node's counters.
@@ -35,7 +38,7 @@ impl<W: ClusterWorld> Node<W> {
     /// Memory in use: memtables, cached blocks, and the rows of requests in progress.
     pub fn memory_bytes(&self) -> u64 {
         let coordinator = self.context().coordinator();
-        let engines = [Some(coordinator.replica().db()), self.group().map(Group::db)];
+        let engines = [Some(coordinator.replica().db()), self.context().group.as_ref().map(Group::db)];
         let in_engines = engines.into_iter().flatten().map(|db| {
             let engine::Statistics { memtable_bytes, cache, .. } = db.statistics();
             memtable_bytes + cache.resident_bytes
@@ -46,29 +49,23 @@ impl<W: ClusterWorld> Node<W> {
     /// Reads a key's row from the local replica only, for tests and tools that inspect individual replicas. `keyspace` is empty for the
     /// default keyspace. The error says why the row cannot be read.
     pub async fn local_row(&self, keyspace: &str, key: &[u8]) -> Result<Option<Row>, String> {
-        Ok(self.local(keyspace, key).await?.map(|read| read.row))
+        Ok(self.parts.local(keyspace, key).await?.map(|read| read.row))
     }
 
     /// Like `local_row`, but returns the encoded row, including all siblings.
     pub async fn local_bytes(&self, keyspace: &str, key: &[u8]) -> Result<Option<Bytes>, String> {
-        Ok(self.local(keyspace, key).await?.map(|read| read.stored))
+        Ok(self.parts.local(keyspace, key).await?.map(|read| read.stored))
     }
 
     /// Checks the local indexes of a keyspace. Returns the number of entries checked and the faults found, or `None` while an index is
     /// being built. For tests and tools only: it holds all entries in memory.
     pub async fn check_indexes(&self, keyspace: &str) -> Result<Option<(usize, Vec<String>)>, String> {
-        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
-        coordinator.replica().check_indexes().await.map_err(|refusal| refusal.reason)
-    }
-
-    async fn local(&self, keyspace: &str, key: &[u8]) -> Result<Option<ReadRow>, String> {
-        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
-        coordinator.replica().get(key).await.map_err(|refusal| refusal.reason)
+        self.parts.check_indexes(keyspace).await
     }
 
     /// The error that makes the engine reject writes until the node is reopened; `None` if it is healthy.
     pub fn poisoned(&self) -> Option<String> {
-        let stopped = self.group().and_then(|group| group.view().status.stopped.clone());
+        let stopped = self.context().group.as_ref().and_then(|group| group.view().status.stopped.clone());
         self.engine_statistics().poisoned.or(stopped)
     }
 
@@ -79,7 +76,7 @@ impl<W: ClusterWorld> Node<W> {
 
     /// What this node is waiting for, while the nodes listed in its configuration have not yet bootstrapped the cluster.
     pub fn waits_for(&self) -> Option<Arc<String>> {
-        self.group().and_then(Group::waits_for)
+        self.context().group.as_ref().and_then(Group::waits_for)
     }
 
     /// Progress of this node's replica rebuild; `None` if none is needed.
@@ -99,21 +96,18 @@ impl<W: ClusterWorld> Node<W> {
 
     /// The time by which values expire: one that the clocks of most nodes have reached.
     pub async fn expiry_time(&self, timeout: std::time::Duration) -> engine::world::WallTime {
-        let coordinator = self.context().coordinator();
-        coordinator.refresh_clocks(engine::world::Clock::now(self.world().clock()) + timeout).await;
-        coordinator.time_of_most()
+        self.parts.expiry_time(timeout).await
     }
 
     /// This node's member of the metadata group, if the cluster has one.
-    pub fn group(&self) -> Option<&Group<W>> {
-        self.context().group.as_ref()
+    pub fn group(&self) -> Option<&crate::metadata::Group<W>> {
+        self.group.as_ref()
     }
 
     /// Reads a selection from the local replica only, as keys and stored rows, for tests and tools that inspect individual replicas. The
     /// error says why it cannot be read.
     pub async fn local_cells(&self, keyspace: &str, selection: &Selection) -> Result<Vec<(Bytes, Row)>, String> {
-        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
-        wide::read_local(&coordinator, selection).await
+        self.parts.local_cells(keyspace, selection).await
     }
 
     /// Adds a sample to the last hour's metrics. Call it every five seconds.
@@ -148,11 +142,46 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Whether this node leads the metadata group.
     pub fn is_leader(&self) -> bool {
-        self.context().group.as_ref().is_some_and(|group: &Group<W>| group.view().status.role == "leader")
+        self.context().group.as_ref().is_some_and(|group| group.view().status.role == "leader")
     }
 
     /// Whether the metadata group has confirmed that this node's disk is not an old copy.
     pub fn is_disk_confirmed(&self) -> bool {
         self.context().coordinator().replica().epochs().is_confirmed()
+    }
+}
+
+impl Parts {
+    fn local<'a>(&'a self, keyspace: &'a str, key: &'a [u8]) -> BoxFuture<'a, Result<Option<ReadRow>, String>> {
+        Box::pin(async move {
+            let coordinator = self.context.coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
+            coordinator.replica().get(key).await.map_err(|refusal| refusal.reason)
+        })
+    }
+
+    fn check_indexes<'a>(&'a self, keyspace: &'a str) -> BoxFuture<'a, Result<Option<(usize, Vec<String>)>, String>> {
+        Box::pin(async move {
+            let coordinator = self.context.coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
+            coordinator.replica().check_indexes().await.map_err(|refusal| refusal.reason)
+        })
+    }
+
+    fn expiry_time(&self, timeout: std::time::Duration) -> BoxFuture<'_, engine::world::WallTime> {
+        Box::pin(async move {
+            let coordinator = self.context.coordinator();
+            coordinator.refresh_clocks(engine::world::Clock::now(self.context.world.clock()) + timeout).await;
+            coordinator.time_of_most()
+        })
+    }
+
+    fn local_cells<'a>(
+        &'a self,
+        keyspace: &'a str,
+        selection: &'a Selection,
+    ) -> BoxFuture<'a, Result<Vec<(Bytes, Row)>, String>> {
+        Box::pin(async move {
+            let coordinator = self.context.coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
+            wide::read_local(&coordinator, selection).await
+        })
     }
 }

@@ -64,7 +64,7 @@ fn at(entry: Option<&Entry>) -> Expected {
     entry.map_or(Expected::Absent, |entry| Expected::At(entry.sequence))
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Reads the row and whether it counts as a vote.
     pub(crate) async fn look(&self, key: &[u8]) -> Result<Vote, Refusal> {
         let keys = self.keys_of_vote(key, Request::Confirm)?;

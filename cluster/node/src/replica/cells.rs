@@ -99,7 +99,7 @@ impl Page {
     }
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// The keyspace's column families, their former limits, and split points; `None` unless it is wide.
     pub(crate) fn layout(&self) -> Option<Arc<Retention>> {
         (self.model.clone() as Arc<dyn Any + Send + Sync>).downcast().ok()

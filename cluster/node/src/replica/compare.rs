@@ -41,7 +41,7 @@ struct Rows {
     old_deletions: u64,
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Builds the leader's page, and sets the end, leaf count and watermark of `range` for the other replicas.
     pub(crate) async fn own_page(&self, range: &mut RepairRange) -> Result<Compared, Refusal> {
         let partition = PartitionId(range.partition as u16);

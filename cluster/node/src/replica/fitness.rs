@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use engine::world::{DiskErrorKind, World};
 use engine::{Db, Error};
+use stormglass_world::{AnyWorld, DiskErrorKind};
 
 use super::{Refusal, Replica};
 
@@ -13,7 +13,7 @@ use super::{Refusal, Replica};
 pub(crate) const HUNG_AFTER: Duration = Duration::from_secs(5);
 
 /// Describes the engine's disk if it hangs or has failed its last probe. A full disk is reported elsewhere.
-pub(crate) fn disk_fault<W: World>(db: &Db<W>) -> Option<String> {
+pub(crate) fn disk_fault(db: &Db<AnyWorld>) -> Option<String> {
     let stalled = db.stalled_for();
     if stalled >= HUNG_AFTER {
         return Some(format!("the disk is hung: a write has been waiting for {} s", stalled.as_secs()));
@@ -24,7 +24,7 @@ pub(crate) fn disk_fault<W: World>(db: &Db<W>) -> Option<String> {
     }
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Fails with the reason if the engine does not accept writes, or its disk does not complete them.
     pub(crate) fn takes_writes(&self) -> Result<(), Refusal> {
         self.db.check_writable().map_err(|error| match error {

@@ -3,12 +3,11 @@
 //! Nodes take them at different times. If a transaction could commit in between, the backup would have its record without all its intents,
 //! or some of its writes without the record. A feed could likewise lack changes that are in no outbox any more.
 
-use engine::world::World;
 use tokio::sync::{OwnedRwLockWriteGuard, RwLockReadGuard};
 
 use super::Replica;
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Waits for the writes in progress. Later ones wait until the guard is dropped.
     pub(crate) async fn hold_internal_keyspaces(&self) -> OwnedRwLockWriteGuard<()> {
         self.hold.clone().write_owned().await

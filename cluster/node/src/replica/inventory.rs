@@ -26,7 +26,7 @@ pub(crate) fn range_of(key: &[u8]) -> Option<(u32, PartitionId)> {
     Some((u32::from_be_bytes(*keyspace), PartitionId(u16::from_be_bytes(*rest.first_chunk()?))))
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// A page of the list from the engine key `from` on. Its keys are the ranges' prefixes.
     pub(crate) async fn inventory(&self, from: Bytes) -> Result<ReplicaPage, Refusal> {
         self.check_source()?;

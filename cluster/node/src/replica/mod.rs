@@ -43,8 +43,8 @@ use std::sync::atomic::{self, AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, WallTime, World, probe};
 use engine::{Batch, Db, Expected};
+use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, WallTime, World, probe};
 
 use crate::Feature;
 use crate::data_model::{DataModel, KeyValue};
@@ -55,14 +55,13 @@ use crate::ring::{PartitionId, Placement};
 use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, merge};
 use crate::wire::{Mark, ReplicaPut};
 use crate::world::NodeId;
+pub(crate) use acceptor::OwnState;
 use acknowledged::Acknowledged;
 use admission::Load;
-use failures::Failures;
-
-pub(crate) use acceptor::OwnState;
 pub(crate) use compare::Compared;
 pub(crate) use dropped::DroppedIds;
 pub(crate) use epochs::Epochs;
+use failures::Failures;
 pub(crate) use fitness::{HUNG_AFTER, disk_fault};
 pub(crate) use indexes::{
     Due, IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace,
@@ -153,21 +152,21 @@ impl Refusal {
 
 /// The rows of one node. Each request clones it.
 #[derive(Clone)]
-pub(crate) struct Replica<W: World>(Arc<Parts<W>>);
+pub(crate) struct Replica(Arc<Parts>);
 
-impl<W: World> Deref for Replica<W> {
-    type Target = Parts<W>;
+impl Deref for Replica {
+    type Target = Parts;
 
-    fn deref(&self) -> &Parts<W> {
+    fn deref(&self) -> &Parts {
         &self.0
     }
 }
 
 /// What a replica has under one placement and data model.
 #[derive(Clone)]
-pub(crate) struct Parts<W: World> {
-    world: W,
-    db: Db<W>,
+pub(crate) struct Parts {
+    world: AnyClusterWorld,
+    db: Db<AnyWorld>,
     node: NodeId,
     /// The disk id; 0 with static membership.
     disk: Arc<AtomicU64>,
@@ -194,10 +193,10 @@ pub(crate) struct Parts<W: World> {
     metrics: Arc<Metrics>,
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     pub(crate) fn new(
-        world: W,
-        db: Db<W>,
+        world: AnyClusterWorld,
+        db: Db<AnyWorld>,
         (node, disk): (NodeId, u64),
         placement: Arc<Placement>,
         (epochs, watermarks, time): (Epochs, GcWatermarks, NodeTime),
@@ -247,7 +246,7 @@ impl<W: World> Replica<W> {
         &self.model
     }
 
-    pub(crate) fn world(&self) -> &W {
+    pub(crate) fn world(&self) -> &AnyClusterWorld {
         &self.world
     }
 
@@ -266,7 +265,7 @@ impl<W: World> Replica<W> {
         &self.watermarks
     }
 
-    pub(crate) fn db(&self) -> &Db<W> {
+    pub(crate) fn db(&self) -> &Db<AnyWorld> {
         &self.db
     }
 

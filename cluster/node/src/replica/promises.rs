@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::world::{Limit, World, probe};
+use engine::world::{Limit, probe};
 use engine::{Batch, Entry, Expected, ScanLimits};
 
 use super::{PREFIX_BYTES, Refusal, Replica, engine_key, keys_of};
@@ -106,7 +106,7 @@ pub(super) fn check_advance(before: Option<&Bytes>, after: Option<&[u8]>) -> Res
     }
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Deletes obsolete promises in a page's key range, given the ballots of its rows. Returns how many remaining promises are older
     /// than `old`.
     pub(super) async fn drop_promises(

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
 use bytes::Bytes;
-use engine::world::{Limit, World, probe};
+use engine::world::{Limit, probe};
 use engine::{Batch, Snapshot};
 
 use super::{PREFIX_BYTES, Refusal, Replica, generation};
@@ -46,7 +46,7 @@ struct Draft {
     lost: Vec<(Bytes, Option<Bytes>)>,
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Makes a range of engine keys readable again.
     pub(crate) async fn replace_range(
         &self,

@@ -32,7 +32,7 @@ pub(crate) struct ReplicaPage {
     pub(crate) undecided: Vec<u32>,
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Fails if this disk cannot serve reads yet.
     pub(crate) fn answers_reads(&self) -> Result<(), Refusal> {
         // A disk is rebuilt as a whole, so checking one partition is enough.

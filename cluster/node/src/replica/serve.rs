@@ -36,7 +36,7 @@ pub(crate) fn is_point_read(request: &ReplicaRequest) -> bool {
 /// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
 ///
 /// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
-pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> ReplicaReply {
+pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest) -> ReplicaReply {
     let own = replica.placement().epoch();
     let serving = replica.begin_check(&request);
     let mut answer = Ok(ReplicaReply::default());
@@ -77,8 +77,8 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, request: Repli
 /// Serves concurrent writes in one task and one group commit. `reply` gets those that have finished together.
 ///
 /// Each remains an atomic batch of its own in the engine. In a shared one, a conflict on a hot key would cost all others a second sync.
-pub(crate) async fn serve_batch<W: World>(
-    replica: &Replica<W>,
+pub(crate) async fn serve_batch(
+    replica: &Replica,
     writes: Vec<(u64, ReplicaRequest)>,
     mut reply: impl FnMut(Vec<(u64, ReplicaReply)>),
 ) {
@@ -104,10 +104,7 @@ pub(crate) async fn serve_batch<W: World>(
 }
 
 /// Repeats a write for as long as admission control defers it. A deferred write has changed nothing, and all its checks run again.
-async fn answer_once_admitted<W: World>(
-    replica: &Replica<W>,
-    request: ReplicaRequest,
-) -> Result<ReplicaReply, Refusal> {
+async fn answer_once_admitted(replica: &Replica, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
     let may_be_deferred =
         matches!(request, ReplicaRequest::Put(_) | ReplicaRequest::Update(_) | ReplicaRequest::Vote(_));
     let clock = replica.world().clock();
@@ -127,7 +124,7 @@ async fn answer_once_admitted<W: World>(
     }
 }
 
-async fn answer_replica<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
+async fn answer_replica(replica: &Replica, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
     match request {
         ReplicaRequest::Get(get) => {
             replica.get(&get.key).await.map(|row| ReplicaReply { row: row.map(|row| row.stored), ..Default::default() })
@@ -189,7 +186,7 @@ fn page_reply(page: ReplicaPage) -> ReplicaReply {
 }
 
 /// Handles a vote request on a replica.
-async fn answer_vote<W: World>(replica: &Replica<W>, vote: ReplicaVote) -> Result<ReplicaReply, Refusal> {
+async fn answer_vote(replica: &Replica, vote: ReplicaVote) -> Result<ReplicaReply, Refusal> {
     let answered = match vote {
         ReplicaVote { key, ballot: None, row: None } => Ok(holds(replica.look(&key).await?)),
         ReplicaVote { key, ballot: Some(ballot), row: None } => {
@@ -222,7 +219,7 @@ fn preempted(Refused(ahead): Refused) -> ReplicaReply {
 }
 
 /// Handles a repair or hint request on a replica.
-async fn answer_repair<W: World>(replica: &Replica<W>, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
+async fn answer_repair(replica: &Replica, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
     let are_hints = matches!(request, ReplicaRequest::Hints(_));
     if are_hints {
         replica.load().admit_hints(replica.world().clock().now())?;

@@ -20,7 +20,7 @@ use crate::versioning::{Merged, ReadRow, merge, without_purged};
 /// Bytes after which a page ends.
 const PAGE_BYTES: usize = 256 << 10;
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Reads a page of a partition starting at `from`. Also returns the watermark below which this replica has every row.
     pub(crate) async fn page_of(&self, partition: u32, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
         let partition = u16::try_from(partition).ok().filter(|number| u32::from(*number) < self.placement.partitions());

@@ -4,13 +4,13 @@
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use engine::world::{World, probe};
+use engine::world::probe;
 
 use super::{Refusal, Replica, engine_key};
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// The newest stamp that a client has written here. A new covering tombstone must exceed it.
     pub(crate) fn newest_write(&self) -> Stamp {
         let newest = Stamp { time: self.newest_write.load(Ordering::Acquire), node: self.node };

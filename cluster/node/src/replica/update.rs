@@ -13,7 +13,7 @@ use crate::outcome::ErrorCode;
 use crate::replica_set::Request;
 use crate::versioning::{Actor, ReadRow, SIBLING_BYTES_MAX, Stamp, VersionVector};
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Replaces the siblings covered by the client's causal context, and returns the stored row. `time` is the coordinator's hybrid time.
     pub(crate) async fn update(
         &self,

@@ -18,10 +18,9 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Instant, WallTime, World, probe};
 use engine::{Batch, Db, ScanLimits};
-
 use serde::{Deserialize, Serialize};
+use stormglass_world::{AnyWorld, Instant, WallTime, World, probe};
 
 use super::gc_clock::GcClock;
 use super::{Refusal, system_key};
@@ -111,7 +110,7 @@ pub(crate) enum LoadError {
 
 impl GcWatermarks {
     /// Loads the persisted watermarks.
-    pub(crate) async fn load<W: World>(db: &Db<W>, now: Instant) -> Result<Self, LoadError> {
+    pub(crate) async fn load(db: &Db<impl World>, now: Instant) -> Result<Self, LoadError> {
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
         let watermarks = Self::default();
@@ -145,9 +144,9 @@ impl GcWatermarks {
     }
 
     /// Stores how long this node has waited. Without tombstones that wait or cells that expire, an idle node writes nothing.
-    pub(crate) async fn store_waits<W: World>(
+    pub(crate) async fn store_waits(
         &self,
-        db: &Db<W>,
+        db: &Db<AnyWorld>,
         now: Instant,
         has_cells: bool,
     ) -> Result<(), engine::Error> {
@@ -211,9 +210,9 @@ impl GcWatermarks {
     }
 
     /// Raises a partition's floor, persisting it first.
-    pub(crate) async fn raise<W: World>(
+    pub(crate) async fn raise(
         &self,
-        db: &Db<W>,
+        db: &Db<AnyWorld>,
         of: (u32, PartitionId),
         (promised, closed): (u64, u64),
         now: Instant,

@@ -10,16 +10,16 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, probe};
+use stormglass_world::{Clock, World, probe};
 
 use crate::Feature;
 use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
 use crate::context::{NodeContext, Target};
 use crate::outcome::{Error, ErrorCode, Reported};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The node to forward to, if any. Older builds do not take forwarded requests.
-pub(super) fn proposer<W: ClusterWorld>(target: &Target<W>, key: &Bytes) -> Option<NodeId> {
+pub(super) fn proposer(target: &Target, key: &Bytes) -> Option<NodeId> {
     if !target.coordinator.placement().supports(Feature::Forwarding) {
         return None;
     }
@@ -27,9 +27,9 @@ pub(super) fn proposer<W: ClusterWorld>(target: &Target<W>, key: &Bytes) -> Opti
 }
 
 /// Runs a command on `proposer`. `None` if it was certainly not applied there, and this node should run it.
-pub(super) async fn forward<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
+pub(super) async fn forward(
+    context: &NodeContext,
+    target: &Target,
     proposer: NodeId,
     command: &RegisterCommand,
 ) -> Option<Reported<RegisterReply>> {

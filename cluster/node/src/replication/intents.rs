@@ -11,7 +11,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::linearizable::unexpected;
 use super::store::{Store, out_of_time};
@@ -23,7 +23,6 @@ use crate::outcome::{Error, ErrorCode};
 use crate::register::{Current, Ended, Resolution, Upkeep};
 use crate::transaction::{Phase, Record, visible};
 use crate::versioning::{Holder, TransactionId};
-use crate::world::ClusterWorld;
 
 /// How long a write waits before it looks at a full outbox again.
 const BACKLOG_PAUSE: Duration = Duration::from_millis(20);
@@ -67,9 +66,9 @@ pub(super) fn conflict() -> Error {
 type Passed = ControlFlow<Current, Option<Resolution>>;
 
 /// Boxed, because it runs requests of its own.
-pub(super) fn pass<'a, W: ClusterWorld>(
-    context: &'a NodeContext<W>,
-    (target, key): (&'a Target<W>, &'a Bytes),
+pub(super) fn pass<'a>(
+    context: &'a NodeContext,
+    (target, key): (&'a Target, &'a Bytes),
     obstacle: Ended,
     approach: &'a mut Approach,
     deadline: Instant,
@@ -123,11 +122,7 @@ pub(super) fn pass<'a, W: ClusterWorld>(
 }
 
 /// Never `Committing`, and `Pending` only if the request does not wait. `Unknown` means that there is no record.
-async fn phase_of<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    request: AwaitTransaction,
-    deadline: Instant,
-) -> Result<Phase, Error> {
+async fn phase_of(context: &NodeContext, request: AwaitTransaction, deadline: Instant) -> Result<Phase, Error> {
     let clock = context.world.clock();
     let mut committing_since = None;
     let finding = async {
@@ -154,7 +149,7 @@ async fn phase_of<W: ClusterWorld>(
 }
 
 /// `Unknown` also if the coordinator does not answer.
-pub(super) async fn ask_coordinator<W: ClusterWorld>(context: &NodeContext<W>, request: AwaitTransaction) -> Phase {
+pub(super) async fn ask_coordinator(context: &NodeContext, request: AwaitTransaction) -> Phase {
     let (node, own) = (request.id.coordinator(), context.coordinator());
     if context.world.buggify().fires("a transaction's coordinator is taken for dead") {
         return Phase::Unknown;
@@ -178,11 +173,7 @@ pub(super) async fn ask_coordinator<W: ClusterWorld>(context: &NodeContext<W>, r
 }
 
 /// Reads a record. With `aborts`, a pending one is aborted first.
-pub(super) async fn consult_record<W: ClusterWorld>(
-    records: &Store<'_, W>,
-    id: TransactionId,
-    aborts: bool,
-) -> Result<Record, Error> {
+pub(super) async fn consult_record(records: &Store<'_>, id: TransactionId, aborts: bool) -> Result<Record, Error> {
     let key = internal_keys::record(id);
     loop {
         let read = records.get(key.clone()).await?;
@@ -201,7 +192,7 @@ pub(super) async fn consult_record<W: ClusterWorld>(
     }
 }
 
-impl<W: ClusterWorld> NodeContext<W> {
+impl NodeContext {
     /// Answers for a transaction of this node.
     pub(crate) async fn await_transaction(&self, AwaitTransaction { id, wounds, waits }: AwaitTransaction) -> Phase {
         if wounds && self.transactions.wound(id) {

@@ -10,12 +10,11 @@ use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, NewWrite, Tried};
 use crate::outcome::Level;
 use crate::versioning::{Expiry, ReadRow, Stamp};
-use crate::world::ClusterWorld;
 
 pub(super) struct LastWriteWins;
 
 impl Replication for LastWriteWins {
-    async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W> {
+    async fn read(context: &NodeContext, target: &Target, read: Read) -> Outcome<GetReply> {
         let key = read.key.clone();
         context.across_epochs(target, read).await.map(|row| match get_reply(row, &target.keyspace, &key) {
             reply if target.coordinator.has_expired(&key, reply.expires) => {
@@ -25,11 +24,7 @@ impl Replication for LastWriteWins {
         })
     }
 
-    async fn write<W: ClusterWorld>(
-        context: &NodeContext<W>,
-        target: &Target<W>,
-        write: Write,
-    ) -> Outcome<WriteReply, W> {
+    async fn write(context: &NodeContext, target: &Target, write: Write) -> Outcome<WriteReply> {
         let warnings = match target.rules(context).validate(write.value.as_ref()) {
             Ok(warnings) => warnings,
             Err(failure) => return Outcome::of(Err(failure)),
@@ -39,12 +34,12 @@ impl Replication for LastWriteWins {
     }
 }
 
-impl<W: ClusterWorld> Operation<W> for Read {
+impl Operation for Read {
     type Output = Option<ReadRow>;
 
     async fn attempt(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         level: Level,
         timeout: Duration,
     ) -> (Tried<Self::Output>, Option<Late>) {
@@ -59,12 +54,12 @@ struct TimestampedWrite {
     stamped: Option<NewWrite>,
 }
 
-impl<W: ClusterWorld> Operation<W> for TimestampedWrite {
+impl Operation for TimestampedWrite {
     type Output = Stamp;
 
     async fn attempt(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         level: Level,
         timeout: Duration,
     ) -> (Tried<Stamp>, Option<Late>) {

@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, invariant, probe};
+use stormglass_world::{Clock, Instant, World, invariant, probe};
 
 use super::intents::{self, Approach};
 use super::updates::{reply, wanted};
@@ -21,12 +21,11 @@ use crate::data_model::Rules;
 use crate::outcome::{Error, ErrorCode, Level, Reported};
 use crate::register::{Current, Effect, Ended, Rejection, Update, Wanted};
 use crate::rpc::Numbered;
-use crate::world::ClusterWorld;
 
 pub(super) struct Linearizable;
 
 impl Replication for Linearizable {
-    async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W> {
+    async fn read(context: &NodeContext, target: &Target, read: Read) -> Outcome<GetReply> {
         let command = RegisterCommand::new(read.key, RegisterOperation::Read);
         execute(context, target, command).await.and_then(|reply| match reply {
             RegisterReply::Current(current) => Ok(current),
@@ -34,11 +33,7 @@ impl Replication for Linearizable {
         })
     }
 
-    async fn write<W: ClusterWorld>(
-        context: &NodeContext<W>,
-        target: &Target<W>,
-        write: Write,
-    ) -> Outcome<WriteReply, W> {
+    async fn write(context: &NodeContext, target: &Target, write: Write) -> Outcome<WriteReply> {
         let command = RegisterCommand::new(write.key, RegisterOperation::Write(write.value));
         let command = RegisterCommand { options: write.options, ..command };
         execute(context, target, command).await.and_then(|reply| match reply {
@@ -54,11 +49,11 @@ pub(super) fn unexpected() -> Error {
 }
 
 /// Runs a client's command here, or on the key's proposer.
-pub(crate) async fn execute<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
+pub(crate) async fn execute(
+    context: &NodeContext,
+    target: &Target,
     command: RegisterCommand,
-) -> Outcome<RegisterReply, W> {
+) -> Outcome<RegisterReply> {
     if target.coordinator.placement().supports(Feature::PartitionProposers) {
         let started = context.world.clock().now();
         let outcome = routing::route(context, target, &command).await;
@@ -83,11 +78,11 @@ pub(crate) async fn execute<W: ClusterWorld>(
 }
 
 /// Runs a command that another node has chosen this one to propose.
-pub(crate) async fn execute_forwarded<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
+pub(crate) async fn execute_forwarded(
+    context: &NodeContext,
+    target: &Target,
     command: RegisterCommand,
-) -> Outcome<RegisterReply, W> {
+) -> Outcome<RegisterReply> {
     execute_as(context, target, command, Role { may_lead: true, is_coordinator: false }).await
 }
 
@@ -101,12 +96,12 @@ pub(super) struct Role {
 }
 
 /// Runs a command with this node as the proposer.
-pub(super) async fn execute_as<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
+pub(super) async fn execute_as(
+    context: &NodeContext,
+    target: &Target,
     command: RegisterCommand,
     role: Role,
-) -> Outcome<RegisterReply, W> {
+) -> Outcome<RegisterReply> {
     let keyspace = target.coordinator.placement().keyspace();
     let mut proposal = Proposal::new(context, target, command.key.clone(), |rules| wanted(&command, keyspace, rules));
     proposal.agreement.set_id(command.id);
@@ -117,11 +112,11 @@ pub(super) async fn execute_as<W: ClusterWorld>(
 }
 
 /// Reads a key without proposing; `None` if its replicas disagree, or a transaction holds it.
-pub(super) async fn look<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
+pub(super) async fn look(
+    context: &NodeContext,
+    target: &Target,
     command: &RegisterCommand,
-) -> Option<Outcome<RegisterReply, W>> {
+) -> Option<Outcome<RegisterReply>> {
     let look = Look(Proposal::new(context, target, command.key.clone(), ()));
     let outcome = context.across_epochs(target, look).await;
     if matches!(outcome.completed.result, Ok(None | Some(Ended::Covered(..)))) {
@@ -131,18 +126,18 @@ pub(super) async fn look<W: ClusterWorld>(
 }
 
 /// Runs CASPaxos for one request without an id. `wanted` is called in each epoch, because a new one may bring another schema version.
-pub(crate) async fn propose<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
+pub(crate) async fn propose(
+    context: &NodeContext,
+    target: &Target,
     key: Bytes,
     wanted: impl Fn(Rules) -> Result<Wanted, Error> + Send + Sync,
-) -> Outcome<Ended, W> {
+) -> Outcome<Ended> {
     Proposal::new(context, target, key, wanted).run(Approach::Waiting).await
 }
 
-struct Proposal<'a, W: ClusterWorld, F> {
-    context: &'a NodeContext<W>,
-    target: &'a Target<W>,
+struct Proposal<'a, F> {
+    context: &'a NodeContext,
+    target: &'a Target,
     key: Bytes,
     wanted: F,
     agreement: Agreement,
@@ -152,8 +147,8 @@ struct Proposal<'a, W: ClusterWorld, F> {
     renumbered: Option<Numbered>,
 }
 
-impl<'a, W: ClusterWorld, F> Proposal<'a, W, F> {
-    fn new(context: &'a NodeContext<W>, target: &'a Target<W>, key: Bytes, wanted: F) -> Self {
+impl<'a, F> Proposal<'a, F> {
+    fn new(context: &'a NodeContext, target: &'a Target, key: Bytes, wanted: F) -> Self {
         let started = context.world.clock().now();
         let agreement = Agreement::new(key.clone(), Wanted::Read, target.level, (started, target.timeout));
         let deadline = started + target.timeout;
@@ -161,9 +156,9 @@ impl<'a, W: ClusterWorld, F> Proposal<'a, W, F> {
     }
 }
 
-impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Proposal<'_, W, F> {
+impl<F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Proposal<'_, F> {
     /// Proposes until no intent and no full outbox is in the way.
-    async fn run(&mut self, mut approach: Approach) -> Outcome<Ended, W> {
+    async fn run(&mut self, mut approach: Approach) -> Outcome<Ended> {
         let (context, mut later) = (self.context, None);
         loop {
             let target = later.as_ref().unwrap_or(self.target);
@@ -188,10 +183,10 @@ impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Propo
     }
 }
 
-impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Operation<W> for Proposal<'_, W, F> {
+impl<F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Operation for Proposal<'_, F> {
     type Output = Ended;
 
-    async fn attempt(&mut self, coordinator: &Coordinator<W>, _: Level, _: Duration) -> (Tried<Ended>, Option<Late>) {
+    async fn attempt(&mut self, coordinator: &Coordinator, _: Level, _: Duration) -> (Tried<Ended>, Option<Late>) {
         let rules = self.target.current_rules(self.context, self.deadline).await;
         let placement = coordinator.placement();
         let tracking = rules.as_ref().ok().and_then(|rules| rules.tracking(placement.keyspace()));
@@ -229,14 +224,14 @@ impl<W: ClusterWorld, F: Fn(Rules) -> Result<Wanted, Error> + Send + Sync> Opera
 }
 
 /// A read that proposes nothing.
-struct Look<'a, W: ClusterWorld>(Proposal<'a, W, ()>);
+struct Look<'a>(Proposal<'a, ()>);
 
-impl<W: ClusterWorld> Operation<W> for Look<'_, W> {
+impl Operation for Look<'_> {
     type Output = Option<Ended>;
 
     async fn attempt(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         _: Level,
         _: Duration,
     ) -> (Tried<Self::Output>, Option<Late>) {

@@ -38,7 +38,6 @@ use crate::outcome::Level;
 use crate::register::Upkeep;
 use crate::versioning::{ReadRow, Stamp, context_of_key};
 use crate::wire::SiblingValues;
-use crate::world::ClusterWorld;
 
 /// A client's read of one key.
 pub(crate) struct Read {
@@ -61,21 +60,13 @@ pub(crate) struct Write {
 
 /// A way to keep the replicas of a key consistent.
 trait Replication {
-    async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W>;
+    async fn read(context: &NodeContext, target: &Target, read: Read) -> Outcome<GetReply>;
 
-    async fn write<W: ClusterWorld>(
-        context: &NodeContext<W>,
-        target: &Target<W>,
-        write: Write,
-    ) -> Outcome<WriteReply, W>;
+    async fn write(context: &NodeContext, target: &Target, write: Write) -> Outcome<WriteReply>;
 }
 
 /// Reads a key. The less common protocols are boxed to keep the future of every other request small.
-pub(crate) async fn read<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
-    read: Read,
-) -> Outcome<GetReply, W> {
+pub(crate) async fn read(context: &NodeContext, target: &Target, read: Read) -> Outcome<GetReply> {
     match target.conflict {
         Conflict::Lww => LastWriteWins::read(context, target, read).await,
         Conflict::Siblings => Box::pin(Siblings::read(context, target, read)).await,
@@ -84,11 +75,7 @@ pub(crate) async fn read<W: ClusterWorld>(
 }
 
 /// Validates and writes a value, or deletes a key.
-pub(crate) async fn write<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
-    write: Write,
-) -> Outcome<WriteReply, W> {
+pub(crate) async fn write(context: &NodeContext, target: &Target, write: Write) -> Outcome<WriteReply> {
     match target.conflict {
         Conflict::Lww => LastWriteWins::write(context, target, write).await,
         Conflict::Siblings => Box::pin(Siblings::write(context, target, write)).await,
@@ -107,26 +94,22 @@ fn get_reply(row: Option<ReadRow>, keyspace: &str, key: &[u8]) -> GetReply {
 }
 
 /// Reads one page, in any conflict mode.
-pub(crate) async fn scan<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
-    listing: &Listing,
-) -> Outcome<Listed, W> {
+pub(crate) async fn scan(context: &NodeContext, target: &Target, listing: &Listing) -> Outcome<Listed> {
     context.across_epochs(target, Scan { context, target, listing }).await
 }
 
-struct Scan<'a, W: ClusterWorld> {
-    context: &'a NodeContext<W>,
-    target: &'a Target<W>,
+struct Scan<'a> {
+    context: &'a NodeContext,
+    target: &'a Target,
     listing: &'a Listing,
 }
 
-impl<W: ClusterWorld> Operation<W> for Scan<'_, W> {
+impl Operation for Scan<'_> {
     type Output = Listed;
 
     async fn attempt(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         level: Level,
         timeout: Duration,
     ) -> (Tried<Listed>, Option<Late>) {
@@ -134,7 +117,7 @@ impl<W: ClusterWorld> Operation<W> for Scan<'_, W> {
     }
 }
 
-impl<W: ClusterWorld> Registers for Scan<'_, W> {
+impl Registers for Scan<'_> {
     fn read(&self, key: Bytes, (level, timeout): (Level, Duration)) -> RegisterRead<'_> {
         let mut target = self.target.clone();
         (target.level, target.timeout) = (level, timeout);

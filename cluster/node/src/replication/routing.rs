@@ -14,7 +14,7 @@ use std::future::poll_fn;
 use std::task::Poll;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::linearizable::{Role, execute_as, look};
 use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
@@ -22,7 +22,7 @@ use crate::context::{NodeContext, Outcome, Sent, Target};
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::rpc::Numbered;
 use crate::versioning::RequestId;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The longest interval between checks for a sign of life. A dead proposer is given up after two or three.
 const CHECK_INTERVAL_MAX: Duration = Duration::from_millis(300);
@@ -31,9 +31,9 @@ const CHECK_INTERVAL_MAX: Duration = Duration::from_millis(300);
 const GRACE_MAX: Duration = Duration::from_millis(50);
 
 /// A request with its attempts on other nodes.
-struct Routed<'a, W: ClusterWorld> {
-    context: &'a NodeContext<W>,
-    target: &'a Target<W>,
+struct Routed<'a> {
+    context: &'a NodeContext,
+    target: &'a Target,
     command: &'a RegisterCommand,
     started: Instant,
     /// Of the first attempt through this node. `None` for a read, and for upkeep.
@@ -51,11 +51,7 @@ enum Next {
 }
 
 /// Runs a command that a client sent to this node.
-pub(super) async fn route<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
-    command: &RegisterCommand,
-) -> Outcome<RegisterReply, W> {
+pub(super) async fn route(context: &NodeContext, target: &Target, command: &RegisterCommand) -> Outcome<RegisterReply> {
     let coordinator = &target.coordinator;
     let started = context.world.clock().now();
     let is_read = matches!(command.operation, RegisterOperation::Read) && command.staging.is_none();
@@ -96,7 +92,7 @@ pub(super) async fn route<W: ClusterWorld>(
     outcome
 }
 
-impl<W: ClusterWorld> Routed<'_, W> {
+impl Routed<'_> {
     fn next_attempt(&self) -> RegisterCommand {
         let attempt = self.attempts.len() as u32;
         let id = self.id.map(|id| RequestId { attempt: id.attempt.saturating_add(attempt), ..id });
@@ -196,7 +192,7 @@ impl<W: ClusterWorld> Routed<'_, W> {
         })
     }
 
-    fn outcome(&self, mut completed: Reported<RegisterReply>) -> Outcome<RegisterReply, W> {
+    fn outcome(&self, mut completed: Reported<RegisterReply>) -> Outcome<RegisterReply> {
         if let Some(report) = &mut completed.report {
             // This node's clock does not count the time for which its machine was suspended.
             let took = self.context.world.clock().now().saturating_since(self.started);

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use engine::world::Clock;
+use stormglass_world::{Clock, World};
 
 use super::{Read, Replication, Write, get_reply};
 use crate::api::{GetReply, WriteReply};
@@ -12,21 +12,17 @@ use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, NewWrite, NotBegun, Tried};
 use crate::outcome::Level;
 use crate::versioning::Stamp;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 pub(super) struct Siblings;
 
 impl Replication for Siblings {
-    async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W> {
+    async fn read(context: &NodeContext, target: &Target, read: Read) -> Outcome<GetReply> {
         let key = read.key.clone();
         context.across_epochs(target, read).await.map(|row| get_reply(row, &target.keyspace, &key))
     }
 
-    async fn write<W: ClusterWorld>(
-        context: &NodeContext<W>,
-        target: &Target<W>,
-        write: Write,
-    ) -> Outcome<WriteReply, W> {
+    async fn write(context: &NodeContext, target: &Target, write: Write) -> Outcome<WriteReply> {
         let (clock, mut target) = (context.world.clock(), target.clone());
         let started = clock.now();
         let prepared = async {
@@ -53,12 +49,12 @@ struct SiblingWrite {
     derived: Option<NewWrite>,
 }
 
-impl<W: ClusterWorld> Operation<W> for SiblingWrite {
+impl Operation for SiblingWrite {
     type Output = Stamp;
 
     async fn attempt(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         level: Level,
         timeout: Duration,
     ) -> (Tried<Stamp>, Option<Late>) {

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use stormglass_world::{Clock, Instant, World};
 
 use super::linearizable::unexpected;
 use super::routing;
@@ -14,14 +14,13 @@ use crate::context::{Access, NodeContext, Route, Target};
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::register::{Condition, Upkeep};
 use crate::versioning::Stamp;
-use crate::world::ClusterWorld;
 
 /// Boxed, because an operation that meets an intent runs further ones.
 type Running<'a> = Pin<Box<dyn Future<Output = Result<RegisterReply, Error>> + Send + 'a>>;
 
-pub(crate) struct Store<'a, W: ClusterWorld> {
-    pub(super) context: &'a NodeContext<W>,
-    pub(crate) target: Target<W>,
+pub(crate) struct Store<'a> {
+    pub(super) context: &'a NodeContext,
+    pub(crate) target: Target,
     /// `None` gives each operation the default timeout.
     deadline: Option<Instant>,
 }
@@ -30,17 +29,13 @@ pub(super) fn out_of_time() -> Error {
     Error::not_applied(ErrorCode::Timeout, "timed out competing with concurrent transactions; try again")
 }
 
-impl<'a, W: ClusterWorld> Store<'a, W> {
-    pub(crate) fn of(context: &'a NodeContext<W>, target: Target<W>, deadline: Option<Instant>) -> Self {
+impl<'a> Store<'a> {
+    pub(crate) fn of(context: &'a NodeContext, target: Target, deadline: Option<Instant>) -> Self {
         Self { context, target, deadline }
     }
 
     /// At quorum.
-    pub(crate) async fn named(
-        context: &'a NodeContext<W>,
-        name: &str,
-        deadline: Option<Instant>,
-    ) -> Result<Self, Error> {
+    pub(crate) async fn named(context: &'a NodeContext, name: &str, deadline: Option<Instant>) -> Result<Self, Error> {
         let timeout = time_left(context, deadline);
         let level = Level::Quorum.to_wire();
         let route = Route { caller: (0, 0), keyspace: name.to_string(), level, timeout, access: Access::Write };
@@ -49,7 +44,7 @@ impl<'a, W: ClusterWorld> Store<'a, W> {
 
     /// The keyspace with this id; `None` if it was dropped or truncated.
     pub(crate) async fn numbered(
-        context: &'a NodeContext<W>,
+        context: &'a NodeContext,
         id: u32,
         deadline: Option<Instant>,
     ) -> Result<Option<Self>, Error> {
@@ -117,6 +112,6 @@ impl<'a, W: ClusterWorld> Store<'a, W> {
     }
 }
 
-fn time_left<W: ClusterWorld>(context: &NodeContext<W>, deadline: Option<Instant>) -> Duration {
+fn time_left(context: &NodeContext, deadline: Option<Instant>) -> Duration {
     deadline.map_or_else(|| context.timeout(0), |deadline| deadline.saturating_since(context.world.clock().now()))
 }

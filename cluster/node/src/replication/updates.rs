@@ -13,7 +13,6 @@ use crate::outcome::Error;
 use crate::register::{Condition, Current, Effect, Ended, Rejection, Requirement, Update, Upkeep, Wanted, Written};
 use crate::transaction::KeyOf;
 use crate::versioning::{Expiry, Stamp, Tagged};
-use crate::world::ClusterWorld;
 
 type Change = Box<dyn Fn(&Current) -> Effect + Send + Sync>;
 
@@ -99,10 +98,10 @@ fn served(Current { value, version }: Current, rules: &Rules) -> GetReply {
     GetReply { value, version, siblings: None, revision: rules.revision(), expires }
 }
 
-pub(super) fn reply<W: ClusterWorld>(
+pub(super) fn reply(
     ended: Ended,
     command: &RegisterCommand,
-    target: &Target<W>,
+    target: &Target,
     rules: &Rules,
 ) -> Result<RegisterReply, Error> {
     if let Some(staging) = command.staging {

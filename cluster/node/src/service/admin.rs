@@ -14,15 +14,14 @@ use crate::metadata::command::{Command, Request};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::{ClientRepair, RepairState};
 use crate::workers::WorkerStatus;
-use crate::world::ClusterWorld;
 
-pub(super) struct Admin<W: ClusterWorld> {
-    pub(super) context: Arc<NodeContext<W>>,
-    pub(super) workers: WorkerStatus<W>,
+pub(super) struct Admin {
+    pub(super) context: Arc<NodeContext>,
+    pub(super) workers: WorkerStatus,
 }
 
-impl<W: ClusterWorld> Handler<Box<Request>, W> for Admin<W> {
-    async fn handle(&self, call: Call, request: Box<Request>) -> Result<Outcome<Answer, W>, Error> {
+impl Handler<Box<Request>> for Admin {
+    async fn handle(&self, call: Call, request: Box<Request>) -> Result<Outcome<Answer>, Error> {
         let mut request = *request;
         let Some(group) = &self.context.group else {
             let reason = "a cluster with static membership has no metadata group";
@@ -50,8 +49,8 @@ impl<W: ClusterWorld> Handler<Box<Request>, W> for Admin<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<ClientRepair, W> for Admin<W> {
-    async fn handle(&self, _: Call, request: ClientRepair) -> Result<Outcome<RepairState, W>, Error> {
+impl Handler<ClientRepair> for Admin {
+    async fn handle(&self, _: Call, request: ClientRepair) -> Result<Outcome<RepairState>, Error> {
         if request.begin {
             self.workers.repairs.request_pass();
         }
@@ -59,8 +58,8 @@ impl<W: ClusterWorld> Handler<ClientRepair, W> for Admin<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<MaintenanceRequest, W> for Admin<W> {
-    async fn handle(&self, _: Call, request: MaintenanceRequest) -> Result<Outcome<MaintenanceReply, W>, Error> {
+impl Handler<MaintenanceRequest> for Admin {
+    async fn handle(&self, _: Call, request: MaintenanceRequest) -> Result<Outcome<MaintenanceReply>, Error> {
         Ok(Outcome::of(Ok(self.workers.maintenance.poll(request))))
     }
 }

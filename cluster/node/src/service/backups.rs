@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::backup::Checkpoint;
-use engine::world::{Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks};
+use stormglass_world::{AnyWorld, Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks, World};
 
 use self::job::{Job, Stage};
 use super::{Call, Handler};
@@ -22,7 +22,6 @@ use crate::backup::{self, BackupReply, BackupRequest, Manifest, NodeCheckpoint};
 use crate::context::{NodeContext, Outcome};
 use crate::outcome::Error;
 use crate::wire::{BackupState, ClientBackup};
-use crate::world::ClusterWorld;
 
 /// How often a job checks whether it may enter its next stage.
 const POLL: Duration = Duration::from_millis(20);
@@ -50,8 +49,8 @@ pub fn usual_folder(data: &Path) -> PathBuf {
 }
 
 /// Makes this node's backups, one at a time.
-pub(crate) struct Backups<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(crate) struct Backups {
+    context: Arc<NodeContext>,
     inner: Mutex<Inner>,
 }
 
@@ -65,8 +64,8 @@ struct Inner {
     survey_at: Instant,
 }
 
-impl<W: ClusterWorld> Handler<ClientBackup, W> for Arc<Backups<W>> {
-    async fn handle(&self, _: Call, ClientBackup { number }: ClientBackup) -> Result<Outcome<BackupState, W>, Error> {
+impl Handler<ClientBackup> for Arc<Backups> {
+    async fn handle(&self, _: Call, ClientBackup { number }: ClientBackup) -> Result<Outcome<BackupState>, Error> {
         if number == 0 {
             return Ok(Outcome::of(self.backup_state().await.map_err(Error::invalid_request)));
         }
@@ -80,19 +79,15 @@ impl<W: ClusterWorld> Handler<ClientBackup, W> for Arc<Backups<W>> {
     }
 }
 
-impl<W: ClusterWorld> Handler<Box<BackupRequest>, W> for Arc<Backups<W>> {
-    async fn handle(
-        &self,
-        _: Call,
-        request: Box<BackupRequest>,
-    ) -> Result<Outcome<(BackupReply, BackupState), W>, Error> {
+impl Handler<Box<BackupRequest>> for Arc<Backups> {
+    async fn handle(&self, _: Call, request: Box<BackupRequest>) -> Result<Outcome<(BackupReply, BackupState)>, Error> {
         let request = *request;
         Ok(Outcome::of(Ok(self.serve_backup(request)?)))
     }
 }
 
-impl<W: ClusterWorld> Backups<W> {
-    pub(super) fn new(context: Arc<NodeContext<W>>) -> Self {
+impl Backups {
+    pub(super) fn new(context: Arc<NodeContext>) -> Self {
         let folder = usual_folder(&context.config.data);
         let survey_at = Instant::default();
         let inner = Inner { folder, state: BackupState::default(), job: None, stock: None, survey_at };
@@ -308,7 +303,7 @@ impl<W: ClusterWorld> Backups<W> {
         self.copy(checkpoint, number, None).await.map_err(|error| error.to_string())
     }
 
-    async fn checkpoint(&self) -> Result<NodeCheckpoint<W>, engine::Error> {
+    async fn checkpoint(&self) -> Result<NodeCheckpoint, engine::Error> {
         let rows = Checkpoint::of(self.context.coordinator().replica().db()).await?;
         let Some(group) = &self.context.group else { return NodeCheckpoint::of(rows, None).await };
         group.persist_committed(AGREED).await;
@@ -318,7 +313,7 @@ impl<W: ClusterWorld> Backups<W> {
 
     async fn copy(
         &self,
-        checkpoint: NodeCheckpoint<W>,
+        checkpoint: NodeCheckpoint,
         number: u32,
         manifest: Option<&Manifest>,
     ) -> Result<backup::Made, engine::Error> {
@@ -328,7 +323,9 @@ impl<W: ClusterWorld> Backups<W> {
             let state = &mut self.backups().state;
             (state.bytes_done, state.bytes_total) = (done, all);
         };
-        checkpoint.back_up(&self.context.world, &self.own_backups(), Some(number), manifest, progress).await
+        checkpoint
+            .back_up(&AnyWorld::new(self.context.world.clone()), &self.own_backups(), Some(number), manifest, progress)
+            .await
     }
 }
 

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Limit, TaskHandle, Tasks};
+use stormglass_world::{Clock, Instant, Limit, TaskHandle, Tasks, World};
 
 use super::data::{DataService, not_linearizable, require, route};
 use super::follow_up::FollowUps;
@@ -34,7 +34,6 @@ use crate::replication::transactions::{self, Idempotency};
 use crate::rpc::{Slot, Slots};
 use crate::versioning::Stamp;
 use crate::wire::{ClientDelete, ClientGet, ClientPut, SiblingValues, Version};
-use crate::world::ClusterWorld;
 
 /// The items of one batch that run at the same time.
 const TASKS_MAX: Limit<usize> = Limit::new("items of a batch run concurrently", 64, 1);
@@ -50,16 +49,16 @@ const WARNINGS_MAX: usize = 5;
 /// What each value adds to a reply besides its own bytes.
 const VALUE_OVERHEAD_BYTES: usize = 8;
 
-pub(super) struct Batches<W: ClusterWorld> {
-    shared: Arc<Shared<W>>,
+pub(super) struct Batches {
+    shared: Arc<Shared>,
     slots: Slots,
 }
 
-struct Shared<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+struct Shared {
+    context: Arc<NodeContext>,
     admission: Arc<Admission>,
-    data: Arc<DataService<W>>,
-    follow_ups: Arc<FollowUps<W>>,
+    data: Arc<DataService>,
+    follow_ups: Arc<FollowUps>,
     statistics: Arc<RequestStatistics>,
 }
 
@@ -75,12 +74,12 @@ struct Run {
     reply_bytes: AtomicUsize,
 }
 
-impl<W: ClusterWorld> Batches<W> {
+impl Batches {
     pub(super) fn new(
-        context: Arc<NodeContext<W>>,
+        context: Arc<NodeContext>,
         admission: Arc<Admission>,
-        data: Arc<DataService<W>>,
-        follow_ups: Arc<FollowUps<W>>,
+        data: Arc<DataService>,
+        follow_ups: Arc<FollowUps>,
         statistics: Arc<RequestStatistics>,
     ) -> Self {
         let shared = Arc::new(Shared { context, admission, data, follow_ups, statistics });
@@ -153,7 +152,7 @@ impl<W: ClusterWorld> Batches<W> {
     }
 }
 
-impl<W: ClusterWorld> Shared<W> {
+impl Shared {
     /// Runs chains until none is left or the reply is full.
     async fn work(self: Arc<Self>, run: Arc<Run>, _slot: Option<Slot>) -> Vec<(usize, Result<Reply, Error>)> {
         let mut results = Vec::new();
@@ -219,14 +218,14 @@ impl Run {
     }
 }
 
-impl<W: ClusterWorld> Handler<PutBatch, W> for Batches<W> {
-    async fn handle(&self, call: Call, batch: PutBatch) -> Result<Outcome<<PutBatch as Rpc>::Reply, W>, Error> {
+impl Handler<PutBatch> for Batches {
+    async fn handle(&self, call: Call, batch: PutBatch) -> Result<Outcome<<PutBatch as Rpc>::Reply>, Error> {
         Ok(self.handle(call, WriteBatch::from(batch)).await?.map(|outcomes| outcomes.0))
     }
 }
 
-impl<W: ClusterWorld> Handler<WriteBatch, W> for Batches<W> {
-    async fn handle(&self, call: Call, mut batch: WriteBatch) -> Result<Outcome<WriteOutcomes, W>, Error> {
+impl Handler<WriteBatch> for Batches {
+    async fn handle(&self, call: Call, mut batch: WriteBatch) -> Result<Outcome<WriteOutcomes>, Error> {
         let asked = || WriteBatch { level: 0, items: batch.items.iter().map(without_token).collect(), ..batch.clone() };
         let digested = |key: &Bytes| Idempotency::new(call.caller.name(), key, &asked().into_bytes());
         let idempotency = batch.idempotency_key.as_ref().map(digested).transpose()?;
@@ -246,8 +245,8 @@ impl<W: ClusterWorld> Handler<WriteBatch, W> for Batches<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<GetBatch, W> for Batches<W> {
-    async fn handle(&self, call: Call, batch: GetBatch) -> Result<Outcome<<GetBatch as Rpc>::Reply, W>, Error> {
+impl Handler<GetBatch> for Batches {
+    async fn handle(&self, call: Call, batch: GetBatch) -> Result<Outcome<<GetBatch as Rpc>::Reply>, Error> {
         let GetBatch { items, keyspace, level } = batch;
         check_batch(items.len(), items.iter().map(|item| item.key.0.len()).sum())?;
         let (_memory, deadline) = self.admit(&call, (keyspace.clone(), level, Access::Read), MAX_BATCH_BYTES).await?;

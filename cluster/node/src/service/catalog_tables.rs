@@ -6,9 +6,8 @@ use serde_json::{Value, json};
 use super::monitor::Monitor;
 use crate::kinds::documents::index_status;
 use crate::metadata::{Conflict, Kind};
-use crate::world::ClusterWorld;
 
-impl<W: ClusterWorld> Monitor<W> {
+impl Monitor {
     pub(super) fn keyspace_rows(&self) -> Vec<Value> {
         let catalog = self.context.keyspaces();
         let default = json!({

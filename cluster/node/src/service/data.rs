@@ -9,13 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use stormglass_world::{Clock, World};
 use tokio::sync::SemaphorePermit;
 
 use super::statistics::RequestStatistics;
 use super::transactions::idempotency;
 use super::{Call, Handler};
-use crate::Feature;
 use crate::api::{
     ChangeReply, GetReply, Page, PageRow, Put, ReadPage, RegisterCommand, RegisterOperation, RegisterReply,
     RegisterRequest, ScanReply, TransactRequest, WriteOptions, WriteReply,
@@ -27,7 +26,6 @@ use crate::data_model::Definition;
 use crate::kinds::documents::IndexScan;
 use crate::kinds::tables::StaleReads;
 use crate::kinds::wide::{CellsFound, read_cells};
-use crate::limits;
 use crate::metadata::Conflict;
 use crate::order::Order;
 use crate::outcome::{Error, ErrorCode, Level};
@@ -39,13 +37,13 @@ use crate::versioning::{Expiry, RequestId, Stamp, Tagged, is_context_of_other_ke
 use crate::wire::{
     CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, Version,
 };
-use crate::world::ClusterWorld;
+use crate::{Feature, limits};
 
 /// How far beyond the longest timeout the deadline of a client's request number may lie.
 const DEADLINE_SLACK: Duration = Duration::from_secs(10);
 
-pub(super) struct DataService<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(super) struct DataService {
+    context: Arc<NodeContext>,
     pub(super) statistics: Arc<RequestStatistics>,
     /// Memory for the replicas' responses to reads, and to scans.
     rows: MemoryBudget,
@@ -53,8 +51,8 @@ pub(super) struct DataService<W: ClusterWorld> {
     stale: StaleReads,
 }
 
-impl<W: ClusterWorld> DataService<W> {
-    pub(super) fn new(context: Arc<NodeContext<W>>, statistics: Arc<RequestStatistics>) -> Self {
+impl DataService {
+    pub(super) fn new(context: Arc<NodeContext>, statistics: Arc<RequestStatistics>) -> Self {
         Self {
             context,
             statistics,
@@ -72,7 +70,7 @@ impl<W: ClusterWorld> DataService<W> {
     /// Reserves memory for `count` responses within the request's timeout.
     async fn reserve<'a>(
         &self,
-        target: &mut Target<W>,
+        target: &mut Target,
         budget: &'a MemoryBudget,
         count: usize,
     ) -> Result<SemaphorePermit<'a>, Error> {
@@ -85,11 +83,7 @@ impl<W: ClusterWorld> DataService<W> {
     }
 
     /// Checks that the keyspace supports a write's options, and turns a TTL into a time, which retries and forwarding then keep.
-    pub(super) async fn settle_options(
-        &self,
-        target: &Target<W>,
-        options: WriteOptions,
-    ) -> Result<WriteOptions, Error> {
+    pub(super) async fn settle_options(&self, target: &Target, options: WriteOptions) -> Result<WriteOptions, Error> {
         if options.schema_version.is_some() && target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
@@ -109,7 +103,7 @@ impl<W: ClusterWorld> DataService<W> {
         Ok(WriteOptions { expiry: Some(Expiry::of_stored(expires)), ..options })
     }
 
-    async fn write(&self, route: Route, mut write: Write) -> Result<Outcome<WriteReply, W>, Error> {
+    async fn write(&self, route: Route, mut write: Write) -> Result<Outcome<WriteReply>, Error> {
         let target = self.context.resolve(route).await?;
         check_causal_context(&target, &write)?;
         write.options = self.settle_options(&target, write.options).await?;
@@ -118,7 +112,7 @@ impl<W: ClusterWorld> DataService<W> {
     }
 
     /// Executes a command on a linearizable key.
-    async fn register(&self, call: Call, request: RegisterRequest) -> Result<Outcome<RegisterReply, W>, Error> {
+    async fn register(&self, call: Call, request: RegisterRequest) -> Result<Outcome<RegisterReply>, Error> {
         let idempotency = match request.command.idempotency_key.clone() {
             Some(_) if !request.command.is_write() || request.command.id.is_some() => {
                 return Err(Error::invalid_request("an idempotency key needs a write without a request number"));
@@ -138,7 +132,7 @@ impl<W: ClusterWorld> DataService<W> {
         call: Call,
         request: RegisterRequest,
         idempotency: Option<Idempotency>,
-    ) -> Result<Outcome<RegisterReply, W>, Error> {
+    ) -> Result<Outcome<RegisterReply>, Error> {
         let RegisterRequest { keyspace, level, mut command } = request;
         limits::check_key(&command.key)?;
         command.check_requirements()?;
@@ -182,10 +176,10 @@ impl<W: ClusterWorld> DataService<W> {
     /// Executes a write that its client has numbered. Its deadline comes from the client's clock.
     async fn execute_numbered(
         &self,
-        target: &Target<W>,
+        target: &Target,
         command: RegisterCommand,
         id: RequestId,
-    ) -> Outcome<RegisterReply, W> {
+    ) -> Outcome<RegisterReply> {
         let now = target.coordinator.hybrid_time();
         let after = |time: Duration| now.saturating_add(Stamp::time_of_wall(time.as_micros() as u64));
         // A row keeps a receipt until its deadline.
@@ -201,8 +195,8 @@ impl<W: ClusterWorld> DataService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
-    async fn handle(&self, call: Call, get: ClientGet) -> Result<Outcome<GetReply, W>, Error> {
+impl Handler<ClientGet> for DataService {
+    async fn handle(&self, call: Call, get: ClientGet) -> Result<Outcome<GetReply>, Error> {
         let ClientGet { key, level, keyspace, token, .. } = get;
         let read = Read { key: key.clone(), token: session_token(token)? };
         let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
@@ -220,16 +214,16 @@ impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<Put, W> for DataService<W> {
-    async fn handle(&self, call: Call, put: Put) -> Result<Outcome<WriteReply, W>, Error> {
+impl Handler<Put> for DataService {
+    async fn handle(&self, call: Call, put: Put) -> Result<Outcome<WriteReply>, Error> {
         let Put { message: ClientPut { key, value, level, token, keyspace, context, .. }, options } = put;
         let write = Write { key, value: Some(value), token: session_token(token)?, causal_context: context, options };
         self.write(route(&call, keyspace, level, Access::Write), write).await
     }
 }
 
-impl<W: ClusterWorld> Handler<ClientDelete, W> for DataService<W> {
-    async fn handle(&self, call: Call, delete: ClientDelete) -> Result<Outcome<WriteReply, W>, Error> {
+impl Handler<ClientDelete> for DataService {
+    async fn handle(&self, call: Call, delete: ClientDelete) -> Result<Outcome<WriteReply>, Error> {
         let ClientDelete { key, level, token, keyspace, context, .. } = delete;
         let write = Write {
             key,
@@ -242,8 +236,8 @@ impl<W: ClusterWorld> Handler<ClientDelete, W> for DataService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<Box<ClientChange>, W> for DataService<W> {
-    async fn handle(&self, call: Call, change: Box<ClientChange>) -> Result<Outcome<ChangeReply, W>, Error> {
+impl Handler<Box<ClientChange>> for DataService {
+    async fn handle(&self, call: Call, change: Box<ClientChange>) -> Result<Outcome<ChangeReply>, Error> {
         let ClientChange { key, value, level, keyspace, condition, shape: revision, .. } = *change;
         let malformed = || Error::invalid_request("malformed condition");
         let condition = condition.map(|condition| Condition::from_wire(condition).ok_or_else(malformed)).transpose()?;
@@ -253,20 +247,20 @@ impl<W: ClusterWorld> Handler<Box<ClientChange>, W> for DataService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<Box<RegisterRequest>, W> for DataService<W> {
-    async fn handle(&self, call: Call, request: Box<RegisterRequest>) -> Result<Outcome<RegisterReply, W>, Error> {
+impl Handler<Box<RegisterRequest>> for DataService {
+    async fn handle(&self, call: Call, request: Box<RegisterRequest>) -> Result<Outcome<RegisterReply>, Error> {
         self.register(call, *request).await
     }
 }
 
-impl<W: ClusterWorld> Handler<ClientScan, W> for DataService<W> {
-    async fn handle(&self, call: Call, scan: ClientScan) -> Result<Outcome<ScanReply, W>, Error> {
+impl Handler<ClientScan> for DataService {
+    async fn handle(&self, call: Call, scan: ClientScan) -> Result<Outcome<ScanReply>, Error> {
         Ok(self.handle(call, ReadPage::from(scan)).await?.map(ScanReply::from))
     }
 }
 
-impl<W: ClusterWorld> Handler<ReadPage, W> for DataService<W> {
-    async fn handle(&self, call: Call, request: ReadPage) -> Result<Outcome<Page, W>, Error> {
+impl Handler<ReadPage> for DataService {
+    async fn handle(&self, call: Call, request: ReadPage) -> Result<Outcome<Page>, Error> {
         let ReadPage { from, until, limit, level, keyspace, query, is_descending } = request;
         let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         if is_descending {
@@ -308,8 +302,8 @@ impl<W: ClusterWorld> Handler<ReadPage, W> for DataService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<Box<ClientCells>, W> for DataService<W> {
-    async fn handle(&self, call: Call, request: Box<ClientCells>) -> Result<Outcome<Box<CellsPage>, W>, Error> {
+impl Handler<Box<ClientCells>> for DataService {
+    async fn handle(&self, call: Call, request: Box<ClientCells>) -> Result<Outcome<Box<CellsPage>>, Error> {
         let ClientCells { selection, level, keyspace, .. } = *request;
         let selection = selection.unwrap_or_default();
         let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
@@ -330,13 +324,13 @@ pub(super) fn route(call: &Call, keyspace: String, level: u32, access: Access) -
     Route { caller: (call.client.0, call.request), keyspace, level, timeout: call.timeout, access }
 }
 
-pub(super) fn require<W: ClusterWorld>(target: &Target<W>, feature: Feature) -> Result<(), Error> {
+pub(super) fn require(target: &Target, feature: Feature) -> Result<(), Error> {
     let is_supported = target.coordinator.placement().supports(feature);
     if is_supported { Ok(()) } else { Err(Error::not_applied(ErrorCode::UpgradeRequired, feature.needs_upgrade())) }
 }
 
 /// With one replica, a linearizable read costs no more.
-fn may_be_stale<W: ClusterWorld>(Target { level, coordinator, .. }: &Target<W>) -> bool {
+fn may_be_stale(Target { level, coordinator, .. }: &Target) -> bool {
     *level == Level::ONE && coordinator.replica().model().has_stale_reads() && coordinator.placement().replication() > 1
 }
 
@@ -345,7 +339,7 @@ fn session_token(token: Option<Version>) -> Result<Option<Stamp>, Error> {
 }
 
 /// Refuses a causal context that would be ignored, or would replace values that its reader never saw.
-fn check_causal_context<W: ClusterWorld>(target: &Target<W>, write: &Write) -> Result<(), Error> {
+fn check_causal_context(target: &Target, write: &Write) -> Result<(), Error> {
     if write.causal_context.is_empty() {
         return Ok(());
     }

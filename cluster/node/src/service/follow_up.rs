@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use engine::world::{Limit, Tasks};
+use stormglass_world::{Limit, Tasks, World};
 
 use crate::context::{FollowUp, FollowUpRunner, NodeContext};
 use crate::coordinator::{Coordinator, Late, LateWrite, majority};
 use crate::hints::{Hint, Hints};
 use crate::metrics::Metrics;
 use crate::rpc::Slots;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// Limits on the requests that still wait for slow replicas. Beyond them, read repair is left to the next read.
 const WAITING_MAX: Limit<usize> = Limit::new("requests awaiting late replies", 1_024, 1);
@@ -21,21 +21,21 @@ const WAITING_BYTES_MAX: Limit<usize> = Limit::new("bytes of requests awaiting l
 /// How often an under-replicated row is forwarded. The partition may move again during a replay.
 const PASSES: u32 = 2;
 
-pub(super) struct FollowUps<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(super) struct FollowUps {
+    context: Arc<NodeContext>,
     hints: Arc<Hints>,
     slots: Slots,
 }
 
-impl<W: ClusterWorld> FollowUpRunner<W> for FollowUps<W> {
-    fn spawn(self: Arc<Self>, follow_up: FollowUp<W>) {
+impl FollowUpRunner for FollowUps {
+    fn spawn(self: Arc<Self>, follow_up: FollowUp) {
         let world = self.context.world.clone();
         drop(world.tasks().spawn("follow-up", async move { self.run(follow_up).await }));
     }
 }
 
-impl<W: ClusterWorld> FollowUps<W> {
-    pub(super) fn new(context: Arc<NodeContext<W>>, hints: Arc<Hints>) -> Arc<Self> {
+impl FollowUps {
+    pub(super) fn new(context: Arc<NodeContext>, hints: Arc<Hints>) -> Arc<Self> {
         let slots = Slots::within(WAITING_MAX.get(), WAITING_BYTES_MAX.get());
         let follow_ups = Arc::new(Self { context, hints, slots });
         follow_ups.context.follow_ups.get_or_init(|| Arc::downgrade(&follow_ups) as _);
@@ -47,7 +47,7 @@ impl<W: ClusterWorld> FollowUps<W> {
         self.slots.bytes()
     }
 
-    pub(super) async fn run(&self, FollowUp { coordinator, late }: FollowUp<W>) {
+    pub(super) async fn run(&self, FollowUp { coordinator, late }: FollowUp) {
         let slot = self.slots.take_with(late.bytes());
         match late {
             Late::Read(late) => {
@@ -65,7 +65,7 @@ impl<W: ClusterWorld> FollowUps<W> {
         }
     }
 
-    fn remember(&self, coordinator: &Coordinator<W>, LateWrite { missed, key, row, is_acknowledged, .. }: LateWrite) {
+    fn remember(&self, coordinator: &Coordinator, LateWrite { missed, key, row, is_acknowledged, .. }: LateWrite) {
         if missed.is_empty() {
             return;
         }

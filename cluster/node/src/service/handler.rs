@@ -7,7 +7,7 @@ use crate::access::Caller;
 use crate::api::Rpc;
 use crate::context::Outcome;
 use crate::outcome::Error;
-use crate::world::{ClientId, ClusterWorld};
+use crate::world::ClientId;
 
 /// Who is calling, and how long the call may take.
 #[derive(Debug, Clone)]
@@ -21,6 +21,6 @@ pub(crate) struct Call {
 }
 
 /// Executes one type of request. `Err` means that the request was rejected before any replica was contacted.
-pub(crate) trait Handler<R: Rpc, W: ClusterWorld> {
-    fn handle(&self, call: Call, request: R) -> impl Future<Output = Result<Outcome<R::Reply, W>, Error>> + Send;
+pub(crate) trait Handler<R: Rpc> {
+    fn handle(&self, call: Call, request: R) -> impl Future<Output = Result<Outcome<R::Reply>, Error>> + Send;
 }

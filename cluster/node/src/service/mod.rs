@@ -40,7 +40,7 @@ mod transactions;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use engine::world::{Clock, Tasks};
+use stormglass_world::{Clock, Tasks, World};
 use tokio::sync::oneshot;
 
 pub(crate) use self::admission::Admission;
@@ -78,19 +78,19 @@ pub(crate) enum ReplyTo {
 }
 
 /// See the module.
-pub(crate) struct Service<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(crate) struct Service {
+    context: Arc<NodeContext>,
     admission: Arc<Admission>,
-    pub(crate) handlers: Handlers<W>,
-    follow_ups: Arc<FollowUps<W>>,
+    pub(crate) handlers: Handlers,
+    follow_ups: Arc<FollowUps>,
     auditor: audit::Auditor,
 }
 
-impl<W: ClusterWorld> Service<W> {
+impl Service {
     pub(crate) fn new(
-        context: Arc<NodeContext<W>>,
+        context: Arc<NodeContext>,
         admission: Arc<Admission>,
-        workers: &WorkerStatus<W>,
+        workers: &WorkerStatus,
         migrations: Arc<Migrations>,
     ) -> Self {
         let follow_ups = FollowUps::new(context.clone(), workers.hints.clone());

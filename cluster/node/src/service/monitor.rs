@@ -10,7 +10,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use engine::world::{Clock, Disk, Space};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Disk, Space, World};
 
 use super::backups::Backups;
 use super::statistics::RequestStatistics;
@@ -21,14 +22,13 @@ use crate::context::{NodeContext, Outcome};
 use crate::coordinator::Obstacles;
 use crate::kinds::documents::{Migrations, index_status};
 use crate::limits::{MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};
-use crate::metadata::{Group, GroupStatus, Keyspaces};
+use crate::metadata::{GroupStatus, Keyspaces};
 use crate::outcome::Error;
 use crate::replica::{HUNG_AFTER, disk_fault};
 use crate::status;
 use crate::vitals::Vitals;
 use crate::wire::{ClientHot, Fact, HotState};
 use crate::workers::WorkerStatus;
-use crate::world::ClusterWorld;
 
 /// How long a health check waits for the disk to report its free space.
 const SPACE_TIMEOUT: Duration = Duration::from_millis(250);
@@ -67,19 +67,19 @@ impl Health {
 }
 
 /// A read-only view of the node's components.
-pub(crate) struct Monitor<W: ClusterWorld> {
-    pub(super) context: Arc<NodeContext<W>>,
+pub(crate) struct Monitor {
+    pub(super) context: Arc<NodeContext>,
     pub(super) admission: Arc<Admission>,
-    pub(super) workers: WorkerStatus<W>,
-    pub(super) backups: Arc<Backups<W>>,
+    pub(super) workers: WorkerStatus,
+    pub(super) backups: Arc<Backups>,
     pub(super) migrations: Arc<Migrations>,
     pub(crate) statistics: Arc<RequestStatistics>,
     /// How often this process has reopened its data.
     pub(crate) reopenings: AtomicU64,
 }
 
-impl<W: ClusterWorld> Handler<NodeStatus, W> for Monitor<W> {
-    async fn handle(&self, _: Call, NodeStatus { probe_micros }: NodeStatus) -> Result<Outcome<Vec<Fact>, W>, Error> {
+impl Handler<NodeStatus> for Monitor {
+    async fn handle(&self, _: Call, NodeStatus { probe_micros }: NodeStatus) -> Result<Outcome<Vec<Fact>>, Error> {
         if probe_micros == 0 {
             return Ok(Outcome::of(Ok(self.facts())));
         }
@@ -100,19 +100,19 @@ impl<W: ClusterWorld> Handler<NodeStatus, W> for Monitor<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<IndexStatus, W> for Monitor<W> {
+impl Handler<IndexStatus> for Monitor {
     async fn handle(
         &self,
         _: Call,
         IndexStatus { keyspace }: IndexStatus,
-    ) -> Result<Outcome<<IndexStatus as Rpc>::Reply, W>, Error> {
+    ) -> Result<Outcome<<IndexStatus as Rpc>::Reply>, Error> {
         let migration = self.migrations.status(&self.context.keyspaces(), &keyspace);
         Ok(Outcome::of(Ok((index_status(&self.context, &keyspace), migration))))
     }
 }
 
-impl<W: ClusterWorld> Handler<MigrationReportRequest, W> for Monitor<W> {
-    async fn handle(&self, call: Call, request: MigrationReportRequest) -> Result<Outcome<MigrationReport, W>, Error> {
+impl Handler<MigrationReportRequest> for Monitor {
+    async fn handle(&self, call: Call, request: MigrationReportRequest) -> Result<Outcome<MigrationReport>, Error> {
         let mut report = self.migrations.report(&self.context.keyspaces(), &request.keyspace);
         if !call.caller.may(Need::Read(&request.keyspace)) {
             report.examples.clear();
@@ -121,8 +121,8 @@ impl<W: ClusterWorld> Handler<MigrationReportRequest, W> for Monitor<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<ClientHot, W> for Monitor<W> {
-    async fn handle(&self, call: Call, _: ClientHot) -> Result<Outcome<HotState, W>, Error> {
+impl Handler<ClientHot> for Monitor {
+    async fn handle(&self, call: Call, _: ClientHot) -> Result<Outcome<HotState>, Error> {
         let mut state = self.statistics.hot_state(&self.context);
         for count in &mut state.most {
             count.key.iter_mut().for_each(|key| call.caller.redact_key(&count.keyspace, key));
@@ -131,7 +131,7 @@ impl<W: ClusterWorld> Handler<ClientHot, W> for Monitor<W> {
     }
 }
 
-impl<W: ClusterWorld> Monitor<W> {
+impl Monitor {
     fn facts(&self) -> Vec<Fact> {
         let context = &self.context;
         let coordinator = self.context.coordinator();

@@ -4,23 +4,20 @@
 
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, probe};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::Call;
 use crate::context::NodeContext;
+use crate::metadata::Answer;
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Answer, Group};
 use crate::outcome::{Error, ErrorCode};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 const POLL: Duration = Duration::from_millis(10);
 
 /// Does nothing if no keyspace of this name was dropped.
-pub(super) async fn release<W: ClusterWorld>(
-    (context, group): (&NodeContext<W>, &Group<W>),
-    call: &Call,
-    name: &str,
-) -> Result<(), Error> {
+pub(super) async fn release((context, group): (&NodeContext, &Group), call: &Call, name: &str) -> Result<(), Error> {
     let deadline = context.world.clock().now() + call.timeout / 2;
     // The request's own number is for the command that follows.
     let number = (xxhash_rust::xxh3::xxh3_64(&call.client.0.to_le_bytes()), call.request);
@@ -53,11 +50,7 @@ pub(super) async fn release<W: ClusterWorld>(
     }
 }
 
-async fn applied_by<W: ClusterWorld>(
-    (context, group): (&NodeContext<W>, &Group<W>),
-    member: NodeId,
-    deadline: Instant,
-) -> Option<u64> {
+async fn applied_by((context, group): (&NodeContext, &Group), member: NodeId, deadline: Instant) -> Option<u64> {
     if member == context.config.node {
         return Some(group.view().status.applied);
     }

@@ -5,10 +5,10 @@ use super::handler::{Call, Handler};
 use crate::api::{AwaitTransaction, ExchangeMarks, MarksSeen, PhaseReply};
 use crate::context::{NodeContext, Outcome};
 use crate::outcome::Error;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
-impl<W: ClusterWorld> Handler<AwaitTransaction, W> for NodeContext<W> {
-    async fn handle(&self, call: Call, request: AwaitTransaction) -> Result<Outcome<PhaseReply, W>, Error> {
+impl Handler<AwaitTransaction> for NodeContext {
+    async fn handle(&self, call: Call, request: AwaitTransaction) -> Result<Outcome<PhaseReply>, Error> {
         if !call.is_forwarded {
             return Err(Error::invalid_request("only a node may send this request"));
         }
@@ -16,8 +16,8 @@ impl<W: ClusterWorld> Handler<AwaitTransaction, W> for NodeContext<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<ExchangeMarks, W> for NodeContext<W> {
-    async fn handle(&self, call: Call, request: ExchangeMarks) -> Result<Outcome<MarksSeen, W>, Error> {
+impl Handler<ExchangeMarks> for NodeContext {
+    async fn handle(&self, call: Call, request: ExchangeMarks) -> Result<Outcome<MarksSeen>, Error> {
         let caller = u16::try_from(call.client.0).ok().filter(|_| call.is_forwarded).map(NodeId);
         let caller = caller.ok_or_else(|| Error::invalid_request("only a node exchanges marks"))?;
         let mut marks = self.witness.marks();

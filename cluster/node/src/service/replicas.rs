@@ -10,13 +10,13 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use engine::world::{Clock, Tasks, linger};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Tasks, World, linger};
 
 use super::Admission;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::message::{Header, Message, ReplicaReply, ReplicaRequest};
-use crate::metadata::Group;
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::{is_point_read, outdated, serve_batch, serve_replica};
@@ -30,15 +30,15 @@ use crate::world::{ClusterWorld, Network, NodeId, Peer};
 const METADATA_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// See the module.
-pub(crate) struct ReplicaService<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(crate) struct ReplicaService {
+    context: Arc<NodeContext>,
     admission: Arc<Admission>,
     repairs: Arc<Repairs>,
     recent_writes: Mutex<RecentRequests>,
 }
 
-impl<W: ClusterWorld> ReplicaService<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>, admission: Arc<Admission>, repairs: Arc<Repairs>) -> Self {
+impl ReplicaService {
+    pub(crate) fn new(context: Arc<NodeContext>, admission: Arc<Admission>, repairs: Arc<Repairs>) -> Self {
         Self { context, admission, repairs, recent_writes: Mutex::default() }
     }
 
@@ -126,7 +126,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
         from: NodeId,
         header: &Header,
         request: &ReplicaRequest,
-    ) -> Result<Arc<Coordinator<W>>, Box<ReplicaReply>> {
+    ) -> Result<Arc<Coordinator>, Box<ReplicaReply>> {
         let coordinator = self.resolve(from, header, request).await.map_err(|failure| self.refusal(failure))?;
         // Compare with the coordinator that serves: another thread may have advanced the epoch just now.
         let own_epoch = coordinator.placement().epoch();
@@ -143,7 +143,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
         from: NodeId,
         header: &Header,
         request: &ReplicaRequest,
-    ) -> Result<Arc<Coordinator<W>>, Error> {
+    ) -> Result<Arc<Coordinator>, Error> {
         let context = &self.context;
         context.check_not_diverged()?;
         if let Some(group) = context.group.as_ref().filter(|group| is_behind(group, header)) {
@@ -177,7 +177,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
     }
 
     /// Waits briefly for the metadata that the sender has. The request is answered either way.
-    async fn catch_up(&self, group: &Group<W>, from: NodeId, header: &Header) {
+    async fn catch_up(&self, group: &Group, from: NodeId, header: &Header) {
         let context = &self.context;
         let _ = context.wait_for_cluster(METADATA_TIMEOUT).await;
         if !context.observe_epoch(from, header.cluster, header.epoch) {
@@ -221,6 +221,6 @@ fn applies_retention(request: &ReplicaRequest) -> bool {
 }
 
 /// Whether the sender knows of a cluster, an epoch or a keyspace that this node does not.
-fn is_behind<W: ClusterWorld>(group: &Group<W>, header: &Header) -> bool {
+fn is_behind(group: &Group, header: &Header) -> bool {
     header.epoch > group.placement().epoch() || header.keyspace.is_some_and(|(keyspace, _)| !group.can_place(keyspace))
 }

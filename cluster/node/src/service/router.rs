@@ -19,25 +19,24 @@ use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
 use crate::service::handler::{Call, Handler};
 use crate::workers::WorkerStatus;
-use crate::world::ClusterWorld;
 
 /// One handler for each group of requests.
-pub(crate) struct Handlers<W: ClusterWorld> {
-    pub(super) data: Arc<DataService<W>>,
-    batches: Batches<W>,
-    transactions: TransactionService<W>,
-    pub(crate) monitor: Monitor<W>,
-    pub(crate) backups: Arc<Backups<W>>,
-    admin: Admin<W>,
+pub(crate) struct Handlers {
+    pub(super) data: Arc<DataService>,
+    batches: Batches,
+    transactions: TransactionService,
+    pub(crate) monitor: Monitor,
+    pub(crate) backups: Arc<Backups>,
+    admin: Admin,
 }
 
-impl<W: ClusterWorld> Handlers<W> {
+impl Handlers {
     pub(super) fn new(
-        context: &Arc<NodeContext<W>>,
+        context: &Arc<NodeContext>,
         admission: &Arc<Admission>,
-        workers: &WorkerStatus<W>,
+        workers: &WorkerStatus,
         migrations: Arc<Migrations>,
-        follow_ups: Arc<FollowUps<W>>,
+        follow_ups: Arc<FollowUps>,
     ) -> Self {
         let statistics = Arc::new(RequestStatistics::default());
         let backups = Arc::new(Backups::new(context.clone()));
@@ -65,7 +64,7 @@ impl<W: ClusterWorld> Handlers<W> {
     }
 
     /// Executes a request. All but the most frequent are boxed, to keep their future small.
-    pub(super) async fn call(&self, call: Call, request: Request) -> Outcome<Reply, W> {
+    pub(super) async fn call(&self, call: Call, request: Request) -> Outcome<Reply> {
         probe(request.probe_name());
         // A script may use a single node as soon as it has started.
         if let Some(group) = self.admin.context.group.as_ref().filter(|group| group.is_about_to_bootstrap()) {
@@ -103,10 +102,6 @@ impl<W: ClusterWorld> Handlers<W> {
     }
 }
 
-pub(super) async fn dispatch<R: Rpc, W: ClusterWorld>(
-    handler: &impl Handler<R, W>,
-    call: Call,
-    request: R,
-) -> Outcome<Reply, W> {
+pub(super) async fn dispatch<R: Rpc>(handler: &impl Handler<R>, call: Call, request: R) -> Outcome<Reply> {
     handler.handle(call, request).await.unwrap_or_else(|error| Outcome::of(Err(error))).map(R::into_reply)
 }

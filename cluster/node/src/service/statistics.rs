@@ -4,17 +4,15 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use stormglass_world::{Clock, Instant, World};
 
-use crate::api::Operation;
-use crate::api::Request;
+use crate::api::{Operation, Request};
 use crate::context::{Access, NodeContext, Target};
 use crate::hot::{COUNTED_ONE_IN, Count, Hot, Hottest};
 use crate::outcome::{Error, Reported};
 use crate::ring::PartitionId;
 use crate::system::{Ended, OperationCount, OperationCounters, Operations, Requests, Samples};
 use crate::wire::{HotCount, HotState};
-use crate::world::ClusterWorld;
 
 #[derive(Default)]
 pub(crate) struct RequestStatistics {
@@ -40,14 +38,14 @@ impl Started {
 }
 
 impl RequestStatistics {
-    pub(super) fn begin<W: ClusterWorld>(&self, context: &NodeContext<W>, request: &Request) -> Started {
+    pub(super) fn begin(&self, context: &NodeContext, request: &Request) -> Started {
         let Operation { name, keyspace, access, key } = request.operation();
         let counters = self.operations.of(name, keyspace, |keyspace| context.keyspaces().get(keyspace).is_some());
         Started { counters, access, key: key.cloned(), at: context.world.clock().now() }
     }
 
     /// Records a request's outcome and latency, and the request itself if it was slow.
-    pub(super) fn end<T, W: ClusterWorld>(&self, context: &NodeContext<W>, started: Started, completed: &Reported<T>) {
+    pub(super) fn end<T>(&self, context: &NodeContext, started: Started, completed: &Reported<T>) {
         let Started { counters, access, key, at } = started;
         let clock = context.world.clock();
         let report = completed.report.as_ref();
@@ -66,13 +64,13 @@ impl RequestStatistics {
     }
 
     /// The requests so far, by keyspace and operation.
-    pub(crate) fn operations<W: ClusterWorld>(&self, context: &NodeContext<W>) -> Vec<OperationCount> {
+    pub(crate) fn operations(&self, context: &NodeContext) -> Vec<OperationCount> {
         let keyspaces = context.keyspaces();
         self.operations.counts(|keyspace| keyspaces.get(keyspace).is_some())
     }
 
     /// Counts a request in the hot key statistics, if it is sampled.
-    pub(super) fn record_access<W: ClusterWorld>(&self, target: &Target<W>, key: &Bytes, access: Access) {
+    pub(super) fn record_access(&self, target: &Target, key: &Bytes, access: Access) {
         if self.hot.is_counted() {
             let coordinator = &target.coordinator;
             let placement = target.coordinator.placement();
@@ -83,7 +81,7 @@ impl RequestStatistics {
     }
 
     /// This node's hot keys and partitions. Those of dropped and truncated keyspaces are left out.
-    pub(super) fn hot_state<W: ClusterWorld>(&self, context: &NodeContext<W>) -> HotState {
+    pub(super) fn hot_state(&self, context: &NodeContext) -> HotState {
         let Hottest { keys, partitions, counted, period } = self.hot.hottest(context.world.clock().now());
         let keyspaces = context.keyspaces();
         let entry = |keyspace: u32, key: Option<Bytes>, partition: PartitionId, count: Count| {

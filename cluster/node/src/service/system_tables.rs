@@ -9,22 +9,22 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use engine::world::Clock;
 use engine::{Backlog, Statistics};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
+use stormglass_group::Group;
+use stormglass_world::{Clock, World};
 
 use super::monitor::Monitor;
 use super::{Call, Handler};
 use crate::api::SystemTable;
 use crate::context::Outcome;
 use crate::metadata::command::Request;
-use crate::metadata::{Answer, Change, Group};
+use crate::metadata::{Answer, Change};
 use crate::outcome::Error;
 use crate::status;
 use crate::system::{SYSTEM_TABLES, Sample, Totals, add_key};
 use crate::wire::{HotState, RepairState};
-use crate::world::ClusterWorld;
 
 /// The timeout for probing whether other nodes accept writes.
 const PROBE: Duration = Duration::from_millis(500);
@@ -33,15 +33,15 @@ const PROBE: Duration = Duration::from_millis(500);
 const CHANGES_MAX: usize = 300;
 const CHANGE_LENGTH_MAX: usize = 300;
 
-impl<W: ClusterWorld> Handler<SystemTable, W> for Monitor<W> {
-    async fn handle(&self, call: Call, request: SystemTable) -> Result<Outcome<(String, Vec<Value>), W>, Error> {
+impl Handler<SystemTable> for Monitor {
+    async fn handle(&self, call: Call, request: SystemTable) -> Result<Outcome<(String, Vec<Value>)>, Error> {
         let mut rows = self.rows_of(&request).await?;
         call.caller.redact(&request.table, &mut rows);
         Ok(Outcome::of(Ok((request.table, rows))))
     }
 }
 
-impl<W: ClusterWorld> Monitor<W> {
+impl Monitor {
     /// The rows of a system table.
     async fn rows_of(&self, ask: &SystemTable) -> Result<Vec<Value>, Error> {
         let coordinator = self.context.coordinator();
@@ -202,11 +202,7 @@ impl<W: ClusterWorld> Monitor<W> {
 }
 
 /// The metadata changes after Raft log index `entry`, oldest first, excluding consistency checks.
-async fn changes_after<W: ClusterWorld>(
-    group: &Group<W>,
-    entry: u64,
-    marks_restricted: bool,
-) -> Result<Vec<Value>, Error> {
+async fn changes_after(group: &Group, entry: u64, marks_restricted: bool) -> Result<Vec<Value>, Error> {
     let mut rows = Vec::new();
     let mut after = format!("change/{entry:016}");
     loop {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use stormglass_world::{Clock, World};
 
 use super::data::{DataService, require, route};
 use super::{Call, Handler};
@@ -23,11 +23,10 @@ use crate::outcome::{Error, ErrorCode, Level};
 use crate::replication::feed;
 use crate::replication::transactions::{self, Idempotency, Plan, not_applied};
 use crate::workers::Builds;
-use crate::world::ClusterWorld;
 
-pub(super) struct TransactionService<W: ClusterWorld> {
-    pub(super) context: Arc<NodeContext<W>>,
-    pub(super) data: Arc<DataService<W>>,
+pub(super) struct TransactionService {
+    pub(super) context: Arc<NodeContext>,
+    pub(super) data: Arc<DataService>,
     pub(super) builds: Arc<Builds>,
 }
 
@@ -47,8 +46,8 @@ pub(super) fn idempotency(call: &Call, request: &TransactRequest) -> Result<Opti
     Idempotency::new(call.caller.name(), key, &asked.into_bytes()).map(Some)
 }
 
-impl<W: ClusterWorld> TransactionService<W> {
-    async fn resolve(&self, call: &Call, item: RegisterRequest) -> Result<(Target<W>, RegisterCommand), Error> {
+impl TransactionService {
+    async fn resolve(&self, call: &Call, item: RegisterRequest) -> Result<(Target, RegisterCommand), Error> {
         let RegisterRequest { keyspace, level, mut command } = item;
         limits::check_key(&command.key)?;
         command.check_requirements()?;
@@ -74,8 +73,8 @@ impl<W: ClusterWorld> TransactionService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<TransactRequest, W> for TransactionService<W> {
-    async fn handle(&self, call: Call, request: TransactRequest) -> Result<Outcome<TransactReply, W>, Error> {
+impl Handler<TransactRequest> for TransactionService {
+    async fn handle(&self, call: Call, request: TransactRequest) -> Result<Outcome<TransactReply>, Error> {
         let clock = self.context.world.clock();
         let deadline = clock.now() + call.timeout;
         if !(1..=MAX_TRANSACTION_ITEMS).contains(&request.items.len()) {
@@ -104,8 +103,8 @@ impl<W: ClusterWorld> Handler<TransactRequest, W> for TransactionService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<ReadFeed, W> for TransactionService<W> {
-    async fn handle(&self, call: Call, request: ReadFeed) -> Result<Outcome<FeedPage, W>, Error> {
+impl Handler<ReadFeed> for TransactionService {
+    async fn handle(&self, call: Call, request: ReadFeed) -> Result<Outcome<FeedPage>, Error> {
         let deadline = self.context.world.clock().now() + call.timeout;
         let route = route(&call, request.keyspace.clone(), Level::OF_KEYSPACE, Access::Read);
         let target = self.context.resolve(route).await?;
@@ -117,8 +116,8 @@ impl<W: ClusterWorld> Handler<ReadFeed, W> for TransactionService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<BuildStatus, W> for TransactionService<W> {
-    async fn handle(&self, call: Call, request: BuildStatus) -> Result<Outcome<BuildReport, W>, Error> {
+impl Handler<BuildStatus> for TransactionService {
+    async fn handle(&self, call: Call, request: BuildStatus) -> Result<Outcome<BuildReport>, Error> {
         let (context, catalog) = (&self.context, self.context.keyspaces());
         let leader = context.group.as_ref().and_then(|group| group.view().status.leader);
         let mut report = match leader.filter(|leader| *leader != context.config.node && !call.is_forwarded) {

@@ -1,8 +1,8 @@
 //! A node's status as an ordered list of name-value pairs. Newer nodes can add entries, and older clients can still display
 //! them.
 
-use engine::world::World;
 use engine::{Db, Durability};
+use stormglass_world::AnyWorld;
 
 use crate::config::NodeConfig;
 use crate::metrics::Metrics;
@@ -15,10 +15,10 @@ pub(crate) fn data_bytes(engine: &engine::Statistics) -> u64 {
 }
 
 /// The entries of `stormglass status`, in display order.
-pub(crate) fn facts<W: World>(
+pub(crate) fn facts(
     config: &NodeConfig,
     placement: &Placement,
-    db: &Db<W>,
+    db: &Db<AnyWorld>,
     disk_fault: Option<String>,
     metrics: &Metrics,
 ) -> Vec<Fact> {

@@ -13,13 +13,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Limit, probe};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::internal_keys;
-use crate::metadata::{Feed, Group, TRANSACTIONS};
+use crate::metadata::{Feed, TRANSACTIONS};
 use crate::outcome::Error;
 use crate::register::Upkeep;
 use crate::replica::Due;
@@ -27,7 +28,6 @@ use crate::replication::Store;
 use crate::replication::transactions::finish_abandoned;
 use crate::rpc::together;
 use crate::versioning::Stamp;
-use crate::world::ClusterWorld;
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between passes over the agenda", 400, 20);
 
@@ -50,9 +50,9 @@ const RETENTION_INTERVAL_MAX: Duration = Duration::from_secs(300);
 /// A keyspace id and a key.
 type Row = (u32, Bytes);
 
-pub(crate) struct Agenda<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
-    group: Group<W>,
+pub(crate) struct Agenda {
+    context: Arc<NodeContext>,
+    group: Group,
     /// The rows of the last pass, and for how many passes each has had this stamp.
     seen: BTreeMap<Row, (Stamp, u32)>,
     /// When the retention of each keyspace's feed was last applied.
@@ -69,12 +69,12 @@ struct Pass {
     has_more: bool,
 }
 
-impl<W: ClusterWorld> Agenda<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
+impl Agenda {
+    pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
         Self { context, group, seen: BTreeMap::new(), retained: BTreeMap::new() }
     }
 
-    async fn scan(&self, coordinator: &Coordinator<W>, pass: &mut Pass) {
+    async fn scan(&self, coordinator: &Coordinator, pass: &mut Pass) {
         let (placement, replica) = (coordinator.placement(), coordinator.replica());
         let has_records = replica.model().is_internal();
         // An entry that is due at once has the time 0.
@@ -112,7 +112,7 @@ impl<W: ClusterWorld> Agenda<W> {
         }
     }
 
-    fn check_retention(&mut self, coordinator: &Coordinator<W>, feed: Feed) {
+    fn check_retention(&mut self, coordinator: &Coordinator, feed: Feed) {
         let (placement, now) = (coordinator.placement(), self.context.world.clock().now());
         let Some(interval) = feed.retention().map(|retention| (retention / 4).min(RETENTION_INTERVAL_MAX)) else {
             return;
@@ -125,7 +125,7 @@ impl<W: ClusterWorld> Agenda<W> {
     }
 }
 
-impl<W: ClusterWorld> Worker for Agenda<W> {
+impl Worker for Agenda {
     const NAME: &str = "agenda";
 
     async fn step(&mut self) -> Next {

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 pub(crate) use self::status::Repairs;
 use super::{Next, Worker};
@@ -25,7 +25,7 @@ use crate::message::ReplicaRequest;
 use crate::repair::Pass;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::versioning::Stamp;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// Rows younger than this are excluded, since they may still be in flight to some replicas.
 const IN_FLIGHT: Duration = Duration::from_secs(2);
@@ -58,12 +58,12 @@ struct Heard {
 }
 
 /// See the module. One step is one pass over all local partitions.
-pub(crate) struct AntiEntropy<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
+pub(crate) struct AntiEntropy {
+    pub(crate) context: Arc<NodeContext>,
     pub(crate) repairs: Arc<Repairs>,
 }
 
-impl<W: ClusterWorld> Worker for AntiEntropy<W> {
+impl Worker for AntiEntropy {
     const NAME: &str = "anti-entropy";
 
     async fn start(&mut self) -> Next {
@@ -86,7 +86,7 @@ impl<W: ClusterWorld> Worker for AntiEntropy<W> {
     }
 }
 
-impl<W: ClusterWorld> AntiEntropy<W> {
+impl AntiEntropy {
     /// Repairs all local partitions. Returns early if a new pass is requested.
     async fn pass_over_all(&self, begun: u64) {
         let mut heard = Heard::default();
@@ -128,7 +128,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
     }
 
     /// The record of a repair that could not run.
-    fn blocked(&self, coordinator: &Coordinator<W>, partition: PartitionId, obstacle: &str) -> Pass {
+    fn blocked(&self, coordinator: &Coordinator, partition: PartitionId, obstacle: &str) -> Pass {
         let equal_micros = self.repairs.equal_micros(coordinator, partition);
         let ended_micros = coordinator.replica().guarded_time().micros;
         Pass { equal_micros, ended_micros, obstacle: obstacle.to_string(), ..Pass::default() }
@@ -148,7 +148,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
     }
 
     /// Whether this node leads a partition's repair: no more preferred replica responds. Moving partitions are skipped until they arrive.
-    async fn leads(&self, coordinator: &Coordinator<W>, partition: PartitionId, heard: &mut Heard) -> bool {
+    async fn leads(&self, coordinator: &Coordinator, partition: PartitionId, heard: &mut Heard) -> bool {
         let node = self.context.config.node;
         let placement = coordinator.placement();
         let replicas = placement.replicas(partition);
@@ -172,7 +172,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
     /// Repairs a whole partition; `None` if the repair must be restarted.
     async fn make_equal(
         &self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         (partition, leads): (PartitionId, bool),
         heard: &mut Heard,
         begun: u64,
@@ -238,7 +238,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
     }
 
     /// The next tombstone GC watermark of a partition; 0 if there are no old tombstones or its replicas are changing.
-    fn next_watermark(&self, coordinator: &Coordinator<W>, partition: PartitionId) -> u64 {
+    fn next_watermark(&self, coordinator: &Coordinator, partition: PartitionId) -> u64 {
         let placement = coordinator.placement();
         let changes = |node: &NodeId| placement.is_filling(*node, placement.disk(*node).number);
         let old_deletions = self.repairs.old_deletions((placement.keyspace(), partition));

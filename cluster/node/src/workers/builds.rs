@@ -12,19 +12,18 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Limit, probe};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use super::{Next, Worker};
 use crate::api::{BuildReport, DuplicateKeys, GetReply};
 use crate::context::NodeContext;
 use crate::coordinator::{Listed, Listing};
-use crate::metadata::Group;
 use crate::metadata::command::{Command, Request};
 use crate::outcome::{Error, Level};
 use crate::replication::transactions::claims::Claims;
 use crate::replication::{Store, scan};
 use crate::rpc::together;
-use crate::world::ClusterWorld;
 
 const PAGE_ROWS: Limit<usize> = Limit::new("rows in a page of a build", 200, 2);
 const AT_ONCE: usize = 32;
@@ -81,13 +80,13 @@ fn without_advice(message: &str) -> String {
     format!("it needs all replicas: {}", message.split("; try ").next().unwrap_or_default())
 }
 
-pub(crate) struct Builder<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
-    pub(crate) group: Group<W>,
+pub(crate) struct Builder {
+    pub(crate) context: Arc<NodeContext>,
+    pub(crate) group: Group,
     pub(crate) builds: Arc<Builds>,
 }
 
-impl<W: ClusterWorld> Worker for Builder<W> {
+impl Worker for Builder {
     const NAME: &str = "builds";
 
     async fn step(&mut self) -> Next {
@@ -125,7 +124,7 @@ impl<W: ClusterWorld> Worker for Builder<W> {
     }
 }
 
-impl<W: ClusterWorld> Builder<W> {
+impl Builder {
     /// Does one page, and decides when the next is due.
     async fn advance(&self, of: (u32, u32), job: Job, progress: &mut Progress) {
         let clock = self.context.world.clock();

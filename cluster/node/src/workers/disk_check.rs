@@ -17,18 +17,18 @@ mod rows;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, Rng, probe};
 use serde::de::DeserializeOwned;
+use stormglass_group::Group;
+use stormglass_world::{Clock, Instant, Rng, World, probe};
 
 use super::incarnation::Incarnation;
 use super::{Next, Worker};
 use crate::Feature;
 use crate::context::NodeContext;
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Answer, Clearance, Group, Member, Started};
+use crate::metadata::{Answer, Clearance, Member, Started};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::SPEAK_VERSION;
-use crate::world::ClusterWorld;
 
 /// How long requests wait for the metadata group to confirm the disk after startup. An election takes up to two seconds.
 pub(crate) const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
@@ -52,7 +52,7 @@ fn is_unanswered(error: &Error) -> bool {
 }
 
 /// Chooses the incarnation to announce, and persists it first.
-async fn begin<W: ClusterWorld>(context: &NodeContext<W>, group: &Group<W>, token: u64) -> Incarnation {
+async fn begin(context: &NodeContext, group: &Group, token: u64) -> Incarnation {
     let db = context.coordinator().replica().db().clone();
     let opening = Incarnation { disk: group.view().status.disk, number: group.starts(), token, is_recorded: false };
     persist(
@@ -62,7 +62,7 @@ async fn begin<W: ClusterWorld>(context: &NodeContext<W>, group: &Group<W>, toke
     .await
 }
 
-async fn persist<W: ClusterWorld>(context: &NodeContext<W>, start: Incarnation) -> Incarnation {
+async fn persist(context: &NodeContext, start: Incarnation) -> Incarnation {
     while start.store(&context.db()).await.is_err() {
         probe("disk check: storing an incarnation is retried");
         context.sleep(PAUSE).await;
@@ -71,9 +71,9 @@ async fn persist<W: ClusterWorld>(context: &NodeContext<W>, start: Incarnation) 
 }
 
 /// Announces this incarnation to the metadata group, and retries until it is recorded.
-pub(crate) struct DiskCheck<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
-    group: Group<W>,
+pub(crate) struct DiskCheck {
+    context: Arc<NodeContext>,
+    group: Group,
     /// The client id for requests to the group, and the request numbers of announcements and of address changes.
     client: u64,
     number: u64,
@@ -88,8 +88,8 @@ pub(crate) struct DiskCheck<W: ClusterWorld> {
     ids: Rng,
 }
 
-impl<W: ClusterWorld> DiskCheck<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
+impl DiskCheck {
+    pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
         let client = context.world.rng("started").next_u64();
         let ids = context.world.rng("rollbacks");
         Self {
@@ -209,7 +209,7 @@ impl<W: ClusterWorld> DiskCheck<W> {
     }
 }
 
-impl<W: ClusterWorld> Worker for DiskCheck<W> {
+impl Worker for DiskCheck {
     const NAME: &str = "disk check";
 
     async fn step(&mut self) -> Next {

@@ -5,35 +5,34 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::time::Duration;
 
-use engine::world::{World, probe};
 use engine::{Batch, Db, ScanLimits};
+use stormglass_group::Group;
+use stormglass_world::{AnyWorld, probe};
 
 use super::{Next, Worker};
-use crate::metadata::Group;
 use crate::replica::{
     DroppedIds, GcWatermarks, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace,
 };
 use crate::ring::PartitionId;
-use crate::world::ClusterWorld;
 
 /// The retry delay after a failed deletion. A full disk may regain space, and a corrupt block may be rebuilt.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// See the module.
-pub(crate) struct DroppedKeyspaces<W: ClusterWorld> {
-    db: Db<W>,
-    group: Group<W>,
+pub(crate) struct DroppedKeyspaces {
+    db: Db<AnyWorld>,
+    group: Group,
     dropped: DroppedIds,
     deleted: BTreeSet<u32>,
 }
 
-impl<W: ClusterWorld> DroppedKeyspaces<W> {
-    pub(crate) fn new(db: Db<W>, group: Group<W>, dropped: DroppedIds) -> Self {
+impl DroppedKeyspaces {
+    pub(crate) fn new(db: Db<AnyWorld>, group: Group, dropped: DroppedIds) -> Self {
         Self { db, group, dropped, deleted: BTreeSet::new() }
     }
 }
 
-impl<W: ClusterWorld> Worker for DroppedKeyspaces<W> {
+impl Worker for DroppedKeyspaces {
     const NAME: &str = "dropped keyspaces";
 
     async fn step(&mut self) -> Next {
@@ -51,7 +50,7 @@ impl<W: ClusterWorld> Worker for DroppedKeyspaces<W> {
     }
 }
 
-async fn forget<W: World>(db: &Db<W>, keyspace: u32) -> Result<(), engine::Error> {
+async fn forget(db: &Db<AnyWorld>, keyspace: u32) -> Result<(), engine::Error> {
     let first = |keyspace| engine_key(keyspace, PartitionId(0), &[]);
     let from = first(keyspace);
     let until = first(keyspace + 1);

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use stormglass_world::{Clock, Instant, World};
 use tokio::sync::Mutex;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
@@ -47,23 +47,23 @@ impl GossipInbox {
 }
 
 /// See the module.
-pub(crate) struct FailureDetector<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(crate) struct FailureDetector {
+    context: Arc<NodeContext>,
     inbox: Arc<GossipInbox>,
     swim: Swim,
     announces_at: Instant,
     logged_down: BTreeSet<NodeId>,
 }
 
-impl<W: ClusterWorld> FailureDetector<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>, inbox: Arc<GossipInbox>) -> Self {
+impl FailureDetector {
+    pub(crate) fn new(context: Arc<NodeContext>, inbox: Arc<GossipInbox>) -> Self {
         let clock = context.world.clock();
         let swim = Swim::new(context.config.node, clock.wall().micros, &mut context.world.rng("presence"));
         Self { announces_at: clock.now(), context, inbox, swim, logged_down: BTreeSet::new() }
     }
 }
 
-impl<W: ClusterWorld> Worker for FailureDetector<W> {
+impl Worker for FailureDetector {
     const NAME: &str = "failure detector";
 
     async fn step(&mut self) -> Next {

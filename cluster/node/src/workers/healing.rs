@@ -15,7 +15,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use engine::QuarantinedBlock;
-use engine::world::{Clock, Tasks, probe};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Tasks, World, probe};
 
 use super::recheck::Recheck;
 use crate::context::NodeContext;
@@ -24,7 +25,7 @@ use crate::healing::{Content, region, sources};
 use crate::hints::Hints;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Answer, Conflict, Group, Keyspaces, Plan};
+use crate::metadata::{Answer, Conflict, Keyspaces, Plan};
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::rebuild::{Candidates, Replacement};
 use crate::replica::{
@@ -34,7 +35,7 @@ use crate::replica::{
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::startup::ownership;
 use crate::wire::ReplicaFill;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// For a request to the metadata group, or for a page. Doubled for each further attempt at a page.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -57,9 +58,9 @@ pub(super) struct Healer {
 }
 
 /// One pass over all quarantined ranges.
-struct Pass<'a, W: ClusterWorld> {
-    context: &'a Arc<NodeContext<W>>,
-    group: &'a Group<W>,
+struct Pass<'a> {
+    context: &'a Arc<NodeContext>,
+    group: &'a Group,
     hints: &'a Hints,
     keyspaces: Arc<Keyspaces>,
     accepts_loss: bool,
@@ -69,9 +70,9 @@ struct Pass<'a, W: ClusterWorld> {
 
 impl Healer {
     /// Rebuilds what it can, and returns the first obstacle. No scrub may run meanwhile: its findings would not be fenced.
-    pub(super) async fn heal<W: ClusterWorld>(
+    pub(super) async fn heal(
         &mut self,
-        context: &Arc<NodeContext<W>>,
+        context: &Arc<NodeContext>,
         hints: &Hints,
         blocks: &[QuarantinedBlock],
         accepts_loss: bool,
@@ -121,7 +122,7 @@ impl Healer {
     }
 
     /// Deletes the index entries that were unreadable when their rows were rebuilt. After a failure, the next call tries again.
-    pub(super) async fn sweep_indexes<W: ClusterWorld>(&mut self, context: &NodeContext<W>) {
+    pub(super) async fn sweep_indexes(&mut self, context: &NodeContext) {
         let Some(group) = &context.group else { return };
         if self.is_swept || group.view().status.epoch == 0 {
             return;
@@ -137,7 +138,7 @@ impl Healer {
     }
 
     /// Ensures that this node has applied an epoch after `served_in`.
-    async fn fence<W: ClusterWorld>(&mut self, context: &NodeContext<W>, group: &Group<W>) -> Result<(), String> {
+    async fn fence(&mut self, context: &NodeContext, group: &Group) -> Result<(), String> {
         let clock = context.world.clock();
         let after_epoch = self.served_in;
         if group.placement().epoch() <= after_epoch {
@@ -171,16 +172,15 @@ fn indexed_keyspaces(keyspaces: &Keyspaces) -> impl Iterator<Item = u32> {
     names.filter_map(|name| Some(keyspaces.get(name)?.id))
 }
 
-impl<W: ClusterWorld> Pass<'_, W> {
+impl Pass<'_> {
     fn layout(&self) -> BTreeMap<u32, Content> {
         let rows = self.keyspaces.numbers().map(|(id, _)| id).chain([DATA_KEYSPACE]).map(|id| (id, Content::Rows(id)));
         // Any named keyspace may have an agenda.
-        let entries =
-            self.keyspaces.numbers().map(|(id, _)| (Replica::<W>::index_prefix(id), Content::IndexEntries(id)));
+        let entries = self.keyspaces.numbers().map(|(id, _)| (Replica::index_prefix(id), Content::IndexEntries(id)));
         rows.chain(entries).chain([(SYSTEM_KEYSPACE, Content::System)]).collect()
     }
 
-    fn coordinator(&self, keyspace: u32) -> Result<Arc<Coordinator<W>>, String> {
+    fn coordinator(&self, keyspace: u32) -> Result<Arc<Coordinator>, String> {
         self.context.coordinator_for(keyspace).ok_or_else(|| format!("keyspace {keyspace} is unavailable"))
     }
 
@@ -288,7 +288,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
     /// A page, or a reply that names a newer epoch.
     async fn read_page(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         node: NodeId,
         request: &ReplicaRequest,
     ) -> Result<ReplicaReply, Error> {
@@ -343,7 +343,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
 }
 
 /// Builds the indexes of a keyspace whose catalogue was lost. The regular builder wakes only when keyspaces change.
-async fn build_indexes<W: ClusterWorld>(context: Arc<NodeContext<W>>, group: Group<W>, keyspace: u32) {
+async fn build_indexes(context: Arc<NodeContext>, group: Group, keyspace: u32) {
     let keyspaces = group.keyspaces();
     let clock = context.world.clock();
     let Some(name) = keyspaces.name_of(keyspace) else { return };

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, probe};
+use stormglass_world::{Clock, World, probe};
 
 use super::{Next, Status, Worker};
 use crate::context::NodeContext;
@@ -22,7 +22,7 @@ use crate::hints::{Hint, Hints, Of, Page};
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::wire::{ReplicaHints, ReplicaRow};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// The window in which hints are batched into one write.
 const BATCH_WINDOW: Duration = Duration::from_millis(20);
@@ -38,12 +38,12 @@ const PAGE_TIMEOUT: Duration = Duration::from_secs(4);
 const PAGE_BYTES: usize = 256 << 10;
 
 /// Persists hints in batches.
-pub(crate) struct HintWriter<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
+pub(crate) struct HintWriter {
+    pub(crate) context: Arc<NodeContext>,
     pub(crate) hints: Arc<Hints>,
 }
 
-impl<W: ClusterWorld> Worker for HintWriter<W> {
+impl Worker for HintWriter {
     const NAME: &str = "storing hints";
 
     async fn start(&mut self) -> Next {
@@ -67,12 +67,12 @@ impl<W: ClusterWorld> Worker for HintWriter<W> {
 }
 
 /// Replays hints to nodes that are back up.
-pub(crate) struct HintReplay<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
+pub(crate) struct HintReplay {
+    pub(crate) context: Arc<NodeContext>,
     pub(crate) hints: Arc<Hints>,
 }
 
-impl<W: ClusterWorld> Worker for HintReplay<W> {
+impl Worker for HintReplay {
     const NAME: &str = "replaying hints";
 
     async fn step(&mut self) -> Next {
@@ -97,7 +97,7 @@ impl Status for Hints {
 /// The target is down again or its hints cannot be read. The replay is retried later.
 struct Later;
 
-impl<W: ClusterWorld> HintReplay<W> {
+impl HintReplay {
     async fn give_to(&self, node: NodeId) -> Result<(), Later> {
         let coordinator = self.context.coordinator();
         let db = self.context.coordinator().replica().db().clone();
@@ -195,7 +195,7 @@ impl<W: ClusterWorld> HintReplay<W> {
 
     async fn tell(
         &self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         node: NodeId,
         rows: Vec<ReplicaRow>,
         beyond: Vec<u32>,

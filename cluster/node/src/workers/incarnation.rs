@@ -5,8 +5,8 @@
 //! recorded, the process announces the next number as its own, and serves only after that.
 
 use engine::Db;
-use engine::world::World;
 use serde::{Deserialize, Serialize};
+use stormglass_world::{AnyWorld, World};
 
 use crate::replica::{store_system_record, system_key};
 
@@ -39,11 +39,11 @@ impl Incarnation {
     }
 
     /// Also returns `None` if the record is unreadable. The fallback, the count of openings, is never too low.
-    pub(super) async fn load<W: World>(db: &Db<W>) -> Option<Self> {
+    pub(super) async fn load(db: &Db<AnyWorld>) -> Option<Self> {
         serde_json::from_slice(&db.get(&system_key(NAME)).await.ok()??.value).ok()
     }
 
-    pub(super) async fn store<W: World>(&self, db: &Db<W>) -> Result<(), engine::Error> {
+    pub(super) async fn store(&self, db: &Db<AnyWorld>) -> Result<(), engine::Error> {
         store_system_record(db, NAME, &serde_json::to_vec(self).expect("an incarnation serializes to JSON")).await
     }
 }

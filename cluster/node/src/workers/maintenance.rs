@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::QuarantinedBlock;
-use engine::world::{Clock, Limit, Rng, Tasks};
+use stormglass_world::{AnyWorld, Clock, Limit, Rng, Tasks, World};
 
 use super::healing::Healer;
 use super::{Next, Status, Worker, spawn, unless_zero};
@@ -21,7 +21,6 @@ use crate::context::NodeContext;
 use crate::hints::Hints;
 use crate::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
 use crate::replica::Refusal;
-use crate::world::ClusterWorld;
 
 const RECLAIM_INTERVAL_MILLIS: Limit<u64> = Limit::new("milliseconds between reclaims of space", 5_000, 100);
 const GC_CLOCK_INTERVAL: Duration = Duration::from_secs(60);
@@ -38,8 +37,8 @@ const HEAL_TIMEOUT: Duration = Duration::from_secs(5);
 const TASKS_MAX: usize = 16;
 
 /// Scrubs and heals a node's tables, for the workers below and for operators.
-pub(crate) struct Maintenance<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(crate) struct Maintenance {
+    context: Arc<NodeContext>,
     hints: Arc<Hints>,
     /// Held while a table is scrubbed, too.
     healer: tokio::sync::Mutex<Healer>,
@@ -54,8 +53,8 @@ struct State {
     obstacle: Option<String>,
 }
 
-impl<W: ClusterWorld> Maintenance<W> {
-    pub(super) fn new(context: Arc<NodeContext<W>>, hints: Arc<Hints>) -> Self {
+impl Maintenance {
+    pub(super) fn new(context: Arc<NodeContext>, hints: Arc<Hints>) -> Self {
         Self { context, hints, healer: Default::default(), state: Mutex::default() }
     }
 
@@ -184,15 +183,15 @@ impl<W: ClusterWorld> Maintenance<W> {
     }
 }
 
-impl<W: ClusterWorld> Status for Maintenance<W> {
+impl Status for Maintenance {
     fn entries(&self) -> Vec<(&'static str, Option<String>)> {
         vec![("corruption", self.corruption()), ("blocks_healed", unless_zero(self.blocks_healed()))]
     }
 }
 
-struct SpaceReclaimer<W: ClusterWorld>(engine::Reclaimer<W>);
+struct SpaceReclaimer(engine::Reclaimer<AnyWorld>);
 
-impl<W: ClusterWorld> Worker for SpaceReclaimer<W> {
+impl Worker for SpaceReclaimer {
     const NAME: &str = "reclaiming space";
 
     async fn start(&mut self) -> Next {
@@ -206,12 +205,12 @@ impl<W: ClusterWorld> Worker for SpaceReclaimer<W> {
     }
 }
 
-struct Scrubber<W: ClusterWorld> {
-    maintenance: Arc<Maintenance<W>>,
+struct Scrubber {
+    maintenance: Arc<Maintenance>,
     rng: Rng,
 }
 
-impl<W: ClusterWorld> Worker for Scrubber<W> {
+impl Worker for Scrubber {
     const NAME: &str = "scrubbing";
 
     async fn start(&mut self) -> Next {
@@ -232,9 +231,9 @@ impl<W: ClusterWorld> Worker for Scrubber<W> {
     }
 }
 
-struct SelfHealing<W: ClusterWorld>(Arc<Maintenance<W>>);
+struct SelfHealing(Arc<Maintenance>);
 
-impl<W: ClusterWorld> Worker for SelfHealing<W> {
+impl Worker for SelfHealing {
     const NAME: &str = "healing";
 
     async fn start(&mut self) -> Next {
@@ -250,9 +249,9 @@ impl<W: ClusterWorld> Worker for SelfHealing<W> {
     }
 }
 
-struct GcClockWriter<W: ClusterWorld>(Arc<NodeContext<W>>);
+struct GcClockWriter(Arc<NodeContext>);
 
-impl<W: ClusterWorld> Worker for GcClockWriter<W> {
+impl Worker for GcClockWriter {
     const NAME: &str = "GC clock";
 
     async fn step(&mut self) -> Next {

@@ -41,7 +41,7 @@ mod witness;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{Clock, Tasks, World};
+use stormglass_world::{AnyClusterWorld, Clock, Tasks, World};
 
 pub(crate) use self::agenda::Agenda;
 pub(crate) use self::anti_entropy::{AntiEntropy, Repairs};
@@ -60,7 +60,6 @@ pub(crate) use self::witness::{MarkExchange, MarkWriter, begin_run};
 use crate::context::NodeContext;
 use crate::hints::Hints;
 use crate::wire::Fact;
-use crate::world::ClusterWorld;
 
 /// When a worker's next step runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -86,7 +85,7 @@ pub(crate) trait Worker: Send + 'static {
 }
 
 /// Runs a worker in a new task.
-pub(crate) fn spawn<W: World, K: Worker>(world: &W, mut worker: K) {
+pub(crate) fn spawn<K: Worker>(world: &AnyClusterWorld, mut worker: K) {
     let own = world.clone();
     drop(world.tasks().spawn(K::NAME, async move {
         let mut next = worker.start().await;
@@ -109,16 +108,16 @@ trait Status {
 
 /// The state that workers share with the request service.
 #[derive(Clone)]
-pub(crate) struct WorkerStatus<W: ClusterWorld> {
+pub(crate) struct WorkerStatus {
     pub(crate) streaming: Arc<StreamingStatus>,
     pub(crate) hints: Arc<Hints>,
     pub(crate) repairs: Arc<Repairs>,
-    pub(crate) maintenance: Arc<Maintenance<W>>,
+    pub(crate) maintenance: Arc<Maintenance>,
     pub(crate) builds: Arc<Builds>,
 }
 
-impl<W: ClusterWorld> WorkerStatus<W> {
-    pub(crate) fn new(context: &Arc<NodeContext<W>>) -> Self {
+impl WorkerStatus {
+    pub(crate) fn new(context: &Arc<NodeContext>) -> Self {
         let hints = Arc::<Hints>::default();
         let maintenance = Arc::new(Maintenance::new(context.clone(), hints.clone()));
         Self { streaming: Arc::default(), hints, repairs: Arc::default(), maintenance, builds: Arc::default() }

@@ -9,19 +9,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{World, probe};
 use engine::{Batch, Db};
 use serde::{Deserialize, Serialize};
+use stormglass_group::Group;
+use stormglass_world::{AnyWorld, probe};
 
 use super::release::Release;
 use super::{Next, Worker, streaming};
 use crate::context::NodeContext;
-use crate::metadata::{Group, Plan, placement};
+use crate::metadata::{Plan, placement};
 use crate::replica::{store_system_record, system_key};
 use crate::replica_set::NewDisk;
 use crate::ring::{Arrangement, Handover, PartitionId, Placement};
 use crate::startup::StartError;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 const NAME: &[u8] = b"placement";
 
@@ -44,7 +45,7 @@ struct Record {
 }
 
 /// Loads the stored placement; `None` if the disk has never served.
-pub(crate) async fn load<W: World>(db: &Db<W>) -> Result<Option<Placement>, StartError> {
+pub(crate) async fn load(db: &Db<AnyWorld>) -> Result<Option<Placement>, StartError> {
     let Some(found) = db.get(&system_key(NAME)).await? else { return Ok(None) };
     let unreadable = |reason: String| StartError::PlacementRecord { reason };
     let Record { cluster, plan, owners, moving, new_disks, zones, handover } =
@@ -53,13 +54,13 @@ pub(crate) async fn load<W: World>(db: &Db<W>) -> Result<Option<Placement>, Star
 }
 
 /// Deletes the stored placement and rebuild progress from restored data, because their epoch numbers may be reused.
-pub(crate) async fn forget<W: World>(db: &Db<W>) -> Result<(), engine::Error> {
+pub(crate) async fn forget(db: &Db<AnyWorld>) -> Result<(), engine::Error> {
     probe("placement: the stored record is deleted");
     db.write(streaming::forget(Batch::new()).delete(system_key(NAME))).await?;
     db.sync().await
 }
 
-async fn keep<W: World>(db: &Db<W>, placement: &Placement) -> Result<(), engine::Error> {
+async fn keep(db: &Db<AnyWorld>, placement: &Placement) -> Result<(), engine::Error> {
     let (epoch, replication, partitions) = (placement.epoch(), placement.replication(), placement.partitions());
     let plan = Plan { epoch, replication, partitions, nodes: placement.members().to_vec() };
     let Arrangement { owners, moving, new_disks, zones, handover } = placement.arrangement();
@@ -70,21 +71,21 @@ async fn keep<W: World>(db: &Db<W>, placement: &Placement) -> Result<(), engine:
 }
 
 /// Persists each new epoch, after which the replica may serve in it.
-pub(crate) struct EpochKeeper<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
-    group: Group<W>,
+pub(crate) struct EpochKeeper {
+    context: Arc<NodeContext>,
+    group: Group,
     release: Release,
     /// The last epoch handled.
     epoch: u64,
 }
 
-impl<W: ClusterWorld> EpochKeeper<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
+impl EpochKeeper {
+    pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
         Self { context, group, release: Release::default(), epoch: 0 }
     }
 }
 
-impl<W: ClusterWorld> Worker for EpochKeeper<W> {
+impl Worker for EpochKeeper {
     const NAME: &str = "stored epochs";
 
     async fn step(&mut self) -> Next {

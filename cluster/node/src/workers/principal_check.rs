@@ -7,24 +7,24 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::Clock;
+use stormglass_group::Group;
+use stormglass_world::{Clock, World};
 
 use super::{Next, Worker};
 use crate::context::NodeContext;
+use crate::metadata::Answer;
 use crate::metadata::command::Request;
-use crate::metadata::{Answer, Group};
-use crate::world::ClusterWorld;
 
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
 const TIMEOUT: Duration = Duration::from_secs(1);
 const POLL: Duration = Duration::from_millis(20);
 
-pub(crate) struct PrincipalCheck<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
-    pub(crate) group: Group<W>,
+pub(crate) struct PrincipalCheck {
+    pub(crate) context: Arc<NodeContext>,
+    pub(crate) group: Group,
 }
 
-impl<W: ClusterWorld> Worker for PrincipalCheck<W> {
+impl Worker for PrincipalCheck {
     const NAME: &str = "principal check";
 
     async fn step(&mut self) -> Next {

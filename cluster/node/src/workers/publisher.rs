@@ -4,31 +4,30 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{Limit, Tasks, probe};
+use stormglass_world::{Limit, Tasks, World, probe};
 use tokio::sync::Semaphore;
 
 use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::replication::feed::publish;
-use crate::world::ClusterWorld;
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between appends to a feed", 100, 2);
 
 /// The shards that are published at a time.
 const SHARDS_MAX: usize = 32;
 
-pub(crate) struct Publisher<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(crate) struct Publisher {
+    context: Arc<NodeContext>,
     tasks: Arc<Semaphore>,
 }
 
-impl<W: ClusterWorld> Publisher<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
+impl Publisher {
+    pub(crate) fn new(context: Arc<NodeContext>) -> Self {
         Self { context, tasks: Arc::new(Semaphore::new(SHARDS_MAX)) }
     }
 }
 
-impl<W: ClusterWorld> Worker for Publisher<W> {
+impl Worker for Publisher {
     const NAME: &str = "feed publisher";
 
     async fn step(&mut self) -> Next {

@@ -5,10 +5,9 @@
 
 use std::time::Duration;
 
-use engine::world::{Clock, Instant};
+use stormglass_world::{Clock, Instant, World};
 
 use crate::context::NodeContext;
-use crate::world::ClusterWorld;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
@@ -29,7 +28,7 @@ impl Recheck {
         self.has_released
     }
 
-    pub(super) async fn run_if_due<W: ClusterWorld>(&mut self, context: &NodeContext<W>) {
+    pub(super) async fn run_if_due(&mut self, context: &NodeContext) {
         if context.world.clock().now() >= self.due {
             context.db().recheck_quarantined().await;
             self.has_released |= context.db().quarantined().len() < self.blocks;
@@ -38,11 +37,7 @@ impl Recheck {
     }
 
     /// Rechecks until `wait` ends. If a block is released first, cancels `wait` and returns `None`.
-    pub(super) async fn during<W: ClusterWorld, T>(
-        &mut self,
-        context: &NodeContext<W>,
-        wait: impl Future<Output = T>,
-    ) -> Option<T> {
+    pub(super) async fn during<T>(&mut self, context: &NodeContext, wait: impl Future<Output = T>) -> Option<T> {
         tokio::pin!(wait);
         while !self.has_released {
             tokio::select! {

@@ -15,14 +15,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Clock, World, probe};
 use engine::{Batch, ScanLimits};
+use stormglass_group::Group;
 
 use crate::context::NodeContext;
 use crate::message::ReplicaRequest;
-use crate::metadata::{Group, Keyspaces};
+use crate::metadata::Keyspaces;
 use crate::replica::{Replica, forget_entries, forget_promises, generation, keys_of};
 use crate::ring::{KeyspaceGroup, PartitionId, Placement};
 use crate::wire::{ReplicaHeal, ReplicaRow};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// How long a replica may take to store an offered page.
 const OFFER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -91,7 +92,7 @@ impl Release {
     }
 
     /// Works until nothing is due, or `epoch` is over. No deletion is in flight when it returns.
-    pub(super) async fn run<W: ClusterWorld>(&mut self, context: &NodeContext<W>, group: &Group<W>, epoch: u64) {
+    pub(super) async fn run(&mut self, context: &NodeContext, group: &Group, epoch: u64) {
         let coordinator = context.coordinator();
         while !self.due.is_empty() {
             for range in Vec::from_iter(self.due.keys().copied()) {
@@ -118,11 +119,7 @@ impl Release {
 }
 
 /// Sends a range to all its replicas, from `cursor` on; `None` unless each has synced all of it.
-async fn offer<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    (keyspace, partition): Range,
-    cursor: &mut Option<Bytes>,
-) -> Option<()> {
+async fn offer(context: &NodeContext, (keyspace, partition): Range, cursor: &mut Option<Bytes>) -> Option<()> {
     while let Some(from) = cursor {
         let coordinator = context.coordinator_for(keyspace)?;
         let began = context.world.clock().now();
@@ -145,7 +142,7 @@ async fn offer<W: ClusterWorld>(
     Some(())
 }
 
-async fn delete<W: World>(replica: &Replica<W>, range @ (keyspace, partition): Range) -> Result<(), engine::Error> {
+async fn delete(replica: &Replica, range @ (keyspace, partition): Range) -> Result<(), engine::Error> {
     let db = replica.db();
     let watermarks = replica.watermarks();
     let keys = keys_of(keyspace, partition, &[], &[]);

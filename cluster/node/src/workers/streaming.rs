@@ -13,20 +13,20 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::Batch;
-use engine::world::{Clock, Rng, probe};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Rng, World, probe};
 use tokio::sync::Notify;
 
 use self::stream::{Stream, Timeouts};
 use super::{Next, Status, Worker, unless_zero};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::metadata::Keyspaces;
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Group, Keyspaces};
 use crate::replica::system_key;
 use crate::replica_set::Disk;
 use crate::rpc::together;
 use crate::transfer::{Plan, Progress, Saved};
-use crate::world::ClusterWorld;
 
 /// How long the metadata group may take to answer a report.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -47,9 +47,9 @@ const ENOUGH_BYTES: u64 = 64 << 10;
 const PROGRESS: &[u8] = b"filled/progress";
 
 /// See the module. One step runs the transfers of one epoch.
-pub(crate) struct Streaming<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
-    group: Group<W>,
+pub(crate) struct Streaming {
+    context: Arc<NodeContext>,
+    group: Group,
     status: Arc<StreamingStatus>,
     /// The cursors from the previous epoch or process.
     saved: Option<Saved>,
@@ -58,14 +58,14 @@ pub(crate) struct Streaming<W: ClusterWorld> {
     clients: Rng,
 }
 
-impl<W: ClusterWorld> Streaming<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>, status: Arc<StreamingStatus>) -> Self {
+impl Streaming {
+    pub(crate) fn new(context: Arc<NodeContext>, group: Group, status: Arc<StreamingStatus>) -> Self {
         let clients = context.world.rng("transfer reports");
         Self { context, group, status, saved: None, timeouts: Timeouts::default(), clients }
     }
 }
 
-impl<W: ClusterWorld> Worker for Streaming<W> {
+impl Worker for Streaming {
     const NAME: &str = "streaming";
 
     async fn start(&mut self) -> Next {
@@ -126,7 +126,7 @@ impl<W: ClusterWorld> Worker for Streaming<W> {
 ///
 /// A drop may remove the sets that block the plan. A creation matters to a node with nothing to receive in a move: the step may await
 /// it for a dropped keyspace, and is not aborted once a new keyspace gives it the same sets.
-async fn keyspaces_outdated<W: ClusterWorld>(group: &Group<W>, planned: Arc<Keyspaces>, is_idle_in_move: bool) {
+async fn keyspaces_outdated(group: &Group, planned: Arc<Keyspaces>, is_idle_in_move: bool) {
     let mut keyspaces = planned.clone();
     loop {
         let is_dropped = keyspaces.removed().count() != planned.removed().count();
@@ -144,17 +144,17 @@ pub(super) fn forget(batch: Batch) -> Batch {
 }
 
 /// The transfers of one epoch.
-struct Round<'n, W: ClusterWorld> {
-    context: &'n NodeContext<W>,
+struct Round<'n> {
+    context: &'n NodeContext,
     status: &'n StreamingStatus,
-    group: &'n Group<W>,
+    group: &'n Group,
     /// The coordinator of the default keyspace.
-    coordinator: Arc<Coordinator<W>>,
+    coordinator: Arc<Coordinator>,
     plan: Mutex<Plan>,
     changed: Notify,
 }
 
-impl<W: ClusterWorld> Round<'_, W> {
+impl Round<'_> {
     fn plan(&self) -> MutexGuard<'_, Plan> {
         self.plan.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -10,25 +10,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Sequence;
-use engine::world::{Clock, WallTime};
+use stormglass_world::{Clock, WallTime, World};
 
 use super::{Next, Worker};
 use crate::context::NodeContext;
-use crate::world::ClusterWorld;
 
 const COMPARISON_INTERVAL: Duration = Duration::from_millis(500);
 
 /// After a restart with an earlier wall clock, the newest rows cannot be overwritten for at most this long.
 const STORE_INTERVAL: Duration = Duration::from_secs(5);
 
-pub(crate) struct ClockComparison<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(crate) struct ClockComparison {
+    context: Arc<NodeContext>,
     was_held: bool,
     was_out_of_step: bool,
 }
 
-impl<W: ClusterWorld> ClockComparison<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
+impl ClockComparison {
+    pub(crate) fn new(context: Arc<NodeContext>) -> Self {
         Self { context, was_held: false, was_out_of_step: false }
     }
 
@@ -43,7 +42,7 @@ impl<W: ClusterWorld> ClockComparison<W> {
     }
 }
 
-impl<W: ClusterWorld> Worker for ClockComparison<W> {
+impl Worker for ClockComparison {
     const NAME: &str = "clock comparison";
 
     async fn step(&mut self) -> Next {
@@ -69,16 +68,16 @@ impl<W: ClusterWorld> Worker for ClockComparison<W> {
     }
 }
 
-pub(crate) struct TimeWriter<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
+pub(crate) struct TimeWriter {
+    context: Arc<NodeContext>,
     /// The engine's sequence number after the last record.
     stored_at: Sequence,
     /// The guarded time at the last step. The record must follow when that goes back.
     before: WallTime,
 }
 
-impl<W: ClusterWorld> TimeWriter<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
+impl TimeWriter {
+    pub(crate) fn new(context: Arc<NodeContext>) -> Self {
         Self {
             stored_at: context.db().snapshot().sequence(),
             before: context.coordinator().replica().guarded_time(),
@@ -87,7 +86,7 @@ impl<W: ClusterWorld> TimeWriter<W> {
     }
 }
 
-impl<W: ClusterWorld> Worker for TimeWriter<W> {
+impl Worker for TimeWriter {
     const NAME: &str = "time record";
 
     async fn step(&mut self) -> Next {

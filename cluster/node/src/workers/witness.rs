@@ -8,19 +8,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::world::{Tasks, World, probe};
 use engine::{Db, Recovery};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use stormglass_group::Group;
+use stormglass_world::{AnyWorld, Tasks, World, probe};
 
 use super::{Next, Worker};
 use crate::Feature;
 use crate::api::ExchangeMarks;
 use crate::context::NodeContext;
-use crate::metadata::Group;
 use crate::replica::{store_system_record, system_key};
 use crate::witness::{Runs, keepers};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 const RUNS: &[u8] = b"runs";
 const MARKS: &[u8] = b"marks";
@@ -35,7 +35,7 @@ const ROUNDS_IF_DOWN: u64 = 10;
 const STORE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Also `None` if the record is unreadable: that only loses evidence.
-async fn load<W: World, T: DeserializeOwned>(db: &Db<W>, name: &[u8]) -> Option<T> {
+async fn load<T: DeserializeOwned>(db: &Db<AnyWorld>, name: &[u8]) -> Option<T> {
     serde_json::from_slice(&db.get(&system_key(name)).await.ok()??.value).ok()
 }
 
@@ -44,7 +44,7 @@ fn encode(record: &impl Serialize) -> Vec<u8> {
 }
 
 /// Records the start of this process, whose engine has made this `recovery`. Call before it serves.
-pub(crate) async fn begin_run<W: ClusterWorld>(context: &NodeContext<W>, disk: u64, recovery: &Recovery) {
+pub(crate) async fn begin_run(context: &NodeContext, disk: u64, recovery: &Recovery) {
     let db = context.db();
     let marks = load(&db, MARKS).await.unwrap_or_default();
     let runs = Runs::started(load(&db, RUNS).await, disk, recovery.sequence.0, context.world.rng("run").next_u64());
@@ -55,7 +55,7 @@ pub(crate) async fn begin_run<W: ClusterWorld>(context: &NodeContext<W>, disk: u
 }
 
 /// Stores this disk's runs, and lets the replica write as the current one.
-pub(super) async fn publish_run<W: ClusterWorld>(context: &NodeContext<W>) {
+pub(super) async fn publish_run(context: &NodeContext) {
     let runs = context.witness.own().runs.clone();
     // A failure only loses evidence, and the node must still serve reads.
     let _ = store_system_record(&context.db(), RUNS, &encode(&runs)).await;
@@ -64,14 +64,14 @@ pub(super) async fn publish_run<W: ClusterWorld>(context: &NodeContext<W>) {
     coordinator.replica().acknowledged().set_actor(runs.actor(true));
 }
 
-pub(crate) struct MarkExchange<W: ClusterWorld> {
-    context: Arc<NodeContext<W>>,
-    group: Group<W>,
+pub(crate) struct MarkExchange {
+    context: Arc<NodeContext>,
+    group: Group,
     round: u64,
 }
 
-impl<W: ClusterWorld> MarkExchange<W> {
-    pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
+impl MarkExchange {
+    pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
         Self { context, group, round: 0 }
     }
 
@@ -95,7 +95,7 @@ impl<W: ClusterWorld> MarkExchange<W> {
     }
 }
 
-async fn exchange<W: ClusterWorld>(context: Arc<NodeContext<W>>, group: Group<W>, node: NodeId) {
+async fn exchange(context: Arc<NodeContext>, group: Group, node: NodeId) {
     let mark = context.coordinator().replica().mark();
     let reply = context.call_node(node, ExchangeMarks { mark }, EXCHANGE_TIMEOUT).await;
     let Some(Ok(seen)) = reply.map(|reply| reply.result) else { return };
@@ -111,7 +111,7 @@ async fn exchange<W: ClusterWorld>(context: Arc<NodeContext<W>>, group: Group<W>
     }
 }
 
-impl<W: ClusterWorld> Worker for MarkExchange<W> {
+impl Worker for MarkExchange {
     const NAME: &str = "mark exchange";
 
     async fn step(&mut self) -> Next {
@@ -130,11 +130,11 @@ impl<W: ClusterWorld> Worker for MarkExchange<W> {
 }
 
 /// Stores the other nodes' marks while they change.
-pub(crate) struct MarkWriter<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
+pub(crate) struct MarkWriter {
+    pub(crate) context: Arc<NodeContext>,
 }
 
-impl<W: ClusterWorld> Worker for MarkWriter<W> {
+impl Worker for MarkWriter {
     const NAME: &str = "stored marks";
 
     async fn step(&mut self) -> Next {

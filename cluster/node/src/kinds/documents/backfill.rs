@@ -14,7 +14,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Limit, probe};
+use stormglass_group::Group;
+use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use super::SchemaVersions;
 use crate::api::{MigrationReport, Unconverted};
@@ -22,14 +23,13 @@ use crate::context::{Access, NodeContext, Route};
 use crate::coordinator::{Level, Listed, Listing};
 use crate::data_model::{Definition, Rules};
 use crate::limits::MAX_TIMEOUT_MICROS;
-use crate::metadata::{Group, Keyspaces};
+use crate::metadata::Keyspaces;
 use crate::outcome::Error;
 use crate::register::{Effect, Update, Wanted, Written};
 use crate::replication::{propose, scan};
 use crate::rpc::together;
 use crate::wire::MigrationState;
 use crate::workers::{Next, Worker};
-use crate::world::ClusterWorld;
 
 /// Documents per scan page.
 const PAGE: usize = 200;
@@ -164,13 +164,13 @@ impl Migrations {
 }
 
 /// Runs backfills while this node is the metadata leader. It sleeps as long as it works, leaving half of the disk time to clients.
-pub(crate) struct Backfill<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
-    pub(crate) group: Group<W>,
+pub(crate) struct Backfill {
+    pub(crate) context: Arc<NodeContext>,
+    pub(crate) group: Group,
     pub(crate) migrations: Arc<Migrations>,
 }
 
-impl<W: ClusterWorld> Worker for Backfill<W> {
+impl Worker for Backfill {
     const NAME: &str = "backfill";
 
     async fn step(&mut self) -> Next {
@@ -194,7 +194,7 @@ impl<W: ClusterWorld> Worker for Backfill<W> {
     }
 }
 
-impl<W: ClusterWorld> Backfill<W> {
+impl Backfill {
     /// Scans a page and rewrites its old documents. Returns whether to continue at once.
     async fn reshape_page(&self, name: &str, keyspaces: &Keyspaces) -> Result<bool, Error> {
         let Some(migration) = keyspaces.migration(name).filter(|migration| !migration.is_paused) else {

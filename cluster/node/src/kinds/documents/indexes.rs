@@ -9,22 +9,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use stormglass_group::Group;
+use stormglass_world::{Clock, World};
 
-use crate::Feature;
 use crate::context::NodeContext;
 use crate::coordinator::{Listed, ScanOrder};
 use crate::data_model::Definition;
 use crate::documents::{Query, key_of};
 use crate::message::IndexRange;
-use crate::metadata::{Group, Index};
+use crate::metadata::Index;
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
 use crate::ring::Placement;
-use crate::tables;
 use crate::wire::{IndexQuery, IndexState, QueryCost};
 use crate::workers::{Next, Worker};
-use crate::world::ClusterWorld;
+use crate::{Feature, tables};
 
 /// The retry delay after an index build or drop fails.
 const RETRY: Duration = Duration::from_secs(1);
@@ -111,7 +110,7 @@ impl ScanOrder for IndexScan {
 }
 
 /// The status of a keyspace's indexes on this node.
-pub(crate) fn index_status<W: ClusterWorld>(context: &NodeContext<W>, keyspace: &str) -> Vec<IndexState> {
+pub(crate) fn index_status(context: &NodeContext, keyspace: &str) -> Vec<IndexState> {
     let coordinator = context.coordinator();
     let usage = coordinator.replica().index_usage();
     let state = |(name, index): &(String, Index)| {
@@ -137,12 +136,12 @@ pub(crate) fn index_status<W: ClusterWorld>(context: &NodeContext<W>, keyspace: 
 }
 
 /// Builds and drops local indexes to match the cluster metadata. It sleeps as long as it works, leaving half of the disk time to clients.
-pub(crate) struct IndexBuilder<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
-    pub(crate) group: Group<W>,
+pub(crate) struct IndexBuilder {
+    pub(crate) context: Arc<NodeContext>,
+    pub(crate) group: Group,
 }
 
-impl<W: ClusterWorld> Worker for IndexBuilder<W> {
+impl Worker for IndexBuilder {
     const NAME: &str = "indexes";
 
     async fn step(&mut self) -> Next {

@@ -20,7 +20,6 @@ use crate::context::{NodeContext, Outcome, Target};
 use crate::coordinator::{Listed, Listing};
 use crate::replication::{self, Read};
 use crate::versioning::{ReadRow, Stamp};
-use crate::world::ClusterWorld;
 
 /// The rows that a node remembers, in 8 bytes each.
 const SLOTS: usize = 1 << 18;
@@ -53,12 +52,7 @@ impl StaleReads {
         is_settled && (row.version() == Stamp::NEVER || self.slot(fingerprint).load(Ordering::Relaxed) == fingerprint)
     }
 
-    pub(crate) async fn read<W: ClusterWorld>(
-        &self,
-        context: &NodeContext<W>,
-        target: &Target<W>,
-        read: Read,
-    ) -> Outcome<GetReply, W> {
+    pub(crate) async fn read(&self, context: &NodeContext, target: &Target, read: Read) -> Outcome<GetReply> {
         let (keyspace, key) = (target.coordinator.placement().keyspace(), read.key.clone());
         if let Some(row) = target.coordinator.get_own(&key, target.timeout / 4).await
             && row.as_ref().is_none_or(|row| self.is_committed(keyspace, &key, row))
@@ -79,12 +73,7 @@ impl StaleReads {
         outcome
     }
 
-    pub(crate) async fn scan<W: ClusterWorld>(
-        &self,
-        context: &NodeContext<W>,
-        target: &Target<W>,
-        listing: &Listing,
-    ) -> Outcome<Listed, W> {
+    pub(crate) async fn scan(&self, context: &NodeContext, target: &Target, listing: &Listing) -> Outcome<Listed> {
         let keyspace = target.coordinator.placement().keyspace();
         let own = target.coordinator.scan_own(listing, target.timeout / 4).await;
         if let Some(own) = &own

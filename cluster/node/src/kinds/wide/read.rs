@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Limit};
+use stormglass_world::{AnyClusterWorld, Clock, Instant, Limit, World};
 
 use super::merge::{Answers, Behind, Merged, NodePage, decode_page, merge, stops};
 use crate::Feature;
@@ -29,7 +29,7 @@ use crate::ring::{PartitionId, Placement};
 use crate::rpc::together;
 use crate::versioning::Row;
 use crate::wire::{CellsCost, ReplicaCells, ReplicaPut, ReplicaRow};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// Cells re-read concurrently.
 const READ_AT_ONCE: Limit<usize> = Limit::new("cells read again concurrently", 16, 1);
@@ -113,25 +113,21 @@ fn next_row(key: &[u8], row: usize) -> Vec<u8> {
 }
 
 /// Reads a page of cells for a client.
-pub(crate) async fn read_cells<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
-    selection: &Selection,
-) -> Outcome<CellsFound, W> {
+pub(crate) async fn read_cells(context: &NodeContext, target: &Target, selection: &Selection) -> Outcome<CellsFound> {
     context.across_epochs(target, CellRead { context, selection }).await
 }
 
-struct CellRead<'r, W: ClusterWorld> {
-    context: &'r NodeContext<W>,
+struct CellRead<'r> {
+    context: &'r NodeContext,
     selection: &'r Selection,
 }
 
-impl<W: ClusterWorld> Operation<W> for CellRead<'_, W> {
+impl Operation for CellRead<'_> {
     type Output = CellsFound;
 
     async fn attempt(
         &mut self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         level: Level,
         timeout: Duration,
     ) -> (Tried<CellsFound>, Option<Late>) {
@@ -155,14 +151,14 @@ impl<W: ClusterWorld> Operation<W> for CellRead<'_, W> {
 }
 
 /// One attempt of a read, in the epoch of its coordinator.
-struct CellReader<'c, W: ClusterWorld> {
-    coordinator: &'c Coordinator<W>,
-    world: &'c W,
+struct CellReader<'c> {
+    coordinator: &'c Coordinator,
+    world: &'c AnyClusterWorld,
     placement: &'c Placement,
     node: NodeId,
 }
 
-impl<W: ClusterWorld> CellReader<'_, W> {
+impl CellReader<'_> {
     async fn cells_in_epoch(
         &self,
         mut selection: Selection,
@@ -469,10 +465,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
 }
 
 /// Reads a selection from the local replica only, as keys and stored rows.
-pub(crate) async fn read_local<W: ClusterWorld>(
-    coordinator: &Coordinator<W>,
-    selection: &Selection,
-) -> Result<Vec<(Bytes, Row)>, String> {
+pub(crate) async fn read_local(coordinator: &Coordinator, selection: &Selection) -> Result<Vec<(Bytes, Row)>, String> {
     let layout = coordinator.replica().layout().ok_or("not a wide-column keyspace")?;
     let now_micros = coordinator.time_of_most().micros;
     let mut picker = Picker::new(selection, &layout, now_micros, false);

@@ -8,11 +8,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, probe};
+use stormglass_world::{Clock, World, probe};
 
 use crate::context::NodeContext;
 use crate::workers::{Next, Repairs, Worker};
-use crate::world::ClusterWorld;
 
 /// The pause between passes.
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -21,12 +20,12 @@ const INTERVAL: Duration = Duration::from_secs(60);
 const THROTTLE: [u32; 2] = [10, 1];
 
 /// See the module. A repair that an operator starts also starts a pass.
-pub(crate) struct CellReclaimer<W: ClusterWorld> {
-    pub(crate) context: Arc<NodeContext<W>>,
+pub(crate) struct CellReclaimer {
+    pub(crate) context: Arc<NodeContext>,
     pub(crate) repairs: Arc<Repairs>,
 }
 
-impl<W: ClusterWorld> Worker for CellReclaimer<W> {
+impl Worker for CellReclaimer {
     const NAME: &str = "reclaiming cells";
 
     async fn step(&mut self) -> Next {
@@ -42,7 +41,7 @@ impl<W: ClusterWorld> Worker for CellReclaimer<W> {
     }
 }
 
-impl<W: ClusterWorld> CellReclaimer<W> {
+impl CellReclaimer {
     /// One pass over all cells of this node.
     async fn reclaim_all(&self) {
         let (context, keyspaces) = (&self.context, self.context.keyspaces());

@@ -10,7 +10,7 @@
 use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::world::{World, probe};
+use engine::world::probe;
 use engine::{Batch, Expected, ScanLimits};
 
 use super::prefix;
@@ -30,7 +30,7 @@ pub(crate) struct Due {
     pub(crate) is_expiry: bool,
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// The engine key of a row's entry, if it has one.
     pub(super) fn agenda_entry(&self, key: &[u8], row: Option<&ReadRow>) -> Option<Bytes> {
         let row = row.filter(|row| row.agreed.is_some())?;

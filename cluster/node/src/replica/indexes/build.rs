@@ -37,7 +37,7 @@ pub(crate) enum Work {
     More,
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// Performs one step of reconciling the local indexes with `wanted`.
     pub(crate) async fn keep_indexes(&self, wanted: &[(u64, IndexDefinition)]) -> Result<Work, Refusal> {
         let catalogue = self.catalogue().await?;

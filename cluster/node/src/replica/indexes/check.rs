@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use engine::ScanLimits;
-use engine::world::World;
 use engine::world::{invariant, observer};
 
 use super::agenda::AGENDA;
@@ -23,7 +22,7 @@ const FAULTS_MAX: usize = 10;
 /// A partition with more rows is checked only at rest.
 const ROWS_MAX: usize = 16;
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// In a simulation, checks the built indexes of one partition against the engine's shadow.
     pub(in crate::replica) fn check_entries_of(&self, partition: PartitionId) {
         let Some((shadow, at)) = self.db.shadow().filter(|_| self.model.has_indexes() && observer::is_disk_sound())

@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::world::{World, linger};
+use engine::world::linger;
 use engine::{Batch, Expected, Snapshot};
 use serde::{Deserialize, Serialize};
 
@@ -111,7 +111,7 @@ pub(crate) fn catalogue_key(keyspace: u32) -> Bytes {
     system_key(&[b"indexes/", &keyspace.to_be_bytes()[..]].concat())
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     async fn catalogue(&self) -> Result<Catalogue, Refusal> {
         self.catalogue_at(&self.db.snapshot()).await
     }

@@ -10,7 +10,6 @@
 use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::world::World;
 use engine::{ScanLimits, Snapshot};
 
 use super::{Stage, prefix};
@@ -36,7 +35,7 @@ struct Search<'a> {
     examined_bytes: usize,
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// One page of the documents that this index finds.
     pub(crate) async fn scan_index(&self, range: &IndexRange, request: &ScanRequest) -> Result<ReplicaPage, Refusal> {
         let limit = request.limit as usize;

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
 use bytes::Bytes;
-use engine::world::{World, probe};
+use engine::world::probe;
 use engine::{Batch, Direction, Expected};
 
 use super::{ENTRIES, KeptIndex, Stage, prefix};
@@ -17,7 +17,7 @@ use crate::documents::key_of;
 use crate::replica::{PREFIX_BYTES, Refusal, Replica, engine_key, keys_of};
 use crate::ring::PartitionId;
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// The number that the engine keys of a keyspace's index entries begin with.
     pub(crate) fn index_prefix(keyspace: u32) -> u32 {
         keyspace | ENTRIES

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use bytes::Bytes;
 use engine::db::Shadow;
-use engine::world::{World, invariant, observer};
+use engine::world::{invariant, observer};
 
 use crate::outcome::{Level, majority};
 use crate::replica::Replica;
@@ -81,7 +81,7 @@ impl Holders {
     }
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// This node is about to acknowledge a write of `row` at `level`.
     pub(crate) fn check_written(&self, key: &[u8], row: impl FnOnce() -> Option<ReadRow>, level: Level) {
         invariant("an acknowledged write is on as many replicas as its level promises", || {

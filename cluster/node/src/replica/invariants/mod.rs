@@ -16,8 +16,8 @@ use std::ops::Bound;
 use std::sync::OnceLock;
 
 use bytes::Bytes;
-use engine::world::{World, invariant, observer};
 use engine::{Db, Sequence};
+use stormglass_world::{AnyWorld, invariant, observer};
 
 use self::holders::Holders;
 pub use self::proposals::expect_durable_votes;
@@ -39,7 +39,7 @@ pub fn watch_rows(watcher: RowWatcher) {
 }
 
 /// Has every write of a node's engine checked, and its rows counted among the [`Holders`].
-pub(super) fn watch_writes<W: World>(db: &Db<W>, node: NodeId) {
+pub(super) fn watch_writes(db: &Db<AnyWorld>, node: NodeId) {
     let (Some((shadow, _)), Some(holders)) = (db.shadow(), observer::of_run::<Holders>()) else { return };
     holders.register(node, shadow);
     let row_watcher = observer::of_run::<OnceLock<RowWatcher>>().unwrap_or_default();
@@ -66,7 +66,7 @@ pub(super) fn watch_writes<W: World>(db: &Db<W>, node: NodeId) {
     }));
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// What the engine's shadow has in a range of a partition; `None` in production, or if that is not known.
     pub(super) fn shadowed_entries(
         &self,

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::{Mutex, PoisonError};
 
-use engine::world::{World, invariant, observer};
+use engine::world::{invariant, observer};
 
 use crate::register::Ballot;
 use crate::replica::Replica;
@@ -115,7 +115,7 @@ impl History {
     }
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     fn check_proposals(&self, name: &'static str, check: impl FnOnce(&mut Keyspace) -> Result<(), String>) {
         invariant(name, || {
             let Some(proposals) = observer::of_run::<Proposals>() else { return Ok(()) };

@@ -5,7 +5,7 @@
 use bytes::Bytes;
 use engine::Sequence;
 use engine::db::Shadow;
-use engine::world::{World, invariant};
+use engine::world::invariant;
 
 use crate::message::{Claim, ReplicaReply, ReplicaRequest};
 use crate::register::Ballot;
@@ -29,13 +29,13 @@ enum Promise {
     Durable,
 }
 
-struct Check<'a, W: World> {
-    replica: &'a Replica<W>,
+struct Check<'a> {
+    replica: &'a Replica,
     shadow: &'a Shadow,
     began: Sequence,
 }
 
-impl<W: World> Replica<W> {
+impl Replica {
     /// `None` in production.
     #[inline]
     pub(in crate::replica) fn begin_check(&self, request: &ReplicaRequest) -> Option<Box<Serving>> {
@@ -59,7 +59,7 @@ impl<W: World> Replica<W> {
     }
 }
 
-impl<W: World> Check<'_, W> {
+impl Check<'_> {
     fn reply(&self, request: &ReplicaRequest, reply: &ReplicaReply) -> Result<(), String> {
         match request {
             ReplicaRequest::Get(get) => self.held(&get.key, reply.row.as_ref(), Promise::Stored),

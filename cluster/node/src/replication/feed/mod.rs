@@ -11,21 +11,20 @@ use crate::feed::{Head, Segment};
 use crate::internal_keys;
 use crate::outcome::{Error, ErrorCode};
 use crate::versioning::Stamp;
-use crate::world::ClusterWorld;
 
 fn corrupt(shard: u16) -> Error {
     Error::not_applied(ErrorCode::CorruptData, format!("shard {shard} of the change feed is corrupt"))
 }
 
 /// With its version; `None` before the first append.
-async fn head<W: ClusterWorld>(feed: &Store<'_, W>, shard: u16) -> Result<(Head, Option<Stamp>), Error> {
+async fn head(feed: &Store<'_>, shard: u16) -> Result<(Head, Option<Stamp>), Error> {
     let read = feed.get(internal_keys::head(shard)).await?;
     let version = read.version.filter(|_| read.value.is_some());
     Ok((Head::read(read.value).ok_or_else(|| corrupt(shard))?, version))
 }
 
 /// `None` if retention has deleted it.
-async fn segment<W: ClusterWorld>(feed: &Store<'_, W>, shard: u16, number: u64) -> Result<Option<Segment>, Error> {
+async fn segment(feed: &Store<'_>, shard: u16, number: u64) -> Result<Option<Segment>, Error> {
     let read = feed.get(internal_keys::segment(shard, number)).await?;
     read.value.map(|value| prost::Message::decode(value).map_err(|_| corrupt(shard))).transpose()
 }

@@ -20,7 +20,6 @@ use crate::outcome::Error;
 use crate::register::{Condition, Upkeep};
 use crate::rpc::together;
 use crate::versioning::{Stamp, StoredChange};
-use crate::world::ClusterWorld;
 
 /// The keys that are read or trimmed at a time.
 const AT_ONCE: usize = 16;
@@ -32,18 +31,18 @@ const BYTES_MAX: usize = 1 << 20;
 /// The segments that retention removes between two appends.
 const REMOVED_MAX: Limit<u64> = Limit::new("segments of a feed removed at once", 64, 1);
 
-struct Publisher<'a, W: ClusterWorld> {
-    context: &'a NodeContext<W>,
-    rows: Store<'a, W>,
-    feed: Store<'a, W>,
+struct Publisher<'a> {
+    context: &'a NodeContext,
+    rows: Store<'a>,
+    feed: Store<'a>,
     shard: u16,
     head: Head,
     version: Option<Stamp>,
 }
 
 /// Does the work for one shard, and leaves in `backlog` which head it has trimmed.
-pub(crate) async fn publish<W: ClusterWorld>(
-    context: &NodeContext<W>,
+pub(crate) async fn publish(
+    context: &NodeContext,
     (keyspace, partition): Shard,
     backlog: &mut Backlog,
 ) -> Result<(), Error> {
@@ -70,7 +69,7 @@ pub(crate) async fn publish<W: ClusterWorld>(
     Ok(())
 }
 
-impl<W: ClusterWorld> Publisher<'_, W> {
+impl Publisher<'_> {
     /// Removes the head's last changes from their outboxes.
     async fn trim(&self) -> Result<(), Error> {
         let untrimmed: BTreeMap<Bytes, Stamp> = self.head.untrimmed();

@@ -15,7 +15,6 @@ use crate::outcome::{Error, ErrorCode};
 use crate::replica::PAGE_BYTES;
 use crate::rpc::together;
 use crate::versioning::StoredChange;
-use crate::world::ClusterWorld;
 
 /// The shards that are read at a time.
 const AT_ONCE: usize = 16;
@@ -37,9 +36,9 @@ fn gone() -> Error {
     expired("the cursor's feed is gone: it was disabled, or its keyspace was truncated or dropped")
 }
 
-pub(crate) async fn read<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    target: &Target<W>,
+pub(crate) async fn read(
+    context: &NodeContext,
+    target: &Target,
     request: ReadFeed,
     deadline: Instant,
 ) -> Result<FeedPage, Error> {
@@ -120,7 +119,7 @@ where
     results
 }
 
-async fn ends<W: ClusterWorld>(feed: &Store<'_, W>, shards: &[u16], is_oldest: bool) -> Result<Vec<u64>, Error> {
+async fn ends(feed: &Store<'_>, shards: &[u16], is_oldest: bool) -> Result<Vec<u64>, Error> {
     let mut positions = Vec::new();
     for shards in shards.chunks(AT_ONCE) {
         for read in read_each(shards, |shard| head(feed, shard)).await {
@@ -131,12 +130,7 @@ async fn ends<W: ClusterWorld>(feed: &Store<'_, W>, shards: &[u16], is_oldest: b
     Ok(positions)
 }
 
-async fn fill<W: ClusterWorld>(
-    feed: &Store<'_, W>,
-    mut page: FeedPage,
-    shards: &[u16],
-    limit: usize,
-) -> Result<FeedPage, Error> {
+async fn fill(feed: &Store<'_>, mut page: FeedPage, shards: &[u16], limit: usize) -> Result<FeedPage, Error> {
     let (mut bytes, mut failure) = (0, None);
     for shards in shards.chunks(AT_ONCE) {
         let runs = read_each(shards, |shard| read_run(feed, shard, page.next.positions[usize::from(shard)])).await;
@@ -165,7 +159,7 @@ async fn fill<W: ClusterWorld>(
     failure.filter(|_| page.changes.is_empty()).map_or(Ok(page), Err)
 }
 
-async fn read_run<W: ClusterWorld>(feed: &Store<'_, W>, shard: u16, from: u64) -> Result<Run, Error> {
+async fn read_run(feed: &Store<'_>, shard: u16, from: u64) -> Result<Run, Error> {
     let too_old = || expired("the feed no longer has the changes after the cursor");
     let (head, _) = head(feed, shard).await?;
     let Location::Segment(number, place) = head.locate(from) else { return Err(too_old()) };

@@ -22,15 +22,14 @@ use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::transaction::{KeyOf, Phase, Record, Running};
 use crate::versioning::{Holder, Stamp};
-use crate::world::ClusterWorld;
 
 /// How many partitions are tried for one that this node proposes for.
 const PARTITIONS_TRIED: u64 = 64;
 
-pub(super) struct Attempt<'a, W: ClusterWorld> {
-    pub(super) context: &'a NodeContext<W>,
-    pub(super) plan: &'a Plan<W>,
-    records: &'a Store<'a, W>,
+pub(super) struct Attempt<'a> {
+    pub(super) context: &'a NodeContext,
+    pub(super) plan: &'a Plan,
+    records: &'a Store<'a>,
     running: &'a Running,
     holder: Holder,
     /// The keys that have, or may have, an intent.
@@ -40,10 +39,10 @@ pub(super) struct Attempt<'a, W: ClusterWorld> {
 }
 
 /// `None` if another request has aborted it.
-pub(super) async fn run<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    plan: &Plan<W>,
-    records: &Store<'_, W>,
+pub(super) async fn run(
+    context: &NodeContext,
+    plan: &Plan,
+    records: &Store<'_>,
     since: u64,
 ) -> Result<Option<TransactReply>, Error> {
     let coordinator = context.successor(records.target.coordinator.placement())?;
@@ -80,7 +79,7 @@ pub(super) fn too_large() -> Error {
     Error::invalid(ErrorCode::ValueTooLarge, reason)
 }
 
-impl<W: ClusterWorld> Attempt<'_, W> {
+impl Attempt<'_> {
     async fn decide(&mut self) -> Result<Option<TransactReply>, Error> {
         let pending = self.create_record().await.map_err(not_applied)?;
         linger(&self.context.world, "a transaction waits before its intents").await;
@@ -150,7 +149,7 @@ impl<W: ClusterWorld> Attempt<'_, W> {
     /// Puts an intent on each key. What is wrong with one command becomes its reason; any other failure is the attempt's.
     pub(super) async fn stage(
         &mut self,
-        commands: Vec<(&Store<'_, W>, RegisterCommand)>,
+        commands: Vec<(&Store<'_>, RegisterCommand)>,
         returns_values: bool,
     ) -> Result<Vec<Staged>, Error> {
         let (staging, never_waits) = (Some(Staging { holder: self.holder, returns_values }), self.plan.never_waits);

@@ -19,19 +19,18 @@ use crate::metadata::UniqueIndex;
 use crate::outcome::{Error, ErrorCode};
 use crate::rpc::together;
 use crate::transaction::KeyOf;
-use crate::world::ClusterWorld;
 
 /// A unique index, with its documents and its claims.
-pub(crate) struct Claims<'a, W: ClusterWorld> {
+pub(crate) struct Claims<'a> {
     pub(crate) index: UniqueIndex,
-    pub(crate) documents: Store<'a, W>,
-    pub(crate) claims: Store<'a, W>,
+    pub(crate) documents: Store<'a>,
+    pub(crate) claims: Store<'a>,
 }
 
-impl<'a, W: ClusterWorld> Claims<'a, W> {
+impl<'a> Claims<'a> {
     /// `None` if the index is gone.
     pub(crate) async fn open(
-        context: &'a NodeContext<W>,
+        context: &'a NodeContext,
         (keyspace, store): (u32, u32),
         deadline: Option<engine::world::Instant>,
     ) -> Result<Option<Self>, Error> {
@@ -90,7 +89,7 @@ impl<'a, W: ClusterWorld> Claims<'a, W> {
 
 /// Puts an intent on each new claim of the items, and gives a reason to those whose values are taken. Returns `false` if the attempt
 /// was aborted meanwhile.
-pub(super) async fn take<W: ClusterWorld>(attempt: &mut Attempt<'_, W>, staged: &mut [Staged]) -> Result<bool, Error> {
+pub(super) async fn take(attempt: &mut Attempt<'_>, staged: &mut [Staged]) -> Result<bool, Error> {
     let (context, plan) = (attempt.context, attempt.plan);
     let keyspace_of = |item: usize| plan.items[item].0.coordinator.placement().keyspace();
     let mut wanted = Vec::new();

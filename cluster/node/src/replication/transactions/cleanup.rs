@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::world::{Clock, Instant, Limit, TaskHandle, Tasks, linger, probe};
+use stormglass_world::{Clock, Instant, Limit, TaskHandle, Tasks, World, linger, probe};
 
 use super::super::Store;
 use super::super::intents::{ask_coordinator, consult_record};
@@ -18,7 +18,6 @@ use crate::register::Upkeep;
 use crate::rpc::together;
 use crate::transaction::{KeyOf, Phase, Running};
 use crate::versioning::TransactionId;
-use crate::world::ClusterWorld;
 
 /// While a node has more attempts than this, each is cleaned up before its reply, which slows the clients down.
 const BEHIND_MAX: Limit<usize> = Limit::new("transactions cleaned up after their replies", 1_024, 1);
@@ -32,7 +31,7 @@ pub(super) struct Leftovers {
 }
 
 impl Leftovers {
-    pub(super) async fn spawn<W: ClusterWorld>(self, context: &NodeContext<W>) {
+    pub(super) async fn spawn(self, context: &NodeContext) {
         let is_behind = context.transactions.count() > BEHIND_MAX.get();
         let is_awaited = is_behind && self.running.phase() == Phase::Committed;
         let shared = context.shared();
@@ -50,7 +49,7 @@ impl Leftovers {
         }
     }
 
-    async fn clean_up<W: ClusterWorld>(self, context: &NodeContext<W>) -> Result<(), Error> {
+    async fn clean_up(self, context: &NodeContext) -> Result<(), Error> {
         linger(&context.world, "a transaction waits before it is resolved").await;
         let records = Store::named(context, TRANSACTIONS, None).await?;
         let phase = match self.running.phase() {
@@ -65,10 +64,7 @@ impl Leftovers {
 }
 
 /// Ends a transaction whose record this node's replica holds, unless its coordinator is at work.
-pub(crate) async fn finish_abandoned<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    id: TransactionId,
-) -> Result<(), Error> {
+pub(crate) async fn finish_abandoned(context: &NodeContext, id: TransactionId) -> Result<(), Error> {
     if ask_coordinator(context, AwaitTransaction { id, wounds: false, waits: false }).await != Phase::Unknown {
         return Ok(());
     }
@@ -84,9 +80,9 @@ pub(crate) async fn finish_abandoned<W: ClusterWorld>(
     finish(context, &records, (id, record.state()), &record.keys).await
 }
 
-async fn finish<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    records: &Store<'_, W>,
+async fn finish(
+    context: &NodeContext,
+    records: &Store<'_>,
     (id, phase): (TransactionId, Phase),
     keys: &[KeyOf],
 ) -> Result<(), Error> {

@@ -17,7 +17,6 @@ use crate::limits::{MAX_IDEMPOTENCY_KEY_BYTES, MAX_TIMEOUT_MICROS};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::Requirement;
 use crate::versioning::Expiry;
-use crate::world::ClusterWorld;
 
 /// How long a reply is kept after it was sent.
 const KEPT: Duration = Duration::from_secs(600);
@@ -63,10 +62,7 @@ impl Idempotency {
         Self { key: internal_keys::idempotency("", &name), ..*self }
     }
 
-    pub(super) async fn look_up<W: ClusterWorld>(
-        &self,
-        records: &Store<'_, W>,
-    ) -> Result<Option<TransactReply>, Error> {
+    pub(super) async fn look_up(&self, records: &Store<'_>) -> Result<Option<TransactReply>, Error> {
         records.get(self.key.clone()).await?.value.map(|stored| self.replay(stored)).transpose()
     }
 
@@ -82,7 +78,7 @@ impl Idempotency {
     }
 
     /// The write that stores a reply.
-    pub(super) fn remember<W: ClusterWorld>(&self, records: &Store<'_, W>, reply: &TransactReply) -> RegisterCommand {
+    pub(super) fn remember(&self, records: &Store<'_>, reply: &TransactReply) -> RegisterCommand {
         let value = Remembered { digest: self.digest.to_vec().into(), reply: reply.clone() }.encode_to_vec();
         let mut command = RegisterCommand::new(self.key.clone(), RegisterOperation::Write(Some(value.into())));
         let micros = records.target.coordinator.time_of_most().micros + KEPT.as_micros() as u64 + MAX_TIMEOUT_MICROS;
@@ -91,9 +87,9 @@ impl Idempotency {
     }
 
     /// Stores a reply for which nothing else is written. Returns it, or the one that another request has stored first.
-    pub(crate) async fn keep<W: ClusterWorld>(
+    pub(crate) async fn keep(
         &self,
-        records: &Store<'_, W>,
+        records: &Store<'_>,
         reply: TransactReply,
         never_waits: bool,
     ) -> Result<TransactReply, Error> {

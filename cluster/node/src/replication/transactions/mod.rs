@@ -14,7 +14,7 @@ mod cleanup;
 mod idempotency;
 mod snapshot;
 
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 pub(crate) use self::cleanup::finish_abandoned;
 pub(crate) use self::idempotency::Idempotency;
@@ -25,15 +25,14 @@ use crate::context::{NodeContext, Target};
 use crate::metadata::TRANSACTIONS;
 use crate::metadata::command::{Command, Request};
 use crate::outcome::Error;
-use crate::world::ClusterWorld;
 
 /// The keys of one transaction that are worked on at a time. It bounds the memory for their values.
 const AT_ONCE: usize = 25;
 
 /// A validated transaction.
-pub(crate) struct Plan<W: ClusterWorld> {
+pub(crate) struct Plan {
     /// No key occurs twice.
-    pub(crate) items: Vec<(Target<W>, RegisterCommand)>,
+    pub(crate) items: Vec<(Target, RegisterCommand)>,
     pub(crate) idempotency: Option<Idempotency>,
     pub(crate) never_waits: bool,
     pub(crate) returns_values: bool,
@@ -41,7 +40,7 @@ pub(crate) struct Plan<W: ClusterWorld> {
 }
 
 /// An error has an unknown outcome only if the transaction had begun to commit.
-pub(crate) async fn run<W: ClusterWorld>(context: &NodeContext<W>, plan: &Plan<W>) -> Result<TransactReply, Error> {
+pub(crate) async fn run(context: &NodeContext, plan: &Plan) -> Result<TransactReply, Error> {
     if plan.idempotency.is_none()
         && let Some(reply) = snapshot::read(context, plan).await.map_err(not_applied)?
     {
@@ -70,9 +69,9 @@ pub(crate) async fn run<W: ClusterWorld>(context: &NodeContext<W>, plan: &Plan<W
 }
 
 /// Runs a single write as a transaction, for its idempotency key or its claims.
-pub(crate) async fn run_one<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    item: (Target<W>, RegisterCommand),
+pub(crate) async fn run_one(
+    context: &NodeContext,
+    item: (Target, RegisterCommand),
     idempotency: Option<Idempotency>,
     deadline: Instant,
 ) -> Result<RegisterReply, Error> {
@@ -87,10 +86,7 @@ pub(crate) fn not_applied(error: Error) -> Error {
 }
 
 /// The keyspace of the records, which the first transaction of a cluster creates.
-pub(crate) async fn records<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    deadline: Instant,
-) -> Result<Store<'_, W>, Error> {
+pub(crate) async fn records(context: &NodeContext, deadline: Instant) -> Result<Store<'_>, Error> {
     if let Some(group) = context.group.as_ref().filter(|group| group.keyspaces().get(TRANSACTIONS).is_none()) {
         let left = deadline.saturating_since(context.world.clock().now());
         let client = xxhash_rust::xxh3::xxh3_64(&context.transactions.begin(|_| 0).id.to_bytes());

@@ -12,16 +12,12 @@ use crate::context::NodeContext;
 use crate::limits::MAX_TRANSACTION_BYTES;
 use crate::outcome::Error;
 use crate::rpc::together;
-use crate::world::ClusterWorld;
 
 /// After this many rounds that differ from the one before, the keys are held like those of any transaction.
 const MISMATCHES_MAX: usize = 2;
 
 /// `None` if the transaction needs intents.
-pub(super) async fn read<W: ClusterWorld>(
-    context: &NodeContext<W>,
-    plan: &Plan<W>,
-) -> Result<Option<TransactReply>, Error> {
+pub(super) async fn read(context: &NodeContext, plan: &Plan) -> Result<Option<TransactReply>, Error> {
     if plan.items.iter().any(|(_, it)| it.is_write() || !it.requirements.is_empty() || it.condition.is_some()) {
         return Ok(None);
     }
@@ -37,7 +33,7 @@ pub(super) async fn read<W: ClusterWorld>(
     Ok(None)
 }
 
-async fn collect<W: ClusterWorld>(context: &NodeContext<W>, plan: &Plan<W>) -> Result<Vec<ItemReply>, Error> {
+async fn collect(context: &NodeContext, plan: &Plan) -> Result<Vec<ItemReply>, Error> {
     let mut all = Vec::new();
     for items in plan.items.chunks(AT_ONCE) {
         let stores = Vec::from_iter(items.iter().map(|it| Store::of(context, it.0.clone(), Some(plan.deadline))));

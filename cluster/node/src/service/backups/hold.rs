@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use super::super::{Call, Handler};
 use super::Backups;
@@ -18,7 +18,7 @@ use crate::context::Outcome;
 use crate::metadata::{Conflict, TRANSACTIONS};
 use crate::outcome::Error;
 use crate::rpc::new_origin;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// Transactions wait during a hold. After this long it is given up, and the backup starts over.
 const HOLD_MAX: Duration = Duration::from_secs(10);
@@ -31,14 +31,14 @@ const POLL: Duration = Duration::from_millis(5);
 /// A simulated stall in which a cluster can create its keyspace of records, and commit a transaction.
 const FIRST_TRANSACTION: Duration = Duration::from_millis(300);
 
-impl<W: ClusterWorld> Handler<HoldRequest, W> for Backups<W> {
-    async fn handle(&self, _: Call, HoldRequest { id }: HoldRequest) -> Result<Outcome<HoldState, W>, Error> {
+impl Handler<HoldRequest> for Backups {
+    async fn handle(&self, _: Call, HoldRequest { id }: HoldRequest) -> Result<Outcome<HoldState>, Error> {
         Ok(Outcome::of(Ok(self.with_job(id, |job| job.hold.clone()).unwrap_or_default())))
     }
 }
 
-impl<W: ClusterWorld> Backups<W> {
-    pub(super) async fn checkpoint_with_all(&self, manifest: &Manifest) -> Result<NodeCheckpoint<W>, BackupReply> {
+impl Backups {
+    pub(super) async fn checkpoint_with_all(&self, manifest: &Manifest) -> Result<NodeCheckpoint, BackupReply> {
         let reach = |stage| _ = self.with_job(manifest.id, |job| job.hold.set_stage(stage));
         let checkpoint = async || {
             // Only transactions depend on the time between the checkpoints.

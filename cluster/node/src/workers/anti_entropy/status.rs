@@ -10,8 +10,8 @@ use std::ops::Bound;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, Limit, World};
 use engine::{Batch, Db, ScanLimits};
+use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Instant, Limit, World};
 use tokio::sync::Notify;
 
 use crate::coordinator::Coordinator;
@@ -21,7 +21,6 @@ use crate::replica::system_key;
 use crate::ring::PartitionId;
 use crate::wire::{RepairPass, RepairState};
 use crate::workers::{Status, unless_zero};
-use crate::world::ClusterWorld;
 
 /// The key prefix of the records, and the end of that prefix's range.
 const NAME: &[u8] = b"repaired/";
@@ -162,7 +161,7 @@ impl Repairs {
     }
 
     /// The time up to which a partition's replicas were last verified to be in sync.
-    pub(super) fn equal_micros<W: ClusterWorld>(&self, coordinator: &Coordinator<W>, partition: PartitionId) -> u64 {
+    pub(super) fn equal_micros(&self, coordinator: &Coordinator, partition: PartitionId) -> u64 {
         let keyspace = coordinator.placement().keyspace();
         self.state().passes.get(&(keyspace, partition)).map_or(0, |pass| pass.equal_micros)
     }
@@ -173,7 +172,7 @@ impl Repairs {
     }
 
     /// Loads the saved results, best effort.
-    pub(super) async fn load<W: World>(&self, world: &W, db: &Db<W>) {
+    pub(super) async fn load(&self, world: &AnyClusterWorld, db: &Db<AnyWorld>) {
         self.state().unvisited_since_micros = Some(world.clock().wall().micros);
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
@@ -184,7 +183,7 @@ impl Repairs {
     }
 
     /// Saves the results if `KEPT_EVERY` has elapsed.
-    pub(super) async fn keep<W: World>(&self, world: &W, db: &Db<W>) {
+    pub(super) async fn keep(&self, world: &AnyClusterWorld, db: &Db<AnyWorld>) {
         let now = world.clock().now();
         let records: Vec<Vec<u8>> = {
             let mut state = self.state();

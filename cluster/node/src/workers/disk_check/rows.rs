@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use engine::world::Clock;
+use stormglass_world::{Clock, World};
 
 use super::{DiskCheck, REQUEST_TIMEOUT};
 use crate::Feature;
@@ -12,7 +12,7 @@ use crate::coordinator::majority;
 use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, Clearance, GroupStatus, Member, Started};
 use crate::workers::witness::publish_run;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// How long after the start to wait for all witnesses. It outlasts their reconnect backoff.
 pub(super) const GRACE: Duration = Duration::from_millis(400);
@@ -21,7 +21,7 @@ pub(super) const GRACE: Duration = Duration::from_millis(400);
 const GRACE_MIN: Duration = Duration::from_millis(60);
 pub(super) const POLL: Duration = Duration::from_millis(5);
 
-impl<W: ClusterWorld> DiskCheck<W> {
+impl DiskCheck {
     /// Waits until all other members have answered, one has contradicted this disk, or time is up. Returns those that are silent.
     async fn silent_witnesses(&self, status: &GroupStatus) -> Vec<NodeId> {
         let witness = &self.context.witness;

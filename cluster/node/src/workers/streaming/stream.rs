@@ -11,7 +11,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Limit, probe};
+use stormglass_world::{Clock, Limit, World, probe};
 
 use super::{PAUSE, Round};
 use crate::coordinator::Coordinator;
@@ -21,7 +21,7 @@ use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::transfer::{Cursor, SetId, Setback};
 use crate::wire::ReplicaFill;
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::NodeId;
 
 /// Replica sets that are read from one source at a time.
 const LANES: Limit<usize> = Limit::new("streaming lanes per source", 2, 1);
@@ -56,13 +56,13 @@ impl Timeouts {
 type Inventory = Option<BTreeSet<(u32, PartitionId)>>;
 
 /// The transfer from one source.
-pub(super) struct Stream<'r, W: ClusterWorld> {
-    pub(super) round: &'r Round<'r, W>,
+pub(super) struct Stream<'r> {
+    pub(super) round: &'r Round<'r>,
     pub(super) source: NodeId,
     pub(super) timeouts: &'r Timeouts,
 }
 
-impl<W: ClusterWorld> Stream<'_, W> {
+impl Stream<'_> {
     pub(super) async fn run(self) {
         let mut pause = PAUSE / 4;
         loop {
@@ -208,7 +208,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
 
     async fn fetch(
         &self,
-        coordinator: &Coordinator<W>,
+        coordinator: &Coordinator,
         partition: PartitionId,
         from: Bytes,
     ) -> Result<ReplicaReply, Setback> {

@@ -1,43 +1,18 @@
-//! The three calls through which a node does its work, as a trait object.
-//!
-//! Generic code is compiled in each crate that calls it, and these calls reach nearly all of the node. Behind a trait object they are
-//! compiled only in the crate that starts the node, and not in those that serve it, inspect it or use a `Client`.
-
-use bytes::Bytes;
+//! Spawns the background workers of a node.
+//! Their order is part of every simulated trace.
 
 use super::Parts;
 use super::bootstrap::AddressReporter;
-use crate::access::Origin;
 use crate::kinds::documents::{Backfill, IndexBuilder};
 use crate::kinds::wide::CellReclaimer;
-use crate::service::{Incoming, ReplyTo};
 use crate::workers::{
     Agenda, AntiEntropy, Builder, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector,
     HintReplay, HintWriter, MarkExchange, MarkWriter, PrincipalCheck, Publisher, Streaming, TimeWriter, WorkerStatus,
     spawn,
 };
-use crate::world::network::Reservation;
-use crate::world::{ClientId, ClusterWorld, Peer};
 
-pub(super) trait Dispatch: Send + Sync {
-    /// Handles a frame from the network.
-    fn receive(&self, from: Peer, frame: Bytes, held: Reservation);
-    /// Handles a request from this process.
-    fn submit(&self, number: (ClientId, u64), origin: &Origin, incoming: Incoming, reply_to: ReplyTo);
-    /// Spawns the background jobs.
-    fn start_workers(&self);
-}
-
-impl<W: ClusterWorld> Dispatch for Parts<W> {
-    fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
-        self.inbox.receive(from, frame, held);
-    }
-
-    fn submit(&self, number: (ClientId, u64), origin: &Origin, incoming: Incoming, reply_to: ReplyTo) {
-        self.service.submit(number, origin, incoming, reply_to);
-    }
-
-    fn start_workers(&self) {
+impl Parts {
+    pub(super) fn start_workers(&self) {
         let Self {
             workers: WorkerStatus { streaming, hints, repairs, maintenance, builds }, migrations, inbox, ..
         } = self;

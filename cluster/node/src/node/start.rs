@@ -1,0 +1,175 @@
+//! Opens the storage engines of a node, and wires its components together.
+//! The futures are boxed, so that the crate that awaits one does not compile it again.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex};
+
+use engine::{Db, Recovery};
+use stormglass_group::Group;
+use stormglass_world::any::BoxFuture;
+use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, World};
+
+use super::inbox::Inbox;
+use super::{Parts, bootstrap};
+use crate::config::NodeConfig;
+use crate::context::NodeContext;
+use crate::coordinator::Coordinator;
+use crate::kinds;
+use crate::kinds::documents::Migrations;
+use crate::metadata::{Founding, Ties};
+use crate::metrics::Metrics;
+use crate::replica::{Epochs, GcWatermarks, LoadError, NodeTime, Replica};
+use crate::ring::Placement;
+use crate::service::{Admission, ReplicaService, Service};
+use crate::startup::StartError;
+use crate::startup::ownership::{self, Before, claim};
+use crate::workers::{CONFIRMATION_TIMEOUT, WorkerStatus, begin_run, placement_record};
+use crate::world::NodeId;
+
+impl Parts {
+    pub(super) fn start_fixed(
+        world: AnyClusterWorld,
+        config: NodeConfig,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(async move {
+            let placement = Arc::new(config.placement()?);
+            let opened = open_engine(&world, &config).await?;
+            claim(&opened.0, &config.data, &ownership::of_fixed_members(&config)).await?;
+            let epochs = Epochs::new(placement.epoch(), placement.epoch());
+            let (watermarks, time) = times(&world, &opened.0, &config).await?;
+            Ok(Self::assemble(world, config, opened, placement, (epochs, watermarks, time), None))
+        })
+    }
+
+    pub(super) fn start_unlisted(
+        world: AnyClusterWorld,
+        config: NodeConfig,
+        founding: Option<&Founding>,
+        pinned: u64,
+    ) -> BoxFuture<'_, Result<Self, StartError>> {
+        Box::pin(async move {
+            let opened = open_engine(&world, &config).await?;
+            claim(&opened.0, &config.data, &ownership::of_group(config.node)).await?;
+            Self::join(world, config, opened, founding, pinned).await
+        })
+    }
+
+    pub(super) fn start_listed(
+        world: AnyClusterWorld,
+        config: NodeConfig,
+        zones: BTreeMap<NodeId, String>,
+        cluster_version: u32,
+        pinned: u64,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(async move {
+            let placement = config.placement()?;
+            let opened = open_engine(&world, &config).await?;
+            let before = ownership::claim_by_file(&opened.0, &config, &placement).await?;
+            let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
+            let node = Self::join(world, config, opened, founding.as_ref(), pinned).await?;
+            let config = &node.context.config;
+            let group = node.context.group.as_ref().expect("`join` starts the metadata group");
+            if founding.is_some() {
+                ownership::join_group(&node.context.db(), config.node).await?;
+            }
+            if group.view().status.cluster == 0 {
+                group.bootstrap_from(bootstrap::nodes_of(config, zones, cluster_version));
+            }
+            Ok(node)
+        })
+    }
+
+    async fn join(
+        world: AnyClusterWorld,
+        config: NodeConfig,
+        (db, recovery): (Db<AnyWorld>, Recovery),
+        founding: Option<&Founding>,
+        pinned: u64,
+    ) -> Result<Self, StartError> {
+        let stored = placement_record::load(&db).await?;
+        let founding = founding.filter(|_| stored.is_none());
+        let group = Group::start(world.clone(), config.node, &config.data, founding).await?;
+        group.read_addresses(config.nodes.clone());
+        if group.is_restored() {
+            placement_record::forget(&db).await?;
+        }
+        let stored = stored.filter(|_| !group.is_restored());
+        let cluster = group.view().status.cluster;
+        if let Err(error) = ownership::check_pinned(&db, &config, pinned, (cluster, group.follows_at_start())).await {
+            group.close().await?;
+            return Err(error);
+        }
+        group.tie(Ties { rows: stored.as_ref().map_or(0, Placement::cluster), pinned });
+        let stored = stored.filter(|stored| stored.cluster() == cluster);
+        let stored_epoch = stored.as_ref().map_or(0, Placement::epoch);
+        stored.into_iter().for_each(|stored| group.adopt_placement(stored));
+        let placement = group.placement();
+        let epochs = Epochs::new(placement.epoch(), stored_epoch).of_lineage(group.lineage().clone());
+        // A disk cannot be a stale copy on its first start.
+        if group.starts() > 1 {
+            epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);
+        }
+        let (watermarks, time) = times(&world, &db, &config).await?;
+        let disk = group.view().status.disk;
+        let node = Self::assemble(world, config, (db, recovery), placement, (epochs, watermarks, time), Some(group));
+        begin_run(&node.context, disk, &node.recovery).await;
+        Ok(node)
+    }
+
+    fn assemble(
+        world: AnyClusterWorld,
+        config: NodeConfig,
+        (db, recovery): (Db<AnyWorld>, Recovery),
+        placement: Arc<Placement>,
+        (epochs, watermarks, time): (Epochs, GcWatermarks, NodeTime),
+        group: Option<Group>,
+    ) -> Self {
+        let metrics = Arc::new(Metrics::default());
+        let admission = Arc::new(Admission::new(world.buggify().fires_one_in(2, "a node has room for few requests")));
+        let disk = group.as_ref().map_or(0, |group| group.view().status.disk);
+        let own = (config.node, disk);
+        let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);
+        let replica = Replica::new(
+            world.clone(),
+            db,
+            own,
+            placement.clone(),
+            (epochs, watermarks, time),
+            offset,
+            metrics.clone(),
+        );
+        let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
+        let context = NodeContext::new(config, group, coordinator, kinds::model_of);
+        let workers = WorkerStatus::new(&context);
+        let migrations = Arc::<Migrations>::default();
+        let service = Arc::new(Service::new(context.clone(), admission.clone(), &workers, migrations.clone()));
+        let inbox = Inbox {
+            context: context.clone(),
+            service: service.clone(),
+            replicas: Arc::new(ReplicaService::new(context.clone(), admission.clone(), workers.repairs.clone())),
+            gossip: Arc::default(),
+            client_requests: Mutex::default(),
+            forwarded: Mutex::default(),
+        };
+        Self { context, admission, service, inbox, workers, migrations, clients: AtomicU64::new(0), recovery }
+    }
+}
+
+async fn open_engine(world: &AnyClusterWorld, config: &NodeConfig) -> Result<(Db<AnyWorld>, Recovery), engine::Error> {
+    Db::open(AnyWorld::new(world.clone()), &config.data, config.engine_options()).await
+}
+
+/// Loads the tombstone GC watermarks and the guarded time.
+async fn times(
+    world: &AnyClusterWorld,
+    db: &Db<AnyWorld>,
+    config: &NodeConfig,
+) -> Result<(GcWatermarks, NodeTime), StartError> {
+    let watermarks = GcWatermarks::load(db, world.clock().now()).await;
+    let watermarks = watermarks.map_err(|error| match error {
+        LoadError::Engine(error) => StartError::Engine(error),
+        LoadError::Malformed(_) => StartError::PlacementRecord { reason: error.to_string() },
+    })?;
+    Ok((watermarks, NodeTime::load(world, db, config.max_clock_offset).await))
+}
