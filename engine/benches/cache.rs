@@ -5,7 +5,7 @@
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
 #[allow(dead_code, unused_imports, unreachable_pub, reason = "the module's tests are included without a test harness")]
-#[path = "../src/cache/mod.rs"]
+#[path = "../lsm/src/cache/mod.rs"]
 mod cache;
 
 /// What the room finds at the root of its crate.

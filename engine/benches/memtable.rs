@@ -14,18 +14,18 @@
 #![allow(unreachable_pub, reason = "library modules included in a binary")]
 
 #[allow(dead_code, unused_imports, reason = "the benchmark uses only part of the module")]
-#[path = "../src/cursor/mod.rs"]
+#[path = "../lsm/src/cursor/mod.rs"]
 mod cursor;
 #[allow(dead_code, unused_imports, reason = "the benchmark uses only part of the module")]
-#[path = "../src/format/mod.rs"]
+#[path = "../lsm/src/format/mod.rs"]
 mod format;
-#[path = "../src/limits.rs"]
+#[path = "../lsm/src/limits.rs"]
 mod limits;
 #[allow(dead_code, unused_imports, reason = "the benchmark uses only part of the module")]
-#[path = "../src/memtable/mod.rs"]
+#[path = "../lsm/src/memtable/mod.rs"]
 mod memtable;
 #[allow(dead_code, unused_imports, reason = "the benchmark uses only part of the module")]
-#[path = "../src/merge/mod.rs"]
+#[path = "../lsm/src/merge/mod.rs"]
 mod merge;
 mod error {
     //! A memtable's cursor cannot fail, so the real one, with what it knows of disks, is not needed.

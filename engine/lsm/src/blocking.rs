@@ -63,12 +63,12 @@ impl<W: World> BlockingDb<W> {
     /// See [`Db::open_read_only`].
     ///
     /// ```
-    /// use engine::world::real::{self, RealWorld};
-    /// use engine::{Database, Error, Options};
+    /// use stormglass_engine::world::real::{self, RealWorld};
+    /// use stormglass_engine::{Database, Error, Options};
     ///
     /// # let folder = tempfile::tempdir()?;
     /// # let directory = folder.path().join("data");
-    /// let writer = engine::open(&directory)?;
+    /// let writer = stormglass_engine::open(&directory)?;
     /// writer.put("storm", "glass")?;
     ///
     /// let (reader, _) = Database::open_read_only(RealWorld::standalone(), real::wait, &directory, Options::default())?;
@@ -162,10 +162,10 @@ impl<W: World> BlockingDb<W> {
     /// See [`Db::iterate`].
     ///
     /// ```
-    /// use engine::{Direction, prefix_range};
+    /// use stormglass_engine::{Direction, prefix_range};
     ///
     /// # let folder = tempfile::tempdir()?;
-    /// # let db = engine::open(folder.path().join("data"))?;
+    /// # let db = stormglass_engine::open(folder.path().join("data"))?;
     /// db.write(db.batch().put("order/1", "tea").put("user/1", "Ada").put("user/2", "Grace"))?;
     ///
     /// let mut names = Vec::new();
@@ -277,13 +277,13 @@ impl<W: World> BlockingDb<W> {
     ///
     /// ```
     /// # let folder = tempfile::tempdir()?;
-    /// # let db = engine::open(folder.path().join("data"))?;
+    /// # let db = stormglass_engine::open(folder.path().join("data"))?;
     /// # let copy_directory = folder.path().join("copy");
     /// db.put("storm", "glass")?;
     /// db.checkpoint(&copy_directory)?;
     /// db.delete("storm")?;
     ///
-    /// let copy = engine::open(&copy_directory)?;
+    /// let copy = stormglass_engine::open(&copy_directory)?;
     /// assert!(copy.get(b"storm")?.is_some());
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```

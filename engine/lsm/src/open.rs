@@ -22,12 +22,12 @@ use crate::world::real::{self, RealWorld};
 /// ```
 /// # let folder = tempfile::tempdir()?;
 /// # let directory = folder.path().join("data");
-/// let db: engine::Database = engine::open(&directory)?;
+/// let db: stormglass_engine::Database = stormglass_engine::open(&directory)?;
 /// let writer = db.clone();
 /// std::thread::spawn(move || writer.put("storm", "glass")).join().expect("the thread does not panic")?;
 /// db.close()?;
 ///
-/// let db = engine::open(&directory)?;
+/// let db = stormglass_engine::open(&directory)?;
 /// assert!(db.get(b"storm")?.is_some());
 /// db.delete("storm")?;
 /// assert!(db.get(b"storm")?.is_none());
@@ -40,7 +40,7 @@ pub type Database = BlockingDb<RealWorld>;
 /// ```
 /// # let folder = tempfile::tempdir()?;
 /// # let directory = folder.path().join("data");
-/// let db = engine::open(directory)?;
+/// let db = stormglass_engine::open(directory)?;
 /// db.put("storm", "glass")?;
 /// assert_eq!(db.get(b"storm")?.map(|entry| entry.value), Some("glass".into()));
 /// # Ok::<(), Box<dyn std::error::Error>>(())

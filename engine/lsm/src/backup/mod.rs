@@ -95,12 +95,12 @@ pub struct Removed {
 /// The database stays online.
 ///
 /// ```
-/// use engine::backup;
-/// use engine::world::World;
-/// use engine::world::real::{RealWorld, block_on};
+/// use stormglass_engine::backup;
+/// use stormglass_engine::world::World;
+/// use stormglass_engine::world::real::{RealWorld, block_on};
 ///
 /// # let folder = tempfile::tempdir()?;
-/// # let db = engine::open(folder.path().join("data"))?;
+/// # let db = stormglass_engine::open(folder.path().join("data"))?;
 /// # let backups = folder.path().join("backups");
 /// # let restored = folder.path().join("restored");
 /// db.put("storm", "glass")?;
@@ -108,7 +108,7 @@ pub struct Removed {
 ///
 /// let world = RealWorld::standalone();
 /// block_on(backup::restore(world.disk(), &backups, Some(made.backup.number), &restored))?;
-/// assert!(engine::open(&restored)?.get(b"storm")?.is_some());
+/// assert!(stormglass_engine::open(&restored)?.get(b"storm")?.is_some());
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///

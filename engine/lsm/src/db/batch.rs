@@ -25,10 +25,10 @@ use crate::world::WallTime;
 /// A compare-and-set succeeds only on the version that was read:
 ///
 /// ```
-/// use engine::{Error, Expected};
+/// use stormglass_engine::{Error, Expected};
 ///
 /// # let folder = tempfile::tempdir()?;
-/// # let db = engine::open(folder.path().join("data"))?;
+/// # let db = stormglass_engine::open(folder.path().join("data"))?;
 /// let version = db.put("balance", "100")?;
 /// let set = |value| db.write(db.batch().require("balance", Expected::At(version)).put("balance", value));
 ///
@@ -71,7 +71,7 @@ pub(super) struct Looked {
 ///
 /// ```
 /// # let folder = tempfile::tempdir()?;
-/// # let db = engine::open(folder.path().join("data"))?;
+/// # let db = stormglass_engine::open(folder.path().join("data"))?;
 /// db.put("inbox/7", "hello")?;
 /// db.write(db.batch().delete("inbox/7").put("archive/7", "hello"))?;
 ///

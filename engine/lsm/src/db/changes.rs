@@ -67,10 +67,10 @@ type Reading<F> = (u32, Option<Reader<F>>, u64);
 /// Read a snapshot, and then follow every later write:
 ///
 /// ```
-/// use engine::{ChangeKind, Sequence};
+/// use stormglass_engine::{ChangeKind, Sequence};
 ///
 /// # let folder = tempfile::tempdir()?;
-/// # let db = engine::open(folder.path().join("data"))?;
+/// # let db = stormglass_engine::open(folder.path().join("data"))?;
 /// db.put("storm", "glass")?;
 /// let snapshot = db.snapshot();
 /// let mut changes = db.changes(Sequence(snapshot.sequence().0 + 1));

@@ -386,10 +386,10 @@ impl Default for ScanLimits {
 /// ```
 /// use std::ops::Bound;
 ///
-/// use engine::{ScanLimits, all_keys};
+/// use stormglass_engine::{ScanLimits, all_keys};
 ///
 /// # let folder = tempfile::tempdir()?;
-/// # let db = engine::open(folder.path().join("data"))?;
+/// # let db = stormglass_engine::open(folder.path().join("data"))?;
 /// db.write(db.batch().put("a", "1").put("b", "2").put("c", "3"))?;
 /// let snapshot = db.snapshot();
 /// let limits = ScanLimits { entries: 2, ..ScanLimits::default() };

@@ -28,7 +28,7 @@ const NAME_BYTES_MAX: usize = 255;
 ///
 /// ```
 /// # let folder = tempfile::tempdir()?;
-/// # let db = engine::open(folder.path().join("data"))?;
+/// # let db = stormglass_engine::open(folder.path().join("data"))?;
 /// let users = db.keyspace("users")?;
 /// let emails = db.keyspace("emails")?;
 /// let batch = users.batch().put("1", "Ada");

@@ -114,7 +114,7 @@ pub struct Entry {
 /// equivalent to a crash: no write that was acknowledged as durable is lost.
 ///
 /// ```
-/// use engine::{Db, Options, world::real::RealWorld};
+/// use stormglass_engine::{Db, Options, world::real::RealWorld};
 ///
 /// # #[tokio::main]
 /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {

@@ -28,9 +28,9 @@ pub enum Durability {
 /// ```
 /// use std::time::Duration;
 ///
-/// use engine::blocking::BlockingDb;
-/// use engine::world::real::{self, RealWorld};
-/// use engine::{Durability, Options};
+/// use stormglass_engine::blocking::BlockingDb;
+/// use stormglass_engine::world::real::{self, RealWorld};
+/// use stormglass_engine::{Durability, Options};
 ///
 /// # let folder = tempfile::tempdir()?;
 /// # let directory = folder.path().join("data");

@@ -22,7 +22,7 @@ use crate::world::{Instant, WallTime};
 ///
 /// ```
 /// # let folder = tempfile::tempdir()?;
-/// # let db = engine::open(folder.path().join("data"))?;
+/// # let db = stormglass_engine::open(folder.path().join("data"))?;
 /// db.put("weather", "calm")?;
 /// let snapshot = db.snapshot();
 /// db.put("weather", "storm")?;

@@ -38,10 +38,10 @@ pub enum Isolation {
 /// Transactions are optimistic: they take no locks, and the caller retries after a conflict.
 ///
 /// ```
-/// use engine::{Error, Isolation};
+/// use stormglass_engine::{Error, Isolation};
 ///
 /// # let folder = tempfile::tempdir()?;
-/// # let db = engine::open(folder.path().join("data"))?;
+/// # let db = stormglass_engine::open(folder.path().join("data"))?;
 /// loop {
 ///     let mut transaction = db.transaction(Isolation::Serializable);
 ///     let visits = transaction.get(b"visits")?.map_or(0, |value| value[0]);

@@ -33,18 +33,18 @@ pub use report::{Harmless, Problem, Report};
 /// Verifies the data directory. Before each table, `progress` receives the number of tables done and the total.
 ///
 /// ```
-/// use engine::world::World;
-/// use engine::world::real::{RealWorld, block_on};
+/// use stormglass_engine::world::World;
+/// use stormglass_engine::world::real::{RealWorld, block_on};
 ///
 /// # let folder = tempfile::tempdir()?;
 /// # let directory = folder.path().join("data");
-/// let db = engine::open(&directory)?;
+/// let db = stormglass_engine::open(&directory)?;
 /// db.put("storm", "glass")?;
 /// db.flush()?;
 /// db.close()?;
 ///
 /// let world = RealWorld::standalone();
-/// let report = block_on(engine::verify::verify(world.disk(), &directory, |_done, _total| {}))?;
+/// let report = block_on(stormglass_engine::verify::verify(world.disk(), &directory, |_done, _total| {}))?;
 /// assert!(report.is_sound(), "{report}");
 /// assert_eq!(report.entries, 1);
 /// # Ok::<(), Box<dyn std::error::Error>>(())

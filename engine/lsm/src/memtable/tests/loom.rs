@@ -1,4 +1,4 @@
-//! Every interleaving of a small memtable's writer and readers: `cargo test -p engine --release --features loom --lib loom`.
+//! Every interleaving of a small memtable's writer and readers: `cargo test -p engine --release --features loom --test lsm loom`.
 //!
 //! ```text
 //!   before    x and y are there

@@ -1,4 +1,4 @@
-//! Benchmarks: run with `cargo test --release -p engine table::tests::speed -- --ignored --nocapture`.
+//! Benchmarks: run with `cargo test --release -p engine --test lsm table::tests::speed -- --ignored --nocapture`.
 
 use std::hint::black_box;
 use std::time::Instant;
