@@ -115,8 +115,28 @@ proptest! {
 fn a_truncated_block_is_rejected_or_has_fewer_entries() {
     let entries: Vec<Owned> = (0..40).map(|n| (format!("key {n:02}").into_bytes(), 1, Some(vec![n; 9]), 0)).collect();
     let bytes = block(&entries);
+    assert_eq!(count_entries(&bytes), Ok(entries.len()));
     for length in 0..bytes.len() {
-        let _ = Layout::of(&bytes[..length])
-            .map(|layout| layout.view(&bytes[..length]).lookup(b"key 20", key_hash(b"key 20"), Sequence(1)));
+        let truncated = &bytes[..length];
+        if let Ok(count) = count_entries(truncated) {
+            assert!(count < entries.len(), "{length} of {} bytes hold {count} entries", bytes.len());
+        }
+        let lookup = Layout::of(truncated)
+            .and_then(|layout| layout.view(truncated).lookup(b"key 20", key_hash(b"key 20"), Sequence(1)));
+        if let Some(found) = lookup.ok().and_then(|lookup| lookup.entry) {
+            assert_eq!(truncated[found.value_begin..found.end], [20; 9], "{length} bytes");
+        }
     }
+}
+
+fn count_entries(bytes: &[u8]) -> Result<usize, Fault> {
+    let layout = Layout::of(bytes)?;
+    let mut position = Position::default();
+    let mut count = 0;
+    let mut is_at_entry = position.first(layout.view(bytes))?;
+    while is_at_entry {
+        count += 1;
+        is_at_entry = position.next(layout.view(bytes))?;
+    }
+    Ok(count)
 }
