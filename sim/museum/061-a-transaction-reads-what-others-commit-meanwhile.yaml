@@ -6,8 +6,8 @@ mechanism: >-
 check: snapshot isolation by cycles (G-single)
 campaign: storm transactions
 edits:
-  - item: Transaction::get
+  - item: TransactionState::get
     replace: |-
-      Ok(self.db.get_at(key, &self.snapshot).await?.map(|entry| entry.value))
+      let found = finish!(self.db.get_at(&internal, &self.snapshot))?;
     with: |-
-      Ok(self.db.get(key).await?.map(|entry| entry.value))
+      let found = finish!(self.db.get(&internal))?;

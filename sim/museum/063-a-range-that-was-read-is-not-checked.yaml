@@ -6,13 +6,13 @@ mechanism: >-
 check: serializability by cycles with predicates (G2)
 campaign: storm transactions
 edits:
-  - item: Transaction::scan
+  - item: TransactionState::scan
     replace: |-
       if self.isolation == Isolation::Serializable {
           self.ranges_read.push(range.clone());
       }
     with: ""
-  - item: Transaction::scan
+  - item: TransactionState::scan
     replace: |-
       if own
     with: |-

@@ -8,7 +8,7 @@ mechanism: >-
 check: a live snapshot's contents do not change, and point reads and scans of it agree
 campaign: not known
 edits:
-  - item: Db::get_at
+  - item: Handle::finish_get_at
     replace: |-
       let value = found.and_then(|version| read::value_of(version, || snapshot.wall()));
     with: |-

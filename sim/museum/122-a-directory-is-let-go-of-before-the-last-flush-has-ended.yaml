@@ -8,14 +8,14 @@ mechanism: >-
 check: an acknowledged write survives a restart and a crash after it
 campaign: storm crashes
 edits:
-  - item: Db::close
+  - item: Handle::close
     replace: |-
       self.core.stop();
     with: |-
       self.core.stop();
       // The directory is free before anybody hears that it is.
       drop(self.core.lock.lock().unwrap_or_else(std::sync::PoisonError::into_inner).take());
-  - item: Db::close
+  - item: Handle::close
     replace: |-
       drop(self.core.lock.lock().unwrap_or_else(std::sync::PoisonError::into_inner).take());
     with: ""

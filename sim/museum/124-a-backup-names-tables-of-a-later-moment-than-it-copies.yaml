@@ -15,8 +15,8 @@ edits:
     with: ""
   - item: hold
     replace: |-
-      Ok(Held { state, tables })
+      Ok(Held { state, tables: Opaque::new(tables) })
     with: |-
       let state = core.manifest.lock().await.as_ref().ok_or(Error::ReadOnly)?.state.clone();
       check_prefix(core, &state)?;
-      Ok(Held { state, tables })
+      Ok(Held { state, tables: Opaque::new(tables) })

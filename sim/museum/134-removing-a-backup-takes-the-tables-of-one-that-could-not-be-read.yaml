@@ -7,7 +7,7 @@ mechanism: >-
 check: a successful backup can be restored until it is removed
 campaign: storm crashes
 edits:
-  - item: remove
+  - item: remove_backup
     replace: |-
       let (state, _) = read(disk, backups, other).await?;
       named.extend(records(&state).map(|record| stored_name(&entries, record)));

@@ -8,11 +8,10 @@ check: write skew
 campaign: storm transactions
 blind: true
 edits:
-  - item: Transaction::get
+  - item: TransactionState::get
     replace: |-
-      Ok(self.db.get_at(key, &self.snapshot).await?.map(|entry| entry.value))
+      Ok(found.map(|entry| entry.value))
     with: |-
-      let found = self.db.get_at(key, &self.snapshot).await?;
       if found.is_none() {
           self.keys_read.remove(key);
       }

@@ -9,13 +9,13 @@ blind: true
 edits:
   - item: sources
     replace: |-
-      let mut sources: Vec<Source<FileOf<W>>> = Vec::with_capacity(8);
+      let mut sources: Vec<Source> = Vec::with_capacity(8);
     with: |-
-      let shows_something = |table: &&Arc<crate::version::OpenTable<FileOf<W>>>| {
+      let shows_something = |table: &&Arc<crate::version::OpenTable>| {
           let tally = &table.table.properties().tally;
           since > Sequence::ZERO || tally.tombstones < tally.entries
       };
-      let mut sources: Vec<Source<FileOf<W>>> = Vec::with_capacity(8);
+      let mut sources: Vec<Source> = Vec::with_capacity(8);
   - item: sources
     replace: |-
       let tables: Vec<_> =

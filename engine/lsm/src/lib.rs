@@ -11,6 +11,7 @@
 //!
 //! ```text
 //!   world       I/O abstraction: clock, disk, tasks and randomness as traits; only `world::real` calls the operating system
+//!   erased      what lets the engine be compiled once for all worlds
 //!   format      on-disk encodings: records, batches, segments, blocks, filters, tables, the marker. Pure, no I/O
 //!   cursor      ordered iteration without an await per row
 //!   cache       block cache
@@ -55,6 +56,7 @@ pub mod compaction;
 mod cost;
 mod cursor;
 pub mod db;
+mod erased;
 mod error;
 mod format;
 #[cfg(feature = "fuzzing")]

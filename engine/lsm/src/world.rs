@@ -1,6 +1,6 @@
 //! The I/O abstraction through which the database reaches its environment.
 //!
-//! The engine and the cluster never call the operating system directly. They are generic over a [`World`], which provides time
+//! The engine and the cluster never call the operating system directly. They use a [`World`], which provides time
 //! ([`Clock`]), storage ([`Disk`], [`File`]), concurrency ([`Tasks`]) and randomness ([`Rng`]). The cluster adds the network
 //! (`cluster::world`). There are two implementations:
 //!

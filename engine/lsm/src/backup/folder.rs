@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 
+use crate::erased::{AnyDisk, AnyLock, BoxFuture};
 use crate::error::Error;
 use crate::format::marker;
 use crate::table::table_number;
@@ -80,42 +81,45 @@ pub(super) fn is_temporary(name: &str) -> bool {
 }
 
 /// Initialises or validates the backup directory, and locks it.
-pub(super) async fn claim<D: Disk>(disk: &D, backups: &Path) -> Result<D::Lock, Error> {
-    match disk.list(backups).await {
-        // Check before locking, which would create a file in an unrelated directory.
-        Ok(entries) => check_nothing_foreign(backups, &entries)?,
-        Err(error) if error.kind == DiskErrorKind::NotFound => disk.create_dir(backups).await?,
-        Err(error) => return Err(error.into()),
-    }
-    let lock = match disk.lock(&backups.join(LOCK)).await {
-        Err(error) if error.kind == DiskErrorKind::Locked => {
-            return Err(Error::InUse { directory: backups.to_path_buf() });
+#[inline(never)]
+pub(super) fn claim<'a>(disk: &'a AnyDisk, backups: &'a Path) -> BoxFuture<'a, Result<AnyLock, Error>> {
+    Box::pin(async move {
+        match disk.list(backups).await {
+            // Check before locking, which would create a file in an unrelated directory.
+            Ok(entries) => check_nothing_foreign(backups, &entries)?,
+            Err(error) if error.kind == DiskErrorKind::NotFound => disk.create_dir(backups).await?,
+            Err(error) => return Err(error.into()),
         }
-        other => other?,
-    };
-    let entries = disk.list(backups).await?;
-    if has_marker(&entries) {
-        check_marker(disk, backups).await?;
-        return Ok(lock);
-    }
-    check_nothing_foreign(backups, &entries)?;
-    // Sync even if the directory existed: the process that created it may have crashed before this point.
-    let parent = backups.parent().filter(|parent| !parent.as_os_str().is_empty());
-    disk.sync_dir(parent.unwrap_or(Path::new("."))).await?;
-    let half = temporary(&backups.join(MARKER));
-    if entries.iter().any(|entry| half.ends_with(&entry.name)) {
-        disk.remove(&half).await?;
-    }
-    let file = disk.create(&half).await?;
-    file.append(vec![Bytes::from(marker::encode_of(marker::BACKUPS, FORMAT_VERSION))]).await?;
-    file.sync().await?;
-    disk.rename(&half, &backups.join(MARKER)).await?;
-    disk.sync_dir(backups).await?;
-    Ok(lock)
+        let lock = match disk.lock(&backups.join(LOCK)).await {
+            Err(error) if error.kind == DiskErrorKind::Locked => {
+                return Err(Error::InUse { directory: backups.to_path_buf() });
+            }
+            other => other?,
+        };
+        let entries = disk.list(backups).await?;
+        if has_marker(&entries) {
+            check_marker(disk, backups).await?;
+            return Ok(lock);
+        }
+        check_nothing_foreign(backups, &entries)?;
+        // Sync even if the directory existed: the process that created it may have crashed before this point.
+        let parent = backups.parent().filter(|parent| !parent.as_os_str().is_empty());
+        disk.sync_dir(parent.unwrap_or(Path::new("."))).await?;
+        let half = temporary(&backups.join(MARKER));
+        if entries.iter().any(|entry| half.ends_with(&entry.name)) {
+            disk.remove(&half).await?;
+        }
+        let file = disk.create(&half).await?;
+        file.append(vec![Bytes::from(marker::encode_of(marker::BACKUPS, FORMAT_VERSION))]).await?;
+        file.sync().await?;
+        disk.rename(&half, &backups.join(MARKER)).await?;
+        disk.sync_dir(backups).await?;
+        Ok(lock)
+    })
 }
 
 /// Validates and lists a backup directory without modifying it.
-pub(super) async fn check<D: Disk>(disk: &D, backups: &Path) -> Result<Directory, Error> {
+pub(super) async fn check(disk: &AnyDisk, backups: &Path) -> Result<Directory, Error> {
     let entries = disk.list(backups).await?;
     if !has_marker(&entries) {
         return Err(Error::NotThis { path: backups.to_path_buf(), what: "a backup directory" });
@@ -128,7 +132,7 @@ fn has_marker(entries: &Directory) -> bool {
     entries.iter().any(|entry| entry.name == MARKER)
 }
 
-async fn check_marker<D: Disk>(disk: &D, backups: &Path) -> Result<(), Error> {
+async fn check_marker(disk: &AnyDisk, backups: &Path) -> Result<(), Error> {
     let path = backups.join(MARKER);
     let content = disk.open(&path, Access::Read).await?.read_at(0, MARKER_BYTES_MAX).await?;
     match marker::decode_of(marker::BACKUPS, &content) {

@@ -30,7 +30,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::Serialize;
 
-use crate::db::{Db, Held};
+use crate::db::{Db, Handle, Held};
+use crate::erased::{AnyDisk, AnyFile, BoxFuture};
 use crate::error::Error;
 use crate::format::segment::BACKUP_MAGIC;
 use crate::format::{Fault, Sequence};
@@ -135,13 +136,13 @@ pub async fn backup_with<W: World>(
     progress: impl FnMut(u64, u64),
     others: impl AsyncFnOnce(u32) -> Result<(), Error>,
 ) -> Result<Made, Error> {
-    copy(db, None, backups, number, progress, others).await
+    copy(&db.handle, None, backups, number, progress, others).await
 }
 
 /// A state of a database that can be backed up later. Its tables keep their disk space until it is dropped.
 pub struct Checkpoint<W: World> {
     db: Db<W>,
-    held: Held<W>,
+    held: Held,
 }
 
 impl<W: World> Checkpoint<W> {
@@ -151,7 +152,7 @@ impl<W: World> Checkpoint<W> {
     ///
     /// Those of `Db::flush`.
     pub async fn of(db: &Db<W>) -> Result<Self, Error> {
-        Ok(Self { db: db.clone(), held: db.hold_tables().await? })
+        Ok(Self { db: db.clone(), held: db.handle.hold_tables().await? })
     }
 
     /// Like [`backup_with`], for this state.
@@ -166,14 +167,16 @@ impl<W: World> Checkpoint<W> {
         progress: impl FnMut(u64, u64),
         others: impl AsyncFnOnce(u32) -> Result<(), Error>,
     ) -> Result<Made, Error> {
-        copy(&self.db, Some(self.held), backups, number, progress, others).await
+        copy(&self.db.handle, Some(self.held), backups, number, progress, others).await
     }
 }
 
 /// Without `held`, pins the state after locking the directory, so that a higher number means a later state.
-async fn copy<W: World>(
-    db: &Db<W>,
-    held: Option<Held<W>>,
+///
+/// The callbacks need not be `Send`, so this future cannot be boxed. Its steps are.
+async fn copy(
+    db: &Handle,
+    held: Option<Held>,
     backups: &Path,
     number: Option<u32>,
     mut progress: impl FnMut(u64, u64),
@@ -181,10 +184,7 @@ async fn copy<W: World>(
 ) -> Result<Made, Error> {
     let disk = db.world().disk();
     let _lock = claim(disk, backups).await?;
-    let entries = disk.list(backups).await?;
-    for entry in entries.iter().filter(|entry| folder::is_temporary(&entry.name)) {
-        disk.remove(&backups.join(&entry.name)).await?;
-    }
+    let entries = remove_temporary(disk, backups).await?;
     let last = entries.iter().filter_map(|entry| backup_number(&entry.name)).max().unwrap_or(0);
     let number = number.or(last.checked_add(1)).ok_or_else(|| numbers_used_up(backups))?;
     let Held { state, tables } = match held {
@@ -192,7 +192,7 @@ async fn copy<W: World>(
         None => db.hold_tables().await?,
     };
     let (mut tables_copied, mut bytes_copied, mut bytes_done) = (0, 0, 0);
-    for table in &tables {
+    for table in tables.iter() {
         let record = table.record();
         progress(bytes_done, state.shape.bytes_total());
         bytes_done += record.facts.bytes;
@@ -216,18 +216,25 @@ async fn copy<W: World>(
 ///
 /// `NotThis` if it is not a backup directory; `NewerFormat`, `MarkerDamaged`, `Disk`.
 pub async fn list<D: Disk>(disk: &D, backups: &Path) -> Result<Vec<Listed>, Error> {
-    let entries = folder::check(disk, backups).await?;
-    let mut listed = Vec::new();
-    for number in entries.iter().filter_map(|entry| backup_number(&entry.name)) {
-        let read = read(disk, backups, number).await;
-        let backup = match read {
-            Ok((state, created_micros)) => Ok(described(number, &state, created_micros)),
-            Err(error @ Error::Corrupt { .. }) => Err(error),
-            Err(error) => return Err(error),
-        };
-        listed.push(Listed { number, backup });
-    }
-    Ok(listed)
+    list_backups(&AnyDisk::new(disk.clone()), backups).await
+}
+
+#[inline(never)]
+fn list_backups<'a>(disk: &'a AnyDisk, backups: &'a Path) -> BoxFuture<'a, Result<Vec<Listed>, Error>> {
+    Box::pin(async move {
+        let entries = folder::check(disk, backups).await?;
+        let mut listed = Vec::new();
+        for number in entries.iter().filter_map(|entry| backup_number(&entry.name)) {
+            let read = read(disk, backups, number).await;
+            let backup = match read {
+                Ok((state, created_micros)) => Ok(described(number, &state, created_micros)),
+                Err(error @ Error::Corrupt { .. }) => Err(error),
+                Err(error) => return Err(error),
+            };
+            listed.push(Listed { number, backup });
+        }
+        Ok(listed)
+    })
 }
 
 /// Removes a backup, even a damaged one, and the tables that no other backup references.
@@ -237,66 +244,96 @@ pub async fn list<D: Disk>(disk: &D, backups: &Path) -> Result<Vec<Listed>, Erro
 /// `NotThis` if there is no such backup. `Corrupt` if another backup is unreadable: its references are unknown, so nothing is removed.
 /// `InUse`, `Disk`.
 pub async fn remove<D: Disk>(disk: &D, backups: &Path, number: u32) -> Result<Removed, Error> {
-    folder::check(disk, backups).await?;
-    let _lock = claim(disk, backups).await?;
-    let entries = disk.list(backups).await?;
-    let path = backups.join(backup_name(number));
-    if !entries.iter().any(|entry| entry.name == backup_name(number)) {
-        return Err(Error::NotThis { path, what: "a backup" });
-    }
-    let mut named = Vec::new();
-    for other in entries.iter().filter_map(|entry| backup_number(&entry.name)).filter(|other| *other != number) {
-        let (state, _) = read(disk, backups, other).await?;
-        named.extend(records(&state).map(|record| stored_name(&entries, record)));
-    }
-    named.sort_unstable();
-    disk.remove(&path).await?;
-    // Sync first: otherwise a crash could leave a backup with missing tables.
-    disk.sync_dir(backups).await?;
-    let mut removed = Removed::default();
-    for entry in &entries {
-        if folder::is_stored_table(&entry.name) && named.binary_search(&entry.name).is_err() {
-            disk.remove(&backups.join(&entry.name)).await?;
-            removed.tables += 1;
-            removed.bytes += entry.length_bytes;
+    remove_backup(&AnyDisk::new(disk.clone()), backups, number).await
+}
+
+#[inline(never)]
+fn remove_backup<'a>(disk: &'a AnyDisk, backups: &'a Path, number: u32) -> BoxFuture<'a, Result<Removed, Error>> {
+    Box::pin(async move {
+        folder::check(disk, backups).await?;
+        let _lock = claim(disk, backups).await?;
+        let entries = disk.list(backups).await?;
+        let path = backups.join(backup_name(number));
+        if !entries.iter().any(|entry| entry.name == backup_name(number)) {
+            return Err(Error::NotThis { path, what: "a backup" });
         }
-    }
-    disk.sync_dir(backups).await?;
-    Ok(removed)
+        let mut named = Vec::new();
+        for other in entries.iter().filter_map(|entry| backup_number(&entry.name)).filter(|other| *other != number) {
+            let (state, _) = read(disk, backups, other).await?;
+            named.extend(records(&state).map(|record| stored_name(&entries, record)));
+        }
+        named.sort_unstable();
+        disk.remove(&path).await?;
+        // Sync first: otherwise a crash could leave a backup with missing tables.
+        disk.sync_dir(backups).await?;
+        let mut removed = Removed::default();
+        for entry in &entries {
+            if folder::is_stored_table(&entry.name) && named.binary_search(&entry.name).is_err() {
+                disk.remove(&backups.join(&entry.name)).await?;
+                removed.tables += 1;
+                removed.bytes += entry.length_bytes;
+            }
+        }
+        disk.sync_dir(backups).await?;
+        Ok(removed)
+    })
+}
+
+/// Removes what an interrupted backup has left, and returns the listing from before.
+#[inline(never)]
+fn remove_temporary<'a>(disk: &'a AnyDisk, backups: &'a Path) -> BoxFuture<'a, Result<Directory, Error>> {
+    Box::pin(async move {
+        let entries = disk.list(backups).await?;
+        for entry in entries.iter().filter(|entry| folder::is_temporary(&entry.name)) {
+            disk.remove(&backups.join(&entry.name)).await?;
+        }
+        Ok(entries)
+    })
 }
 
 /// The name to copy a table to, or `None` if a verified copy exists. An unreadable copy is replaced under the long name, which also
 /// repairs earlier backups. A file with the short name is never overwritten, because it may be another backup's table.
-async fn missing<D: Disk>(disk: &D, backups: &Path, entries: &Directory, record: &TableRecord) -> Option<String> {
-    let name = stored_name(entries, record);
-    if !folder::has(entries, &name) {
-        return Some(name);
-    }
-    check_table(disk, &backups.join(name), record).await.is_err().then(|| long_name(record))
+#[inline(never)]
+fn missing<'a>(
+    disk: &'a AnyDisk,
+    backups: &'a Path,
+    entries: &'a Directory,
+    record: &'a TableRecord,
+) -> BoxFuture<'a, Option<String>> {
+    Box::pin(async move {
+        let name = stored_name(entries, record);
+        if !folder::has(entries, &name) {
+            return Some(name);
+        }
+        check_table(disk, &backups.join(name), record).await.is_err().then(|| long_name(record))
+    })
 }
 
 /// Copies a table to a temporary file, verifies it and renames it into place.
-async fn store<D: Disk>(
-    disk: &D,
-    path: &Path,
-    table: &Arc<OpenTable<D::File>>,
-    record: &TableRecord,
-) -> Result<(), Error> {
-    let half = temporary(path);
-    let copy = disk.create(&half).await?;
-    copy_table(&table.table, record.facts.bytes, &copy).await?;
-    copy.sync().await?;
-    drop(copy);
-    if let Err(error) = check_table(disk, &half, record).await {
-        disk.remove(&half).await?;
-        // If the source table is damaged, report that instead.
-        table.table.verify(|_| ()).await?;
-        return Err(error);
-    }
-    Ok(disk.rename(&half, path).await?)
+#[inline(never)]
+fn store<'a>(
+    disk: &'a AnyDisk,
+    path: &'a Path,
+    table: &'a Arc<OpenTable>,
+    record: &'a TableRecord,
+) -> BoxFuture<'a, Result<(), Error>> {
+    Box::pin(async move {
+        let half = temporary(path);
+        let copy = disk.create(&half).await?;
+        copy_table(&table.table, record.facts.bytes, &copy).await?;
+        copy.sync().await?;
+        drop(copy);
+        if let Err(error) = check_table(disk, &half, record).await {
+            disk.remove(&half).await?;
+            // If the source table is damaged, report that instead.
+            table.table.verify(|_| ()).await?;
+            return Err(error);
+        }
+        Ok(disk.rename(&half, path).await?)
+    })
 }
 
-async fn copy_table<F: File>(table: &Table<F>, bytes: u64, copy: &F) -> Result<(), Error> {
+async fn copy_table(table: &Table<AnyFile>, bytes: u64, copy: &AnyFile) -> Result<(), Error> {
     let mut offset = 0;
     while offset < bytes {
         let wanted = usize::try_from(bytes - offset).unwrap_or(usize::MAX).min(COPY_BYTES.get());
@@ -311,26 +348,29 @@ async fn copy_table<F: File>(table: &Table<F>, bytes: u64, copy: &F) -> Result<(
 }
 
 /// Writes a backup's file. Its tables must already be durable.
-async fn write<D: Disk>(
-    disk: &D,
-    backups: &Path,
+#[inline(never)]
+fn write<'a>(
+    disk: &'a AnyDisk,
+    backups: &'a Path,
     number: u32,
-    state: &VersionState,
+    state: &'a VersionState,
     created_micros: u64,
-) -> Result<(), DiskError> {
-    let everything = VersionState { log: None, ..state.clone() }.everything().encode();
-    let content = version::encode(BACKUP_MAGIC, number, &[&everything, &created_micros.to_le_bytes()]);
-    let path = backups.join(backup_name(number));
-    let half = temporary(&path);
-    let file = disk.create(&half).await?;
-    file.append(vec![content]).await?;
-    file.sync().await?;
-    disk.rename(&half, &path).await?;
-    disk.sync_dir(backups).await
+) -> BoxFuture<'a, Result<(), DiskError>> {
+    Box::pin(async move {
+        let everything = VersionState { log: None, ..state.clone() }.everything().encode();
+        let content = version::encode(BACKUP_MAGIC, number, &[&everything, &created_micros.to_le_bytes()]);
+        let path = backups.join(backup_name(number));
+        let half = temporary(&path);
+        let file = disk.create(&half).await?;
+        file.append(vec![content]).await?;
+        file.sync().await?;
+        disk.rename(&half, &path).await?;
+        disk.sync_dir(backups).await
+    })
 }
 
 /// Reads a backup's tables and creation time. The file was written atomically, so any fault is corruption.
-async fn read<D: Disk>(disk: &D, backups: &Path, number: u32) -> Result<(VersionState, u64), Error> {
+async fn read(disk: &AnyDisk, backups: &Path, number: u32) -> Result<(VersionState, u64), Error> {
     let path = backups.join(backup_name(number));
     let corrupt =
         |(offset, length), fault| Error::Corrupt { file: path.clone(), offset, length, fault, advice: ADVICE };

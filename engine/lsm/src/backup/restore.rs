@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use super::folder::{self, backup_number, stored_name};
 use super::{ADVICE, Backup, COPY_BYTES, described, read, records};
 use crate::db::seal;
+use crate::erased::{AnyDisk, BoxFuture};
 use crate::error::Error;
 use crate::format::Fault;
 use crate::table::table_name;
@@ -46,25 +47,9 @@ pub async fn restore_with<D: Disk>(
     directory: &Path,
     others: impl AsyncFnOnce(u32) -> Result<(), Error>,
 ) -> Result<Backup, Error> {
-    let Whole { backup, state, entries } = find(disk, backups, number).await?;
-    match disk.list(directory).await {
-        Ok(entries) => {
-            if let Some(entry) = entries.first() {
-                return Err(Error::NotOurs { directory: directory.to_path_buf(), file: entry.name.clone() });
-            }
-        }
-        Err(error) if error.kind == DiskErrorKind::NotFound => disk.create_dir(directory).await?,
-        Err(error) => return Err(error.into()),
-    }
-    let mut made = Vec::new();
-    for record in records(&state) {
-        let target = directory.join(table_name(record.facts.number));
-        made.push(target.clone());
-        if let Err(error) = restore_table(disk, &backups.join(stored_name(&entries, record)), record, &target).await {
-            undo(disk, &made).await?;
-            return Err(error);
-        }
-    }
+    let disk = &AnyDisk::new(disk.clone());
+    // `others` need not be `Send`, so this future cannot be boxed. Its steps are.
+    let Copied { backup, state, made } = copy_tables(disk, backups, number, directory).await?;
     if let Err(error) = others(backup.number).await {
         undo(disk, &made).await?;
         return Err(error);
@@ -80,11 +65,62 @@ pub async fn restore_with<D: Disk>(
 ///
 /// Those of [`restore`], except the ones about the target directory.
 pub async fn verify<D: Disk>(disk: &D, backups: &Path, number: Option<u32>) -> Result<Backup, Error> {
-    let Whole { backup, state, entries } = find(disk, backups, number).await?;
-    for record in records(&state) {
-        check_table(disk, &backups.join(stored_name(&entries, record)), record).await.map_err(for_backups)?;
-    }
-    Ok(backup)
+    verify_backup(&AnyDisk::new(disk.clone()), backups, number).await
+}
+
+#[inline(never)]
+fn verify_backup<'a>(
+    disk: &'a AnyDisk,
+    backups: &'a Path,
+    number: Option<u32>,
+) -> BoxFuture<'a, Result<Backup, Error>> {
+    Box::pin(async move {
+        let Whole { backup, state, entries } = find(disk, backups, number).await?;
+        for record in records(&state) {
+            check_table(disk, &backups.join(stored_name(&entries, record)), record).await.map_err(for_backups)?;
+        }
+        Ok(backup)
+    })
+}
+
+/// A backup whose tables are in the target directory.
+struct Copied {
+    backup: Backup,
+    state: VersionState,
+    /// The files that were created.
+    made: Vec<PathBuf>,
+}
+
+#[inline(never)]
+fn copy_tables<'a>(
+    disk: &'a AnyDisk,
+    backups: &'a Path,
+    number: Option<u32>,
+    directory: &'a Path,
+) -> BoxFuture<'a, Result<Copied, Error>> {
+    Box::pin(async move {
+        let Whole { backup, state, entries } = find(disk, backups, number).await?;
+        match disk.list(directory).await {
+            Ok(entries) => {
+                if let Some(entry) = entries.first() {
+                    return Err(Error::NotOurs { directory: directory.to_path_buf(), file: entry.name.clone() });
+                }
+            }
+            Err(error) if error.kind == DiskErrorKind::NotFound => disk.create_dir(directory).await?,
+            Err(error) => return Err(error.into()),
+        }
+        let mut made = Vec::new();
+        for record in records(&state) {
+            let target = directory.join(table_name(record.facts.number));
+            made.push(target.clone());
+            if let Err(error) = restore_table(disk, &backups.join(stored_name(&entries, record)), record, &target).await
+            {
+                undo(disk, &made).await?;
+                return Err(error);
+            }
+        }
+        Ok(Copied { backup, state, made })
+    })
 }
 
 /// A backup whose tables all exist with the expected lengths.
@@ -95,7 +131,7 @@ struct Whole {
     entries: Directory,
 }
 
-async fn find<D: Disk>(disk: &D, backups: &Path, number: Option<u32>) -> Result<Whole, Error> {
+async fn find(disk: &AnyDisk, backups: &Path, number: Option<u32>) -> Result<Whole, Error> {
     let entries = folder::check(disk, backups).await?;
     let mut numbers = entries.iter().filter_map(|entry| backup_number(&entry.name));
     let found = match number {
@@ -127,7 +163,7 @@ fn is_there(backups: &Path, entries: &Directory, record: &TableRecord) -> Result
 }
 
 /// Copies a table and verifies the copy. If that fails and the stored table is damaged too, reports the stored table.
-async fn restore_table<D: Disk>(disk: &D, stored: &Path, record: &TableRecord, target: &Path) -> Result<(), Error> {
+async fn restore_table(disk: &AnyDisk, stored: &Path, record: &TableRecord, target: &Path) -> Result<(), Error> {
     copy(disk, stored, record.facts.bytes, target).await?;
     if let Err(error) = check_table(disk, target, record).await {
         check_table(disk, stored, record).await.map_err(for_backups)?;
@@ -136,7 +172,7 @@ async fn restore_table<D: Disk>(disk: &D, stored: &Path, record: &TableRecord, t
     Ok(())
 }
 
-async fn copy<D: Disk>(disk: &D, from: &Path, bytes: u64, to: &Path) -> Result<(), Error> {
+async fn copy(disk: &AnyDisk, from: &Path, bytes: u64, to: &Path) -> Result<(), Error> {
     let source = disk.open(from, Access::Read).await?;
     let copy = disk.create(to).await?;
     let mut offset = 0;
@@ -162,12 +198,15 @@ fn for_backups(error: Error) -> Error {
     }
 }
 
-async fn undo<D: Disk>(disk: &D, made: &[PathBuf]) -> Result<(), DiskError> {
-    for path in made {
-        disk.remove(path).await.or_else(|error| match error.kind {
-            DiskErrorKind::NotFound => Ok(()),
-            _ => Err(error),
-        })?;
-    }
-    Ok(())
+#[inline(never)]
+fn undo<'a>(disk: &'a AnyDisk, made: &'a [PathBuf]) -> BoxFuture<'a, Result<(), DiskError>> {
+    Box::pin(async move {
+        for path in made {
+            disk.remove(path).await.or_else(|error| match error.kind {
+                DiskErrorKind::NotFound => Ok(()),
+                _ => Err(error),
+            })?;
+        }
+        Ok(())
+    })
 }

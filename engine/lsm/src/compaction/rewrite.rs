@@ -15,6 +15,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::cursor::{At, Cursor, Seek};
+use crate::erased::{AnyDisk, AnyFile};
 use crate::error::Error;
 use crate::format::entry::RangeTombstone;
 use crate::format::properties::Properties;
@@ -118,14 +119,14 @@ pub(crate) trait Surroundings: Send {
 }
 
 /// Rewrites the input. Syncs the output files but not their directory. Returns `None` if stopped.
-pub(crate) async fn rewrite<D: Disk, C: Cursor, S: Surroundings>(
-    disk: &D,
+pub(crate) async fn rewrite<C: Cursor, S: Surroundings>(
+    disk: &AnyDisk,
     input: Input<'_, C>,
     surroundings: &mut S,
 ) -> Result<Option<(Vec<Output>, Books)>, Error> {
     let Input { mut cursor, tombstones, readers, plan } = input;
     let mut retain = Retain::new(readers, tombstones);
-    let mut writer = Writer::<D>::new(plan, tombstones.kept(readers));
+    let mut writer = Writer::new(plan, tombstones.kept(readers));
     let mut books = Books::default();
     cursor.seek(Seek::First);
     // Check before each await: a step usually needs I/O before it reaches `STEP_ENTRIES`.
@@ -163,12 +164,7 @@ enum Step {
 }
 
 /// Moves entries until something must be awaited.
-fn step<D: Disk, C: Cursor>(
-    cursor: &mut C,
-    retain: &mut Retain<'_>,
-    writer: &mut Writer<'_, D>,
-    books: &mut Books,
-) -> Step {
+fn step<C: Cursor>(cursor: &mut C, retain: &mut Retain<'_>, writer: &mut Writer<'_>, books: &mut Books) -> Step {
     for _ in 0..STEP_ENTRIES.get() {
         match cursor.at() {
             At::Unloaded => return Step::Load,
@@ -204,9 +200,9 @@ fn step<D: Disk, C: Cursor>(
 }
 
 /// The outputs so far, and the one being written.
-struct Writer<'a, D: Disk> {
+struct Writer<'a> {
     plan: &'a OutputPlan,
-    builder: Option<(PathBuf, Builder<D::File>)>,
+    builder: Option<(PathBuf, Builder<AnyFile>)>,
     outputs: Vec<Output>,
     /// Whether `retain` has already decided to keep the current entry.
     is_decided: bool,
@@ -220,7 +216,7 @@ struct Writer<'a, D: Disk> {
     write_bytes: usize,
 }
 
-impl<'a, D: Disk> Writer<'a, D> {
+impl<'a> Writer<'a> {
     fn new(plan: &'a OutputPlan, tombstones: Vec<RangeTombstone>) -> Self {
         Self {
             plan,
@@ -288,7 +284,7 @@ impl<'a, D: Disk> Writer<'a, D> {
         self.tombstones.splice(self.tombstones_written..self.tombstones_written + rest.len(), rest);
     }
 
-    async fn begin<S: Surroundings>(&mut self, disk: &D, surroundings: &mut S) -> Result<(), DiskError> {
+    async fn begin<S: Surroundings>(&mut self, disk: &AnyDisk, surroundings: &mut S) -> Result<(), DiskError> {
         let (number, path) = surroundings.next_table();
         let file = disk.create(&path).await?;
         self.builder = Some((path, Builder::new(file, number, self.plan.created_micros, self.plan.table)));

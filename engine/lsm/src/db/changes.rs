@@ -8,13 +8,15 @@
 //! The engine retains the segments that recovery needs, plus `Options::change_retention_bytes`. A stream that falls further behind
 //! gets `ChangesGone`; its consumer must scan a snapshot and resume from the snapshot's sequence.
 
+use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 
-use super::core::{Core, FileOf};
+use super::core::Core;
 use super::keyspace::{Keyspace, user_key};
+use crate::erased::{BoxFuture, Opaque};
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::operation::OperationRef;
@@ -60,7 +62,7 @@ pub enum ChangeKind {
 }
 
 /// A segment number, its reader if open, and the offset of the next record.
-type Reading<F> = (u32, Option<Reader<F>>, u64);
+type Reading = (u32, Option<Reader>, u64);
 
 /// A cursor over the changes in the WAL.
 ///
@@ -81,21 +83,27 @@ type Reading<F> = (u32, Option<Reader<F>>, u64);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub struct Changes<W: World> {
-    core: Arc<Core<W>>,
+    inner: ChangeCursor,
+    world: PhantomData<fn() -> W>,
+}
+
+/// The implementation of [`Changes`].
+struct ChangeCursor {
+    core: Opaque<Arc<Core>>,
     next: Sequence,
-    reading: Option<Reading<FileOf<W>>>,
+    reading: Option<Reading>,
     /// Whether the current call of `next` opened the reader, which then sees every published write.
     is_fresh: bool,
 }
 
 impl<W: World> Changes<W> {
-    pub(super) fn new(core: Arc<Core<W>>, from: Sequence) -> Self {
-        Self { core, next: from.max(Sequence(1)), reading: None, is_fresh: false }
+    pub(super) fn new(core: &Opaque<Arc<Core>>, from: Sequence) -> Self {
+        Self { inner: ChangeCursor::new(core.clone(), from), world: PhantomData }
     }
 
     /// The sequence of the next change.
     pub fn position(&self) -> Sequence {
-        self.next
+        self.inner.position()
     }
 
     /// Returns about `most` changes, in whole batches. The result is empty if there are no new changes.
@@ -104,30 +112,48 @@ impl<W: World> Changes<W> {
     ///
     /// `ChangesGone`: the WAL no longer contains this position. `Corrupt`, `Disk`, `Poisoned`, `Closed`. An error does not move the position.
     pub async fn next(&mut self, most: usize) -> Result<Vec<Change>, Error> {
-        self.core.check_open()?;
-        let published = self.core.published();
-        if self.next <= published {
-            self.core.until_sealed().await?;
-        }
-        self.is_fresh = false;
-        let mut changes = Vec::new();
-        while self.next <= published && changes.len() < most {
-            let record = match self.record().await {
-                Ok(record) => record,
-                Err(error) => {
-                    self.reading = None;
-                    // The position has passed these changes, so they must be delivered. A lasting error recurs in the next call.
-                    return if changes.is_empty() { Err(error) } else { Ok(changes) };
-                }
-            };
-            if let Body::Batch(operations) = record.body {
-                let first = record.header.first_sequence;
-                let wanted = operations.iter().enumerate().filter(|(index, _)| first.plus(*index as u64) >= self.next);
-                changes.extend(wanted.map(|(index, operation)| change(first.plus(index as u64), &operation)));
-                self.next = self.next.max(first.plus(operations.len()));
+        self.inner.next(most).await
+    }
+}
+
+impl ChangeCursor {
+    fn new(core: Opaque<Arc<Core>>, from: Sequence) -> Self {
+        Self { core, next: from.max(Sequence(1)), reading: None, is_fresh: false }
+    }
+
+    fn position(&self) -> Sequence {
+        self.next
+    }
+
+    #[inline(never)]
+    fn next(&mut self, most: usize) -> BoxFuture<'_, Result<Vec<Change>, Error>> {
+        Box::pin(async move {
+            self.core.check_open()?;
+            let published = self.core.published();
+            if self.next <= published {
+                self.core.until_sealed().await?;
             }
-        }
-        Ok(changes)
+            self.is_fresh = false;
+            let mut changes = Vec::new();
+            while self.next <= published && changes.len() < most {
+                let record = match self.record().await {
+                    Ok(record) => record,
+                    Err(error) => {
+                        self.reading = None;
+                        // The position has passed these changes, so they must be delivered. A lasting error recurs in the next call.
+                        return if changes.is_empty() { Err(error) } else { Ok(changes) };
+                    }
+                };
+                if let Body::Batch(operations) = record.body {
+                    let first = record.header.first_sequence;
+                    let wanted =
+                        operations.iter().enumerate().filter(|(index, _)| first.plus(*index as u64) >= self.next);
+                    changes.extend(wanted.map(|(index, operation)| change(first.plus(index as u64), &operation)));
+                    self.next = self.next.max(first.plus(operations.len()));
+                }
+            }
+            Ok(changes)
+        })
     }
 
     /// Finds the segment that contains the next change: the last one that starts at or before it. Returns the error of an unreadable

@@ -10,8 +10,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use super::core::{Core, FileOf};
+use super::core::Core;
 use super::directory;
+use crate::erased::{AnyDisk, BoxFuture, Opaque};
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::segment::Start;
@@ -24,7 +25,7 @@ use crate::world::{Disk, World, probe};
 const FIRST: u32 = 1;
 
 /// Creates the checkpoint and returns the last sequence in it.
-pub(super) async fn checkpoint<W: World>(core: &Arc<Core<W>>, directory: &Path) -> Result<Sequence, Error> {
+pub(super) async fn checkpoint(core: &Arc<Core>, directory: &Path) -> Result<Sequence, Error> {
     core.check_writable()?;
     let disk = core.world.disk();
     disk.create_dir(directory).await?;
@@ -40,7 +41,7 @@ pub(super) async fn checkpoint<W: World>(core: &Arc<Core<W>>, directory: &Path) 
 }
 
 /// Fails if the tables may lack rows whose tombstone is only in the WAL. The caller holds the manifest lock.
-fn check_prefix<W: World>(core: &Core<W>, state: &VersionState) -> Result<(), Error> {
+fn check_prefix(core: &Core, state: &VersionState) -> Result<(), Error> {
     match &core.trouble().unflushed_deletions {
         Some(deleted) if deleted.newest > state.last_sequence => {
             Err(Error::OutOfSpace { cause: Arc::clone(&deleted.cause) })
@@ -50,13 +51,13 @@ fn check_prefix<W: World>(core: &Core<W>, state: &VersionState) -> Result<(), Er
 }
 
 /// A manifest state and its tables, pinned so that they stay readable after compaction unlinks them.
-pub(crate) struct Held<W: World> {
+pub(crate) struct Held {
     pub(crate) state: VersionState,
-    pub(crate) tables: Vec<Arc<OpenTable<FileOf<W>>>>,
+    pub(crate) tables: Opaque<Vec<Arc<OpenTable>>>,
 }
 
 /// Pins the current tables.
-pub(super) async fn hold<W: World>(core: &Arc<Core<W>>) -> Result<Held<W>, Error> {
+pub(super) async fn hold(core: &Arc<Core>) -> Result<Held, Error> {
     core.check_writable()?;
     let manifest = core.manifest.lock().await;
     let state = manifest.as_ref().ok_or(Error::ReadOnly)?.state.clone();
@@ -64,16 +65,23 @@ pub(super) async fn hold<W: World>(core: &Arc<Core<W>>) -> Result<Held<W>, Error
     // The table set changes only under the manifest lock, so this view matches `state`.
     let tables = core.view.load_full().tables().cloned().collect();
     probe("backup: the tables of a checkpoint are held");
-    Ok(Held { state, tables })
+    Ok(Held { state, tables: Opaque::new(tables) })
 }
 
 /// Turns a directory that contains the tables of `state` into a data directory by adding a WAL, a manifest and the marker.
-pub(crate) async fn seal<D: Disk>(disk: &D, directory: &Path, mut state: VersionState) -> Result<Sequence, Error> {
-    let last = state.last_sequence;
-    let log = LogStart { number: FIRST, previous: Start::FIRST, next_sequence: last.plus(1) };
-    wal::begin_empty(disk, directory, log).await?;
-    state.log = Some(log);
-    ManifestState::begin(disk.clone(), directory.to_path_buf(), FIRST, state, u64::MAX).await?;
-    directory::mark(disk, directory).await?;
-    Ok(last)
+#[inline(never)]
+pub(crate) fn seal<'a>(
+    disk: &'a AnyDisk,
+    directory: &'a Path,
+    mut state: VersionState,
+) -> BoxFuture<'a, Result<Sequence, Error>> {
+    Box::pin(async move {
+        let last = state.last_sequence;
+        let log = LogStart { number: FIRST, previous: Start::FIRST, next_sequence: last.plus(1) };
+        wal::begin_empty(disk, directory, log).await?;
+        state.log = Some(log);
+        ManifestState::begin(disk.clone(), directory.to_path_buf(), FIRST, state, u64::MAX).await?;
+        directory::mark(disk, directory).await?;
+        Ok(last)
+    })
 }

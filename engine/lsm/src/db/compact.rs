@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::core::{Core, FileOf, View};
+use super::core::{Core, View};
 use super::flush::{Job as Making, SMALL_TABLE_BYTES, open_outputs, recorded};
 use super::set_aside::SetAside;
 use super::watch::watched;
@@ -142,12 +142,12 @@ impl Schedule {
 }
 
 /// Runs compactions until the engine ends.
-pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
+pub(super) async fn run(core: Arc<Core>) {
     let _working = core.working();
     watched(&core, "compact", begin_all(&core)).await;
 }
 
-async fn begin_all<W: World>(core: &Arc<Core<W>>) {
+async fn begin_all(core: &Arc<Core>) {
     while !core.is_stopping() {
         let bell = core.compaction_bell.notified();
         match next(core) {
@@ -165,7 +165,7 @@ async fn begin_all<W: World>(core: &Arc<Core<W>>) {
 }
 
 /// Picks and claims the next job. Returns `None` if there is no work or the concurrency limit is reached.
-fn next<W: World>(core: &Arc<Core<W>>) -> Option<(u64, Job)> {
+fn next(core: &Arc<Core>) -> Option<(u64, Job)> {
     let mut schedule = core.schedule();
     let schedule = &mut *schedule;
     // Load the view under the schedule lock: an older view may list a table whose job has already removed it and released its claim.
@@ -223,7 +223,7 @@ fn next<W: World>(core: &Arc<Core<W>>) -> Option<(u64, Job)> {
     Some((schedule.jobs_begun, job))
 }
 
-async fn run_job<W: World>(core: &Arc<Core<W>>, number: u64, job: Job) {
+async fn run_job(core: &Arc<Core>, number: u64, job: Job) {
     let began = core.world.clock().now();
     let done = match job.kind {
         Kind::Merge => merge(core, &job).await,
@@ -259,7 +259,7 @@ async fn run_job<W: World>(core: &Arc<Core<W>>, number: u64, job: Job) {
 }
 
 /// Merges the inputs and replaces them with the outputs.
-async fn merge<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<Books, Error> {
+async fn merge(core: &Arc<Core>, job: &Job) -> Result<Books, Error> {
     let view = core.view.load_full();
     let inputs = inputs(&view, job);
     let tables = || inputs.iter().flatten();
@@ -281,7 +281,7 @@ async fn merge<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<Books, Error>
     plan.created_micros = oldest.unwrap_or(plan.created_micros);
     let settings = CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES.get() };
     let sources = inputs.iter().map(|run| Source::Run(RunCursor::new(run.clone(), settings))).collect();
-    let cursor: MergeCursor<Source<FileOf<W>>> = MergeCursor::new(sources);
+    let cursor: MergeCursor<Source> = MergeCursor::new(sources);
     let mut making = Making::new(core);
     let input = Input { cursor, tombstones: &tombstones, readers: &readers, plan: &plan };
     let made = rewrite(core.world.disk(), input, &mut making).await;
@@ -327,7 +327,7 @@ async fn merge<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<Books, Error>
 }
 
 /// Trivial move: changes the tables' level without rewriting them.
-async fn relocate<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Error> {
+async fn relocate(core: &Arc<Core>, job: &Job) -> Result<(), Error> {
     let view = core.view.load_full();
     let tables: Vec<_> = inputs(&view, job).into_iter().flatten().collect();
     core.counters.trivial_moves.fetch_add(tables.len() as u64, Ordering::Relaxed);
@@ -336,7 +336,7 @@ async fn relocate<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Error>
 }
 
 /// Drops tables without reading them.
-async fn drop_tables<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Error> {
+async fn drop_tables(core: &Arc<Core>, job: &Job) -> Result<(), Error> {
     let inputs = inputs(&core.view.load_full(), job);
     replace(core, Edit { removed: job.removed(), added: Vec::new() }).await?;
     core.counters.tables_dropped.fetch_add(job.removed().len() as u64, Ordering::Relaxed);
@@ -346,7 +346,7 @@ async fn drop_tables<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Err
 }
 
 /// The input tables, grouped by sorted run.
-fn inputs<W: World>(view: &View<W>, job: &Job) -> Vec<Vec<Arc<OpenTable<FileOf<W>>>>> {
+fn inputs(view: &View, job: &Job) -> Vec<Vec<Arc<OpenTable>>> {
     let open = |number: &u64| {
         let (_, table) = view.shape.table(*number).expect("a claimed table exists until its job finishes");
         Arc::clone(table)
@@ -358,14 +358,14 @@ fn place<T>(job: &Job, tables: Vec<T>) -> Added<T> {
     Added { level: job.output_level, place: job.place, tables }
 }
 
-async fn replace<W: World>(core: &Arc<Core<W>>, tables: Edit<Arc<OpenTable<FileOf<W>>>>) -> Result<(), Error> {
+async fn replace(core: &Arc<Core>, tables: Edit<Arc<OpenTable>>) -> Result<(), Error> {
     replace_with(core, |_| tables).await
 }
 
 /// Commits an edit that is computed while no other edit can intervene.
-pub(super) async fn replace_with<W: World>(
-    core: &Arc<Core<W>>,
-    tables: impl FnOnce(&View<W>) -> Edit<Arc<OpenTable<FileOf<W>>>>,
+pub(super) async fn replace_with(
+    core: &Arc<Core>,
+    tables: impl FnOnce(&View) -> Edit<Arc<OpenTable>>,
 ) -> Result<(), Error> {
     let mut manifest = core.manifest.lock().await;
     let tables = tables(&core.view.load());
@@ -382,10 +382,7 @@ pub(super) async fn replace_with<W: World>(
 }
 
 /// Removes the files of unreferenced tables. A failure is harmless: the next open removes them.
-pub(super) async fn remove_files<W: World>(
-    core: &Arc<Core<W>>,
-    tables: impl Iterator<Item = Arc<OpenTable<FileOf<W>>>>,
-) {
+pub(super) async fn remove_files(core: &Arc<Core>, tables: impl Iterator<Item = Arc<OpenTable>>) {
     // A checkpoint holds the manifest lock while it links the tables.
     let _manifest = core.manifest.lock().await;
     for table in tables {
@@ -398,7 +395,7 @@ pub(super) async fn remove_files<W: World>(
 }
 
 /// Runs a full compaction and waits for it.
-pub(super) async fn everything<W: World>(core: &Arc<Core<W>>) -> Result<(), Error> {
+pub(super) async fn everything(core: &Arc<Core>) -> Result<(), Error> {
     let wanted = {
         let mut schedule = core.schedule();
         schedule.full_wanted += 1;
@@ -425,7 +422,7 @@ pub(super) async fn everything<W: World>(core: &Arc<Core<W>>) -> Result<(), Erro
 }
 
 /// Waits until no compaction is running or pending.
-pub(super) async fn until_settled<W: World>(core: &Arc<Core<W>>) -> Result<(), Error> {
+pub(super) async fn until_settled(core: &Arc<Core>) -> Result<(), Error> {
     loop {
         let done = core.done_bell.notified();
         core.check_writable()?;
@@ -480,7 +477,7 @@ fn full<T: HasFacts + Clone>(shape: &crate::shape::Shape<T>, strategy: &Strategy
     })
 }
 
-impl<W: World> Core<W> {
+impl Core {
     /// The picker's inputs. Tables whose backoff ends by `retried_by` count as available.
     fn context(&self, schedule: &Schedule, retried_by: Instant) -> Context {
         let clock = self.world.clock();

@@ -29,6 +29,7 @@ use super::shadow::Shadowed;
 use super::snapshot::{Registry, Snapshot};
 use super::watchdog::Watchdog;
 use crate::cache::BlockCache;
+use crate::erased::{AnyFile, AnyLock, AnyWorld};
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::memtable::Memtable;
@@ -37,10 +38,7 @@ use crate::shape::{Edit, apply};
 use crate::table::OpenFiles;
 use crate::version::{ManifestState, OpenTable, TableShape};
 use crate::wal::{LogStart, Recovery, Sealing};
-use crate::world::{Clock, Disk, DiskError, DiskErrorKind, Instant, World};
-
-/// The file type of a `World`'s disk.
-pub(crate) type FileOf<W> = <<W as World>::Disk as Disk>::File;
+use crate::world::{Clock, DiskError, DiskErrorKind, Instant, World};
 
 /// An immutable memtable waiting to be flushed.
 #[derive(Debug)]
@@ -53,26 +51,19 @@ pub(super) struct Frozen {
 }
 
 /// The memtables and tables that a read searches.
-pub(super) struct View<W: World> {
+#[derive(Clone)]
+pub(super) struct View {
     /// The active memtable.
     pub(super) memtable: Arc<Memtable>,
     /// Newest first.
     pub(super) frozen: Vec<Arc<Frozen>>,
-    pub(super) shape: Arc<TableShape<FileOf<W>>>,
+    pub(super) shape: Arc<TableShape>,
     /// Tables that contain range tombstones; usually empty.
-    pub(super) covering: Vec<Arc<OpenTable<FileOf<W>>>>,
+    pub(super) covering: Vec<Arc<OpenTable>>,
 }
 
-impl<W: World> Clone for View<W> {
-    fn clone(&self) -> Self {
-        let Self { memtable, frozen, shape, covering } = self;
-        let (memtable, shape) = (Arc::clone(memtable), Arc::clone(shape));
-        Self { memtable, frozen: frozen.clone(), shape, covering: covering.clone() }
-    }
-}
-
-impl<W: World> View<W> {
-    pub(super) fn change_tables(&mut self, edit: &Edit<Arc<OpenTable<FileOf<W>>>>) {
+impl View {
+    pub(super) fn change_tables(&mut self, edit: &Edit<Arc<OpenTable>>) {
         let mut shape = TableShape::clone(&self.shape);
         apply(&mut shape, edit).expect("an edit built by the engine applies to the current tables");
         self.shape = Arc::new(shape);
@@ -91,17 +82,17 @@ impl<W: World> View<W> {
     }
 
     /// All tables, from the newest run to the oldest.
-    pub(super) fn tables(&self) -> impl Iterator<Item = &Arc<OpenTable<FileOf<W>>>> {
+    pub(super) fn tables(&self) -> impl Iterator<Item = &Arc<OpenTable>> {
         self.shape.newest_first().flat_map(|(_, run)| run.iter())
     }
 }
 
 /// Guard that counts a background task as running.
-pub(super) struct Working<W: World> {
-    core: Arc<Core<W>>,
+pub(super) struct Working {
+    core: Arc<Core>,
 }
 
-impl<W: World> Drop for Working<W> {
+impl Drop for Working {
     fn drop(&mut self) {
         self.core.counters.jobs_running.fetch_sub(1, Ordering::AcqRel);
         self.core.done_bell.notify_waiters();
@@ -127,35 +118,35 @@ pub(super) struct Trouble {
 }
 
 /// The engine's shared state: see the module documentation.
-pub(super) struct Core<W: World> {
-    pub(super) world: W,
+pub(super) struct Core {
+    pub(super) world: AnyWorld,
     pub(super) directory: PathBuf,
     pub(super) options: Options,
     pub(super) recovery: Recovery,
     pub(super) read_only: bool,
     /// Set only in a simulation.
     pub(super) shadowed: Option<Shadowed>,
-    pub(super) view: ArcSwap<View<W>>,
+    pub(super) view: ArcSwap<View>,
     /// Held while a view is replaced, so that no change is lost.
     pub(super) installing: Mutex<()>,
     pub(super) published: AtomicU64,
     pub(super) registry: Arc<Registry>,
     pub(super) cache: Arc<BlockCache>,
-    pub(super) files: Arc<OpenFiles<FileOf<W>>>,
+    pub(super) files: Arc<OpenFiles<AnyFile>>,
     pub(super) counters: Counters,
     pub(super) get_latency: Latency,
     pub(super) write_latency: Latency,
     pub(super) scan_latency: Latency,
     pub(super) pressure: Pressure,
     pub(super) watchdog: Watchdog,
-    pub(super) queue: Mutex<Queue<W>>,
+    pub(super) queue: Mutex<Queue>,
     /// Until it has finished, the WAL lacks the name of its newest segment.
     pub(super) sealing: Sealing,
     pub(super) queue_room: Arc<Semaphore>,
     /// The number of writers with range preconditions that are waiting for the committer.
     pub(super) range_watchers: AtomicUsize,
     /// `None` if the engine is read-only.
-    pub(super) manifest: tokio::sync::Mutex<Option<ManifestState<W::Disk>>>,
+    pub(super) manifest: tokio::sync::Mutex<Option<ManifestState>>,
     pub(super) next_table: AtomicU64,
     pub(super) keyspaces: Mutex<BTreeMap<String, u16>>,
     pub(super) trouble: Mutex<Trouble>,
@@ -176,12 +167,12 @@ pub(super) struct Core<W: World> {
     /// Notified at shutdown, to wake jobs that are backing off after a failure.
     pub(super) rest_bell: Notify,
     pub(super) schedule: Mutex<Schedule>,
-    pub(super) lock: Mutex<Option<<W::Disk as Disk>::Lock>>,
+    pub(super) lock: Mutex<Option<AnyLock>>,
 }
 
-impl<W: World> Core<W> {
+impl Core {
     /// The current view and the latest sequence for which it is complete.
-    pub(super) fn read_view(&self) -> (Guard<Arc<View<W>>>, Sequence) {
+    pub(super) fn read_view(&self) -> (Guard<Arc<View>>, Sequence) {
         loop {
             let view = self.view.load();
             let published = self.published();
@@ -197,7 +188,7 @@ impl<W: World> Core<W> {
     }
 
     /// Applies `change` to a copy of the view and installs the copy.
-    pub(super) fn install(&self, change: impl FnOnce(&mut View<W>)) {
+    pub(super) fn install(&self, change: impl FnOnce(&mut View)) {
         let _installing = self.installing.lock().unwrap_or_else(PoisonError::into_inner);
         let mut view = View::clone(&self.view.load());
         change(&mut view);
@@ -206,7 +197,7 @@ impl<W: World> Core<W> {
     }
 
     /// Counts a background task as running until the guard is dropped.
-    pub(super) fn working(self: &Arc<Self>) -> Working<W> {
+    pub(super) fn working(self: &Arc<Self>) -> Working {
         self.counters.jobs_running.fetch_add(1, Ordering::AcqRel);
         Working { core: Arc::clone(self) }
     }
@@ -409,7 +400,7 @@ impl<W: World> Core<W> {
         self.schedule.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn queue(&self) -> MutexGuard<'_, Queue<W>> {
+    pub(super) fn queue(&self) -> MutexGuard<'_, Queue> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

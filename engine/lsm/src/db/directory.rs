@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 
+use crate::erased::{AnyDisk, AnyLock};
 use crate::error::Error;
 use crate::format::marker;
 use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File};
@@ -28,7 +29,7 @@ const MARKER_BYTES_MAX: usize = 4096;
 
 /// Locks `directory` until the returned lock is dropped. A directory without a marker is initialized if `create` is set and
 /// it contains no foreign files.
-pub(super) async fn claim<D: Disk>(disk: &D, directory: &Path, create: bool) -> Result<D::Lock, Error> {
+pub(super) async fn claim(disk: &AnyDisk, directory: &Path, create: bool) -> Result<AnyLock, Error> {
     let missing = || Error::Missing { directory: directory.to_path_buf() };
     match disk.list(directory).await {
         // Check before locking, which would leave a LOCK file in a foreign directory.
@@ -74,7 +75,7 @@ fn check_nothing_foreign(directory: &Path, entries: &Directory) -> Result<(), Er
     }
 }
 
-async fn make_marker<D: Disk>(disk: &D, directory: &Path, entries: &Directory) -> Result<(), DiskError> {
+async fn make_marker(disk: &AnyDisk, directory: &Path, entries: &Directory) -> Result<(), DiskError> {
     if let Some(parent) = parent(directory) {
         disk.sync_dir(&parent).await?;
     }
@@ -92,7 +93,7 @@ async fn make_marker<D: Disk>(disk: &D, directory: &Path, entries: &Directory) -
 }
 
 /// Checks, without touching anything, that `directory` is a data directory.
-pub(crate) async fn check<D: Disk>(disk: &D, directory: &Path) -> Result<(), Error> {
+pub(crate) async fn check(disk: &AnyDisk, directory: &Path) -> Result<(), Error> {
     let missing = || Error::Missing { directory: directory.to_path_buf() };
     let entries = disk.list(directory).await.map_err(|error| match error.kind {
         DiskErrorKind::NotFound => missing(),
@@ -106,13 +107,13 @@ pub(crate) async fn check<D: Disk>(disk: &D, directory: &Path) -> Result<(), Err
 }
 
 /// Writes the marker into an otherwise complete data directory.
-pub(super) async fn mark<D: Disk>(disk: &D, directory: &Path) -> Result<(), Error> {
+pub(super) async fn mark(disk: &AnyDisk, directory: &Path) -> Result<(), Error> {
     let entries = disk.list(directory).await?;
     Ok(make_marker(disk, directory, &entries).await?)
 }
 
 /// Upgrades the marker to the current format version, once all other files use it.
-pub(super) async fn finish<D: Disk>(disk: &D, directory: &Path) -> Result<(), Error> {
+pub(super) async fn finish(disk: &AnyDisk, directory: &Path) -> Result<(), Error> {
     if check_marker(disk, &directory.join(MARKER)).await? < marker::FORMAT_VERSION {
         let entries = disk.list(directory).await?;
         make_marker(disk, directory, &entries).await?;
@@ -121,7 +122,7 @@ pub(super) async fn finish<D: Disk>(disk: &D, directory: &Path) -> Result<(), Er
 }
 
 /// Validates the marker and returns its format version.
-async fn check_marker<D: Disk>(disk: &D, path: &Path) -> Result<u32, Error> {
+async fn check_marker(disk: &AnyDisk, path: &Path) -> Result<u32, Error> {
     let content = disk.open(path, Access::Read).await?.read_at(0, MARKER_BYTES_MAX).await?;
     match marker::decode(&content) {
         Ok(version @ 1..=marker::FORMAT_VERSION) => Ok(version),

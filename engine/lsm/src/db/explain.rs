@@ -49,7 +49,7 @@ pub struct Explanation {
     pub reasons: Vec<String>,
 }
 
-pub(super) async fn explain<W: World>(core: &Core<W>, keyspace: Keyspace, key: &[u8]) -> Result<Explanation, Error> {
+pub(super) async fn explain(core: &Core, keyspace: Keyspace, key: &[u8]) -> Result<Explanation, Error> {
     let began = core.world.clock().now();
     let (view, published) = {
         let (view, published) = core.read_view();
@@ -68,8 +68,8 @@ pub(super) async fn explain<W: World>(core: &Core<W>, keyspace: Keyspace, key: &
     Ok(Explanation { found: value.is_some(), sequence, value_bytes, steps, cost, micros, reasons })
 }
 
-async fn steps<W: World>(
-    view: &View<W>,
+async fn steps(
+    view: &View,
     lookup: Lookup<'_>,
 ) -> Result<(Vec<ExplainStep>, Option<crate::format::entry::Version>), Error> {
     let mut steps = Vec::new();

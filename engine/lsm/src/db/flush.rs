@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::core::{Core, FileOf, Frozen};
+use super::core::{Core, Frozen};
 use super::watch::watched;
 use crate::compaction::{Input, Output, OutputPlan, Surroundings, Survivors, rewrite};
 use crate::error::Error;
@@ -25,7 +25,7 @@ use crate::shape::{Added, Edit};
 use crate::table::{Table, TableOptions, table_name};
 use crate::version::{OpenTable, TableRecord, VersionEdit};
 use crate::wal;
-use crate::world::{Clock, Disk, DiskErrorKind, File, Instant, World, linger, probe};
+use crate::world::{Clock, Disk, DiskErrorKind, Instant, World, linger, probe};
 
 /// The delay before a failed job is retried.
 pub(super) const RETRY_AFTER: Duration = Duration::from_millis(200);
@@ -35,12 +35,12 @@ pub(super) const SMALL_TABLE_BYTES: u64 = 1024;
 const SMALL_BLOCK_BYTES: usize = 128;
 
 /// Flushes frozen memtables until the engine stops.
-pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
+pub(super) async fn run(core: Arc<Core>) {
     let _working = core.working();
     watched(&core, "flush", flush_all(&core)).await;
 }
 
-async fn flush_all<W: World>(core: &Arc<Core<W>>) {
+async fn flush_all(core: &Arc<Core>) {
     while !core.is_stopping() {
         let oldest = core.view.load().frozen.last().cloned();
         // After a WAL or manifest failure no table can be committed, so every output would be an orphan.
@@ -74,7 +74,7 @@ async fn flush_all<W: World>(core: &Arc<Core<W>>) {
     core.done_bell.notify_waiters();
 }
 
-async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<(), Error> {
+async fn flush(core: &Arc<Core>, frozen: &Arc<Frozen>) -> Result<(), Error> {
     let horizon = core.registry.horizon(core.world.clock().now());
     let readers = Readers { snapshots: horizon.sequences, is_bottom: false, expired_until_micros: 0 };
     let tombstones = Stripes::new(frozen.memtable.range_tombstones(), &readers);
@@ -136,10 +136,7 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
 }
 
 /// Syncs the directory and opens the output tables.
-pub(super) async fn open_outputs<W: World>(
-    core: &Core<W>,
-    outputs: Vec<Output>,
-) -> Result<Vec<Arc<OpenTable<FileOf<W>>>>, Error> {
+pub(super) async fn open_outputs(core: &Core, outputs: Vec<Output>) -> Result<Vec<Arc<OpenTable>>, Error> {
     if outputs.is_empty() {
         return Ok(Vec::new());
     }
@@ -154,11 +151,7 @@ pub(super) async fn open_outputs<W: World>(
     Ok(tables)
 }
 
-async fn install<W: World>(
-    core: &Core<W>,
-    frozen: &Arc<Frozen>,
-    tables: &[Arc<OpenTable<FileOf<W>>>],
-) -> Result<(), Error> {
+async fn install(core: &Core, frozen: &Arc<Frozen>, tables: &[Arc<OpenTable>]) -> Result<(), Error> {
     let placed = if tables.is_empty() { Edit::none() } else { Edit::flush(tables.to_vec()) };
     let edit = VersionEdit {
         tables: recorded(&placed),
@@ -179,7 +172,7 @@ async fn install<W: World>(
 }
 
 /// Converts an edit to its manifest form.
-pub(super) fn recorded<F: File>(edit: &Edit<Arc<OpenTable<F>>>) -> Edit<TableRecord> {
+pub(super) fn recorded(edit: &Edit<Arc<OpenTable>>) -> Edit<TableRecord> {
     let added = edit.added.iter().map(|added| Added {
         level: added.level,
         place: added.place,
@@ -190,7 +183,7 @@ pub(super) fn recorded<F: File>(edit: &Edit<Arc<OpenTable<F>>>) -> Edit<TableRec
 
 /// Removes the WAL segments that neither recovery nor change stream retention needs. A failure is harmless: the next open
 /// removes them.
-pub(super) async fn remove_segments<W: World>(core: &Core<W>, first_needed: u32) {
+pub(super) async fn remove_segments(core: &Core, first_needed: u32) {
     let Ok(entries) = core.world.disk().list(&core.directory).await else { return };
     let segments = || entries.iter().filter_map(|entry| Some((wal::segment_number(&entry.name)?, entry)));
     let obsolete: Vec<_> = segments().filter(|(number, _)| *number < first_needed).collect();
@@ -231,13 +224,13 @@ pub(super) async fn remove_segments<W: World>(core: &Core<W>, first_needed: u32)
 }
 
 /// Tracks the output files of a running flush or compaction, so that they can be removed if it fails.
-pub(super) struct Job<'a, W: World> {
-    core: &'a Arc<Core<W>>,
+pub(super) struct Job<'a> {
+    core: &'a Arc<Core>,
     begun: Vec<PathBuf>,
 }
 
-impl<'a, W: World> Job<'a, W> {
-    pub(super) fn new(core: &'a Arc<Core<W>>) -> Self {
+impl<'a> Job<'a> {
+    pub(super) fn new(core: &'a Arc<Core>) -> Self {
         Self { core, begun: Vec::new() }
     }
 
@@ -250,7 +243,7 @@ impl<'a, W: World> Job<'a, W> {
     }
 }
 
-impl<W: World> Job<'_, W> {
+impl Job<'_> {
     /// Removes the outputs after a failed edit, unless the engine is poisoned and the manifest may reference them.
     pub(super) async fn undo_unless_named(self) {
         if !self.core.is_poisoned() {
@@ -259,7 +252,7 @@ impl<W: World> Job<'_, W> {
     }
 }
 
-impl<W: World> Surroundings for Job<'_, W> {
+impl Surroundings for Job<'_> {
     fn next_table(&mut self) -> (u64, PathBuf) {
         let number = self.core.next_table.fetch_add(1, Ordering::Relaxed);
         let path = self.core.directory.join(table_name(number));
@@ -276,7 +269,7 @@ impl<W: World> Surroundings for Job<'_, W> {
     }
 }
 
-impl<W: World> Core<W> {
+impl Core {
     /// The build options for tables in `level`.
     pub(super) fn output_plan(&self, level: usize, table_bytes: u64) -> OutputPlan {
         let small = self.world.buggify().fires("the blocks of a table are small");
@@ -292,7 +285,7 @@ impl<W: World> Core<W> {
     /// Commits a manifest edit. A failure that leaves the manifest in an unknown state poisons the engine.
     pub(super) async fn commit_edit(
         &self,
-        manifest: &mut Option<crate::version::ManifestState<W::Disk>>,
+        manifest: &mut Option<crate::version::ManifestState>,
         edit: &VersionEdit,
     ) -> Result<(), Error> {
         if let Some(cause) = &self.trouble().poisoned {

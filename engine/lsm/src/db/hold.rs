@@ -6,26 +6,33 @@ use std::sync::Arc;
 use super::Db;
 use super::commit::{self, Committer};
 use super::core::Core;
+use crate::erased::Opaque;
 use crate::world::World;
 
 /// Gives the committer back when it is dropped, also after a panic.
-struct Hold<'a, W: World> {
-    core: &'a Arc<Core<W>>,
+struct Hold<'a> {
+    core: &'a Arc<Core>,
     /// `None` if it is busy. It then takes the new writes by itself.
-    committer: Option<Box<Committer<W>>>,
+    committer: Opaque<Option<Box<Committer>>>,
 }
 
 impl<W: World> Db<W> {
     /// Calls `poll`, and commits the writes that it starts as one group. It must not block.
     #[doc(hidden)]
     pub fn in_one_commit<T>(&self, poll: impl FnOnce() -> T) -> T {
-        let committer = self.core.queue().committer.take();
-        let _hold = Hold { core: &self.core, committer };
+        let _hold = Hold::new(&self.handle.core);
         poll()
     }
 }
 
-impl<W: World> Drop for Hold<'_, W> {
+impl<'a> Hold<'a> {
+    #[inline(never)]
+    fn new(core: &'a Arc<Core>) -> Self {
+        Self { core, committer: Opaque::new(core.queue().committer.take()) }
+    }
+}
+
+impl Drop for Hold<'_> {
     fn drop(&mut self) {
         self.committer.take().into_iter().for_each(|committer| commit::release(self.core, committer));
     }

@@ -13,11 +13,12 @@
 
 use std::ops::Bound;
 use std::sync::Arc;
+use std::task::Poll;
 
 use bytes::Bytes;
 
 use super::Entry;
-use super::core::{FileOf, View};
+use super::core::View;
 use super::shadow::{ScanCheck, Shadowed};
 use crate::cost::ReadCost;
 use crate::cursor::{At, Cursor, Seek};
@@ -29,7 +30,7 @@ use crate::memtable::Memtable;
 use crate::merge::{Fragments, MergeCursor};
 use crate::table::CursorSettings;
 use crate::version::{RunCursor, Source};
-use crate::world::{Limit, WallTime, World};
+use crate::world::{Limit, WallTime};
 
 /// The maximum number of entries examined in one step.
 const STEP_ENTRIES: Limit<usize> = Limit::new("entries in a step of an iterator", 1024, 1);
@@ -88,8 +89,8 @@ pub(super) struct Plan {
 }
 
 /// The state of a range scan.
-pub(super) struct Iteration<W: World> {
-    merged: MergeCursor<Source<FileOf<W>>>,
+pub(super) struct Iteration {
+    merged: MergeCursor<Source>,
     fragments: Fragments,
     plan: Plan,
     is_begun: bool,
@@ -107,8 +108,8 @@ pub(super) struct Iteration<W: World> {
     check: Option<Box<ScanCheck>>,
 }
 
-impl<W: World> Iteration<W> {
-    pub(super) fn new(view: &View<W>, plan: Plan, shadowed: Option<&Shadowed>) -> Self {
+impl Iteration {
+    pub(super) fn new(view: &View, plan: Plan, shadowed: Option<&Shadowed>) -> Self {
         let check = shadowed.map(|shadowed| Box::new(shadowed.scan(&plan)));
         let mut cost = ReadCost::default();
         let is_empty = plan.start >= plan.end;
@@ -150,8 +151,23 @@ impl<W: World> Iteration<W> {
 
     /// The next key and its value, or `None` at the end.
     pub(super) async fn next(&mut self) -> Result<Option<(Bytes, Entry)>, Error> {
+        loop {
+            if let Poll::Ready(row) = self.try_next() {
+                return Ok(row);
+            }
+            self.load().await?;
+        }
+    }
+
+    /// Loads the blocks that `try_next` is waiting for.
+    pub(super) fn load(&mut self) -> impl Future<Output = Result<(), Error>> {
+        self.merged.load()
+    }
+
+    /// Like `next`, without I/O. If a block is not in memory, it is pending until `load` has completed.
+    pub(super) fn try_next(&mut self) -> Poll<Option<(Bytes, Entry)>> {
         if self.is_done {
-            return Ok(None);
+            return Poll::Ready(None);
         }
         if !self.is_begun {
             self.is_begun = true;
@@ -168,14 +184,14 @@ impl<W: World> Iteration<W> {
             match moved {
                 Moved::Yield(key, entry) => {
                     self.check.iter_mut().for_each(|check| check.step(Some((&self.key, &entry))));
-                    return Ok(Some((key, entry)));
+                    return Poll::Ready(Some((key, entry)));
                 }
-                Moved::Load => self.merged.load().await?,
+                Moved::Load => return Poll::Pending,
                 Moved::Look => {}
                 Moved::End => {
                     self.check.iter_mut().for_each(|check| check.step(None));
                     self.is_done = true;
-                    return Ok(None);
+                    return Poll::Ready(None);
                 }
             }
         }
@@ -300,10 +316,10 @@ enum Moved {
 }
 
 /// A cursor over each memtable and each run that overlaps the plan's range and has writes after `since`.
-fn sources<W: World>(view: &View<W>, plan: &Plan, since: Sequence, cost: &mut ReadCost) -> Vec<Source<FileOf<W>>> {
+fn sources(view: &View, plan: &Plan, since: Sequence, cost: &mut ReadCost) -> Vec<Source> {
     let memtables = std::iter::once(&view.memtable).chain(view.frozen.iter().map(|frozen| &frozen.memtable));
     let is_newer = |memtable: &&Arc<Memtable>| memtable.usage().sequences.is_some_and(|(_, last)| last > since);
-    let mut sources: Vec<Source<FileOf<W>>> = Vec::with_capacity(8);
+    let mut sources: Vec<Source> = Vec::with_capacity(8);
     for memtable in memtables.filter(is_newer) {
         cost.memtables += 1;
         sources.push(Source::Memtable(memtable.cursor_at(plan.at)));
@@ -319,7 +335,7 @@ fn sources<W: World>(view: &View<W>, plan: &Plan, since: Sequence, cost: &mut Re
 }
 
 /// The range tombstones of all sources that the reader sees.
-fn range_tombstones<W: World>(view: &View<W>, plan: &Plan) -> Vec<RangeTombstone> {
+fn range_tombstones(view: &View, plan: &Plan) -> Vec<RangeTombstone> {
     let memtables = std::iter::once(&view.memtable).chain(view.frozen.iter().map(|frozen| &frozen.memtable));
     let is_seen = |one: &RangeTombstone| one.start < plan.end && plan.start < one.end && one.sequence <= plan.at;
     let in_tables = view.covering.iter().flat_map(|table| table.table.range_tombstones()).filter(|one| is_seen(one));
@@ -328,8 +344,8 @@ fn range_tombstones<W: World>(view: &View<W>, plan: &Plan) -> Vec<RangeTombstone
 
 /// Finds a change to `start..end` after `since` and up to `at`, including range tombstones. Reads only sources with writes
 /// after `since`, usually just the memtable.
-pub(super) async fn change_since<W: World>(
-    view: &View<W>,
+pub(super) async fn change_since(
+    view: &View,
     (start, end): (&Bytes, &Bytes),
     since: Sequence,
     at: Sequence,
@@ -411,7 +427,7 @@ pub struct ScanPage {
 }
 
 /// Reads one page from an iteration.
-pub(super) async fn page<W: World>(iteration: &mut Iteration<W>, limits: ScanLimits) -> Result<ScanPage, Error> {
+pub(super) async fn page(iteration: &mut Iteration, limits: ScanLimits) -> Result<ScanPage, Error> {
     let mut page = ScanPage::default();
     let mut bytes = 0;
     while let Some((key, entry)) = iteration.next().await? {

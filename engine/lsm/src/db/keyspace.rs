@@ -14,7 +14,6 @@ use super::core::Core;
 use crate::error::Error;
 use crate::limits::KEYSPACE_BYTES;
 use crate::version::VersionEdit;
-use crate::world::World;
 
 /// The highest keyspace number. It is below `u16::MAX` so that every keyspace has an exclusive upper bound.
 pub(super) const NUMBER_MAX: u16 = u16::MAX - 1;
@@ -79,7 +78,7 @@ impl Keyspace {
     }
 }
 
-impl<W: World> Core<W> {
+impl Core {
     /// Looks up a keyspace by name, or creates it and records it in the manifest.
     pub(super) async fn keyspace(&self, name: &str) -> Result<Keyspace, Error> {
         let known = || self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).get(name).copied();

@@ -20,7 +20,7 @@ use arc_swap::ArcSwap;
 use tokio::sync::{Notify, Semaphore};
 
 use super::commit::{self, Committer, Queue, insert};
-use super::core::{Core, FileOf, Trouble, View};
+use super::core::{Core, Trouble, View};
 use super::counters::Counters;
 use super::latency::Latency;
 use super::options::Options;
@@ -31,6 +31,7 @@ use super::snapshot::Registry;
 use super::watchdog::Watchdog;
 use super::{directory, flush, keyspace, space};
 use crate::cache::BlockCache;
+use crate::erased::{AnyDisk, AnyFile, AnyWorld};
 use crate::error::Error;
 use crate::format::Fault;
 use crate::format::Sequence;
@@ -61,13 +62,13 @@ const OPENING_MOST: Limit<usize> = Limit::new("tables opened concurrently", 16, 
 const READ_ONLY_TRIES: u32 = 10;
 
 /// The state read from disk, before any modification.
-struct Found<W: World> {
+struct Found {
     entries: Directory,
     content: Option<ManifestContent>,
     state: VersionState,
-    shape: TableShape<FileOf<W>>,
+    shape: TableShape,
     cache: Arc<BlockCache>,
-    files: Arc<OpenFiles<FileOf<W>>>,
+    files: Arc<OpenFiles<AnyFile>>,
     memtable: Arc<Memtable>,
     log: wal::Log,
     /// Whether the WAL has writes to a keyspace that the manifest lacks.
@@ -75,14 +76,14 @@ struct Found<W: World> {
 }
 
 /// Opens a data directory for reading and writing.
-pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options) -> Result<Arc<Core<W>>, Error> {
+pub(super) async fn open(world: AnyWorld, directory: &Path, options: Options) -> Result<Arc<Core>, Error> {
     options.check()?;
     let disk = world.disk();
     let lock = directory::claim(disk, directory, options.create_if_missing).await?;
     let mut full_disk = None;
     let (found, Begun { repaired, writer, manifest }) = loop {
-        let found = look::<W>(&world, directory, &options).await?;
-        match begin::<W>(&world, directory, &options, &found, full_disk.is_some()).await {
+        let found = look(&world, directory, &options).await?;
+        match begin(&world, directory, &options, &found, full_disk.is_some()).await {
             // A partial open is equivalent to a crash, so it is safe to free space and start over.
             Err(Error::Disk(cause)) if cause.kind == DiskErrorKind::NoSpace && full_disk.is_none() => {
                 probe("recovery: a full disk is cleared of leftovers");
@@ -131,20 +132,20 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
 }
 
 /// A directory that was made ready for writing.
-struct Begun<W: World> {
+struct Begun {
     repaired: wal::Repaired,
-    writer: Writer<W::Disk>,
-    manifest: ManifestState<W::Disk>,
+    writer: Writer,
+    manifest: ManifestState,
 }
 
 /// Repairs the WAL and starts a new segment and manifest. `None` if the WAL has gained a segment, and must be read again.
-async fn begin<W: World>(
-    world: &W,
+async fn begin(
+    world: &AnyWorld,
     directory: &Path,
     options: &Options,
-    found: &Found<W>,
+    found: &Found,
     is_full: bool,
-) -> Result<Option<Begun<W>>, Error> {
+) -> Result<Option<Begun>, Error> {
     let disk = world.disk();
     let repaired = wal::repair(disk, directory, &found.log, is_full).await?;
     if let Some((provisional, _)) = found.log.continuation() {
@@ -157,18 +158,18 @@ async fn begin<W: World>(
     }
     linger(world, "an opening waits between its log and its manifest").await;
     wal::replace_last(disk, directory, &repaired).await?;
-    let manifest = begin_manifest::<W>(world, directory, found, writer.began(), options).await?;
+    let manifest = begin_manifest(world, directory, found, writer.began(), options).await?;
     remove_orphans(disk, directory, &found.entries, &manifest.state).await?;
     directory::finish(disk, directory).await?;
     Ok(Some(Begun { repaired, writer, manifest }))
 }
 
 /// Opens a data directory read-only, even if another engine has it open. Modifies nothing.
-pub(super) async fn open_read_only<W: World>(
-    world: W,
+pub(super) async fn open_read_only(
+    world: AnyWorld,
     directory: &Path,
     mut options: Options,
-) -> Result<Arc<Core<W>>, Error> {
+) -> Result<Arc<Core>, Error> {
     options.check()?;
     // A table that the other engine unlinks cannot be reopened, so use most of the file descriptor limit to keep tables open.
     let advised = world.disk().open_files_most().map(|most| most.saturating_mul(3));
@@ -176,7 +177,7 @@ pub(super) async fn open_read_only<W: World>(
     directory::check(world.disk(), directory).await?;
     let mut tries = 1;
     let found = loop {
-        match look_beside_writer::<W>(&world, directory, &options).await {
+        match look_beside_writer(&world, directory, &options).await {
             // A running engine may have replaced files during the attempt. The next attempt sees the replacements.
             Err(error) if tries < READ_ONLY_TRIES && may_be_at_work(&error) => tries += 1,
             looked => break looked?,
@@ -208,7 +209,7 @@ fn may_be_at_work(error: &Error) -> bool {
 }
 
 /// Reads everything and changes nothing.
-async fn look<W: World>(world: &W, directory: &Path, options: &Options) -> Result<Found<W>, Error> {
+async fn look(world: &AnyWorld, directory: &Path, options: &Options) -> Result<Found, Error> {
     let disk = world.disk();
     let entries = disk.list(directory).await?;
     let content = version::read_current(disk, directory).await?;
@@ -216,7 +217,7 @@ async fn look<W: World>(world: &W, directory: &Path, options: &Options) -> Resul
 }
 
 /// Like [`look`], while an engine may be renaming its newest segment. A listing can then miss both of its names.
-async fn look_beside_writer<W: World>(world: &W, directory: &Path, options: &Options) -> Result<Found<W>, Error> {
+async fn look_beside_writer(world: &AnyWorld, directory: &Path, options: &Options) -> Result<Found, Error> {
     let disk = world.disk();
     let mut entries = disk.list(directory).await?;
     let next = entries.iter().filter_map(|entry| wal::segment_number(&entry.name)?.checked_add(1)).max();
@@ -230,8 +231,8 @@ async fn look_beside_writer<W: World>(world: &W, directory: &Path, options: &Opt
 }
 
 /// Checks that opening would recover every write if `CURRENT` named this manifest. Changes nothing.
-pub(super) async fn check_manifest<W: World>(
-    world: &W,
+pub(super) async fn check_manifest(
+    world: &AnyWorld,
     directory: &Path,
     entries: Directory,
     content: ManifestContent,
@@ -245,13 +246,13 @@ pub(super) async fn check_manifest<W: World>(
 }
 
 /// Reads the tables and the WAL that a manifest names.
-async fn look_through<W: World>(
-    world: &W,
+async fn look_through(
+    world: &AnyWorld,
     directory: &Path,
     options: &Options,
     entries: Directory,
     content: Option<ManifestContent>,
-) -> Result<Found<W>, Error> {
+) -> Result<Found, Error> {
     let disk = world.disk();
     let state = match &content {
         Some(content) => VersionState::of(content, &directory.join(version::manifest_name(content.number)))?,
@@ -262,7 +263,7 @@ async fn look_through<W: World>(
     let files = OpenFiles::new(disk, options.open_files_most);
     let mut placing = Edit::none();
     for added in placing_all(&state.shape).added {
-        let opening = added.tables.iter().map(|record| open_table::<W>(&files, directory, &entries, record, &cache));
+        let opening = added.tables.iter().map(|record| open_table(&files, directory, &entries, record, &cache));
         let opened: Result<Vec<_>, Error> = side_by_side(opening, OPENING_MOST.get()).await.into_iter().collect();
         let tables = opened.map_err(|error| blame(directory, &content, error))?;
         placing.added.push(shape::Added { level: added.level, place: added.place, tables });
@@ -338,13 +339,13 @@ fn state_without_manifest(directory: &Path, entries: &Directory) -> Result<Versi
 }
 
 /// Opens a table and validates it against its manifest record.
-async fn open_table<W: World>(
-    files: &Arc<OpenFiles<FileOf<W>>>,
+async fn open_table(
+    files: &Arc<OpenFiles<AnyFile>>,
     directory: &Path,
     entries: &Directory,
     record: &TableRecord,
     cache: &Arc<BlockCache>,
-) -> Result<Arc<OpenTable<FileOf<W>>>, Error> {
+) -> Result<Arc<OpenTable>, Error> {
     let number = record.facts.number;
     let name = table_name(number);
     let path = directory.join(&name);
@@ -372,13 +373,13 @@ async fn open_table<W: World>(
 }
 
 /// Starts a new manifest.
-async fn begin_manifest<W: World>(
-    world: &W,
+async fn begin_manifest(
+    world: &AnyWorld,
     directory: &Path,
-    found: &Found<W>,
+    found: &Found,
     began: LogStart,
     options: &Options,
-) -> Result<ManifestState<W::Disk>, Error> {
+) -> Result<ManifestState, Error> {
     let Found { entries, content, state, .. } = found;
     let mut state = state.clone();
     if state.log.is_none() {
@@ -397,8 +398,8 @@ async fn begin_manifest<W: World>(
 }
 
 /// Removes unreferenced files: partial and replaced tables, and earlier manifests.
-async fn remove_orphans<D: Disk>(
-    disk: &D,
+async fn remove_orphans(
+    disk: &AnyDisk,
     directory: &Path,
     entries: &Directory,
     state: &VersionState,
@@ -420,14 +421,14 @@ async fn remove_orphans<D: Disk>(
 }
 
 /// Builds the shared state without starting any task.
-fn assemble<W: World>(
-    world: W,
+fn assemble(
+    world: AnyWorld,
     directory: &Path,
     options: Options,
-    found: Found<W>,
+    found: Found,
     recovery: Recovery,
-    committer: Option<Committer<W>>,
-) -> Arc<Core<W>> {
+    committer: Option<Committer>,
+) -> Arc<Core> {
     let Found { state, shape, cache, files, memtable, .. } = found;
     let published = recovery.sequence;
     let tables = || shape.newest_first().flat_map(|(_, run)| run.iter());

@@ -110,7 +110,7 @@ impl Pressure {
     }
 
     /// Records that a memtable of `memtable_bytes` was flushed and released.
-    pub(super) fn let_go<W: World>(&self, core: &Core<W>, memtable_bytes: u64, began: Instant) {
+    pub(super) fn let_go(&self, core: &Core, memtable_bytes: u64, began: Instant) {
         let now = core.world.clock().now();
         // If another memtable is already frozen, it filled up before this flush ended.
         let filled = if core.frozen_bytes() > 0 { 99 } else { filled(core).min(99) };
@@ -118,7 +118,7 @@ impl Pressure {
     }
 
     /// How close each cause of back-pressure is to throttling writes.
-    pub(super) fn parts<W: World>(&self, core: &Core<W>) -> [BacklogPart; 3] {
+    pub(super) fn parts(&self, core: &Core) -> [BacklogPart; 3] {
         let backlog = Backlog::of(core);
         let mut parts = backlog.parts();
         if parts[0].percent < 100 {
@@ -140,7 +140,7 @@ impl Pressure {
     }
 
     /// Recomputes the admitted rate from the backlog.
-    pub(super) fn update<W: World>(&self, core: &Core<W>) {
+    pub(super) fn update(&self, core: &Core) {
         let backlog = Backlog::of(core);
         let drain_bytes = self.drain_bytes.load(Ordering::Relaxed);
         self.rate_bytes.store(backlog.admitted_bytes_per_second(drain_bytes), Ordering::Relaxed);
@@ -165,7 +165,7 @@ impl Pressure {
 }
 
 /// The active memtable's fill, in percent.
-fn filled<W: World>(core: &Core<W>) -> u64 {
+fn filled(core: &Core) -> u64 {
     let bytes = core.view.load().memtable.usage().needed_bytes();
     bytes as u64 * 100 / (core.options.memtable_bytes as u64).max(1)
 }
@@ -212,7 +212,7 @@ pub struct BacklogPart {
 
 impl Backlog {
     /// The engine's current backlog.
-    pub(super) fn of<W: World>(core: &Core<W>) -> Self {
+    pub(super) fn of(core: &Core) -> Self {
         let view = core.view.load();
         Self {
             memtable_bytes: core.options.memtable_bytes as u64,

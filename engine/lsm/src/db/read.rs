@@ -24,9 +24,7 @@ use crate::format::entry::{Version, key_hash};
 use crate::memtable::Memtable;
 use crate::table::Miss;
 use crate::version::OpenTable;
-use crate::world::{Clock, File, WallTime, World};
-
-use super::core::FileOf;
+use crate::world::{Clock, WallTime, World};
 
 /// A key to look up and the latest visible sequence.
 #[derive(Debug, Clone, Copy)]
@@ -51,7 +49,7 @@ impl<'a> Lookup<'a> {
 
     /// In a simulation, compares the result with what was written.
     #[inline]
-    pub(super) fn check<W: World>(self, core: &Core<W>, found: Option<&(Bytes, Sequence)>) {
+    pub(super) fn check(self, core: &Core, found: Option<&(Bytes, Sequence)>) {
         core.shadowed.iter().for_each(|shadowed| shadowed.check_get(self.key, self.at, found));
     }
 }
@@ -69,11 +67,7 @@ pub(super) fn hash_of(internal: &InternalKey) -> u64 {
 }
 
 /// The newest version of a key, including tombstones; `None` if no source contains it.
-pub(super) async fn newest<W: World>(
-    view: &View<W>,
-    lookup: Lookup<'_>,
-    cost: &mut ReadCost,
-) -> Result<Option<Version>, Error> {
+pub(super) async fn newest(view: &View, lookup: Lookup<'_>, cost: &mut ReadCost) -> Result<Option<Version>, Error> {
     match try_newest(view, lookup, cost) {
         Ok(found) => found,
         Err(paused) => resume(view, lookup, paused, cost).await,
@@ -81,11 +75,7 @@ pub(super) async fn newest<W: World>(
 }
 
 /// Like `newest`, as a plain loop. The simulator uses it for some preconditions, which must see the same versions as reads.
-async fn newest_waiting<W: World>(
-    view: &View<W>,
-    lookup: Lookup<'_>,
-    cost: &mut ReadCost,
-) -> Result<Option<Version>, Error> {
+async fn newest_waiting(view: &View, lookup: Lookup<'_>, cost: &mut ReadCost) -> Result<Option<Version>, Error> {
     if let Some(found) = newest_in_memory(view, lookup, cost) {
         return Ok(Some(found));
     }
@@ -99,8 +89,8 @@ async fn newest_waiting<W: World>(
 }
 
 /// The synchronous part of `newest`. It pauses if a block must be read from disk.
-pub(super) fn try_newest<'a, W: World>(
-    view: &View<W>,
+pub(super) fn try_newest<'a>(
+    view: &View,
     lookup: Lookup<'a>,
     cost: &mut ReadCost,
 ) -> Result<Result<Option<Version>, Error>, Paused<'a>> {
@@ -111,8 +101,8 @@ pub(super) fn try_newest<'a, W: World>(
 }
 
 /// The asynchronous part of `newest`.
-pub(super) async fn resume<'a, W: World>(
-    view: &View<W>,
+pub(super) async fn resume<'a>(
+    view: &View,
     lookup: Lookup<'a>,
     mut paused: Paused<'a>,
     cost: &mut ReadCost,
@@ -132,8 +122,8 @@ pub(super) async fn resume<'a, W: World>(
 }
 
 /// Searches all runs but the newest `skipped`, without I/O.
-fn try_runs<'a, W: World>(
-    view: &View<W>,
+fn try_runs<'a>(
+    view: &View,
     lookup: Lookup<'a>,
     skipped: usize,
     cost: &mut ReadCost,
@@ -150,7 +140,7 @@ fn try_runs<'a, W: World>(
     Ok(Ok(None))
 }
 
-fn newest_in_memory<W: World>(view: &View<W>, lookup: Lookup<'_>, cost: &mut ReadCost) -> Option<Version> {
+fn newest_in_memory(view: &View, lookup: Lookup<'_>, cost: &mut ReadCost) -> Option<Version> {
     let memtables = std::iter::once(&view.memtable).chain(view.frozen.iter().map(|frozen| &frozen.memtable));
     memtables.into_iter().find_map(|memtable| {
         cost.memtables += 1;
@@ -166,8 +156,8 @@ pub(super) fn newest_in_memtable(memtable: &Memtable, lookup: Lookup<'_>) -> Opt
 }
 
 /// The newest version of the key in one table, ignoring range tombstones.
-pub(super) async fn get_in_table<F: File>(
-    table: &OpenTable<F>,
+pub(super) async fn get_in_table(
+    table: &OpenTable,
     lookup: Lookup<'_>,
     cost: &mut ReadCost,
 ) -> Result<Option<Version>, Error> {
@@ -175,15 +165,12 @@ pub(super) async fn get_in_table<F: File>(
 }
 
 /// The range tombstone of a table that covers the key.
-pub(super) fn covering_in_table<F: File>(table: &OpenTable<F>, lookup: Lookup<'_>) -> Option<Sequence> {
+pub(super) fn covering_in_table(table: &OpenTable, lookup: Lookup<'_>) -> Option<Sequence> {
     table.table.covering(lookup.key, lookup.at)
 }
 
 /// The tables whose key range holds `key`, from the newest to the oldest.
-fn candidates<'a, W: World>(
-    view: &'a View<W>,
-    key: &'a [u8],
-) -> impl Iterator<Item = &'a Arc<OpenTable<FileOf<W>>>> + Send {
+fn candidates<'a>(view: &'a View, key: &'a [u8]) -> impl Iterator<Item = &'a Arc<OpenTable>> + Send {
     view.shape.newest_first().filter_map(move |(_, run)| run.find(key))
 }
 
@@ -204,7 +191,7 @@ pub(super) fn value_of(version: Version, wall: impl FnOnce() -> WallTime) -> Opt
 }
 
 /// The committed state of a key, for precondition checks.
-pub(super) async fn key_state<W: World>(core: &Core<W>, key: &[u8]) -> Result<KeyState, Error> {
+pub(super) async fn key_state(core: &Core, key: &[u8]) -> Result<KeyState, Error> {
     let (view, published) = core.read_view();
     let view = Arc::clone(&view);
     let (lookup, mut cost) = (Lookup { needs_value: false, ..Lookup::new(key, published) }, ReadCost::default());
@@ -218,8 +205,8 @@ pub(super) async fn key_state<W: World>(core: &Core<W>, key: &[u8]) -> Result<Ke
 }
 
 /// Returns a change to `start..end` after `since`, if any, and the latest sequence that the search covered.
-pub(super) async fn change_since<W: World>(
-    core: &Core<W>,
+pub(super) async fn change_since(
+    core: &Core,
     start: &Bytes,
     end: &Bytes,
     since: Sequence,

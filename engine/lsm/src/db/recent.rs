@@ -19,7 +19,7 @@ use super::read;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::operation::OperationRef;
-use crate::world::{Limit, World};
+use crate::world::Limit;
 
 /// The buffer's capacity in bytes.
 const BYTES_MAX: Limit<usize> = Limit::new("bytes of recent writes kept for range preconditions", 1024 * 1024, 64);
@@ -71,11 +71,11 @@ impl Recent {
 }
 
 /// Guard that makes the committer buffer its writes.
-pub(super) struct Watching<W: World> {
-    core: Arc<Core<W>>,
+pub(super) struct Watching {
+    core: Arc<Core>,
 }
 
-impl<W: World> Drop for Watching<W> {
+impl Drop for Watching {
     fn drop(&mut self) {
         self.core.range_watchers.fetch_sub(1, Ordering::AcqRel);
     }
@@ -83,7 +83,7 @@ impl<W: World> Drop for Watching<W> {
 
 /// Scans the ranges in a batch's preconditions and stores the results in the batch. The caller must keep the returned guard until
 /// the committer has decided.
-pub(super) async fn look_at_ranges<W: World>(core: &Arc<Core<W>>, batch: &mut Batch) -> Result<Watching<W>, Error> {
+pub(super) async fn look_at_ranges(core: &Arc<Core>, batch: &mut Batch) -> Result<Watching, Error> {
     core.range_watchers.fetch_add(1, Ordering::AcqRel);
     let watching = Watching { core: Arc::clone(core) };
     for requirement in &mut batch.requirements {

@@ -11,6 +11,7 @@
 //! disk without space for that, they are synced in the WAL instead: see [`UnflushedDeletions`].
 
 use std::collections::BTreeMap;
+use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -19,11 +20,13 @@ use bytes::Bytes;
 
 use super::Db;
 use super::compact::{READAHEAD_BYTES, remove_files, replace_with};
-use super::core::{Core, FileOf};
+use super::core::Core;
 use super::flush::{Job as Making, open_outputs};
+use super::handle::Handle;
 use super::watch::watched;
 use crate::compaction::{Claim, Input, Survivors, rewrite};
 use crate::cursor::{At, Cursor, Seek};
+use crate::erased::BoxFuture;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::entry::RangeTombstone;
@@ -44,7 +47,7 @@ const FREED_BYTES_MIN: Limit<u64> = Limit::new("bytes worth reclaiming", 64 << 1
 /// The pause between tables, so that waiting compactions can start.
 const PAUSE: Duration = Duration::from_millis(1);
 
-type Open<W> = Arc<OpenTable<FileOf<W>>>;
+type Open = Arc<OpenTable>;
 
 /// The newest tombstone that was found to free too little, so that nothing is measured twice.
 #[derive(Debug, Default)]
@@ -66,14 +69,22 @@ pub(super) struct UnflushedDeletions {
 /// Frees the disk space of deleted ranges: see [`Db::reclaimer`].
 #[derive(Debug)]
 pub struct Reclaimer<W: World> {
-    db: Db<W>,
+    inner: ReclaimerState,
+    world: PhantomData<fn() -> W>,
+}
+
+/// The implementation of [`Reclaimer`].
+#[derive(Debug)]
+struct ReclaimerState {
+    db: Handle,
     measured: Measured,
 }
 
 impl<W: World> Db<W> {
     /// Returns a handle whose [`Reclaimer::run`] an application that deletes ranges should call every few seconds.
     pub fn reclaimer(&self) -> Reclaimer<W> {
-        Reclaimer { db: self.clone(), measured: Measured::default() }
+        let inner = ReclaimerState { db: self.handle.clone(), measured: Measured::default() };
+        Reclaimer { inner, world: PhantomData }
     }
 }
 
@@ -84,50 +95,59 @@ impl<W: World> Reclaimer<W> {
     ///
     /// Those of [`Db::compact`]. A table that fails does not stop the others.
     pub async fn run(&mut self) -> Result<(), Error> {
-        self.db.check_writer()?;
-        let core = Arc::clone(&self.db.core);
-        let horizon = core.remembered_from();
-        let view = core.view.load_full();
-        let deleted = Arc::new(view.deleted_ranges(horizon));
-        self.measured.tables.retain(|number, _| view.shape.table(*number).is_some());
-        let (mut chosen, mut result) = (Vec::new(), Ok(()));
-        let tables: Vec<_> = view.tables().collect();
-        for table in tables {
-            match self.is_due(table, &deleted, horizon).await {
-                Ok(true) => chosen.push((!is_deleted(&table.facts, &deleted), table.facts.number)),
-                Ok(false) => {}
-                Err(error) => result = Err(error),
-            }
-        }
-        let in_memory: Vec<_> =
-            deleted.iter().filter(|one| view.memtable.covering(&one.start, horizon).is_some()).collect();
-        let newest = in_memory.iter().map(|tombstone| tombstone.sequence).max();
-        let bytes = view.memtable.allocated_bytes() as u64;
-        let frees_log =
-            newest > self.measured.memtable && frees_enough(view.memtable.cursor(), &in_memory, bytes).await?;
-        let is_unflushed = !in_memory.is_empty() || !view.frozen.is_empty();
-        let mut no_space = core.trouble().out_of_space.clone().filter(|_| !view.frozen.is_empty());
-        drop(view);
-        if no_space.is_none() && (frees_log || (is_unflushed && !chosen.is_empty())) {
-            match self.db.flush().await {
-                Err(Error::OutOfSpace { cause }) => {
-                    probe("reclaim: a flush finds no space");
-                    no_space = Some(cause);
+        self.inner.run().await
+    }
+}
+
+impl ReclaimerState {
+    #[inline(never)]
+    fn run(&mut self) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            self.db.check_writer()?;
+            let core = Arc::clone(&self.db.core);
+            let horizon = core.remembered_from();
+            let view = core.view.load_full();
+            let deleted = Arc::new(view.deleted_ranges(horizon));
+            self.measured.tables.retain(|number, _| view.shape.table(*number).is_some());
+            let (mut chosen, mut result) = (Vec::new(), Ok(()));
+            let tables: Vec<_> = view.tables().collect();
+            for table in tables {
+                match self.is_due(table, &deleted, horizon).await {
+                    Ok(true) => chosen.push((!is_deleted(&table.facts, &deleted), table.facts.number)),
+                    Ok(false) => {}
+                    Err(error) => result = Err(error),
                 }
-                flushed => flushed?,
             }
-        }
-        match no_space {
-            Some(cause) => self.rely_on_log(&deleted, cause).await?,
-            None => self.measured.memtable = newest,
-        }
-        // Removals come first: they free space for the rewrites.
-        chosen.sort_unstable();
-        for (_, number) in chosen {
-            result = result.and(spawn_job(&core, number, Arc::clone(&deleted)).await);
-            core.world.clock().sleep_until(core.world.clock().now() + PAUSE).await;
-        }
-        result
+            let in_memory: Vec<_> =
+                deleted.iter().filter(|one| view.memtable.covering(&one.start, horizon).is_some()).collect();
+            let newest = in_memory.iter().map(|tombstone| tombstone.sequence).max();
+            let bytes = view.memtable.allocated_bytes() as u64;
+            let frees_log =
+                newest > self.measured.memtable && frees_enough(view.memtable.cursor(), &in_memory, bytes).await?;
+            let is_unflushed = !in_memory.is_empty() || !view.frozen.is_empty();
+            let mut no_space = core.trouble().out_of_space.clone().filter(|_| !view.frozen.is_empty());
+            drop(view);
+            if no_space.is_none() && (frees_log || (is_unflushed && !chosen.is_empty())) {
+                match self.db.flush().await {
+                    Err(Error::OutOfSpace { cause }) => {
+                        probe("reclaim: a flush finds no space");
+                        no_space = Some(cause);
+                    }
+                    flushed => flushed?,
+                }
+            }
+            match no_space {
+                Some(cause) => self.rely_on_log(&deleted, cause).await?,
+                None => self.measured.memtable = newest,
+            }
+            // Removals come first: they free space for the rewrites.
+            chosen.sort_unstable();
+            for (_, number) in chosen {
+                result = result.and(spawn_job(&core, number, Arc::clone(&deleted)).await);
+                core.world.clock().sleep_until(core.world.clock().now() + PAUSE).await;
+            }
+            result
+        })
     }
 
     /// Makes the tombstones durable without a flush.
@@ -142,7 +162,7 @@ impl<W: World> Reclaimer<W> {
         Ok(())
     }
 
-    async fn is_due(&mut self, open: &Open<W>, deleted: &Fragments, horizon: Sequence) -> Result<bool, Error> {
+    async fn is_due(&mut self, open: &Open, deleted: &Fragments, horizon: Sequence) -> Result<bool, Error> {
         let (facts, gaps) = (&open.facts, open.table.quarantine().gaps());
         if !gaps.is_empty() {
             let is_hidden = gaps.iter().all(|gap| deleted.hides(&gap.start, &gap.end, facts.max_sequence));
@@ -201,7 +221,7 @@ async fn frees_enough(
 }
 
 /// Runs in a task of its own: the caller may stop waiting, but a manifest append must not be cancelled.
-async fn spawn_job<W: World>(core: &Arc<Core<W>>, table: u64, deleted: Arc<Fragments>) -> Result<(), Error> {
+async fn spawn_job(core: &Arc<Core>, table: u64, deleted: Arc<Fragments>) -> Result<(), Error> {
     let (working, shared) = (core.working(), Arc::clone(core));
     let task = core.world.tasks().spawn_background("reclaim", async move {
         let (_working, mut result) = (working, Err(Error::CommitLost));
@@ -211,7 +231,7 @@ async fn spawn_job<W: World>(core: &Arc<Core<W>>, table: u64, deleted: Arc<Fragm
     task.join().await.unwrap_or(Err(Error::CommitLost))
 }
 
-async fn run_job<W: World>(core: &Arc<Core<W>>, table: u64, deleted: &Fragments) -> Result<(), Error> {
+async fn run_job(core: &Arc<Core>, table: u64, deleted: &Fragments) -> Result<(), Error> {
     let found = core.view.load().shape.table(table).map(|(level, open)| (level, Claim::of_table(level, &open.facts)));
     let Some((level, claim)) = found else { return Ok(()) };
     // Removing a table can empty a run, which would change where another job's output goes in this level.
@@ -237,11 +257,7 @@ async fn run_job<W: World>(core: &Arc<Core<W>>, table: u64, deleted: &Fragments)
     result
 }
 
-async fn replace_table<W: World>(
-    core: &Arc<Core<W>>,
-    (level, number): (usize, u64),
-    deleted: &Fragments,
-) -> Result<(), Error> {
+async fn replace_table(core: &Arc<Core>, (level, number): (usize, u64), deleted: &Fragments) -> Result<(), Error> {
     // An earlier job may have merged or moved it.
     let open = core.view.load().shape.table(number).filter(|(now, _)| *now == level).map(|(_, open)| open.clone());
     let Some(open) = open else { return Ok(()) };
@@ -272,12 +288,12 @@ async fn replace_table<W: World>(
     Ok(())
 }
 
-async fn write_survivors<W: World>(
-    core: &Arc<Core<W>>,
-    (level, open): (usize, &Open<W>),
+async fn write_survivors(
+    core: &Arc<Core>,
+    (level, open): (usize, &Open),
     deleted: &Fragments,
-    making: &mut Making<'_, W>,
-) -> Result<Vec<Open<W>>, Error> {
+    making: &mut Making<'_>,
+) -> Result<Vec<Open>, Error> {
     let (facts, snapshots) = (&open.facts, core.registry.horizon(core.world.clock().now()).sequences);
     let is_current = snapshots.first().is_none_or(|oldest| *oldest >= facts.max_sequence);
     let mut gaps = open.table.quarantine().gaps();

@@ -12,8 +12,11 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 
+use super::handle::Handle;
+use super::iter::MeteredIteration;
 use super::keyspace::user_key;
 use super::{Db, Direction, Iter, Snapshot, all_keys};
+use crate::erased::BoxFuture;
 use crate::error::Error;
 use crate::world::World;
 
@@ -47,6 +50,46 @@ pub struct LiveTable {
 impl<W: World> Db<W> {
     /// The tables in use.
     pub fn live_tables(&self) -> Vec<LiveTable> {
+        self.handle.live_tables()
+    }
+
+    /// Reads every block of a table, unless it is gone, and quarantines the corrupt ones.
+    ///
+    /// # Errors
+    ///
+    /// `Closed`, `Disk`; `Corrupt` only for an index that is malformed despite a valid checksum.
+    pub async fn scrub(&self, table: u64) -> Result<(), Error> {
+        self.handle.scrub(table).await
+    }
+
+    /// Reads the quarantined blocks again, releases those that pass their checksum now, and confirms those whose damage stays the same.
+    pub async fn recheck_quarantined(&self) {
+        self.handle.recheck_quarantined().await;
+    }
+
+    /// The blocks that [`Db::scrub`] has found and [`Db::reclaimer`] has not removed yet.
+    pub fn quarantined(&self) -> Vec<QuarantinedBlock> {
+        self.handle.quarantined()
+    }
+
+    /// Whether a read failed on a quarantined block.
+    pub fn is_quarantined(&self, error: &Error) -> bool {
+        self.handle.is_quarantined(error)
+    }
+
+    /// Iterates as if quarantined blocks were empty. An entry may be one that such a block had replaced or deleted: it is current only
+    /// if [`Db::get_at`] succeeds for its key.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Db::iterate`].
+    pub fn salvage(&self, range: (Bound<Bytes>, Bound<Bytes>), snapshot: &Snapshot) -> Result<Iter<W>, Error> {
+        self.handle.salvage(range, snapshot).map(Iter::new)
+    }
+}
+
+impl Handle {
+    fn live_tables(&self) -> Vec<LiveTable> {
         let view = self.core.view.load();
         let tables = view.tables().map(|open| LiveTable {
             number: open.facts.number,
@@ -56,28 +99,27 @@ impl<W: World> Db<W> {
         tables.collect()
     }
 
-    /// Reads every block of a table, unless it is gone, and quarantines the corrupt ones.
-    ///
-    /// # Errors
-    ///
-    /// `Closed`, `Disk`; `Corrupt` only for an index that is malformed despite a valid checksum.
-    pub async fn scrub(&self, table: u64) -> Result<(), Error> {
-        self.core.check_open()?;
-        let open = self.core.view.load().shape.table(table).map(|(_, open)| open.clone());
-        let Some(open) = open else { return Ok(()) };
-        open.table.scrub().await
+    #[inline(never)]
+    fn scrub(&self, table: u64) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            self.core.check_open()?;
+            let open = self.core.view.load().shape.table(table).map(|(_, open)| open.clone());
+            let Some(open) = open else { return Ok(()) };
+            open.table.scrub().await
+        })
     }
 
-    /// Reads the quarantined blocks again, releases those that pass their checksum now, and confirms those whose damage stays the same.
-    pub async fn recheck_quarantined(&self) {
-        let tables: Vec<_> = self.core.view.load().tables().cloned().collect();
-        for open in tables {
-            open.table.recheck().await;
-        }
+    #[inline(never)]
+    fn recheck_quarantined(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let tables: Vec<_> = self.core.view.load().tables().cloned().collect();
+            for open in tables {
+                open.table.recheck().await;
+            }
+        })
     }
 
-    /// The blocks that [`Db::scrub`] has found and [`Db::reclaimer`] has not removed yet.
-    pub fn quarantined(&self) -> Vec<QuarantinedBlock> {
+    fn quarantined(&self) -> Vec<QuarantinedBlock> {
         let (view, published) = self.core.read_view();
         let (first, last) = self.keyspace.range(&all_keys());
         let for_user = |Range { start, end }: Range<Bytes>| (user_key(&start), (end < last).then(|| user_key(&end)));
@@ -95,20 +137,13 @@ impl<W: World> Db<W> {
         blocks
     }
 
-    /// Whether a read failed on a quarantined block.
-    pub fn is_quarantined(&self, error: &Error) -> bool {
+    fn is_quarantined(&self, error: &Error) -> bool {
         let Error::Corrupt { file, offset, .. } = error else { return false };
         let view = self.core.view.load();
         view.tables().any(|open| open.table.quarantine().check(*offset).is_err() && open.table.path() == file)
     }
 
-    /// Iterates as if quarantined blocks were empty. An entry may be one that such a block had replaced or deleted: it is current only
-    /// if [`Db::get_at`] succeeds for its key.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`Db::iterate`].
-    pub fn salvage(&self, range: (Bound<Bytes>, Bound<Bytes>), snapshot: &Snapshot) -> Result<Iter<W>, Error> {
+    fn salvage(&self, range: (Bound<Bytes>, Bound<Bytes>), snapshot: &Snapshot) -> Result<MeteredIteration, Error> {
         let mut iteration = self.iterate(range, Direction::Forward, snapshot)?;
         iteration.inner.skip_all_gaps();
         Ok(iteration)

@@ -26,7 +26,9 @@ use super::batch::Batch;
 use super::commit;
 use super::core::Core;
 use super::flush::RETRY_AFTER;
+use super::handle::Handle;
 use super::request::Request;
+use crate::erased::{AnyDisk, BoxFuture, finish};
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::operation::OperationRef;
@@ -59,18 +61,27 @@ impl<W: World> Db<W> {
     /// store before it can delete data.
     #[doc(hidden)]
     pub async fn write_using_reserve(&self, batch: Batch) -> Result<Sequence, Error> {
-        let batch = batch.as_deletion();
-        let clock = self.core.world.clock();
-        for _ in 0..RESERVE_RETRIES {
-            match self.write(batch.clone()).await {
-                Err(Error::OutOfSpace { .. }) => {
-                    probe("space: a write waits for the reserve");
-                    clock.sleep_until(clock.now() + RESERVE_RETRY_AFTER).await
+        self.handle.write_using_reserve(batch).await
+    }
+}
+
+impl Handle {
+    #[inline(never)]
+    fn write_using_reserve(&self, batch: Batch) -> BoxFuture<'_, Result<Sequence, Error>> {
+        Box::pin(async move {
+            let batch = batch.as_deletion();
+            let clock = self.core.world.clock();
+            for _ in 0..RESERVE_RETRIES {
+                match finish!(self.write(batch.clone())) {
+                    Err(Error::OutOfSpace { .. }) => {
+                        probe("space: a write waits for the reserve");
+                        clock.sleep_until(clock.now() + RESERVE_RETRY_AFTER).await
+                    }
+                    written => return written,
                 }
-                written => return written,
             }
-        }
-        self.write(batch).await
+            finish!(self.write(batch))
+        })
     }
 }
 
@@ -81,8 +92,8 @@ pub(super) fn reserve_bytes(entries: &Directory) -> u64 {
 
 /// Frees space for an open by removing the reserve and any tables left incomplete at shutdown. Tables referenced by any manifest
 /// edit are kept, whether or not that edit turns out to be committed.
-pub(super) async fn make_room<D: Disk>(
-    disk: &D,
+pub(super) async fn make_room(
+    disk: &AnyDisk,
     directory: &Path,
     entries: &Directory,
     content: Option<&ManifestContent>,
@@ -101,7 +112,7 @@ pub(super) async fn make_room<D: Disk>(
 }
 
 /// Maintains the reserve until the engine stops, and polls for free space while the disk is full.
-pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
+pub(super) async fn run(core: Arc<Core>) {
     let _working = core.working();
     while !core.is_stopping() {
         let has_room = look_for_room(&core).await.is_ok();
@@ -126,7 +137,7 @@ pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
 }
 
 /// Fails unless the free space is at least twice the reserve's shortfall, so that the reserve itself never fills the disk.
-async fn look_for_room<W: World>(core: &Core<W>) -> Result<(), DiskError> {
+async fn look_for_room(core: &Core) -> Result<(), DiskError> {
     let lacking = core.reserve_wanted().saturating_sub(core.reserve_bytes.load(Ordering::Relaxed));
     let is_there =
         lacking == 0 || core.world.disk().space(&core.directory).await?.available_bytes >= lacking.saturating_mul(2);
@@ -134,7 +145,7 @@ async fn look_for_room<W: World>(core: &Core<W>) -> Result<(), DiskError> {
 }
 
 /// Grows the reserve to its target size.
-async fn fill_reserve<W: World>(core: &Core<W>) -> Result<(), DiskError> {
+async fn fill_reserve(core: &Core) -> Result<(), DiskError> {
     let (wanted, mut length) = (core.reserve_wanted(), core.reserve_bytes.load(Ordering::Relaxed));
     if length >= wanted {
         return Ok(());
@@ -184,7 +195,7 @@ pub(super) fn puts_something(batch: &Batch) -> bool {
     !batch.only_deletes && batch.operations().any(|operation| matches!(operation, OperationRef::Put { .. }))
 }
 
-impl<W: World> Core<W> {
+impl Core {
     /// Records that the WAL or the manifest ran out of space, and removes the reserve. Returns true if that freed space, so that the
     /// failed operation is worth retrying.
     pub(super) async fn run_out_of_space(&self, cause: &DiskError) -> bool {

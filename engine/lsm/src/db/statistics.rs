@@ -14,7 +14,6 @@ use super::set_aside::TableSetAside;
 use crate::cache::CacheStatistics;
 use crate::cost::ReadCost;
 use crate::format::Sequence;
-use crate::world::World;
 
 /// One level of tables.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -151,7 +150,7 @@ impl Statistics {
 }
 
 /// See [`Statistics`].
-pub(super) fn statistics<W: World>(core: &Core<W>) -> Statistics {
+pub(super) fn statistics(core: &Core) -> Statistics {
     let view = core.view.load_full();
     let mut memtables = vec![&view.memtable];
     memtables.extend(view.frozen.iter().map(|frozen| &frozen.memtable));
@@ -212,7 +211,7 @@ pub(super) fn statistics<W: World>(core: &Core<W>) -> Statistics {
     }
 }
 
-fn levels<F: crate::world::File>(shape: &crate::version::TableShape<F>) -> Vec<LevelStatistics> {
+fn levels(shape: &crate::version::TableShape) -> Vec<LevelStatistics> {
     let mut levels = Vec::new();
     for number in 0..shape.depth() {
         let mut found =

@@ -11,14 +11,17 @@
 //! the key that the other writes can both commit. Serializable isolation rejects the second.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::marker::PhantomData;
 use std::ops::Bound;
 
 use bytes::Bytes;
 
 use super::batch::Expected;
 use super::iterate::Direction;
+use super::keyspace::InternalKey;
 use super::snapshot::Snapshot;
-use super::{Db, Entry};
+use super::{Entry, Handle};
+use crate::erased::{BoxFuture, finish};
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::world::World;
@@ -56,7 +59,13 @@ pub enum Isolation {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub struct Transaction<W: World> {
-    db: Db<W>,
+    inner: TransactionState,
+    world: PhantomData<fn() -> W>,
+}
+
+/// The implementation of [`Transaction`].
+struct TransactionState {
+    db: Handle,
     snapshot: Snapshot,
     isolation: Isolation,
     writes: BTreeMap<Bytes, Option<Bytes>>,
@@ -65,112 +74,157 @@ pub struct Transaction<W: World> {
 }
 
 impl<W: World> Transaction<W> {
-    pub(super) fn begin(db: Db<W>, isolation: Isolation) -> Self {
-        let snapshot = db.snapshot();
-        let (writes, keys_read, ranges_read) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
-        Self { db, snapshot, isolation, writes, keys_read, ranges_read }
+    pub(super) fn begin(db: Handle, isolation: Isolation) -> Self {
+        Self { inner: TransactionState::begin(db, isolation), world: PhantomData }
     }
 
     /// The value of `key`: the transaction's own write if there is one, otherwise the snapshot's.
     ///
     /// # Errors
     ///
-    /// Those of [`Db::get_at`].
+    /// Those of [`Db::get_at`](super::Db::get_at).
     pub async fn get(&mut self, key: &[u8]) -> Result<Option<Bytes>, Error> {
-        if let Some(written) = self.writes.get(key) {
-            return Ok(written.clone());
-        }
-        if self.isolation == Isolation::Serializable {
-            self.keys_read.insert(Bytes::copy_from_slice(key));
-        }
-        Ok(self.db.get_at(key, &self.snapshot).await?.map(|entry| entry.value))
+        self.inner.get(key).await
     }
 
     /// Up to `limit` keys of a range and their values, in order, from the snapshot overlaid with the transaction's own writes.
     ///
     /// # Errors
     ///
-    /// Those of [`Db::scan`].
+    /// Those of [`Db::scan`](super::Db::scan).
     pub async fn scan(
         &mut self,
         range: (Bound<Bytes>, Bound<Bytes>),
         limit: usize,
     ) -> Result<Vec<(Bytes, Bytes)>, Error> {
-        if self.isolation == Isolation::Serializable {
-            self.ranges_read.push(range.clone());
-        }
-        let mut found: BTreeMap<Bytes, Bytes> = BTreeMap::new();
-        let mut iteration = self.db.iterate(range.clone(), Direction::Forward, &self.snapshot)?;
-        let own = |key: &Bytes| self.writes.get(key);
-        while found.len() < limit {
-            let Some((key, Entry { value, .. })) = iteration.next().await? else { break };
-            if own(&key).is_none() {
-                found.insert(key, value);
-            }
-        }
-        // The snapshot was not read past the last key of a full page, so own writes after it belong to the next page.
-        let is_full = found.len() >= limit;
-        let last = found.last_key_value().map(|(key, _)| key.clone()).filter(|_| is_full);
-        for (key, value) in &self.writes {
-            let in_range = std::ops::RangeBounds::contains(&range, key);
-            if in_range
-                && last.as_ref().is_none_or(|last| key < last)
-                && let Some(value) = value
-            {
-                found.insert(key.clone(), value.clone());
-            }
-        }
-        while found.len() > limit {
-            found.pop_last();
-        }
-        Ok(found.into_iter().collect())
+        self.inner.scan(range, limit).await
     }
 
     /// Writes `value` to `key`. Only this transaction sees the write until it commits.
     pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) {
-        let value = Bytes::copy_from_slice(value.as_ref());
-        self.writes.insert(Bytes::copy_from_slice(key.as_ref()), Some(value));
+        self.inner.put(key.as_ref(), value.as_ref());
     }
 
     /// Deletes `key`. Only this transaction sees the deletion until it commits.
     pub fn delete(&mut self, key: impl AsRef<[u8]>) {
-        self.writes.insert(Bytes::copy_from_slice(key.as_ref()), None);
+        self.inner.delete(key.as_ref());
     }
 
     /// The sequence of the transaction's snapshot.
     pub fn sequence(&self) -> Sequence {
-        self.snapshot.sequence()
+        self.inner.sequence()
     }
 
     /// Applies the writes atomically.
     ///
     /// # Errors
     ///
-    /// `Conflict`: nothing was applied; retry the transaction. Those of [`Db::write`], and `SnapshotTooOld`.
+    /// `Conflict`: nothing was applied; retry the transaction. Those of [`Db::write`](super::Db::write), and `SnapshotTooOld`.
     pub async fn commit(self) -> Result<Sequence, Error> {
-        let since = self.snapshot.sequence();
-        self.snapshot.check(self.db.now())?;
-        let mut batch = self.db.batch();
-        for key in self.writes.keys().chain(self.keys_read.iter().filter(|key| !self.writes.contains_key(*key))) {
-            batch = batch.require(key, Expected::UnchangedSince(since));
-        }
-        for range in &self.ranges_read {
-            batch = batch.require_range(range.clone(), since);
-        }
-        for (key, value) in &self.writes {
-            match value {
-                Some(value) => batch.add_put(key, value, 0),
-                None => batch.add_delete(key),
+        self.inner.commit().await
+    }
+}
+
+impl TransactionState {
+    fn begin(db: Handle, isolation: Isolation) -> Self {
+        let snapshot = db.snapshot();
+        let (writes, keys_read, ranges_read) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        Self { db, snapshot, isolation, writes, keys_read, ranges_read }
+    }
+
+    #[inline(never)]
+    fn get<'a>(&'a mut self, key: &'a [u8]) -> BoxFuture<'a, Result<Option<Bytes>, Error>> {
+        Box::pin(async move {
+            if let Some(written) = self.writes.get(key) {
+                return Ok(written.clone());
             }
-        }
-        // The snapshot stays live until the commit is decided, which retains the versions that validation needs. If it expires first,
-        // or this future is dropped, the committer rejects any precondition that it can no longer check.
-        let written = self.db.write(batch).await;
-        written.map_err(|error| match error {
-            Error::PreconditionFailed { key } => {
-                self.snapshot.check(self.db.now()).err().unwrap_or(Error::Conflict { key })
+            if self.isolation == Isolation::Serializable {
+                self.keys_read.insert(Bytes::copy_from_slice(key));
             }
-            other => other,
+            let internal = InternalKey::new(self.db.keyspace, key);
+            let found = finish!(self.db.get_at(&internal, &self.snapshot))?;
+            Ok(found.map(|entry| entry.value))
+        })
+    }
+
+    #[inline(never)]
+    fn scan(
+        &mut self,
+        range: (Bound<Bytes>, Bound<Bytes>),
+        limit: usize,
+    ) -> BoxFuture<'_, Result<Vec<(Bytes, Bytes)>, Error>> {
+        Box::pin(async move {
+            if self.isolation == Isolation::Serializable {
+                self.ranges_read.push(range.clone());
+            }
+            let mut found: BTreeMap<Bytes, Bytes> = BTreeMap::new();
+            let mut iteration = self.db.iterate(range.clone(), Direction::Forward, &self.snapshot)?;
+            let own = |key: &Bytes| self.writes.get(key);
+            while found.len() < limit {
+                let Some((key, Entry { value, .. })) = iteration.next().await? else { break };
+                if own(&key).is_none() {
+                    found.insert(key, value);
+                }
+            }
+            // The snapshot was not read past the last key of a full page, so own writes after it belong to the next page.
+            let is_full = found.len() >= limit;
+            let last = found.last_key_value().map(|(key, _)| key.clone()).filter(|_| is_full);
+            for (key, value) in &self.writes {
+                let in_range = std::ops::RangeBounds::contains(&range, key);
+                if in_range
+                    && last.as_ref().is_none_or(|last| key < last)
+                    && let Some(value) = value
+                {
+                    found.insert(key.clone(), value.clone());
+                }
+            }
+            while found.len() > limit {
+                found.pop_last();
+            }
+            Ok(found.into_iter().collect())
+        })
+    }
+
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        let value = Bytes::copy_from_slice(value);
+        self.writes.insert(Bytes::copy_from_slice(key), Some(value));
+    }
+
+    fn delete(&mut self, key: &[u8]) {
+        self.writes.insert(Bytes::copy_from_slice(key), None);
+    }
+
+    fn sequence(&self) -> Sequence {
+        self.snapshot.sequence()
+    }
+
+    #[inline(never)]
+    fn commit(self) -> BoxFuture<'static, Result<Sequence, Error>> {
+        Box::pin(async move {
+            let since = self.snapshot.sequence();
+            self.snapshot.check(self.db.now())?;
+            let mut batch = self.db.batch();
+            for key in self.writes.keys().chain(self.keys_read.iter().filter(|key| !self.writes.contains_key(*key))) {
+                batch = batch.require(key, Expected::UnchangedSince(since));
+            }
+            for range in &self.ranges_read {
+                batch = batch.require_range(range.clone(), since);
+            }
+            for (key, value) in &self.writes {
+                match value {
+                    Some(value) => batch.add_put(key, value, 0),
+                    None => batch.add_delete(key),
+                }
+            }
+            // The snapshot stays live until the commit is decided, which retains the versions that validation needs. If it expires first,
+            // or this future is dropped, the committer rejects any precondition that it can no longer check.
+            let written = finish!(self.db.write(batch));
+            written.map_err(|error| match error {
+                Error::PreconditionFailed { key } => {
+                    self.snapshot.check(self.db.now()).err().unwrap_or(Error::Conflict { key })
+                }
+                other => other,
+            })
         })
     }
 }

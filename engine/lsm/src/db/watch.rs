@@ -17,7 +17,7 @@ use super::core::Core;
 use crate::world::{DiskError, DiskErrorKind, Tasks, World};
 
 /// Runs `work` and returns false if it panicked.
-pub(super) async fn watched<W: World>(core: &Core<W>, task: &'static str, work: impl Future<Output = ()>) -> bool {
+pub(super) async fn watched(core: &Core, task: &'static str, work: impl Future<Output = ()>) -> bool {
     let mut work = pin!(work);
     poll_fn(|context| {
         // Unwind safety: `work` is never polled again after a panic, and the engine accepts no more writes.
@@ -33,7 +33,7 @@ pub(super) async fn watched<W: World>(core: &Core<W>, task: &'static str, work: 
     .await
 }
 
-fn reason<W: World>(core: &Core<W>, task: &'static str, panic: &(dyn Any + Send)) -> DiskError {
+fn reason(core: &Core, task: &'static str, panic: &(dyn Any + Send)) -> DiskError {
     let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
     let detail = format!("task panicked (this is a bug): {}", text.unwrap_or("no panic message"));
     DiskError { kind: DiskErrorKind::InputOutput, operation: task, path: core.directory.clone(), detail }

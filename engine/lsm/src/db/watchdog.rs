@@ -17,7 +17,9 @@ use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 
 use super::core::Core;
+use super::handle::Handle;
 use super::{Db, directory};
+use crate::erased::BoxFuture;
 use crate::error::Error;
 use crate::world::{Clock, Disk, DiskErrorKind, File, Instant, TaskHandle, Tasks, World};
 
@@ -60,8 +62,7 @@ impl Drop for Timed<'_> {
 impl<W: World> Db<W> {
     /// How long the commit or the [probe](Db::probe_disk) in progress has been waiting for the disk; zero if there is none.
     pub fn stalled_for(&self) -> Duration {
-        let (watchdog, now) = (&self.core.watchdog, self.now());
-        watchdog.commit.elapsed(now).max(watchdog.probe.elapsed(now))
+        self.handle.stalled_for()
     }
 
     /// Writes and syncs a small file in the data directory, to learn whether its disk accepts writes. It also works on a poisoned
@@ -71,25 +72,43 @@ impl<W: World> Db<W> {
     ///
     /// `Disk`; `Missing` or `NotOurs` if the directory is gone, as when its volume was unmounted; `ReadOnly`, `Closed`.
     pub async fn probe_disk(&self) -> Result<(), Error> {
-        self.check_writer()?;
-        // In a task of its own, so that a caller that gives up does not hide the stall.
-        let core = Arc::clone(&self.core);
-        let probing = self.core.world.tasks().spawn("disk probe", async move {
-            let _turn = core.watchdog.probe_turn.lock().await;
-            let probed = probe(&core).await;
-            core.watchdog.probe_failure.store(probed.clone().err().map(Arc::new));
-            probed
-        });
-        probing.join().await.unwrap_or(Err(Error::Closed))
+        self.handle.probe_disk().await
     }
 
     /// The error of the last [probe](Db::probe_disk), if it failed.
     pub fn probe_failure(&self) -> Option<Error> {
+        self.handle.probe_failure()
+    }
+}
+
+impl Handle {
+    fn stalled_for(&self) -> Duration {
+        let (watchdog, now) = (&self.core.watchdog, self.now());
+        watchdog.commit.elapsed(now).max(watchdog.probe.elapsed(now))
+    }
+
+    #[inline(never)]
+    fn probe_disk(&self) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            self.check_writer()?;
+            // In a task of its own, so that a caller that gives up does not hide the stall.
+            let core = Arc::clone(&self.core);
+            let probing = self.core.world.tasks().spawn("disk probe", async move {
+                let _turn = core.watchdog.probe_turn.lock().await;
+                let probed = probe(&core).await;
+                core.watchdog.probe_failure.store(probed.clone().err().map(Arc::new));
+                probed
+            });
+            probing.join().await.unwrap_or(Err(Error::Closed))
+        })
+    }
+
+    fn probe_failure(&self) -> Option<Error> {
         self.core.watchdog.probe_failure.load().as_deref().cloned()
     }
 }
 
-async fn probe<W: World>(core: &Core<W>) -> Result<(), Error> {
+async fn probe(core: &Core) -> Result<(), Error> {
     let _timed = core.watchdog.probe.start(core.world.clock().now());
     let (disk, path) = (core.world.disk(), core.directory.join(PROBE));
     directory::check(disk, &core.directory).await?;

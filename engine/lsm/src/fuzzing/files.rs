@@ -13,6 +13,7 @@ use bytes::Bytes;
 use super::fixup;
 use super::memory::{Memory, now};
 use super::parts::state_comes_back;
+use crate::erased::AnyDisk;
 use crate::error::Error;
 use crate::format::Fault;
 use crate::format::marker::{self as markers, BACKUPS, DATA};
@@ -39,7 +40,7 @@ pub fn log(bytes: &[u8]) -> bool {
 }
 
 fn segment(bytes: &Bytes) -> bool {
-    let disk = Memory::default().with(path(&segment_name(NUMBER)), bytes.clone());
+    let disk = AnyDisk::new(Memory::default().with(path(&segment_name(NUMBER)), bytes.clone()));
     let alone = walked(&disk, bytes.len() as u64, Chain::UNKNOWN, false);
     let first = walked(&disk, bytes.len() as u64, Chain::BEGINNING, false);
     let followed = walked(&disk, bytes.len() as u64, Chain::BEGINNING, true);
@@ -56,7 +57,7 @@ fn segment(bytes: &Bytes) -> bool {
 }
 
 /// How a segment ends; `None` when a newer program wrote it.
-fn walked(disk: &Memory, file_bytes: u64, mut chain: Chain, has_successor: bool) -> Option<Ending> {
+fn walked(disk: &AnyDisk, file_bytes: u64, mut chain: Chain, has_successor: bool) -> Option<Ending> {
     let mut reader = now(Reader::open(disk, Path::new(FOLDER), NUMBER)).expect("the file exists");
     let mut next = PREAMBLE_BYTES as u64;
     let mut visit = |record: Record| {
@@ -94,7 +95,7 @@ pub fn manifest(bytes: &[u8]) -> bool {
 fn edits(bytes: &Bytes) -> bool {
     let name = path(&manifest_name(NUMBER));
     let pointer = super::samples::current(NUMBER);
-    let disk = Memory::default().with(name.clone(), bytes.clone()).with(path(CURRENT), pointer);
+    let disk = AnyDisk::new(Memory::default().with(name.clone(), bytes.clone()).with(path(CURRENT), pointer));
     let damaged = pieces_cover(&disk, &name, MANIFEST_MAGIC, bytes.len() as u64);
     let dumped = now(inspect::manifest(&disk, &name, inspect::escaped_key, |_| ()));
     let content = match now(version::read_current(&disk, Path::new(FOLDER))) {
@@ -115,7 +116,7 @@ fn edits(bytes: &Bytes) -> bool {
 }
 
 /// Asserts that the pieces of a file of edits cover it. Returns whether any is damaged, or `None` for a newer format.
-fn pieces_cover(disk: &Memory, name: &Path, magic: Magic, file_bytes: u64) -> Option<bool> {
+fn pieces_cover(disk: &AnyDisk, name: &Path, magic: Magic, file_bytes: u64) -> Option<bool> {
     let look = match now(version::look(disk, name, NUMBER, magic)) {
         Ok(look) => look,
         Err(Error::NewerFormat { .. }) => return None,
@@ -146,7 +147,7 @@ fn pieces_cover(disk: &Memory, name: &Path, magic: Magic, file_bytes: u64) -> Op
 /// Fuzzes the `CURRENT` file.
 pub fn current(bytes: &[u8]) -> bool {
     let read = |content: Bytes| {
-        let disk = Memory::default().with(path(CURRENT), content);
+        let disk = AnyDisk::new(Memory::default().with(path(CURRENT), content));
         now(version::current_number(&disk, Path::new(FOLDER)))
     };
     match read(Bytes::copy_from_slice(bytes)) {
@@ -188,9 +189,11 @@ pub fn backup(bytes: &[u8]) -> bool {
 
 fn listed(bytes: Bytes) -> bool {
     let name = path(&format!("backup-{NUMBER:020}.log"));
-    let disk = Memory::default()
-        .with(name.clone(), bytes.clone())
-        .with(path("STORMGLASS-BACKUPS"), markers::encode_of(BACKUPS, 1));
+    let disk = AnyDisk::new(
+        Memory::default()
+            .with(name.clone(), bytes.clone())
+            .with(path("STORMGLASS-BACKUPS"), markers::encode_of(BACKUPS, 1)),
+    );
     let damaged = pieces_cover(&disk, &name, BACKUP_MAGIC, bytes.len() as u64);
     let listed = match now(backups::list(&disk, Path::new(FOLDER))) {
         Ok(listed) => listed,

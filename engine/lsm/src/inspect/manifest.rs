@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 
 use super::{Verdict, in_dump, key_range};
+use crate::erased::{AnyDisk, BoxFuture};
 use crate::error::Error;
 use crate::format::segment::MANIFEST_MAGIC;
 use crate::format::{Fault, Sequence};
@@ -125,56 +126,68 @@ pub async fn manifest<D: Disk>(
     name_key: fn(&[u8]) -> String,
     mut sink: impl FnMut(ManifestLine) + Send,
 ) -> Result<ManifestSummary, Error> {
-    let (file, number, pointer) = match newest_if_unlinked(disk, path).await? {
-        Some((number, damage)) => (path.join(manifest_name(number)), number, Some(damage)),
-        None => find(disk, path).await.map(|(file, number)| (file, number, None))?,
-    };
-    let found = look(disk, &file, number, MANIFEST_MAGIC).await?;
-    sink(ManifestLine::Manifest { file: file.clone(), length_bytes: found.length });
-    let mut summary = ManifestSummary { bytes: found.length, ..ManifestSummary::default() };
-    let mut state = VersionState::default();
-    let mut damage =
-        |sink: &mut dyn FnMut(ManifestLine), (offset, length_bytes): (u64, u64), fault: &Fault, torn: bool| {
-            summary.torn |= torn;
-            summary.corruptions += u64::from(!torn);
-            let verdict = if torn { Verdict::TornTail } else { Verdict::Corrupt };
-            let advice = if torn { TORN_ADVICE } else { in_dump(ADVICE) };
-            sink(ManifestLine::Damage {
-                file: file.clone(),
-                offset,
-                length_bytes,
-                what: fault.to_string(),
-                verdict,
-                advice,
-            });
+    dump_manifest(&AnyDisk::new(disk.clone()), path, name_key, &mut sink).await
+}
+
+#[inline(never)]
+fn dump_manifest<'a>(
+    disk: &'a AnyDisk,
+    path: &'a Path,
+    name_key: fn(&[u8]) -> String,
+    mut sink: &'a mut (dyn FnMut(ManifestLine) + Send),
+) -> BoxFuture<'a, Result<ManifestSummary, Error>> {
+    Box::pin(async move {
+        let (file, number, pointer) = match newest_if_unlinked(disk, path).await? {
+            Some((number, damage)) => (path.join(manifest_name(number)), number, Some(damage)),
+            None => find(disk, path).await.map(|(file, number)| (file, number, None))?,
         };
-    let mut edits = 0;
-    for piece in &found.pieces {
-        match piece {
-            Piece::Damage { offset, length, fault, torn } => damage(&mut sink, (*offset, *length), fault, *torn),
-            Piece::Edit { offset, payload } => {
-                edits += 1;
-                let applied = VersionEdit::decode(payload).and_then(|edit| {
-                    show(&edit, *offset, name_key, &mut sink);
-                    state.apply(&edit)
+        let found = look(disk, &file, number, MANIFEST_MAGIC).await?;
+        sink(ManifestLine::Manifest { file: file.clone(), length_bytes: found.length });
+        let mut summary = ManifestSummary { bytes: found.length, ..ManifestSummary::default() };
+        let mut state = VersionState::default();
+        let mut damage =
+            |sink: &mut dyn FnMut(ManifestLine), (offset, length_bytes): (u64, u64), fault: &Fault, torn: bool| {
+                summary.torn |= torn;
+                summary.corruptions += u64::from(!torn);
+                let verdict = if torn { Verdict::TornTail } else { Verdict::Corrupt };
+                let advice = if torn { TORN_ADVICE } else { in_dump(ADVICE) };
+                sink(ManifestLine::Damage {
+                    file: file.clone(),
+                    offset,
+                    length_bytes,
+                    what: fault.to_string(),
+                    verdict,
+                    advice,
                 });
-                if let Err(fault) = applied {
-                    damage(&mut sink, (*offset, payload.len() as u64), &fault, false);
+            };
+        let mut edits = 0;
+        for piece in &found.pieces {
+            match piece {
+                Piece::Damage { offset, length, fault, torn } => damage(&mut sink, (*offset, *length), fault, *torn),
+                Piece::Edit { offset, payload } => {
+                    edits += 1;
+                    let applied = VersionEdit::decode(payload).and_then(|edit| {
+                        show(&edit, *offset, name_key, &mut sink);
+                        state.apply(&edit)
+                    });
+                    if let Err(fault) = applied {
+                        damage(&mut sink, (*offset, payload.len() as u64), &fault, false);
+                    }
                 }
             }
         }
-    }
-    summary.corruptions += u64::from(pointer.is_some());
-    pointer.into_iter().for_each(&mut sink);
-    summary.edits = edits;
-    summary.tables = state.shape.tables();
-    summary.table_bytes = state.shape.bytes_total();
-    summary.keyspaces = state.keyspaces.len() as u64;
-    Ok(summary)
+        summary.corruptions += u64::from(pointer.is_some());
+        pointer.into_iter().for_each(&mut sink);
+        summary.edits = edits;
+        summary.tables = state.shape.tables();
+        summary.table_bytes = state.shape.bytes_total();
+        summary.keyspaces = state.keyspaces.len() as u64;
+        Ok(summary)
+    })
 }
 
 /// The newest manifest of a directory whose `CURRENT` is damaged, and that damage.
-async fn newest_if_unlinked<D: Disk>(disk: &D, path: &Path) -> Result<Option<(u32, ManifestLine)>, Error> {
+async fn newest_if_unlinked(disk: &AnyDisk, path: &Path) -> Result<Option<(u32, ManifestLine)>, Error> {
     let Ok(entries) = disk.list(path).await else { return Ok(None) };
     let Some(Error::Corrupt { file, offset, length, fault, advice }) = pointer_fault(disk, path, &entries).await?
     else {
@@ -188,7 +201,7 @@ async fn newest_if_unlinked<D: Disk>(disk: &D, path: &Path) -> Result<Option<(u3
 }
 
 /// Resolves `path` to a manifest file and its number.
-async fn find<D: Disk>(disk: &D, path: &Path) -> Result<(PathBuf, u32), Error> {
+async fn find(disk: &AnyDisk, path: &Path) -> Result<(PathBuf, u32), Error> {
     match disk.list(path).await {
         Ok(_) => {
             let number = current_number(disk, path).await?;

@@ -25,6 +25,7 @@ use serde::Serialize;
 use super::wal::readable;
 use super::{RowKind, key_range};
 use crate::cache::{BlockCache, CachePolicy};
+use crate::erased::{AnyDisk, BoxFuture};
 use crate::error::Error;
 use crate::format::entry::{EntryRef, RangeTombstone};
 use crate::format::properties::Properties;
@@ -157,53 +158,66 @@ pub async fn table<D: Disk>(
     name_key: fn(&[u8]) -> String,
     mut sink: impl FnMut(TableLine) + Send,
 ) -> Result<TableSummary, Error> {
-    let (number, length_bytes) = identify(disk, path).await?;
-    sink(TableLine::Table { file: path.to_path_buf(), length_bytes, number });
-    let mut counter = Counter::default();
-    let file = disk.open(path, Access::Read).await?;
-    let found = survey(file, path, number, |entry| counter.add(&entry)).await?;
-    if let Some(properties) = &found.properties {
-        sink(TableLine::Properties(described(properties, name_key)));
-    }
-    for (part, count, bytes) in parts(&found) {
-        sink(TableLine::Parts { part, count, bytes });
-    }
-    if rows {
-        sink(TableLine::Columns);
-        let mut last = Vec::new();
+    dump_table(&AnyDisk::new(disk.clone()), path, rows, name_key, &mut sink).await
+}
+
+#[inline(never)]
+fn dump_table<'a>(
+    disk: &'a AnyDisk,
+    path: &'a Path,
+    rows: bool,
+    name_key: fn(&[u8]) -> String,
+    sink: &'a mut (dyn FnMut(TableLine) + Send),
+) -> BoxFuture<'a, Result<TableSummary, Error>> {
+    Box::pin(async move {
+        let (number, length_bytes) = identify(disk, path).await?;
+        sink(TableLine::Table { file: path.to_path_buf(), length_bytes, number });
+        let mut counter = Counter::default();
         let file = disk.open(path, Access::Read).await?;
-        survey(file, path, number, |entry| sink(row(&entry, &mut last, name_key))).await?;
-        found.range_tombstones.iter().for_each(|tombstone| sink(range_row(tombstone, name_key)));
-    }
-    let mut damages: Vec<(u64, u64, &'static str, String)> = found
-        .damages
-        .iter()
-        .map(|damage| {
-            let part = damage.part;
-            (part.offset, part.length_bytes, part_name(part.kind), damage.fault.to_string())
-        })
-        .collect();
-    if damages.is_empty() {
-        damages.extend(contradiction(disk, path, number).await?);
-    }
-    for (offset, length_bytes, part, what) in &damages {
-        let (file, part, what) = (path.to_path_buf(), *part, what.clone());
-        sink(TableLine::Damage {
-            file,
-            offset: *offset,
-            length_bytes: *length_bytes,
-            part,
-            what,
-            advice: super::in_dump(ADVICE),
-        });
-    }
-    let Counter { entries, tombstones, old_versions, .. } = counter;
-    let (parts, damages) = (found.layout.len() as u64, damages.len() as u64);
-    Ok(TableSummary { parts, bytes: length_bytes, entries, tombstones, old_versions, damages })
+        let found = survey(file, path, number, |entry| counter.add(&entry)).await?;
+        if let Some(properties) = &found.properties {
+            sink(TableLine::Properties(described(properties, name_key)));
+        }
+        for (part, count, bytes) in parts(&found) {
+            sink(TableLine::Parts { part, count, bytes });
+        }
+        if rows {
+            sink(TableLine::Columns);
+            let mut last = Vec::new();
+            let file = disk.open(path, Access::Read).await?;
+            survey(file, path, number, |entry| sink(row(&entry, &mut last, name_key))).await?;
+            found.range_tombstones.iter().for_each(|tombstone| sink(range_row(tombstone, name_key)));
+        }
+        let mut damages: Vec<(u64, u64, &'static str, String)> = found
+            .damages
+            .iter()
+            .map(|damage| {
+                let part = damage.part;
+                (part.offset, part.length_bytes, part_name(part.kind), damage.fault.to_string())
+            })
+            .collect();
+        if damages.is_empty() {
+            damages.extend(contradiction(disk, path, number).await?);
+        }
+        for (offset, length_bytes, part, what) in &damages {
+            let (file, part, what) = (path.to_path_buf(), *part, what.clone());
+            sink(TableLine::Damage {
+                file,
+                offset: *offset,
+                length_bytes: *length_bytes,
+                part,
+                what,
+                advice: super::in_dump(ADVICE),
+            });
+        }
+        let Counter { entries, tombstones, old_versions, .. } = counter;
+        let (parts, damages) = (found.layout.len() as u64, damages.len() as u64);
+        Ok(TableSummary { parts, bytes: length_bytes, entries, tombstones, old_versions, damages })
+    })
 }
 
 /// Returns a table's number and length. If the file was renamed, takes the number from its footer.
-async fn identify<D: Disk>(disk: &D, path: &Path) -> Result<(u64, u64), Error> {
+async fn identify(disk: &AnyDisk, path: &Path) -> Result<(u64, u64), Error> {
     let file = disk.open(path, Access::Read).await?;
     let length = file.len().await?;
     let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
@@ -220,8 +234,8 @@ async fn identify<D: Disk>(disk: &D, path: &Path) -> Result<(u64, u64), Error> {
 }
 
 /// Checks the table's internal consistency and returns the first violation.
-async fn contradiction<D: Disk>(
-    disk: &D,
+async fn contradiction(
+    disk: &AnyDisk,
     path: &Path,
     number: u64,
 ) -> Result<Option<(u64, u64, &'static str, String)>, Error> {

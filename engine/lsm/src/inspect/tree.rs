@@ -20,6 +20,7 @@ use super::key_range;
 use crate::cache::{BlockCache, CachePolicy};
 use crate::compaction::{Debt, Strategy, debt};
 use crate::cursor::{At, Cursor, Seek};
+use crate::erased::{AnyDisk, BoxFuture};
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::limits::KEYSPACE_BYTES;
@@ -124,25 +125,38 @@ pub async fn tree<D: Disk>(
     count: bool,
     name_key: fn(&[u8]) -> String,
 ) -> Result<TreeReport, Error> {
-    let entries = disk.list(directory).await?;
-    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a directory with a manifest" };
-    let content = read_current(disk, directory).await?.ok_or_else(nothing)?;
-    let manifest = directory.join(manifest_name(content.number));
-    let state = VersionState::of(&content, &manifest)?;
-    let shape = &state.shape;
-    let segments = entries.iter().filter(|entry| segment_number(&entry.name).is_some());
-    let living = if count { Some(living(disk, directory, shape).await?) } else { None };
-    let levels = (0..shape.depth()).filter(|level| !shape.runs(*level).is_empty());
-    Ok(TreeReport {
-        manifest,
-        levels: levels.map(|level| describe(shape, level, name_key)).collect(),
-        table_bytes: shape.bytes_total(),
-        last_sequence: state.last_sequence,
-        log_segments: segments.clone().count() as u64,
-        log_bytes: segments.map(|entry| entry.length_bytes).sum(),
-        strategy: strategy.clone(),
-        debt: debt(shape, strategy),
-        living,
+    describe_tree(&AnyDisk::new(disk.clone()), directory, strategy, count, name_key).await
+}
+
+#[inline(never)]
+fn describe_tree<'a>(
+    disk: &'a AnyDisk,
+    directory: &'a Path,
+    strategy: &'a Strategy,
+    count: bool,
+    name_key: fn(&[u8]) -> String,
+) -> BoxFuture<'a, Result<TreeReport, Error>> {
+    Box::pin(async move {
+        let entries = disk.list(directory).await?;
+        let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a directory with a manifest" };
+        let content = read_current(disk, directory).await?.ok_or_else(nothing)?;
+        let manifest = directory.join(manifest_name(content.number));
+        let state = VersionState::of(&content, &manifest)?;
+        let shape = &state.shape;
+        let segments = entries.iter().filter(|entry| segment_number(&entry.name).is_some());
+        let living = if count { Some(living(disk, directory, shape).await?) } else { None };
+        let levels = (0..shape.depth()).filter(|level| !shape.runs(*level).is_empty());
+        Ok(TreeReport {
+            manifest,
+            levels: levels.map(|level| describe(shape, level, name_key)).collect(),
+            table_bytes: shape.bytes_total(),
+            last_sequence: state.last_sequence,
+            log_segments: segments.clone().count() as u64,
+            log_bytes: segments.map(|entry| entry.length_bytes).sum(),
+            strategy: strategy.clone(),
+            debt: debt(shape, strategy),
+            living,
+        })
     })
 }
 
@@ -152,14 +166,22 @@ pub async fn tree<D: Disk>(
 ///
 /// Those of [`tree`].
 pub async fn shape<D: Disk>(disk: &D, directory: &Path) -> Result<Shape<TableFacts>, Error> {
-    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a directory with a manifest" };
-    let content = read_current(disk, directory).await?.ok_or_else(nothing)?;
-    let state = VersionState::of(&content, &directory.join(manifest_name(content.number)))?;
-    let Edit { added, .. } = placing_all(&state.shape);
-    let facts = |tables: Vec<TableRecord>| tables.into_iter().map(|table| table.facts).collect();
-    let added = added.into_iter().map(|Added { level, place, tables }| Added { level, place, tables: facts(tables) });
-    let edit = Edit { removed: Vec::new(), added: added.collect() };
-    Ok(applied(Shape::new(), &edit).expect("tables from the manifest form a valid tree"))
+    read_shape(&AnyDisk::new(disk.clone()), directory).await
+}
+
+#[inline(never)]
+fn read_shape<'a>(disk: &'a AnyDisk, directory: &'a Path) -> BoxFuture<'a, Result<Shape<TableFacts>, Error>> {
+    Box::pin(async move {
+        let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a directory with a manifest" };
+        let content = read_current(disk, directory).await?.ok_or_else(nothing)?;
+        let state = VersionState::of(&content, &directory.join(manifest_name(content.number)))?;
+        let Edit { added, .. } = placing_all(&state.shape);
+        let facts = |tables: Vec<TableRecord>| tables.into_iter().map(|table| table.facts).collect();
+        let added =
+            added.into_iter().map(|Added { level, place, tables }| Added { level, place, tables: facts(tables) });
+        let edit = Edit { removed: Vec::new(), added: added.collect() };
+        Ok(applied(Shape::new(), &edit).expect("tables from the manifest form a valid tree"))
+    })
 }
 
 fn describe(shape: &Shape<TableRecord>, level: usize, name_key: fn(&[u8]) -> String) -> TreeLevel {
@@ -204,7 +226,7 @@ fn overlap(shape: &Shape<TableRecord>, level: usize) -> u64 {
 }
 
 /// Reads all tables, merged, and counts.
-async fn living<D: Disk>(disk: &D, directory: &Path, shape: &Shape<TableRecord>) -> Result<Living, Error> {
+async fn living(disk: &AnyDisk, directory: &Path, shape: &Shape<TableRecord>) -> Result<Living, Error> {
     let cache = Arc::new(BlockCache::new(CachePolicy::Lru, 0));
     let settings = CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES };
     let files = OpenFiles::new(disk, None);

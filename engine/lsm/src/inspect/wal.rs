@@ -17,6 +17,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 
+use crate::erased::{AnyDisk, BoxFuture};
 use crate::error::Error;
 use crate::format::operation::OperationRef;
 use crate::format::record::Body;
@@ -158,54 +159,67 @@ pub async fn wal<D: Disk>(
     name_key: fn(&[u8]) -> String,
     mut sink: impl FnMut(WalLine) + Send,
 ) -> Result<WalSummary, Error> {
-    let entries = match disk.list(path).await {
-        Ok(entries) => entries,
-        Err(error) if error.kind == DiskErrorKind::NotADirectory => {
-            let mut dump = Dump::new(&mut sink, name_key, Chain::UNKNOWN);
-            let reader = open_single(disk, path).await?;
-            dump.segment(reader, path, false).await?;
-            return Ok(dump.summary);
-        }
-        Err(error) => return Err(error.into()),
-    };
-    let numbers: Vec<u32> = entries.iter().filter_map(|entry| segment_number(&entry.name)).collect();
-    let (chain, needed) = beginning(disk, path).await?;
-    let mut dump = Dump::new(&mut sink, name_key, chain);
-    let is_missing = |needed: &LogStart| !numbers.contains(&needed.number);
-    let missing = needed.filter(is_missing);
-    if let Some(LogStart { number, .. }) = missing {
-        dump.summary.corruptions += 1;
-        let fault = Fault::SegmentMissing { length_bytes: 0 };
-        dump.damage(path.join(segment_name(number)), (0, 0), &fault, Verdict::Corrupt);
-    }
-    for (index, number) in numbers.iter().enumerate() {
-        if let Some(needed) = needed.filter(|needed| needed.number == *number) {
-            dump.chain = Chain::at(needed.previous, needed.next_sequence);
-        }
-        let file = path.join(Source::of(disk, path, &entries, *number).await?.name(*number));
-        let reader = Reader::open_file(disk, file.clone(), *number).await?;
-        dump.segment(reader, &file, index + 1 < numbers.len()).await?;
-    }
-    let whole = (!dump.summary.torn_tail).then_some(dump.chain);
-    for provisional in read_provisional(disk, path, &entries, whole, &mut drop).await? {
-        let file = path.join(provisional_name(provisional.number));
-        match provisional.standing {
-            Standing::Renamed => {}
-            Standing::Detached { fault, .. } => {
-                dump.summary.torn_tail = true;
-                dump.damage(file, (0, provisional.bytes), &fault, Verdict::TornTail);
+    dump_wal(&AnyDisk::new(disk.clone()), path, name_key, &mut sink).await
+}
+
+#[inline(never)]
+fn dump_wal<'a>(
+    disk: &'a AnyDisk,
+    path: &'a Path,
+    name_key: fn(&[u8]) -> String,
+    mut sink: &'a mut (dyn FnMut(WalLine) + Send),
+) -> BoxFuture<'a, Result<WalSummary, Error>> {
+    Box::pin(async move {
+        let entries = match disk.list(path).await {
+            Ok(entries) => entries,
+            Err(error) if error.kind == DiskErrorKind::NotADirectory => {
+                let mut dump = Dump::new(&mut sink, name_key, Chain::UNKNOWN);
+                let reader = open_single(disk, path).await?;
+                dump.segment(reader, path, false).await?;
+                return Ok(dump.summary);
             }
-            Standing::Continues { .. } | Standing::Corrupt(_) => {
-                dump.segment(Reader::open_file(disk, file.clone(), provisional.number).await?, &file, false).await?;
+            Err(error) => return Err(error.into()),
+        };
+        let numbers: Vec<u32> = entries.iter().filter_map(|entry| segment_number(&entry.name)).collect();
+        let (chain, needed) = beginning(disk, path).await?;
+        let mut dump = Dump::new(&mut sink, name_key, chain);
+        let is_missing = |needed: &LogStart| !numbers.contains(&needed.number);
+        let missing = needed.filter(is_missing);
+        if let Some(LogStart { number, .. }) = missing {
+            dump.summary.corruptions += 1;
+            let fault = Fault::SegmentMissing { length_bytes: 0 };
+            dump.damage(path.join(segment_name(number)), (0, 0), &fault, Verdict::Corrupt);
+        }
+        for (index, number) in numbers.iter().enumerate() {
+            if let Some(needed) = needed.filter(|needed| needed.number == *number) {
+                dump.chain = Chain::at(needed.previous, needed.next_sequence);
+            }
+            let file = path.join(Source::of(disk, path, &entries, *number).await?.name(*number));
+            let reader = Reader::open_file(disk, file.clone(), *number).await?;
+            dump.segment(reader, &file, index + 1 < numbers.len()).await?;
+        }
+        let whole = (!dump.summary.torn_tail).then_some(dump.chain);
+        for provisional in read_provisional(disk, path, &entries, whole, &mut drop).await? {
+            let file = path.join(provisional_name(provisional.number));
+            match provisional.standing {
+                Standing::Renamed => {}
+                Standing::Detached { fault, .. } => {
+                    dump.summary.torn_tail = true;
+                    dump.damage(file, (0, provisional.bytes), &fault, Verdict::TornTail);
+                }
+                Standing::Continues { .. } | Standing::Corrupt(_) => {
+                    dump.segment(Reader::open_file(disk, file.clone(), provisional.number).await?, &file, false)
+                        .await?;
+                }
             }
         }
-    }
-    Ok(dump.summary)
+        Ok(dump.summary)
+    })
 }
 
 /// The chain state before the first segment, and the log position at which recovery starts. After a flush, the manifest records that
 /// position. Both are unknown if the manifest is unreadable.
-async fn beginning<D: Disk>(disk: &D, directory: &Path) -> Result<(Chain, Option<LogStart>), Error> {
+async fn beginning(disk: &AnyDisk, directory: &Path) -> Result<(Chain, Option<LogStart>), Error> {
     let content = match read_current(disk, directory).await {
         Ok(None) => return Ok((Chain::BEGINNING, None)),
         Ok(Some(content)) => content,
@@ -217,7 +231,7 @@ async fn beginning<D: Disk>(disk: &D, directory: &Path) -> Result<(Chain, Option
 }
 
 /// Opens a segment. If the file was renamed, takes the segment number from its first record.
-async fn open_single<D: Disk>(disk: &D, path: &Path) -> Result<Reader<D::File>, Error> {
+async fn open_single(disk: &AnyDisk, path: &Path) -> Result<Reader, Error> {
     let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let number = match segment_number(&name) {
         Some(number) => number,
@@ -245,7 +259,7 @@ impl<'a, S: FnMut(WalLine) + Send> Dump<'a, S> {
         Self { sink, name_key, chain, summary: WalSummary::default() }
     }
 
-    async fn segment<F: File>(&mut self, mut reader: Reader<F>, file: &Path, has_successor: bool) -> Result<(), Error> {
+    async fn segment(&mut self, mut reader: Reader, file: &Path, has_successor: bool) -> Result<(), Error> {
         let length_bytes = reader.file_bytes();
         self.summary.segments += 1;
         self.summary.bytes += length_bytes;

@@ -15,6 +15,7 @@ mod report;
 use std::path::{Path, PathBuf};
 
 use crate::db::{blame, check_directory, is_nameless, relied_on};
+use crate::erased::{AnyDisk, BoxFuture};
 use crate::error::Error;
 use crate::format::Fault;
 use crate::format::operation::OperationRef;
@@ -58,40 +59,51 @@ pub async fn verify<D: Disk>(
     directory: &Path,
     mut progress: impl FnMut(u64, u64) + Send,
 ) -> Result<Report, Error> {
-    let mut report = Report::default();
-    if let Err(error) = check_directory(disk, directory).await {
-        report.note(error)?;
-    }
-    let entries = disk.list(directory).await?;
-    let state = match manifest(disk, directory, &entries, &mut report).await {
-        Ok(state) => state,
-        Err(error) => {
+    verify_directory(&AnyDisk::new(disk.clone()), directory, &mut progress).await
+}
+
+#[inline(never)]
+fn verify_directory<'a>(
+    disk: &'a AnyDisk,
+    directory: &'a Path,
+    progress: &'a mut (dyn FnMut(u64, u64) + Send),
+) -> BoxFuture<'a, Result<Report, Error>> {
+    Box::pin(async move {
+        let mut report = Report::default();
+        if let Err(error) = check_directory(disk, directory).await {
             report.note(error)?;
-            None
         }
-    };
-    let content = if state.is_some() { version::read_current(disk, directory).await? } else { None };
-    if let Some(state) = &state {
-        let tables: Vec<&TableRecord> = state.shape.newest_first().flat_map(|(_, run)| run.iter()).collect();
-        for (index, record) in tables.iter().enumerate() {
-            progress(index as u64, tables.len() as u64);
-            table(disk, directory, &content, record, &mut report).await?;
+        let entries = disk.list(directory).await?;
+        let state = match manifest(disk, directory, &entries, &mut report).await {
+            Ok(state) => state,
+            Err(error) => {
+                report.note(error)?;
+                None
+            }
+        };
+        let content = if state.is_some() { version::read_current(disk, directory).await? } else { None };
+        if let Some(state) = &state {
+            let tables: Vec<&TableRecord> = state.shape.newest_first().flat_map(|(_, run)| run.iter()).collect();
+            for (index, record) in tables.iter().enumerate() {
+                progress(index as u64, tables.len() as u64);
+                table(disk, directory, &content, record, &mut report).await?;
+            }
+            report.runs = state.shape.newest_first().count() as u64;
+            orphans(directory, &entries, state, current_number(disk, directory).await.ok().flatten(), &mut report);
         }
-        report.runs = state.shape.newest_first().count() as u64;
-        orphans(directory, &entries, state, current_number(disk, directory).await.ok().flatten(), &mut report);
-    }
-    log(disk, directory, &entries, (state.as_ref(), &content), &mut report).await?;
-    if let Some(manifest) = content.map(|content| directory.join(manifest_name(content.number))) {
-        // A torn manifest tail is harmless only if nothing depends on the lost edit.
-        let is_blamed = report.problems.iter().any(|problem| problem.file == manifest);
-        report.harmless.retain(|harmless| !is_blamed || harmless.file != manifest);
-    }
-    Ok(report)
+        log(disk, directory, &entries, (state.as_ref(), &content), &mut report).await?;
+        if let Some(manifest) = content.map(|content| directory.join(manifest_name(content.number))) {
+            // A torn manifest tail is harmless only if nothing depends on the lost edit.
+            let is_blamed = report.problems.iter().any(|problem| problem.file == manifest);
+            report.harmless.retain(|harmless| !is_blamed || harmless.file != manifest);
+        }
+        Ok(report)
+    })
 }
 
 /// Replays the manifest; `None` if it is missing or damaged.
-async fn manifest<D: Disk>(
-    disk: &D,
+async fn manifest(
+    disk: &AnyDisk,
     directory: &Path,
     entries: &Directory,
     report: &mut Report,
@@ -134,8 +146,8 @@ async fn manifest<D: Disk>(
     Ok(is_whole.then_some(state))
 }
 
-async fn table<D: Disk>(
-    disk: &D,
+async fn table(
+    disk: &AnyDisk,
     directory: &Path,
     content: &Option<ManifestContent>,
     record: &TableRecord,
@@ -171,14 +183,14 @@ async fn table<D: Disk>(
 }
 
 /// Rereads the manifest and returns whether it still references the table.
-async fn is_named_now<D: Disk>(disk: &D, directory: &Path, number: u64) -> bool {
+async fn is_named_now(disk: &AnyDisk, directory: &Path, number: u64) -> bool {
     let Ok(Some(content)) = version::read_current(disk, directory).await else { return true };
     let state = VersionState::of(&content, &directory.join(manifest_name(content.number)));
     state.map_or(true, |state| state.shape.table(number).is_some())
 }
 
-async fn log<D: Disk>(
-    disk: &D,
+async fn log(
+    disk: &AnyDisk,
     directory: &Path,
     entries: &Directory,
     (state, content): (Option<&VersionState>, &Option<ManifestContent>),

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use super::edit::TableRecord;
 use super::open_table::facts_of;
 use crate::cache::{BlockCache, CachePolicy};
+use crate::erased::AnyDisk;
 use crate::error::Error;
 use crate::format::Fault;
 use crate::format::properties::Properties;
@@ -21,7 +22,7 @@ use crate::world::{Access, Disk, DiskErrorKind, File};
 /// # Errors
 ///
 /// `Corrupt`, naming file and offset; `NewerFormat`; `Disk`.
-pub(crate) async fn check_table<D: Disk>(disk: &D, path: &Path, record: &TableRecord) -> Result<Properties, Error> {
+pub(crate) async fn check_table(disk: &AnyDisk, path: &Path, record: &TableRecord) -> Result<Properties, Error> {
     let number = record.facts.number;
     let corrupt = |fault, length| Error::Corrupt { file: path.to_path_buf(), offset: 0, length, fault, advice: ADVICE };
     let file = match disk.open(path, Access::Read).await {

@@ -17,6 +17,7 @@ use std::path::{Path, PathBuf};
 use bytes::{Bytes, BytesMut};
 
 use super::names::{CURRENT, CURRENT_TEMPORARY, manifest_name, manifest_number};
+use crate::erased::{AnyDisk, AnyFile};
 use crate::error::Error;
 use crate::format::checksum::Checksum;
 use crate::format::record::{self, Body, HEADER_BYTES, Header, Kind, Place};
@@ -37,23 +38,33 @@ pub(crate) const POINTER_ADVICE: &str =
     "nothing was changed; `stormglass relink DIRECTORY` rewrites CURRENT if an intact manifest is left";
 
 /// A manifest that is being written.
-pub(crate) struct ManifestWriter<D: Disk> {
+pub(crate) struct ManifestWriter {
     path: PathBuf,
     number: u32,
-    file: D::File,
+    file: AnyFile,
     length: u64,
     is_intact: bool,
 }
 
-impl<D: Disk> ManifestWriter<D> {
+impl ManifestWriter {
     /// Writes manifest `number`, starting with the edit `everything`, and makes it current.
-    pub(crate) async fn begin(disk: &D, directory: &Path, number: u32, everything: &[u8]) -> Result<Self, DiskError> {
+    pub(crate) async fn begin(
+        disk: &AnyDisk,
+        directory: &Path,
+        number: u32,
+        everything: &[u8],
+    ) -> Result<Self, DiskError> {
         let prepared = Self::prepare(disk, directory, number, everything).await?;
         prepared.switch(disk, directory).await
     }
 
     /// Writes manifest `number` and `CURRENT.tmp`. Nothing relies on either until [`ManifestWriter::switch`], so a failure is harmless.
-    pub(crate) async fn prepare(disk: &D, directory: &Path, number: u32, everything: &[u8]) -> Result<Self, DiskError> {
+    pub(crate) async fn prepare(
+        disk: &AnyDisk,
+        directory: &Path,
+        number: u32,
+        everything: &[u8],
+    ) -> Result<Self, DiskError> {
         let path = directory.join(manifest_name(number));
         let file = disk.create(&path).await?;
         let beginning = encode(MANIFEST_MAGIC, number, &[everything]);
@@ -66,7 +77,7 @@ impl<D: Disk> ManifestWriter<D> {
     }
 
     /// Makes a prepared manifest current.
-    pub(crate) async fn switch(self, disk: &D, directory: &Path) -> Result<Self, DiskError> {
+    pub(crate) async fn switch(self, disk: &AnyDisk, directory: &Path) -> Result<Self, DiskError> {
         probe("manifest: CURRENT switches to a new manifest");
         disk.rename(&directory.join(CURRENT_TEMPORARY), &directory.join(CURRENT)).await?;
         disk.sync_dir(directory).await?;
@@ -75,7 +86,7 @@ impl<D: Disk> ManifestWriter<D> {
 
     /// Appends and syncs an edit. After an error the outcome is unknown, unless the manifest is still intact: then the disk was full
     /// and the partial record has been truncated.
-    pub(crate) async fn append(&mut self, disk: &D, edit: &[u8]) -> Result<(), DiskError> {
+    pub(crate) async fn append(&mut self, disk: &AnyDisk, edit: &[u8]) -> Result<(), DiskError> {
         let mut buffer = BytesMut::new();
         let place = Place { log_number: self.number, offset: self.length };
         record::encode(&mut buffer, place, Kind::Edit, Sequence::ZERO, self.length, |buffer| {
@@ -103,7 +114,7 @@ impl<D: Disk> ManifestWriter<D> {
     }
 
     /// Truncates a partial edit through a new handle, because the old one is poisoned.
-    async fn take_back(&mut self, disk: &D) -> Result<(), DiskError> {
+    async fn take_back(&mut self, disk: &AnyDisk) -> Result<(), DiskError> {
         let file = disk.open(&self.path, Access::Append).await?;
         file.truncate(self.length).await?;
         file.sync().await?;
@@ -126,15 +137,15 @@ impl<D: Disk> ManifestWriter<D> {
 }
 
 /// Makes an existing manifest current.
-pub(crate) async fn point_to<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
+pub(crate) async fn point_to(disk: &AnyDisk, directory: &Path, number: u32) -> Result<(), DiskError> {
     write_pointer(disk, directory, number).await?;
     disk.rename(&directory.join(CURRENT_TEMPORARY), &directory.join(CURRENT)).await?;
     disk.sync_dir(directory).await
 }
 
 /// What is wrong with `CURRENT`, if it is corrupt, names no file, or is missing although a table shows that it existed.
-pub(crate) async fn pointer_fault<D: Disk>(
-    disk: &D,
+pub(crate) async fn pointer_fault(
+    disk: &AnyDisk,
     directory: &Path,
     entries: &Directory,
 ) -> Result<Option<Error>, Error> {
@@ -148,7 +159,7 @@ pub(crate) async fn pointer_fault<D: Disk>(
     Ok(missing.map(|name| Error::Corrupt { file: directory.join(name), offset: 0, length: 0, fault, advice }))
 }
 
-async fn write_pointer<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
+async fn write_pointer(disk: &AnyDisk, directory: &Path, number: u32) -> Result<(), DiskError> {
     let temporary = directory.join(CURRENT_TEMPORARY);
     match disk.remove(&temporary).await {
         // Make the removal durable before reusing the name. Otherwise a power loss could persist only the rename, and the stale
@@ -192,7 +203,7 @@ pub(crate) struct ManifestContent {
 }
 
 /// The number of the manifest that `CURRENT` names; `None` when there is no `CURRENT`.
-pub(crate) async fn current_number<D: Disk>(disk: &D, directory: &Path) -> Result<Option<u32>, Error> {
+pub(crate) async fn current_number(disk: &AnyDisk, directory: &Path) -> Result<Option<u32>, Error> {
     let path = directory.join(CURRENT);
     let content = match disk.open(&path, Access::Read).await {
         Ok(file) => file.read_at(0, 256).await?,
@@ -205,7 +216,7 @@ pub(crate) async fn current_number<D: Disk>(disk: &D, directory: &Path) -> Resul
 }
 
 /// Reads the manifest that `CURRENT` names; `None` when there is no `CURRENT`.
-pub(crate) async fn read_current<D: Disk>(disk: &D, directory: &Path) -> Result<Option<ManifestContent>, Error> {
+pub(crate) async fn read_current(disk: &AnyDisk, directory: &Path) -> Result<Option<ManifestContent>, Error> {
     let Some(number) = current_number(disk, directory).await? else { return Ok(None) };
     let path = directory.join(manifest_name(number));
     match read(disk, &path, number).await {
@@ -217,7 +228,7 @@ pub(crate) async fn read_current<D: Disk>(disk: &D, directory: &Path) -> Result<
 }
 
 /// Reads manifest `number` at `path`.
-pub(crate) async fn read<D: Disk>(disk: &D, path: &Path, number: u32) -> Result<ManifestContent, Error> {
+pub(crate) async fn read(disk: &AnyDisk, path: &Path, number: u32) -> Result<ManifestContent, Error> {
     let look = look(disk, path, number, MANIFEST_MAGIC).await?;
     let (mut edits, mut torn) = (Vec::new(), None);
     for piece in look.pieces {
@@ -253,7 +264,7 @@ pub(crate) struct Look {
 }
 
 /// Scans a file of edits, continuing past damage.
-pub(crate) async fn look<D: Disk>(disk: &D, path: &Path, number: u32, magic: Magic) -> Result<Look, Error> {
+pub(crate) async fn look(disk: &AnyDisk, path: &Path, number: u32, magic: Magic) -> Result<Look, Error> {
     let file = disk.open(path, Access::Read).await?;
     let length = file.len().await?;
     let bytes = file.read_at(0, usize::try_from(length).unwrap_or(usize::MAX)).await?;

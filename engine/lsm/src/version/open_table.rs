@@ -11,30 +11,30 @@ use std::sync::Arc;
 use super::edit::TableRecord;
 use crate::cost::ReadCost;
 use crate::cursor::{At, Cursor, Seek};
+use crate::erased::AnyFile;
 use crate::error::Error;
 use crate::format::entry::EntryRef;
 use crate::format::properties::Properties;
 use crate::memtable::MemtableCursor;
 use crate::shape::{HasFacts, Shape, TableFacts};
 use crate::table::{CursorSettings, Gap, Table, TableCursor};
-use crate::world::File;
 
 /// An open, live table.
-pub(crate) struct OpenTable<F: File> {
+pub(crate) struct OpenTable {
     pub(crate) facts: TableFacts,
-    pub(crate) table: Arc<Table<F>>,
+    pub(crate) table: Arc<Table<AnyFile>>,
 }
 
 /// All tables of a version, in levels and runs.
-pub(crate) type TableShape<F> = Shape<Arc<OpenTable<F>>>;
+pub(crate) type TableShape = Shape<Arc<OpenTable>>;
 
-impl<F: File> OpenTable<F> {
-    pub(crate) fn new(table: Table<F>) -> Self {
+impl OpenTable {
+    pub(crate) fn new(table: Table<AnyFile>) -> Self {
         Self { facts: facts_of(table.properties()), table: Arc::new(table) }
     }
 }
 
-impl<F: File> OpenTable<F> {
+impl OpenTable {
     /// Whether it holds range tombstones.
     pub(crate) fn covers_ranges(&self) -> bool {
         !self.table.range_tombstones().is_empty()
@@ -46,13 +46,13 @@ impl<F: File> OpenTable<F> {
     }
 }
 
-impl<F: File> fmt::Debug for OpenTable<F> {
+impl fmt::Debug for OpenTable {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("OpenTable").field("facts", &self.facts).finish_non_exhaustive()
     }
 }
 
-impl<F: File> HasFacts for OpenTable<F> {
+impl HasFacts for OpenTable {
     fn facts(&self) -> &TableFacts {
         &self.facts
     }
@@ -78,19 +78,19 @@ pub(crate) fn facts_of(properties: &Properties) -> TableFacts {
 }
 
 /// A cursor over some neighbouring tables of a run.
-pub(crate) struct RunCursor<F: File> {
-    tables: Vec<Arc<OpenTable<F>>>,
+pub(crate) struct RunCursor {
+    tables: Vec<Arc<OpenTable>>,
     settings: CursorSettings,
     /// Index and cursor of the current table.
-    current: Option<(usize, TableCursor<F>)>,
+    current: Option<(usize, TableCursor<AnyFile>)>,
     cost: ReadCost,
     forward: bool,
     /// Quarantined blocks that count as empty: index of the table, and offset.
     skipped: Vec<(usize, u64)>,
 }
 
-impl<F: File> RunCursor<F> {
-    pub(crate) fn new(tables: Vec<Arc<OpenTable<F>>>, settings: CursorSettings) -> Self {
+impl RunCursor {
+    pub(crate) fn new(tables: Vec<Arc<OpenTable>>, settings: CursorSettings) -> Self {
         Self { tables, settings, current: None, cost: ReadCost::default(), forward: true, skipped: Vec::new() }
     }
 
@@ -133,7 +133,7 @@ impl<F: File> RunCursor<F> {
     }
 }
 
-impl<F: File> Cursor for RunCursor<F> {
+impl Cursor for RunCursor {
     fn at(&self) -> At {
         self.current.as_ref().map_or(At::End, |(_, cursor)| cursor.at())
     }
@@ -198,12 +198,12 @@ impl<F: File> Cursor for RunCursor<F> {
 
 /// What a merge reads from.
 #[expect(clippy::large_enum_variant, reason = "few instances exist, and boxing would slow every step")]
-pub(crate) enum Source<F: File> {
+pub(crate) enum Source {
     Memtable(MemtableCursor),
-    Run(RunCursor<F>),
+    Run(RunCursor),
 }
 
-impl<F: File> Source<F> {
+impl Source {
     /// Treats the chosen quarantined blocks as empty. Must precede the first seek.
     pub(crate) fn skip_gaps(&mut self, is_skipped: impl Fn(&TableFacts, &Gap) -> bool) {
         let Self::Run(run) = self else { return };
@@ -222,7 +222,7 @@ impl<F: File> Source<F> {
     }
 }
 
-impl<F: File> Cursor for Source<F> {
+impl Cursor for Source {
     fn at(&self) -> At {
         match self {
             Self::Memtable(cursor) => cursor.at(),

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use super::edit::{TableRecord, VersionEdit};
 use super::manifest::{ADVICE, ManifestContent, ManifestWriter};
 use super::names::manifest_name;
+use crate::erased::AnyDisk;
 use crate::error::Error;
 use crate::format::{Fault, Sequence};
 use crate::shape::{Added, Edit, HasFacts, Place, Shape, apply};
@@ -80,10 +81,10 @@ pub(crate) fn placing_all<T: HasFacts + Clone>(shape: &Shape<T>) -> Edit<T> {
 }
 
 /// The open manifest and its current state.
-pub(crate) struct ManifestState<D: Disk> {
-    disk: D,
+pub(crate) struct ManifestState {
+    disk: AnyDisk,
     directory: PathBuf,
-    writer: ManifestWriter<D>,
+    writer: ManifestWriter,
     pub(crate) state: VersionState,
     /// Length at which the manifest is rotated.
     rotate_at_bytes: u64,
@@ -94,10 +95,10 @@ pub(crate) struct ManifestState<D: Disk> {
     is_switching: bool,
 }
 
-impl<D: Disk> ManifestState<D> {
+impl ManifestState {
     /// Creates manifest `number` with `state` and makes it current.
     pub(crate) async fn begin(
-        disk: D,
+        disk: AnyDisk,
         directory: PathBuf,
         number: u32,
         state: VersionState,

@@ -14,6 +14,7 @@ use super::classify::{Damage, Ending};
 use super::names::{provisional_name, provisional_number, segment_name, segment_number};
 use super::reader::{Reader, Record};
 use super::walk::{Chain, walk};
+use crate::erased::AnyDisk;
 use crate::error::Error;
 use crate::format::segment::BEGINNING_BYTES;
 use crate::format::{Fault, Sequence};
@@ -42,8 +43,8 @@ pub(crate) enum Standing {
 
 /// Classifies each provisional file, and passes the records of one that continues the log to `visit`. `chain` is the state after the
 /// last segment, if that is whole.
-pub(crate) async fn read_all<D: Disk>(
-    disk: &D,
+pub(crate) async fn read_all(
+    disk: &AnyDisk,
     directory: &Path,
     entries: &Directory,
     mut chain: Option<Chain>,
@@ -65,8 +66,8 @@ pub(crate) async fn read_all<D: Disk>(
     Ok(all)
 }
 
-async fn read<F: File>(
-    mut reader: Reader<F>,
+async fn read(
+    mut reader: Reader,
     mut chain: Chain,
     visit: &mut (impl FnMut(Record) + Send),
 ) -> Result<Standing, Error> {
@@ -81,7 +82,7 @@ async fn read<F: File>(
 }
 
 /// Makes provisional segment `number` the last one. Its predecessor must be repaired and durable.
-pub(crate) async fn adopt<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
+pub(crate) async fn adopt(disk: &AnyDisk, directory: &Path, number: u32) -> Result<(), DiskError> {
     probe("wal: a provisional segment joins the log");
     let path = directory.join(segment_name(number));
     disk.rename(&directory.join(provisional_name(number)), &path).await?;

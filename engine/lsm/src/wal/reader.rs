@@ -15,6 +15,7 @@ use bytes::{Bytes, BytesMut};
 
 use super::classify::Evidence;
 use super::names::segment_name;
+use crate::erased::{AnyDisk, AnyFile};
 use crate::error::Error;
 use crate::format::Fault;
 use crate::format::record::{Body, HEADER_BYTES, Header, Place};
@@ -47,8 +48,8 @@ pub(crate) enum Step {
 
 /// A reader of one segment.
 #[derive(Debug)]
-pub(crate) struct Reader<F> {
-    file: F,
+pub(crate) struct Reader {
+    file: AnyFile,
     path: PathBuf,
     number: u32,
     /// The format version from the preamble.
@@ -59,14 +60,14 @@ pub(crate) struct Reader<F> {
     window_offset: u64,
 }
 
-impl<F: File> Reader<F> {
+impl Reader {
     /// Opens segment `number` of `directory`.
-    pub(crate) async fn open<D: Disk<File = F>>(disk: &D, directory: &Path, number: u32) -> Result<Self, DiskError> {
+    pub(crate) async fn open(disk: &AnyDisk, directory: &Path, number: u32) -> Result<Self, DiskError> {
         Self::open_file(disk, directory.join(segment_name(number)), number).await
     }
 
     /// Opens a segment by its path.
-    pub(crate) async fn open_file<D: Disk<File = F>>(disk: &D, path: PathBuf, number: u32) -> Result<Self, DiskError> {
+    pub(crate) async fn open_file(disk: &AnyDisk, path: PathBuf, number: u32) -> Result<Self, DiskError> {
         let file = disk.open(&path, Access::Read).await?;
         let file_bytes = file.len().await?;
         let version = FORMAT_VERSION;

@@ -34,6 +34,7 @@ use super::provisional::{self, Provisional, Standing};
 use super::reader::{Reader, Record};
 use super::source::{Source, is_whole};
 use super::walk::{Chain, walk};
+use crate::erased::AnyDisk;
 use crate::error::Error;
 use crate::format::operation::OperationRef;
 use crate::format::record::Body;
@@ -125,8 +126,8 @@ struct Leftover {
 
 /// Reads the WAL in `directory`, whose listing is `entries`, starting at `from` (or at the beginning), and passes every write to
 /// `visit` in order. Modifies nothing.
-pub(crate) async fn read_log<D: Disk>(
-    disk: &D,
+pub(crate) async fn read_log(
+    disk: &AnyDisk,
     directory: &Path,
     entries: &Directory,
     from: Option<LogStart>,
@@ -222,7 +223,7 @@ pub(crate) struct Repaired {
 
 /// Makes the recovered writes durable and truncates the torn tail. A log without segments is left unchanged. If `is_full`, the
 /// copy of the last segment is skipped when it does not fit.
-pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_full: bool) -> Result<Repaired, Error> {
+pub(crate) async fn repair(disk: &AnyDisk, directory: &Path, log: &Log, is_full: bool) -> Result<Repaired, Error> {
     for name in &log.temporaries {
         probe("wal: a leftover temporary file is removed");
         disk.remove(&directory.join(name)).await?;
@@ -291,7 +292,7 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
 }
 
 /// Completes the replacement that a leftover copy was made for, if it is due. Otherwise, keeps the copy only if it is intact.
-async fn settle<D: Disk>(disk: &D, directory: &Path, leftover: &Leftover) -> Result<(), Error> {
+async fn settle(disk: &AnyDisk, directory: &Path, leftover: &Leftover) -> Result<(), Error> {
     let Leftover { number, is_intact, is_due } = *leftover;
     let path = directory.join(copy_name(number));
     match (is_intact, is_due) {
@@ -315,7 +316,7 @@ async fn settle<D: Disk>(disk: &D, directory: &Path, leftover: &Leftover) -> Res
 }
 
 /// Replaces the last segment with its copy. The next segment must already exist.
-pub(crate) async fn replace_last<D: Disk>(disk: &D, directory: &Path, repaired: &Repaired) -> Result<(), DiskError> {
+pub(crate) async fn replace_last(disk: &AnyDisk, directory: &Path, repaired: &Repaired) -> Result<(), DiskError> {
     match repaired.copied {
         Some(number) => {
             probe("wal: the last segment is replaced by its copy");
@@ -326,7 +327,7 @@ pub(crate) async fn replace_last<D: Disk>(disk: &D, directory: &Path, repaired: 
 }
 
 /// Copies a segment, for [`replace`].
-async fn copy_segment<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), Error> {
+async fn copy_segment(disk: &AnyDisk, directory: &Path, number: u32) -> Result<(), Error> {
     let segment = directory.join(segment_name(number));
     let end = disk.open(&segment, Access::Read).await?.len().await?;
     let to = directory.join(copy_name(number));
@@ -340,7 +341,7 @@ async fn copy_segment<D: Disk>(disk: &D, directory: &Path, number: u32) -> Resul
     Ok(disk.rename(&temporary, &to).await?)
 }
 
-async fn replace<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
+async fn replace(disk: &AnyDisk, directory: &Path, number: u32) -> Result<(), DiskError> {
     disk.rename(&directory.join(copy_name(number)), &directory.join(segment_name(number))).await?;
     disk.sync_dir(directory).await
 }
@@ -369,8 +370,8 @@ impl Log {
 }
 
 /// Clears away a provisional file that does not continue the log.
-async fn set_aside_provisional<D: Disk>(
-    disk: &D,
+async fn set_aside_provisional(
+    disk: &AnyDisk,
     directory: &Path,
     provisional: &Provisional,
     missing_from: Sequence,
@@ -390,15 +391,15 @@ async fn set_aside_provisional<D: Disk>(
 }
 
 /// Removes a segment with a torn start record from the log: renames it to `tail`, or deletes it if it holds no data.
-async fn set_aside_whole<D: Disk>(disk: &D, file: &Path, tail: Option<&Path>) -> Result<(), DiskError> {
+async fn set_aside_whole(disk: &AnyDisk, file: &Path, tail: Option<&Path>) -> Result<(), DiskError> {
     let Some(tail) = tail else { return disk.remove(file).await };
     disk.open(file, Access::Append).await?.sync().await?;
     disk.rename(file, tail).await
 }
 
 /// Copies the bytes from `offset` on to `tail`, unless an earlier recovery already did, and truncates the segment.
-async fn set_aside_tail<D: Disk>(
-    disk: &D,
+async fn set_aside_tail(
+    disk: &AnyDisk,
     directory: &Path,
     file: &Path,
     offset: u64,
@@ -418,7 +419,7 @@ async fn set_aside_tail<D: Disk>(
 }
 
 /// Copies a range of a file to the temporary file of `to`, syncs it and returns its path.
-async fn copy_to_temporary<D: Disk>(disk: &D, file: &Path, range: Range<u64>, to: &Path) -> Result<PathBuf, DiskError> {
+async fn copy_to_temporary(disk: &AnyDisk, file: &Path, range: Range<u64>, to: &Path) -> Result<PathBuf, DiskError> {
     let original = disk.open(file, Access::Read).await?;
     let temporary = temporary_path(to);
     let copy = disk.create(&temporary).await?;
@@ -436,7 +437,7 @@ async fn copy_to_temporary<D: Disk>(disk: &D, file: &Path, range: Range<u64>, to
     Ok(temporary)
 }
 
-async fn exists<D: Disk>(disk: &D, path: &Path) -> Result<bool, DiskError> {
+async fn exists(disk: &AnyDisk, path: &Path) -> Result<bool, DiskError> {
     match disk.open(path, Access::Read).await {
         Ok(_) => Ok(true),
         Err(error) if error.kind == DiskErrorKind::NotFound => Ok(false),

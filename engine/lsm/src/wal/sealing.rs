@@ -14,6 +14,7 @@ use std::sync::Arc;
 use tokio::sync::Mutex;
 
 use super::names::{provisional_name, segment_name};
+use crate::erased::{AnyDisk, AnyFile};
 use crate::world::{Disk, DiskError, DiskErrorKind, File};
 
 /// The result of a writer's latest background rotation. It is locked while one is in progress.
@@ -21,11 +22,11 @@ use crate::world::{Disk, DiskError, DiskErrorKind, File};
 pub(crate) struct Sealing(Arc<Mutex<Option<DiskError>>>);
 
 /// What is left of a rotation.
-pub(super) struct Rotation<D: Disk> {
-    pub(super) disk: D,
+pub(super) struct Rotation {
+    pub(super) disk: AnyDisk,
     pub(super) directory: PathBuf,
-    pub(super) old: Arc<D::File>,
-    pub(super) new: Arc<D::File>,
+    pub(super) old: Arc<AnyFile>,
+    pub(super) new: Arc<AnyFile>,
     /// The number of the new segment.
     pub(super) number: u32,
 }
@@ -37,10 +38,7 @@ impl Sealing {
     }
 
     /// Returns the work to spawn. If that is dropped, the rotation has failed.
-    pub(super) async fn begin<D: Disk>(
-        &self,
-        rotation: Rotation<D>,
-    ) -> impl Future<Output = Result<(), DiskError>> + Send + use<D> {
+    pub(super) async fn begin(&self, rotation: Rotation) -> impl Future<Output = Result<(), DiskError>> + Send + use<> {
         let mut failure = Arc::clone(&self.0).lock_owned().await;
         assert!(failure.is_none(), "no segment follows a failed rotation");
         *failure = Some(DiskError::new(DiskErrorKind::Poisoned, "sync", &rotation.directory));
@@ -52,7 +50,7 @@ impl Sealing {
     }
 }
 
-impl<D: Disk> Rotation<D> {
+impl Rotation {
     async fn finish(self) -> Result<(), DiskError> {
         let Self { disk, directory, old, new, number } = self;
         old.sync().await?;

@@ -9,8 +9,9 @@ use super::classify::Ending;
 use super::names::{copy_name, segment_name};
 use super::reader::Reader;
 use super::walk::{Chain, walk};
+use crate::erased::AnyDisk;
 use crate::error::Error;
-use crate::world::{Directory, Disk};
+use crate::world::Directory;
 
 /// The file that holds a segment's records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,12 +22,7 @@ pub(crate) enum Source {
 
 impl Source {
     /// Chooses the source of segment `number` in `directory`, whose listing is `entries`.
-    pub(crate) async fn of<D: Disk>(
-        disk: &D,
-        directory: &Path,
-        entries: &Directory,
-        number: u32,
-    ) -> Result<Self, Error> {
+    pub(crate) async fn of(disk: &AnyDisk, directory: &Path, entries: &Directory, number: u32) -> Result<Self, Error> {
         let length = |name: String| {
             entries.binary_search_by(|entry| entry.name.cmp(&name)).ok().map(|at| entries[at].length_bytes)
         };
@@ -48,7 +44,7 @@ impl Source {
 }
 
 /// Whether `file`, a copy of segment `number`, consists of valid records.
-pub(super) async fn is_whole<D: Disk>(disk: &D, file: PathBuf, number: u32) -> Result<bool, Error> {
+pub(super) async fn is_whole(disk: &AnyDisk, file: PathBuf, number: u32) -> Result<bool, Error> {
     let mut reader = Reader::open_file(disk, file, number).await?;
     let mut chain = Chain::UNKNOWN;
     Ok(matches!(walk(&mut reader, true, &mut chain, &mut drop).await?, Ending::Whole { .. }))

@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::format::record::Body;
 use crate::format::segment::Start;
 use crate::format::{Fault, Sequence};
-use crate::world::{File, probe};
+use crate::world::probe;
 
 /// What the next segment and record must contain, given the log read so far.
 #[derive(Debug, Clone, Copy)]
@@ -91,8 +91,8 @@ impl Chain {
 
 /// Reads a segment from the reader's position, passes each record that fits the chain to `visit`, and returns how the segment ends.
 /// After [`Ending::Whole`] the chain expects the next segment; otherwise it is at the end of the valid part.
-pub(crate) async fn walk<F: File>(
-    reader: &mut Reader<F>,
+pub(crate) async fn walk(
+    reader: &mut Reader,
     has_successor: bool,
     chain: &mut Chain,
     visit: &mut (impl FnMut(Record) + Send),

@@ -24,6 +24,7 @@ use bytes::{Bytes, BytesMut};
 use super::names::{provisional_name, segment_name};
 use super::recovery::{Log, LogStart};
 use super::sealing::{Rotation, Sealing};
+use crate::erased::{AnyDisk, AnyFile};
 use crate::format::Sequence;
 use crate::format::operation;
 use crate::format::record::{self, HEADER_BYTES, Kind, Place};
@@ -64,12 +65,12 @@ pub(crate) struct Counters {
 
 /// Appends to the last segment of the WAL.
 #[derive(Debug)]
-pub(crate) struct Writer<D: Disk> {
-    disk: D,
+pub(crate) struct Writer {
+    disk: AnyDisk,
     directory: PathBuf,
     segment_bytes: u64,
     number: u32,
-    file: Arc<D::File>,
+    file: Arc<AnyFile>,
     sealing: Sealing,
     length: u64,
     synced: u64,
@@ -82,9 +83,14 @@ pub(crate) struct Writer<D: Disk> {
     counters: Counters,
 }
 
-impl<D: Disk> Writer<D> {
+impl Writer {
     /// Starts the next segment of `log`, which must be repaired and fully durable. Segments rotate at about `segment_bytes`.
-    pub(crate) async fn begin(disk: D, directory: PathBuf, segment_bytes: u64, log: &Log) -> Result<Self, DiskError> {
+    pub(crate) async fn begin(
+        disk: AnyDisk,
+        directory: PathBuf,
+        segment_bytes: u64,
+        log: &Log,
+    ) -> Result<Self, DiskError> {
         let number = log.next_number;
         let (file, length) = create_segment(&disk, &directory, number, log.start, log.next_sequence).await?;
         let counters = Counters {
@@ -135,7 +141,7 @@ impl<D: Disk> Writer<D> {
         let end = self.length + group_bytes as u64;
         if self.preallocation_bytes > 0 && end > self.allocated {
             self.allocated = (end + self.preallocation_bytes).next_multiple_of(PREALLOCATION_UNIT_BYTES);
-            Box::pin(self.file.preallocate(self.allocated)).await;
+            self.file.preallocate(self.allocated).await;
         }
         let mut buffer = BytesMut::with_capacity(group_bytes);
         for batch in group {
@@ -231,7 +237,7 @@ impl<D: Disk> Writer<D> {
     pub(crate) async fn rotate_early(
         &mut self,
         next_sequence: Sequence,
-    ) -> Result<impl Future<Output = Result<(), DiskError>> + Send + use<D>, DiskError> {
+    ) -> Result<impl Future<Output = Result<(), DiskError>> + Send + use<>, DiskError> {
         assert!(self.allocated == 0, "the segment must end with its last write");
         self.is_intact = false;
         self.sealing.finished().await?;
@@ -246,7 +252,7 @@ impl<D: Disk> Writer<D> {
     }
 
     /// Continues in a new file, of which nothing is durable yet. Returns the old one.
-    async fn switch(&mut self, name: fn(u32) -> String, next_sequence: Sequence) -> Result<Arc<D::File>, DiskError> {
+    async fn switch(&mut self, name: fn(u32) -> String, next_sequence: Sequence) -> Result<Arc<AnyFile>, DiskError> {
         let number = self.number.checked_add(1).ok_or_else(|| self.error("create", "log numbers are exhausted"))?;
         let start = Start { previous_number: self.number, previous_bytes: self.length };
         let path = self.directory.join(name(number));
@@ -333,18 +339,18 @@ fn completed_chunks(start: u64, end: u64) -> Option<Range<u64>> {
 }
 
 /// Creates an empty WAL that starts at `log`.
-pub(crate) async fn begin_empty<D: Disk>(disk: &D, directory: &Path, log: LogStart) -> Result<(), DiskError> {
+pub(crate) async fn begin_empty(disk: &AnyDisk, directory: &Path, log: LogStart) -> Result<(), DiskError> {
     create_segment(disk, directory, log.number, log.previous, log.next_sequence).await.map(|_segment| ())
 }
 
 /// Creates a segment and makes its name and start record durable. Its predecessor must be fully durable.
-async fn create_segment<D: Disk>(
-    disk: &D,
+async fn create_segment(
+    disk: &AnyDisk,
     directory: &Path,
     number: u32,
     start: Start,
     next_sequence: Sequence,
-) -> Result<(D::File, u64), DiskError> {
+) -> Result<(AnyFile, u64), DiskError> {
     let (file, length) =
         begin_segment(disk, &directory.join(segment_name(number)), number, start, next_sequence).await?;
     settle_segment(disk, directory, &file).await?;
@@ -352,13 +358,13 @@ async fn create_segment<D: Disk>(
 }
 
 /// Creates a segment and writes its start record, without syncing.
-async fn begin_segment<D: Disk>(
-    disk: &D,
+async fn begin_segment(
+    disk: &AnyDisk,
     path: &Path,
     number: u32,
     start: Start,
     next_sequence: Sequence,
-) -> Result<(D::File, u64), DiskError> {
+) -> Result<(AnyFile, u64), DiskError> {
     let beginning = segment::encode_beginning(number, start, next_sequence);
     let length = beginning.len() as u64;
     let file = disk.create(path).await?;
@@ -367,7 +373,7 @@ async fn begin_segment<D: Disk>(
 }
 
 /// Syncs a new segment and its directory entry.
-async fn settle_segment<D: Disk>(disk: &D, directory: &Path, file: &D::File) -> Result<(), DiskError> {
+async fn settle_segment(disk: &AnyDisk, directory: &Path, file: &AnyFile) -> Result<(), DiskError> {
     file.sync().await?;
     disk.sync_dir(directory).await
 }

@@ -17,6 +17,7 @@ use crate::db::group::Admission;
 use crate::db::options::Durability;
 use crate::db::request::{Request, WriteRequest};
 use crate::db::watch::watched;
+use crate::erased::Started;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::wal::Append;
@@ -30,7 +31,7 @@ enum Attempt {
 }
 
 /// Takes the committer if `batch` may use the short path.
-pub(super) fn claim<W: World>(core: &Core<W>, batch: &Batch) -> Option<Box<Committer<W>>> {
+pub(super) fn claim(core: &Core, batch: &Batch) -> Option<Box<Committer>> {
     let is_plain = core.options.durability != Durability::Always && batch.requirements.is_empty() && !batch.is_empty();
     if !is_plain || core.world.buggify().fires_one_in(2, "a lone write goes through the queue") {
         return None;
@@ -44,12 +45,12 @@ pub(super) fn claim<W: World>(core: &Core<W>, batch: &Batch) -> Option<Box<Commi
     })
 }
 
-/// Commits `batch` with the committer that [`claim`] returned. Dropping the future after its first poll does not cancel that.
-pub(super) async fn write<W: World>(
-    core: &Arc<Core<W>>,
-    mut committer: Box<Committer<W>>,
+/// Commits `batch` with the committer that [`claim`] returned. Dropping the future does not cancel that.
+pub(super) fn write(
+    core: &Arc<Core>,
+    mut committer: Box<Committer>,
     batch: Batch,
-) -> Result<Sequence, Error> {
+) -> Result<Started<'_, Sequence>, Error> {
     let owner = Arc::clone(core);
     let mut writing = Box::pin(async move {
         let mut attempt = Attempt::Panicked;
@@ -64,18 +65,23 @@ pub(super) async fn write<W: World>(
     });
     // A no-op waker is enough: the spawned task polls again.
     let polled = writing.as_mut().poll(&mut Context::from_waker(Waker::noop()));
-    let attempt = match polled {
-        Poll::Ready(attempt) => attempt,
-        Poll::Pending => core.world.tasks().spawn("commit", writing).join().await.unwrap_or(Attempt::Panicked),
-    };
-    match attempt {
-        Attempt::Done(written) => written,
-        Attempt::Queued(answer) => answer.await.unwrap_or_else(|_| Err(core.lost_answer())),
-        Attempt::Panicked => Err(core.lost_answer()),
+    if let Poll::Ready(Attempt::Done(written)) = polled {
+        return written.map(Started::Done);
     }
+    Ok(Started::Waiting(Box::pin(async move {
+        let attempt = match polled {
+            Poll::Ready(attempt) => attempt,
+            Poll::Pending => core.world.tasks().spawn("commit", writing).join().await.unwrap_or(Attempt::Panicked),
+        };
+        match attempt {
+            Attempt::Done(written) => written,
+            Attempt::Queued(answer) => answer.await.unwrap_or_else(|_| Err(core.lost_answer())),
+            Attempt::Panicked => Err(core.lost_answer()),
+        }
+    })))
 }
 
-async fn commit<W: World>(core: &Arc<Core<W>>, committer: &mut Committer<W>, batch: Batch) -> Attempt {
+async fn commit(core: &Arc<Core>, committer: &mut Committer, batch: Batch) -> Attempt {
     let _timed = core.watchdog.commit.start(core.world.clock().now());
     let first = core.published().plus(1);
     if let Some(shadowed) = &core.shadowed {

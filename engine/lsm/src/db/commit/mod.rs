@@ -37,6 +37,7 @@ use super::recent::Recent;
 use super::request::{self, Request, Work, WriteRequest};
 use super::space::puts_something;
 use super::watch::watched;
+use crate::erased::Started;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::format::entry::{EntryRef, RangeTombstone, key_hash};
@@ -52,23 +53,23 @@ const REQUEST_BYTES: usize = 256;
 const COARSE_BYTES: usize = 4 * 1024 * 1024;
 
 /// Pending requests, and the committer while it is idle.
-pub(super) struct Queue<W: World> {
+pub(super) struct Queue {
     pub(super) requests: VecDeque<Request>,
-    pub(super) committer: Option<Box<Committer<W>>>,
+    pub(super) committer: Option<Box<Committer>>,
     /// The committer panicked and will not return.
     is_abandoned: bool,
 }
 
-impl<W: World> Queue<W> {
+impl Queue {
     /// If `committer` is `None`, no request may be sent.
-    pub(super) fn new(committer: Option<Committer<W>>) -> Self {
+    pub(super) fn new(committer: Option<Committer>) -> Self {
         Self { requests: VecDeque::new(), committer: committer.map(Box::new), is_abandoned: false }
     }
 }
 
 /// The only writer to the WAL and the active memtable.
-pub(super) struct Committer<W: World> {
-    writer: Writer<W::Disk>,
+pub(super) struct Committer {
+    writer: Writer,
     memtable: Arc<Memtable>,
     /// An interval sync is scheduled and has not run yet.
     is_sync_due: bool,
@@ -79,24 +80,22 @@ pub(super) struct Committer<W: World> {
 }
 
 /// Commits a batch that has passed the size checks.
-pub(super) async fn write<W: World>(
-    core: &Arc<Core<W>>,
-    batch: Batch,
-    encoded_bytes: usize,
-) -> Result<Sequence, Error> {
+pub(super) fn write(core: &Arc<Core>, batch: Batch, encoded_bytes: usize) -> Result<Started<'_, Sequence>, Error> {
     if let Some(committer) = lone::claim(core, &batch) {
-        return lone::write(core, committer, batch).await;
+        return lone::write(core, committer, batch);
     }
     let weight =
         u32::try_from(encoded_bytes + REQUEST_BYTES).expect("a batch within the size limit is far below 2^32 bytes");
-    let permit = Arc::clone(&core.queue_room).acquire_many_owned(weight).await.map_err(|_| Error::Closed)?;
-    let (reply, answer) = oneshot::channel();
-    send(core, Request::Write(WriteRequest { batch, encoded_bytes, reply, _permit: Some(permit) }));
-    answer.await.unwrap_or_else(|_| Err(core.lost_answer()))
+    Ok(Started::Waiting(Box::pin(async move {
+        let permit = Arc::clone(&core.queue_room).acquire_many_owned(weight).await.map_err(|_| Error::Closed)?;
+        let (reply, answer) = oneshot::channel();
+        send(core, Request::Write(WriteRequest { batch, encoded_bytes, reply, _permit: Some(permit) }));
+        answer.await.unwrap_or_else(|_| Err(core.lost_answer()))
+    })))
 }
 
 /// Queues a request, and drives the committer if it is idle.
-pub(super) fn send<W: World>(core: &Arc<Core<W>>, request: Request) {
+pub(super) fn send(core: &Arc<Core>, request: Request) {
     let committer = {
         let mut queue = core.queue();
         if queue.is_abandoned {
@@ -111,7 +110,7 @@ pub(super) fn send<W: World>(core: &Arc<Core<W>>, request: Request) {
 }
 
 /// Gives back a committer that was taken while idle, and drives it if requests have arrived since.
-pub(super) fn release<W: World>(core: &Arc<Core<W>>, committer: Box<Committer<W>>) {
+pub(super) fn release(core: &Arc<Core>, committer: Box<Committer>) {
     let mut queue = core.queue();
     if queue.requests.is_empty() {
         queue.committer = Some(committer);
@@ -121,7 +120,7 @@ pub(super) fn release<W: World>(core: &Arc<Core<W>>, committer: Box<Committer<W>
     }
 }
 
-fn start<W: World>(core: &Arc<Core<W>>, committer: Box<Committer<W>>) {
+fn start(core: &Arc<Core>, committer: Box<Committer>) {
     let driven = Arc::clone(core);
     let mut driving = Box::pin(async move {
         if !watched(&driven, "commit", drive(&driven, committer)).await {
@@ -138,7 +137,7 @@ fn start<W: World>(core: &Arc<Core<W>>, committer: Box<Committer<W>>) {
 }
 
 /// Drains the queue, then returns the committer to it.
-async fn drive<W: World>(core: &Arc<Core<W>>, mut committer: Box<Committer<W>>) {
+async fn drive(core: &Arc<Core>, mut committer: Box<Committer>) {
     loop {
         let work = {
             let alone = core.world.buggify().fires("a commit takes one write though more may wait");
@@ -165,7 +164,7 @@ async fn drive<W: World>(core: &Arc<Core<W>>, mut committer: Box<Committer<W>>) 
 }
 
 /// Rejects all queued and future requests after the committer has panicked.
-fn abandon<W: World>(core: &Core<W>) {
+fn abandon(core: &Core) {
     let waiting = {
         let mut queue = core.queue();
         queue.is_abandoned = true;
@@ -175,7 +174,7 @@ fn abandon<W: World>(core: &Core<W>) {
 }
 
 /// Fails a request that will never be served.
-fn turn_away<W: World>(core: &Core<W>, request: Request) {
+fn turn_away(core: &Core, request: Request) {
     let refusal = core.check_poison().err().unwrap_or(Error::CommitLost);
     match request {
         Request::Write(request) => drop(request.reply.send(Err(refusal))),
@@ -201,8 +200,8 @@ async fn give_way() {
     .await;
 }
 
-impl<W: World> Committer<W> {
-    pub(super) fn new(writer: Writer<W::Disk>, memtable: Arc<Memtable>, published: Sequence) -> Self {
+impl Committer {
+    pub(super) fn new(writer: Writer, memtable: Arc<Memtable>, published: Sequence) -> Self {
         let (reported, recent) = (writer.counters(), Recent::new(published));
         Self { writer, memtable, is_sync_due: false, closed: false, reported, recent }
     }
@@ -211,7 +210,7 @@ impl<W: World> Committer<W> {
         self.writer.sealing()
     }
 
-    async fn serve(&mut self, core: &Arc<Core<W>>, request: Request) {
+    async fn serve(&mut self, core: &Arc<Core>, request: Request) {
         match request {
             Request::Write(_) => unreachable!("writes come in groups"),
             Request::Sync(reply) => {
@@ -239,7 +238,7 @@ impl<W: World> Committer<W> {
     }
 
     /// Commits a group and replies to every request in it.
-    async fn commit(&mut self, core: &Arc<Core<W>>, mut group: Vec<WriteRequest>) {
+    async fn commit(&mut self, core: &Arc<Core>, mut group: Vec<WriteRequest>) {
         if let Some(cause) = core.lack_of_room().await {
             let puts = group.extract_if(.., |request| puts_something(&request.batch)).collect();
             probe("commit: a full disk refuses puts");
@@ -285,7 +284,7 @@ impl<W: World> Committer<W> {
     }
 
     /// Fails if the engine cannot accept writes, and freezes the memtable if it is full.
-    async fn make_room(&mut self, core: &Arc<Core<W>>) -> Result<(), Error> {
+    async fn make_room(&mut self, core: &Arc<Core>) -> Result<(), Error> {
         if self.closed {
             return Err(Error::Closed);
         }
@@ -308,7 +307,7 @@ impl<W: World> Committer<W> {
     }
 
     /// Freezes the memtable, releasing the reserve if the disk is full.
-    async fn freeze_or_say_why(&mut self, core: &Arc<Core<W>>) -> Result<(), Error> {
+    async fn freeze_or_say_why(&mut self, core: &Arc<Core>) -> Result<(), Error> {
         let mut frozen = self.freeze(core).await;
         if let Err(cause) = &frozen
             && self.is_only_full(cause)
@@ -335,7 +334,7 @@ impl<W: World> Committer<W> {
     }
 
     /// Switches to a new memtable and a new WAL segment.
-    async fn freeze(&mut self, core: &Arc<Core<W>>) -> Result<(), DiskError> {
+    async fn freeze(&mut self, core: &Arc<Core>) -> Result<(), DiskError> {
         if self.memtable.usage().is_empty() {
             return Ok(());
         }
@@ -356,7 +355,7 @@ impl<W: World> Committer<W> {
     }
 
     /// Starts a new WAL segment. Unless writes wait for syncs anyway, the old one is synced in the background.
-    async fn rotate(&mut self, core: &Arc<Core<W>>) -> Result<(), DiskError> {
+    async fn rotate(&mut self, core: &Arc<Core>) -> Result<(), DiskError> {
         let next_sequence = core.published().plus(1);
         if core.options.durability == Durability::Always {
             return self.writer.rotate(next_sequence).await;
@@ -381,7 +380,7 @@ impl<W: World> Committer<W> {
     /// Appends the admitted batches and syncs as the durability level requires.
     async fn append(
         &mut self,
-        core: &Arc<Core<W>>,
+        core: &Arc<Core>,
         group: &[WriteRequest],
         admissions: &[Admission],
     ) -> Result<(), DiskError> {
@@ -412,7 +411,7 @@ impl<W: World> Committer<W> {
     }
 
     /// Starts the timer of `Durability::Interval`, unless it runs or nothing needs a sync.
-    fn schedule_sync(&mut self, core: &Arc<Core<W>>) {
+    fn schedule_sync(&mut self, core: &Arc<Core>) {
         if let Durability::Interval(interval) = core.options.durability
             && !self.writer.is_synced()
             && !self.is_sync_due
@@ -423,7 +422,7 @@ impl<W: World> Committer<W> {
     }
 
     /// Inserts and publishes logged batches, each with its first sequence. Returns the last sequence.
-    fn publish<'b>(&mut self, core: &Core<W>, admitted: impl Iterator<Item = (&'b Batch, Sequence)>) -> Sequence {
+    fn publish<'b>(&mut self, core: &Core, admitted: impl Iterator<Item = (&'b Batch, Sequence)>) -> Sequence {
         let before = core.published();
         let (mut published, mut user_bytes, mut committed) = (before, 0, 0);
         let is_watched = core.range_watchers.load(Ordering::Acquire) > 0;
@@ -453,7 +452,7 @@ impl<W: World> Committer<W> {
     }
 
     /// Publishes the admitted batches, then replies to the whole group.
-    fn succeed(&mut self, core: &Core<W>, group: Vec<WriteRequest>, admissions: Vec<Admission>) {
+    fn succeed(&mut self, core: &Core, group: Vec<WriteRequest>, admissions: Vec<Admission>) {
         let admitted = group.iter().zip(&admissions).filter_map(|(request, admission)| match admission {
             Admission::Admitted(first_sequence) => Some((&request.batch, *first_sequence)),
             Admission::Refused(_) => None,
@@ -472,7 +471,7 @@ impl<W: World> Committer<W> {
         }
     }
 
-    async fn sync(&mut self, core: &Core<W>) -> Result<(), Error> {
+    async fn sync(&mut self, core: &Core) -> Result<(), Error> {
         if self.closed {
             return Err(Error::Closed);
         }
@@ -485,12 +484,12 @@ impl<W: World> Committer<W> {
     }
 
     /// Tells the shadow that everything published is durable.
-    fn promise(&self, core: &Core<W>) {
+    fn promise(&self, core: &Core) {
         core.shadowed.iter().for_each(|shadowed| shadowed.promise(core.published(), &self.writer.path()));
     }
 
     /// Seals the WAL and rejects all later requests.
-    async fn close(&mut self, core: &Core<W>) -> Result<(), Error> {
+    async fn close(&mut self, core: &Core) -> Result<(), Error> {
         if mem::replace(&mut self.closed, true) {
             return Err(Error::Closed);
         }
@@ -516,7 +515,7 @@ impl<W: World> Committer<W> {
         sealed
     }
 
-    fn report(&mut self, core: &Core<W>) {
+    fn report(&mut self, core: &Core) {
         let wal = self.writer.counters();
         let before = mem::replace(&mut self.reported, wal);
         // Add deltas, because removing segments also decreases these two.
@@ -548,7 +547,7 @@ pub(super) fn insert(memtable: &Memtable, sequence: Sequence, operation: &Operat
 }
 
 /// Schedules a sync after `interval`, unless the engine is dropped first.
-fn sync_later<W: World>(core: &Arc<Core<W>>, interval: std::time::Duration) {
+fn sync_later(core: &Arc<Core>, interval: std::time::Duration) {
     let (weak, clock) = (Arc::downgrade(core), core.world.clock().clone());
     let due = clock.now() + interval;
     core.world.tasks().spawn("sync later", async move {

@@ -8,12 +8,12 @@ use crate::db::group::StateBefore;
 use crate::db::read;
 use crate::db::recent::Recent;
 use crate::db::request::WriteRequest;
-use crate::world::{World, probe};
+use crate::world::probe;
 
 /// Reads the state that the group's preconditions refer to. A request whose lookup fails gets the error at once and leaves
 /// the group.
-pub(super) async fn look_up<W: World>(
-    core: &Core<W>,
+pub(super) async fn look_up(
+    core: &Core,
     recent: &Recent,
     group: Vec<WriteRequest>,
 ) -> (StateBefore, Vec<WriteRequest>) {

@@ -16,6 +16,7 @@ use crate::db::batch::{Batch, Expected, Requirement};
 use crate::db::group::Admission;
 use crate::db::iterate::{Direction, Iteration, Plan};
 use crate::db::{Entry, Options, open};
+use crate::erased::{AnyWorld, BoxFuture};
 use crate::table::CursorSettings;
 use crate::world::{WallTime, World, invariant, observer};
 
@@ -195,19 +196,27 @@ impl ScanCheck {
 /// Opens what a power loss has left of a directory, and compares all of it with the directory's shadow.
 #[doc(hidden)]
 pub async fn check_recovery<W: World>(world: W, directory: &Path, shadow: Arc<Shadow>) -> Result<(), String> {
-    let options = Options { memory_bytes: 1 << 20, memtable_bytes: 1 << 16, ..Options::default() };
-    let core =
-        open::open_read_only(world, directory, options).await.map_err(|error| format!("it does not open: {error}"))?;
-    let (view, at) = (core.view.load_full(), core.published());
-    shadow.lock().check_recovered(at)?;
-    let generation = shadow.lock().generation;
-    let (start, end) = (Bytes::from_static(&[0]), Bytes::from_static(&[u8::MAX; 3]));
-    let (wall, settings) = (WallTime { micros: 0 }, CursorSettings::default());
-    let plan = Plan { start, end, direction: Direction::Forward, at, wall, settings };
-    let mut check = Shadowed { shadow, generation }.scan(&plan);
-    let mut iteration = Iteration::new(&view, plan, None);
-    while let Some((_, entry)) = iteration.next().await.map_err(|error| format!("it cannot be read: {error}"))? {
-        check.check(Some((iteration.internal_key(), &entry)))?;
-    }
-    check.check(None)
+    compare_recovered(AnyWorld::new(world), directory, shadow).await
+}
+
+#[inline(never)]
+fn compare_recovered(world: AnyWorld, directory: &Path, shadow: Arc<Shadow>) -> BoxFuture<'_, Result<(), String>> {
+    Box::pin(async move {
+        let options = Options { memory_bytes: 1 << 20, memtable_bytes: 1 << 16, ..Options::default() };
+        let core = open::open_read_only(world, directory, options)
+            .await
+            .map_err(|error| format!("it does not open: {error}"))?;
+        let (view, at) = (core.view.load_full(), core.published());
+        shadow.lock().check_recovered(at)?;
+        let generation = shadow.lock().generation;
+        let (start, end) = (Bytes::from_static(&[0]), Bytes::from_static(&[u8::MAX; 3]));
+        let (wall, settings) = (WallTime { micros: 0 }, CursorSettings::default());
+        let plan = Plan { start, end, direction: Direction::Forward, at, wall, settings };
+        let mut check = Shadowed { shadow, generation }.scan(&plan);
+        let mut iteration = Iteration::new(&view, plan, None);
+        while let Some((_, entry)) = iteration.next().await.map_err(|error| format!("it cannot be read: {error}"))? {
+            check.check(Some((iteration.internal_key(), &entry)))?;
+        }
+        check.check(None)
+    })
 }

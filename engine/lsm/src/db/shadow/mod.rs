@@ -23,6 +23,7 @@ pub(super) use self::checks::{ScanCheck, Shadowed};
 pub(super) use self::races::delay_of;
 pub use self::races::{Delayer, Races};
 use super::Db;
+use super::handle::Handle;
 use super::keyspace::{Keyspace, internal_key};
 use crate::Sequence;
 use crate::format::operation::OperationRef;
@@ -220,6 +221,13 @@ impl<W: World> Db<W> {
     #[doc(hidden)]
     #[inline]
     pub fn shadow(&self) -> Option<(&Arc<Shadow>, Sequence)> {
+        self.handle.shadow()
+    }
+}
+
+impl Handle {
+    #[inline]
+    fn shadow(&self) -> Option<(&Arc<Shadow>, Sequence)> {
         Some((&self.core.shadowed.as_ref()?.shadow, self.core.published()))
     }
 }
