@@ -8,7 +8,7 @@ check: >-
   linearizable: a failed write is never read
 campaign: storm run over the library
 edits:
-  - item: Client::exchange
+  - item: Requester::exchange
     replace: |-
       Error::unknown
     with: |-

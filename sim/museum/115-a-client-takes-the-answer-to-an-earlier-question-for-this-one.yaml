@@ -9,7 +9,7 @@ mechanism: >-
 check: a client gets the response to its own request
 campaign: not known
 edits:
-  - item: Client::reply
+  - item: Requester::reply
     replace: |-
       from == Peer::Node(self.node) && header.request == number
     with: |-

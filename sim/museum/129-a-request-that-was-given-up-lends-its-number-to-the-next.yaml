@@ -7,11 +7,11 @@ mechanism: >-
 check: an acknowledged write is there; a client gets through once the faults are over
 campaign: storm fuzz
 edits:
-  - item: Client::execute
+  - item: Requester::execute
     replace: |-
-      self.exchange(R::KIND, request.into(), timeout).await.of::<R>()
+      self.exchange(R::KIND, request.into(), timeout).await.and_then(R::from_reply)
     with: |-
-      let reported = self.exchange(R::KIND, request.into(), timeout).await.of::<R>();
+      let reported = self.exchange(R::KIND, request.into(), timeout).await.and_then(R::from_reply);
       let is_own_timeout = |error: &Error| error.code == ErrorCode::Timeout && reported.report.is_none();
       self.last_request -= u64::from(reported.result.as_ref().is_err_and(is_own_timeout));
       reported

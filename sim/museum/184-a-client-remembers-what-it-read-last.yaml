@@ -6,7 +6,7 @@ mechanism: >-
 check: read your writes
 campaign: storm fuzz scenarios/consistency-session-guarantees.yaml
 edits:
-  - item: Client::put_knowing
+  - item: Requester::put_knowing
     replace: |-
       self.note_write(&known, written)
     with: |-

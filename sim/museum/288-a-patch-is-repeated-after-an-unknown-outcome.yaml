@@ -8,12 +8,12 @@ check: comes to rest
 campaign: storm fuzz scenarios/documents-index-under-faults.yaml
 blind: true
 edits:
-  - item: Client::patch
+  - item: Requester::patch
     replace: |-
       let patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout).await;
     with: |-
       let mut patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout / 3).await;
-      if version.is_none() && patched.result.as_ref().is_err_and(|failure| failure.unknown) {
+      if version.is_none() && patched.result.as_ref().is_err_and(Error::is_unknown) {
           let again = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout / 2).await;
           if matches!(again.result, Ok(Patched::Made { .. })) {
               patched = again;

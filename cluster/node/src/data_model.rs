@@ -13,7 +13,6 @@ use crate::documents::{DocumentError, Modification, check};
 use crate::metadata::{Keyspaces, Tracking};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
-use crate::ring::Partitioner;
 use crate::versioning::Tagged;
 
 /// A keyspace's entry in the catalog, which has the settings that can change at run time.
@@ -25,11 +24,6 @@ pub(crate) struct Definition<'a> {
 
 /// What a keyspace kind can change. The defaults are those of a key-value keyspace. No method performs I/O.
 pub(crate) trait DataModel: Any + Send + Sync {
-    /// The rule that assigns keys to partitions; `None` to hash the whole key. It must never change for a keyspace.
-    fn partitioner(self: Arc<Self>) -> Option<Arc<dyn Partitioner>> {
-        None
-    }
-
     /// Rejects a malformed key. `is_value` is false for reads and deletes.
     fn check_key(&self, _key: &[u8], _is_value: bool) -> Result<(), Error> {
         Ok(())

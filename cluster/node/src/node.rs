@@ -11,6 +11,7 @@
 mod access;
 mod bootstrap;
 mod health;
+mod in_process;
 mod inbox;
 mod inspect;
 mod start;
@@ -19,29 +20,27 @@ mod workers;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use engine::Recovery;
+use stormglass_client::requester::Requester;
 use stormglass_group::Group;
 use stormglass_world::{AnyClusterWorld, Clock, World};
-use tokio::sync::oneshot;
 
 use self::inbox::Inbox;
 use crate::access::Origin;
-use crate::api::{Reply, Request};
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
 use crate::metadata::{CLUSTER_VERSION, Founding};
-use crate::outcome::{Error, ErrorCode, Reported};
 pub use crate::service::usual_folder as usual_backups_folder;
-use crate::service::{Admission, Incoming, ReplyTo, Service};
+use crate::service::{Admission, Service};
 pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;
 use crate::workers::WorkerStatus;
-use crate::world::{ClientId, ClusterWorld, Network, NodeId};
+use crate::world::{ClusterWorld, Network, NodeId};
 
 /// The polling interval while draining requests.
 const DRAIN_POLL: Duration = Duration::from_millis(2);
@@ -190,30 +189,9 @@ impl<W: ClusterWorld> Node<W> {
         &self.world
     }
 
-    /// Allocates an id for an in-process client.
-    pub(crate) fn new_client(&self) -> ClientId {
-        let number = self.parts.clients.fetch_add(1, Ordering::Relaxed);
-        ClientId(self.world().rng("clients within").next_u64().wrapping_add(number))
-    }
-
-    /// Executes a request from an in-process front end. The request continues if the caller drops the future.
-    pub(crate) async fn execute(
-        &self,
-        number: (ClientId, u64),
-        origin: &Origin,
-        request: Request,
-        timeout_micros: u64,
-    ) -> Reported<Reply> {
-        let (sender, reply) = oneshot::channel();
-        self.parts.service.submit(
-            number,
-            origin,
-            Incoming::Decoded(request, timeout_micros),
-            ReplyTo::InProcess(sender),
-        );
-        let ended =
-            |_| Reported::new(Err(Error::unknown(ErrorCode::Internal, "the request ended without a reply")), None);
-        reply.await.unwrap_or_else(ended)
+    /// A new in-process client with the permissions of `origin`.
+    pub(crate) fn requester(&self, origin: Origin) -> Requester {
+        in_process::requester(self.parts.clone(), self.id(), origin)
     }
 
     /// Makes all writes durable and closes the engines, so that the next start needs no recovery.

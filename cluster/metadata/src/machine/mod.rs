@@ -12,7 +12,7 @@
 //!   principals   users, their grants and token digests      command      commands, requests and responses
 //!   succession   the cluster id, and recovery               shrink       removal of dead or needed nodes
 //!   internal     the keyspaces of transactions, change feeds and unique indexes
-//!   tables       the definitions of DynamoDB tables
+//!   tables       the definitions of DynamoDB tables         partitioners which partition has a key
 //! ```
 //!
 //! The consensus algorithm is in `stormglass-raft`, which treats commands as opaque bytes.
@@ -29,6 +29,7 @@ mod keyspaces;
 mod kinds;
 mod migrations;
 mod outcome;
+mod partitioners;
 mod principals;
 mod rebalance;
 mod records;
@@ -53,6 +54,7 @@ pub use migrations::MigrationOrigin;
 pub use migrations::{Migration, MigrationStep, Turn};
 pub use outcome::for_clients;
 pub use outcome::{Done, Refused};
+pub use partitioners::partitioner_of;
 pub use principals::PRINCIPAL_PREFIX;
 pub use rebalance::arrangement_of;
 pub use rebalance::{Planned, PlannedNode};

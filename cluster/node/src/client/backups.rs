@@ -11,13 +11,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use engine::world::Clock;
+use stormglass_client::requester::Requester;
+use stormglass_world::any::{AnyClusterWorld, BoxFuture};
+use stormglass_world::{Clock, World};
 
-use super::Client;
+use super::{Client, Relay};
 use crate::api::malformed;
 use crate::backup::{BackupReply, BackupRequest, Coverage, Manifest};
-use crate::coordinator::{Failure, FailureKind};
-use crate::metadata::{Answer, GroupStatus, Metadata, Request};
+use crate::metadata::command::Request;
+use crate::metadata::{Answer, GroupStatus, Metadata};
+use crate::outcome::{Error, ErrorCode, Failure, FailureKind};
 use crate::wire::BackupState;
 use crate::world::{ClusterWorld, NodeId};
 
@@ -56,28 +59,55 @@ pub async fn back_up_cluster<W: ClusterWorld>(
     timeout: Duration,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<ClusterBackup, Failure> {
-    let first = clients.values().next().ok_or_else(|| Failure::bad_request("no nodes to back up"))?;
-    let world = first.world.clone();
-    let mut ids = world.rng(&format!("backup after request {}", first.last_request));
+    let requesters = clients.iter_mut().map(|(node, client)| (*node, &mut client.requester)).collect();
+    let relay = Relay::new();
+    let backup = start(cluster, requesters, without, timeout, &relay);
+    Ok(relay.run(backup, |(done, total)| progress(done, total)).await?)
+}
+
+/// The bytes done, and their total.
+type Progress = Relay<(u64, u64)>;
+
+#[inline(never)]
+fn start<'a>(
+    cluster: u64,
+    clients: BTreeMap<NodeId, &'a mut Requester>,
+    without: &'a [NodeId],
+    timeout: Duration,
+    progress: &'a Progress,
+) -> BoxFuture<'a, Result<ClusterBackup, Error>> {
+    Box::pin(back_up(cluster, clients, without, timeout, progress))
+}
+
+async fn back_up(
+    cluster: u64,
+    clients: BTreeMap<NodeId, &mut Requester>,
+    without: &[NodeId],
+    timeout: Duration,
+    progress: &Progress,
+) -> Result<ClusterBackup, Error> {
+    let first = clients.values().next().ok_or_else(|| Error::invalid_request("no nodes to back up"))?;
+    let world = first.world().clone();
+    let mut ids = world.rng(&format!("backup after request {}", first.last_request()));
     let mut parts = Vec::new();
     for (node, client) in clients {
-        let part = Part::identify(cluster, *node, client, timeout).await;
-        parts.push(part.map_err(|failure| refused(format!("{node}: {}", failure.message())))?);
+        let part = Part::identify(cluster, node, client, timeout).await;
+        parts.push(part.map_err(|failure| refused(format!("{node}: {}", failure.message)))?);
     }
     let last = parts.iter().map(|part| part.state.last.max(part.state.making)).max().unwrap_or(0);
-    let next = |last: u32| last.checked_add(1).ok_or_else(|| Failure::bad_request("backup numbers are exhausted"));
+    let next = |last: u32| last.checked_add(1).ok_or_else(|| Error::invalid_request("backup numbers are exhausted"));
     let mut number = next(last)?;
     let mut driver = Driver { world, parts };
 
     let mut attempts = 0;
     let mut manifest = loop {
         let manifest = driver.describe(ids.next_u64(), number, without).await?;
-        driver.run(&BackupRequest::Checkpoint { manifest: manifest.to_json() }, &manifest, &mut |_, _| ()).await;
+        driver.run(&BackupRequest::Checkpoint { manifest: manifest.to_json() }, &manifest, None).await;
         attempts += 1;
         let has_placement_changed = driver.has_reply(&BackupReply::PlacementChanged);
         let copies = driver.is_done();
         if copies {
-            driver.run(&BackupRequest::Copy { id: manifest.id }, &manifest, &mut progress).await;
+            driver.run(&BackupRequest::Copy { id: manifest.id }, &manifest, Some(progress)).await;
         }
         if attempts == ATTEMPTS_MAX || !(has_placement_changed || driver.has_reply(&BackupReply::HoldLapsed)) {
             break manifest;
@@ -88,25 +118,25 @@ pub async fn back_up_cluster<W: ClusterWorld>(
         driver.sleep(BACKOFF * attempts).await;
     };
     if driver.is_done() {
-        driver.run(&BackupRequest::Commit { id: manifest.id }, &manifest, &mut progress).await;
+        driver.run(&BackupRequest::Commit { id: manifest.id }, &manifest, Some(progress)).await;
     }
     manifest.is_committed = driver.is_done();
     let legacy = driver.parts.iter().filter(|part| part.legacy.is_some()).map(|part| part.node).collect();
     Ok(ClusterBackup { manifest, legacy, nodes: driver.parts.into_iter().map(Part::into_result).collect() })
 }
 
-fn refused(reason: impl ToString) -> Failure {
-    Failure::not_applied(FailureKind::Refused, reason.to_string())
+fn refused(reason: impl ToString) -> Error {
+    Error::not_applied(ErrorCode::Unavailable, reason.to_string())
 }
 
-struct Driver<'a, W: ClusterWorld> {
-    world: W,
-    parts: Vec<Part<'a, W>>,
+struct Driver<'a> {
+    world: AnyClusterWorld,
+    parts: Vec<Part<'a>>,
 }
 
-impl<W: ClusterWorld> Driver<'_, W> {
+impl Driver<'_> {
     /// The manifest of a backup in the current placement.
-    async fn describe(&mut self, id: u64, number: u32, without: &[NodeId]) -> Result<Manifest, Failure> {
+    async fn describe(&mut self, id: u64, number: u32, without: &[NodeId]) -> Result<Manifest, Error> {
         let metadata = self.parts[0].topology().await?;
         let placement = metadata.placement().ok_or_else(|| refused("the node is not a member of a cluster"))?;
         let nodes: BTreeMap<NodeId, u64> = self.parts.iter().map(|part| (part.node, part.disk)).collect();
@@ -129,14 +159,17 @@ impl<W: ClusterWorld> Driver<'_, W> {
     }
 
     /// Polls until every node has finished the request or failed. Finished nodes are polled too, or they would time the client out.
-    async fn run(&mut self, request: &BackupRequest, manifest: &Manifest, progress: &mut impl FnMut(u64, u64)) {
+    async fn run(&mut self, request: &BackupRequest, manifest: &Manifest, progress: Option<&Progress>) {
         self.parts.iter_mut().for_each(|part| part.reply = BackupReply::Working);
         loop {
             for part in &mut self.parts {
                 part.poll(request, manifest).await;
             }
-            let states = self.parts.iter().map(|part| &part.state);
-            progress(states.clone().map(|state| state.bytes_done).sum(), states.map(|state| state.bytes_total).sum());
+            if let Some(progress) = progress {
+                let done = self.parts.iter().map(|part| part.state.bytes_done).sum();
+                let total = self.parts.iter().map(|part| part.state.bytes_total).sum();
+                progress.push((done, total));
+            }
             if self.parts.iter().all(|part| part.reply != BackupReply::Working) {
                 return;
             }
@@ -166,10 +199,10 @@ enum Legacy {
 }
 
 /// One node's part in the backup.
-struct Part<'a, W: ClusterWorld> {
+struct Part<'a> {
     node: NodeId,
     disk: u64,
-    client: &'a mut Client<W>,
+    client: &'a mut Requester,
     timeout: Duration,
     timeouts: u32,
     state: BackupState,
@@ -177,14 +210,9 @@ struct Part<'a, W: ClusterWorld> {
     legacy: Option<Legacy>,
 }
 
-impl<'a, W: ClusterWorld> Part<'a, W> {
+impl<'a> Part<'a> {
     /// Verifies the node's identity, since another node may be listening at its address.
-    async fn identify(
-        cluster: u64,
-        node: NodeId,
-        client: &'a mut Client<W>,
-        timeout: Duration,
-    ) -> Result<Self, Failure> {
+    async fn identify(cluster: u64, node: NodeId, client: &'a mut Requester, timeout: Duration) -> Result<Self, Error> {
         let found = group_status(client, timeout).await?;
         if (found.cluster, found.node) != (cluster, node) {
             return Err(refused(match found.cluster {
@@ -207,7 +235,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
     }
 
     /// A cluster without a metadata leader can still be backed up: every node checks the epoch against its own.
-    async fn topology(&mut self) -> Result<Metadata, Failure> {
+    async fn topology(&mut self) -> Result<Metadata, Error> {
         match self.client.topology(self.timeout, false).await {
             Err(_) => self.client.topology(self.timeout, true).await,
             found => found,
@@ -227,7 +255,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
         self.timeouts = if reply.is_ok() { 0 } else { self.timeouts + 1 };
         match reply {
             Ok(reply) => self.reply = reply,
-            Err(failure) if !failure.unknown => self.reply = BackupReply::Failed(failure.message().to_string()),
+            Err(failure) if !failure.is_unknown() => self.reply = BackupReply::Failed(failure.message),
             Err(_) if self.timeouts >= TIMEOUTS_MAX => {
                 self.reply = BackupReply::Failed("the node stopped responding".into())
             }
@@ -235,10 +263,10 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
         }
     }
 
-    async fn ask(&mut self, request: &BackupRequest) -> Result<BackupReply, Failure> {
-        match (self.client.call(Box::new(request.clone()), self.timeout).await.result, request) {
+    async fn ask(&mut self, request: &BackupRequest) -> Result<BackupReply, Error> {
+        match (self.client.backup_step(request.clone(), self.timeout).await, request) {
             (Err(failure), BackupRequest::Checkpoint { .. })
-                if failure.kind == FailureKind::BadRequest && !failure.code().is_denial() =>
+                if failure.kind == FailureKind::BadRequest && !failure.code.is_denial() =>
             {
                 self.legacy = Some(Legacy::Idle);
                 Ok(BackupReply::Done)
@@ -251,7 +279,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
         }
     }
 
-    async fn copy_legacy(&mut self, manifest: &Manifest) -> Result<BackupReply, Failure> {
+    async fn copy_legacy(&mut self, manifest: &Manifest) -> Result<BackupReply, Error> {
         let begins = self.legacy.replace(Legacy::Copying) == Some(Legacy::Idle);
         self.state = self.client.backup(if begins { manifest.number } else { 0 }, self.timeout).await?;
         let reply = legacy_reply(&self.state, manifest.number);
@@ -281,10 +309,10 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
     }
 }
 
-async fn group_status<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<GroupStatus, Failure> {
-    match client.metadata(&Request::Status, timeout).await? {
+async fn group_status(client: &mut Requester, timeout: Duration) -> Result<GroupStatus, Error> {
+    match client.administer(Request::Status, timeout).await? {
         Answer::Status(status) => Ok(*status),
-        _ => Err(malformed().into()),
+        _ => Err(malformed()),
     }
 }
 

@@ -16,7 +16,7 @@ pub(crate) use crate::api::Access;
 use crate::cells::Former;
 use crate::coordinator::Coordinator;
 use crate::data_model::{DataModel, Provisional, Rules};
-use crate::metadata::{Conflict, Keyspaces, Kind, is_internal};
+use crate::metadata::{Conflict, Keyspaces, Kind, is_internal, partitioner_of};
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::ring::{DATA_KEYSPACE, Placement, has_partitioner};
 
@@ -127,13 +127,15 @@ impl Coordinators {
             found.catalog = catalog;
             return Ok(found.coordinator.clone());
         }
-        let model = match definition(&catalog, keyspace) {
-            Some((kind, registered, history)) => self.model(&kind, registered, history)?,
+        let (model, partitioner) = match definition(&catalog, keyspace) {
+            Some((kind, registered, history)) => {
+                (self.model(&kind, registered, history)?, partitioner_of(&kind, registered))
+            }
             None if has_partitioner(keyspace) => {
                 let reason = format!("{} has not learned of the keyspace yet; try again", base.node());
                 return Err(Error::not_applied(ErrorCode::Unavailable, reason));
             }
-            None => Arc::new(Provisional),
+            None => (Arc::new(Provisional) as Arc<dyn DataModel>, None),
         };
         // The metadata group has validated the factor, so a mismatch means that this node is still replaying the log.
         let behind = |error| {
@@ -142,7 +144,7 @@ impl Coordinators {
                 format!("{} is catching up with the metadata ({error}); try again", base.node()),
             )
         };
-        let coordinator = Arc::new(base.of_keyspace((keyspace, replication), model).map_err(behind)?);
+        let coordinator = Arc::new(base.of_keyspace((keyspace, replication), model, partitioner).map_err(behind)?);
         cached.retain(|_, other| other.coordinator.placement().epoch() == epoch);
         cached.insert(keyspace, Cached { coordinator: coordinator.clone(), catalog });
         Ok(coordinator)

@@ -55,7 +55,7 @@ pub use crate::outcome::{
 };
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::replica::{Origin, Replica};
-use crate::ring::{Placement, PlacementError};
+use crate::ring::{Partitioner, Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges, RequestNumbers};
 use crate::swim::DownNodes;
 use crate::versioning::{ClockWatch, Expires, HybridClock, ReadRow, Row, Stamp};
@@ -212,9 +212,9 @@ impl Coordinator {
         &self,
         (keyspace, replication): (u32, usize),
         model: Arc<dyn DataModel>,
+        partitioner: Option<Arc<dyn Partitioner>>,
     ) -> Result<Self, PlacementError> {
-        let placement =
-            Arc::new(self.placement.of_keyspace(keyspace, replication)?.partitioned_by(model.clone().partitioner()));
+        let placement = Arc::new(self.placement.of_keyspace(keyspace, replication)?.partitioned_by(partitioner));
         let replica = self.replica.placed_by(placement.clone()).with_model(model);
         let outbox = Outbox::new(self.node, replica.clone(), self.exchanges.clone());
         Ok(Self { replica, placement, outbox, ..self.clone() })

@@ -20,8 +20,8 @@ use bytes::Bytes;
 use engine::world::Limit;
 use prost::Message;
 
+pub(crate) use crate::api::Cursor;
 pub(crate) use crate::api::Segment;
-pub use crate::api::{Cursor, NotACursor};
 use crate::versioning::{Stamp, StoredChange};
 
 /// The sequence numbers of one segment.

@@ -34,7 +34,7 @@ mod update;
 
 use crate::versioning::{ReadRow, Stamp};
 
-pub use crate::api::{Condition, Requirement};
+pub(crate) use crate::api::{Condition, Requirement};
 pub(crate) use crate::api::{Current, Resolution, Upkeep};
 pub(crate) use acceptor::{Acceptor, Promise, Refused};
 pub(crate) use batch::{BATCH_MAX, Decision, Newest, decide, is_observation};

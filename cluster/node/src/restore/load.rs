@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use engine::world::{Clock, probe};
+use stormglass_world::any::AnyClusterWorld;
 
 use super::plan::{Plan, StatedVersions};
 use super::rows::LiveRow;
@@ -19,9 +20,7 @@ use crate::client::{Changed, Client, Condition, Entry};
 use crate::metadata::{Conflict, Kind};
 use crate::outcome::{Failure, FailureKind, Level};
 use crate::rpc::together;
-use crate::versioning::SIBLING_BYTES_MAX;
-use crate::versioning::{Expiry, has_expired};
-use crate::world::ClusterWorld;
+use crate::versioning::{Expiry, SIBLING_BYTES_MAX, has_expired};
 
 /// How many siblings a replica accepts from clients (`versioning/siblings.rs`).
 const SIBLINGS_MAX: usize = 100;
@@ -65,8 +64,8 @@ fn writable(values: &[Bytes]) -> &[Bytes] {
     &values[..values.len().min(1 + older.count())]
 }
 
-pub(super) struct Loader<'a, C> {
-    retry: Retry<'a, C>,
+pub(super) struct Loader<'a> {
+    retry: Retry<'a>,
     level: Level,
     overwrites: bool,
     is_wide: bool,
@@ -74,8 +73,8 @@ pub(super) struct Loader<'a, C> {
     schema_versions: Option<StatedVersions>,
 }
 
-impl<'a, C: Clock> Loader<'a, C> {
-    pub(super) fn new(plan: &Plan, retry: Retry<'a, C>) -> Self {
+impl<'a> Loader<'a> {
+    pub(super) fn new(plan: &Plan, retry: Retry<'a>) -> Self {
         Self {
             schema_versions: plan.schema_versions,
             retry,
@@ -87,9 +86,9 @@ impl<'a, C: Clock> Loader<'a, C> {
     }
 
     /// Loads and counts the rows. Returns a message for each rejected one.
-    pub(super) async fn load<W: ClusterWorld>(
+    pub(super) async fn load(
         &self,
-        clients: &mut [Client<W>],
+        clients: &mut [Client<AnyClusterWorld>],
         batch: &[LiveRow],
         progress: &mut Progress,
     ) -> Result<Vec<String>, Failure> {
@@ -113,9 +112,9 @@ impl<'a, C: Clock> Loader<'a, C> {
         Ok(rejections)
     }
 
-    async fn work<W: ClusterWorld>(
+    async fn work(
         &self,
-        client: &mut Client<W>,
+        client: &mut Client<AnyClusterWorld>,
         batch: &[LiveRow],
         next: &AtomicUsize,
     ) -> Result<Vec<Outcome>, Failure> {
@@ -128,7 +127,7 @@ impl<'a, C: Clock> Loader<'a, C> {
         Ok(outcomes)
     }
 
-    async fn load_row<W: ClusterWorld>(&self, client: &mut Client<W>, row: &LiveRow) -> Result<Outcome, Failure> {
+    async fn load_row(&self, client: &mut Client<AnyClusterWorld>, row: &LiveRow) -> Result<Outcome, Failure> {
         let rejected = |reason: String| Ok(Outcome::Rejected(format!("key `{}`: {reason}", row.key.escape_ascii())));
         let began = self.retry.clock.now();
         let values = writable(&row.values);
@@ -148,9 +147,9 @@ impl<'a, C: Clock> Loader<'a, C> {
         }
     }
 
-    async fn attempt<W: ClusterWorld>(
+    async fn attempt(
         &self,
-        client: &mut Client<W>,
+        client: &mut Client<AnyClusterWorld>,
         LiveRow { key, expires, .. }: &LiveRow,
         wanted: &[Bytes],
     ) -> Result<Outcome, Failure> {
@@ -186,7 +185,7 @@ impl<'a, C: Clock> Loader<'a, C> {
         Ok(if is_expired { Outcome::Expired } else { Outcome::Written })
     }
 
-    async fn read<W: ClusterWorld>(&self, client: &mut Client<W>, key: &Bytes) -> Result<Entry, Failure> {
+    async fn read(&self, client: &mut Client<AnyClusterWorld>, key: &Bytes) -> Result<Entry, Failure> {
         let stored = client.read(key.clone(), self.level, self.retry.timeout).await.result?;
         if !self.is_wide || stored.values.is_empty() {
             return Ok(stored);
@@ -196,7 +195,9 @@ impl<'a, C: Clock> Loader<'a, C> {
         let column = Selection::of(&Rows::One(row), &[Column { family, qualifier: Some(qualifier) }]);
         let cell = Selection { since: timestamp, before: timestamp.saturating_add(1), ..column };
         let value = first_cell(client, cell, self.level, self.retry.timeout).await?;
-        Ok(Entry { values: Vec::from_iter(value), ..Entry::default() })
+        let mut visible = Entry::default();
+        visible.values.extend(value);
+        Ok(visible)
     }
 }
 

@@ -21,18 +21,20 @@ mod target;
 use std::path::Path;
 use std::time::Duration;
 
-use engine::world::Clock;
+use engine::world::{Clock, World};
 use serde::{Deserialize, Serialize};
+use stormglass_world::any::{AnyWorld, BoxFuture};
 
 use self::load::Loader;
 use self::plan::{Definition, Plan, Stage};
 use self::rows::{PartitionRows, Replica};
-pub use self::source::Source;
 use self::target::{Retry, Target};
-use crate::client::Client;
+use crate::client::{Client, Relay};
 use crate::outcome::Failure;
 use crate::ring::PartitionId;
 use crate::world::ClusterWorld;
+
+pub use self::source::Source;
 
 /// The minimum time between two progress records. Each is an entry in the metadata log.
 const RECORD_INTERVAL: Duration = Duration::from_secs(5);
@@ -111,6 +113,31 @@ pub enum Event<'a> {
     Finished(&'a Progress),
 }
 
+/// An [`Event`] on its way to the caller.
+enum OwnedEvent {
+    Notice(String),
+    Loading(Progress),
+    Finished(Progress),
+}
+
+impl OwnedEvent {
+    fn of(event: Event<'_>) -> Self {
+        match event {
+            Event::Notice(notice) => Self::Notice(notice.to_string()),
+            Event::Loading(progress) => Self::Loading(progress.clone()),
+            Event::Finished(progress) => Self::Finished(progress.clone()),
+        }
+    }
+
+    fn as_event(&self) -> Event<'_> {
+        match self {
+            Self::Notice(notice) => Event::Notice(notice),
+            Self::Loading(progress) => Event::Loading(progress),
+            Self::Finished(progress) => Event::Finished(progress),
+        }
+    }
+}
+
 /// Why a restore stopped.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -153,34 +180,77 @@ pub async fn restore<W: ClusterWorld>(
     mut release_name: impl AsyncFnMut(&str) -> Result<(), Failure>,
     mut report: impl FnMut(Event<'_>),
 ) -> Result<Vec<Progress>, RestoreError> {
+    let world = AnyWorld::new(world.clone());
+    let clients = clients.into_iter().map(Client::erased).collect();
     let mut target = Target::new(clients, Retry { clock: world.clock(), timeout: options.timeout })?;
-    let backup = source.read_metadata(world, scratch, &mut report).await?;
-    let mut plans = Vec::new();
-    for (from, definition) in plan::select(&backup, options)? {
-        let found = target.inspect(options.rename.as_ref().unwrap_or(&from)).await?;
-        plans.push(Plan::new(source, from, definition, &found, options)?);
-    }
-    let replicas = source.open_rows(world, scratch, &mut report).await?;
+    let events = Relay::new();
+    let opening = open(&world, source, scratch, options, &mut target, &events);
+    let (mut plans, replicas) = events.run(opening, |event| report(event.as_event())).await?;
     for plan in &mut plans {
         plan.notices.iter().for_each(|notice| report(Event::Notice(notice)));
         if plan.record.stage == Stage::Creating {
             release_name(&plan.name).await?;
         }
-        target.prepare(plan).await?;
+        prepare(&mut target, plan).await?;
     }
-    let mut finished = Vec::new();
-    for plan in plans {
-        let progress = load_keyspace(world, &replicas, &mut target, plan, &mut report).await?;
-        report(Event::Finished(&progress));
-        finished.push(progress);
-    }
-    Ok(finished)
+    let loading = load_keyspaces(&world, &replicas, &mut target, plans, &events);
+    events.run(loading, |event| report(event.as_event())).await
 }
 
-async fn load_keyspace<W: ClusterWorld>(
-    world: &W,
-    replicas: &[Replica<W>],
-    target: &mut Target<'_, W>,
+/// A part of a restore. It is boxed, so that it is compiled only in this crate.
+type Step<'a, T> = BoxFuture<'a, Result<T, RestoreError>>;
+
+/// Plans all keyspaces, and opens verified copies of the backup.
+#[inline(never)]
+fn open<'a>(
+    world: &'a AnyWorld,
+    source: &'a Source,
+    scratch: &'a Path,
+    options: &'a Options,
+    target: &'a mut Target<'_>,
+    events: &'a Relay<OwnedEvent>,
+) -> Step<'a, (Vec<Plan>, Vec<Replica>)> {
+    Box::pin(async move {
+        let mut report = |event: Event<'_>| events.push(OwnedEvent::of(event));
+        let backup = source.read_metadata(world, scratch, &mut report).await?;
+        let mut plans = Vec::new();
+        for (from, definition) in plan::select(&backup, options)? {
+            let found = target.inspect(options.rename.as_ref().unwrap_or(&from)).await?;
+            plans.push(Plan::new(source, from, definition, &found, options)?);
+        }
+        Ok((plans, source.open_rows(world, scratch, &mut report).await?))
+    })
+}
+
+#[inline(never)]
+fn prepare<'a>(target: &'a mut Target<'_>, plan: &'a mut Plan) -> Step<'a, ()> {
+    Box::pin(target.prepare(plan))
+}
+
+#[inline(never)]
+fn load_keyspaces<'a>(
+    world: &'a AnyWorld,
+    replicas: &'a [Replica],
+    target: &'a mut Target<'_>,
+    plans: Vec<Plan>,
+    events: &'a Relay<OwnedEvent>,
+) -> Step<'a, Vec<Progress>> {
+    Box::pin(async move {
+        let mut report = |event: Event<'_>| events.push(OwnedEvent::of(event));
+        let mut finished = Vec::new();
+        for plan in plans {
+            let progress = load_keyspace(world, replicas, target, plan, &mut report).await?;
+            report(Event::Finished(&progress));
+            finished.push(progress);
+        }
+        Ok(finished)
+    })
+}
+
+async fn load_keyspace(
+    world: &AnyWorld,
+    replicas: &[Replica],
+    target: &mut Target<'_>,
     mut plan: Plan,
     report: &mut impl FnMut(Event<'_>),
 ) -> Result<Progress, RestoreError> {

@@ -10,7 +10,6 @@ use crate::metadata::{Metadata, TRANSACTIONS};
 use crate::ring::PartitionId;
 use crate::transaction::{Phase, Record};
 use crate::versioning::{ReadRow, Tagged};
-use engine::world::World;
 
 /// The id of a backup's keyspace of records.
 pub(super) fn records_of(backup: &Metadata) -> Option<u32> {
@@ -18,8 +17,8 @@ pub(super) fn records_of(backup: &Metadata) -> Option<u32> {
 }
 
 /// The value that a reader would get from a row.
-pub(super) async fn committed_value<W: World>(
-    replicas: &[Replica<W>],
+pub(super) async fn committed_value(
+    replicas: &[Replica],
     records: Option<u32>,
     row: &ReadRow,
 ) -> Result<Option<Tagged>, RestoreError> {

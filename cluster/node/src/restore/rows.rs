@@ -11,6 +11,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use engine::world::{Clock, Limit, World};
 use engine::{Db, ScanLimits};
+use stormglass_world::any::AnyWorld;
 
 use super::RestoreError;
 use super::plan::Definition;
@@ -27,13 +28,13 @@ const BATCH_ROWS: Limit<usize> = Limit::new("rows in a batch of a restore", 1_02
 const BATCH_BYTES: usize = 4 << 20;
 
 /// The rows of one node of the backup.
-pub(super) struct Replica<W: World> {
-    db: Db<W>,
+pub(super) struct Replica {
+    db: Db<AnyWorld>,
     watermarks: GcWatermarks,
 }
 
-impl<W: World> Replica<W> {
-    pub(super) async fn new(world: &W, db: Db<W>) -> Result<Self, RestoreError> {
+impl Replica {
+    pub(super) async fn new(world: &AnyWorld, db: Db<AnyWorld>) -> Result<Self, RestoreError> {
         let watermarks = GcWatermarks::load(&db, world.clock().now()).await;
         Ok(Self { watermarks: watermarks.map_err(|error| RestoreError::Unusable(error.to_string()))?, db })
     }
@@ -54,14 +55,14 @@ pub(super) fn all_cells() -> Selection {
     Selection::of(&Rows::Between(Bytes::new(), Bytes::new()), &[])
 }
 
-struct Cursor<'a, W: World> {
-    db: &'a Db<W>,
+struct Cursor<'a> {
+    db: &'a Db<AnyWorld>,
     watermark: u64,
     page: VecDeque<(Bytes, Bytes)>,
     next: Option<Bytes>,
 }
 
-impl<W: World> Cursor<'_, W> {
+impl Cursor<'_> {
     async fn refill(&mut self, (keyspace, partition): (u32, PartitionId)) -> Result<(), engine::Error> {
         while let Some(from) = self.next.take_if(|_| self.page.is_empty()) {
             let page = self.db.scan(keys_of(keyspace, partition, &from, &[]), PAGE, &self.db.snapshot()).await?;
@@ -73,24 +74,24 @@ impl<W: World> Cursor<'_, W> {
 }
 
 /// The live rows of one partition, in key order.
-pub(super) struct PartitionRows<'a, W: World> {
+pub(super) struct PartitionRows<'a> {
     range: (u32, PartitionId),
-    replicas: &'a [Replica<W>],
+    replicas: &'a [Replica],
     records: Option<u32>,
-    cursors: Vec<Cursor<'a, W>>,
+    cursors: Vec<Cursor<'a>>,
     picker: Option<Picker<'a>>,
     versions: Option<&'a SchemaVersions>,
 }
 
-impl<'a, W: World> PartitionRows<'a, W> {
+impl<'a> PartitionRows<'a> {
     pub(super) fn new(
-        replicas: &'a [Replica<W>],
+        replicas: &'a [Replica],
         keyspace: &'a Definition,
         partition: PartitionId,
         selection: &'a Selection,
     ) -> Self {
         let range = (keyspace.settings.id, partition);
-        let cursor = |Replica { db, watermarks }: &'a Replica<W>| Cursor {
+        let cursor = |Replica { db, watermarks }: &'a Replica| Cursor {
             db,
             watermark: watermarks.of(range).closed,
             page: VecDeque::new(),
@@ -152,8 +153,8 @@ impl<'a, W: World> PartitionRows<'a, W> {
 }
 
 /// The newest row of one key in the backup.
-pub(super) async fn read_key<W: World>(
-    replicas: &[Replica<W>],
+pub(super) async fn read_key(
+    replicas: &[Replica],
     range: (u32, PartitionId),
     key: &[u8],
 ) -> Result<Option<ReadRow>, RestoreError> {

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use engine::world::{Disk, World};
 use engine::{Db, Error, ScanLimits, prefix_range};
 use serde_json::Value;
+use stormglass_world::any::AnyWorld;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::rows::Replica;
@@ -119,9 +120,9 @@ impl Source {
     }
 
     /// Reads the newest metadata in the backup, and checks the parts against it and against the manifest.
-    pub(super) async fn read_metadata<W: World>(
+    pub(super) async fn read_metadata(
         &self,
-        world: &W,
+        world: &AnyWorld,
         scratch: &Path,
         report: &mut impl FnMut(Event<'_>),
     ) -> Result<Metadata, RestoreError> {
@@ -168,12 +169,12 @@ impl Source {
     }
 
     /// Copies, verifies and opens the rows of every node.
-    pub(super) async fn open_rows<W: World>(
+    pub(super) async fn open_rows(
         &self,
-        world: &W,
+        world: &AnyWorld,
         scratch: &Path,
         report: &mut impl FnMut(Event<'_>),
-    ) -> Result<Vec<Replica<W>>, RestoreError> {
+    ) -> Result<Vec<Replica>, RestoreError> {
         let (mut replicas, mut epochs) = (Vec::new(), BTreeSet::new());
         for (node, part) in &self.parts {
             report(Event::Notice(&format!("verifying backup {} of {node}", self.number)));
@@ -189,7 +190,7 @@ impl Source {
         Ok(replicas)
     }
 
-    async fn open<W: World>(&self, world: &W, folder: &Path, copy: &Path) -> Result<Db<W>, Error> {
+    async fn open(&self, world: &AnyWorld, folder: &Path, copy: &Path) -> Result<Db<AnyWorld>, Error> {
         engine::backup::restore(world.disk(), folder, Some(self.number), copy).await?;
         let options = engine::Options {
             memory_bytes: MEMORY_BYTES,
@@ -202,7 +203,7 @@ impl Source {
 }
 
 /// The applied index and state of a metadata store (`metadata/store.rs`); `None` if it is empty or was in the middle of a large write.
-async fn applied_state<W: World>(db: &Db<W>) -> Result<Option<(u64, Metadata)>, RestoreError> {
+async fn applied_state(db: &Db<AnyWorld>) -> Result<Option<(u64, Metadata)>, RestoreError> {
     const STATE: &[u8] = b"state/";
     let applied = db.get(b"applied").await?.and_then(|entry| entry.value.first_chunk::<8>().copied());
     let Some(applied) = applied.map(u64::from_be_bytes).filter(|applied| *applied > 0) else { return Ok(None) };

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Clock, Instant, probe};
 use serde_json::Value;
+use stormglass_world::any::{AnyClock, AnyClusterWorld};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::plan::{Definition, Found, Plan, Stage};
@@ -17,18 +18,17 @@ use crate::cells::Selection;
 use crate::client::Client;
 use crate::metadata::{Answer, Command, Kind, Metadata, Request, command};
 use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
-use crate::world::ClusterWorld;
 
 /// For how many request timeouts an operation is retried.
 const RETRY_TIMEOUTS: u32 = 6;
 
 /// The retry policy.
-pub(super) struct Retry<'a, C> {
-    pub(super) clock: &'a C,
+pub(super) struct Retry<'a> {
+    pub(super) clock: &'a AnyClock,
     pub(super) timeout: Duration,
 }
 
-impl<C: Clock> Retry<'_, C> {
+impl Retry<'_> {
     /// Waits before the next attempt of an operation that `began` earlier, or returns the failure if it is final.
     pub(super) async fn back_off(&self, began: Instant, failure: Failure) -> Result<(), Failure> {
         let elapsed = self.clock.now().saturating_since(began);
@@ -44,26 +44,26 @@ impl<C: Clock> Retry<'_, C> {
     }
 }
 
-pub(super) struct Target<'a, W: ClusterWorld> {
+pub(super) struct Target<'a> {
     /// Not empty.
-    clients: Vec<Client<W>>,
-    retry: Retry<'a, W::Clock>,
+    clients: Vec<Client<AnyClusterWorld>>,
+    retry: Retry<'a>,
 }
 
-impl<'a, W: ClusterWorld> Target<'a, W> {
-    pub(super) fn new(clients: Vec<Client<W>>, retry: Retry<'a, W::Clock>) -> Result<Self, RestoreError> {
+impl<'a> Target<'a> {
+    pub(super) fn new(clients: Vec<Client<AnyClusterWorld>>, retry: Retry<'a>) -> Result<Self, RestoreError> {
         if clients.is_empty() {
             return Err(RestoreError::Refused("a restore needs at least one client".into()));
         }
         Ok(Self { clients: clients.into_iter().map(Client::without_session).collect(), retry })
     }
 
-    pub(super) fn retry(&self) -> Retry<'a, W::Clock> {
+    pub(super) fn retry(&self) -> Retry<'a> {
         Retry { clock: self.retry.clock, timeout: self.retry.timeout }
     }
 
     /// The clients, switched to a keyspace.
-    pub(super) fn clients(&mut self, keyspace: &str) -> &mut [Client<W>] {
+    pub(super) fn clients(&mut self, keyspace: &str) -> &mut [Client<AnyClusterWorld>] {
         self.clients = self.clients.drain(..).map(|client| client.in_keyspace(keyspace)).collect();
         &mut self.clients
     }
@@ -219,8 +219,8 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
 }
 
 /// The value of the first visible cell of a selection.
-pub(super) async fn first_cell<W: ClusterWorld>(
-    client: &mut Client<W>,
+pub(super) async fn first_cell(
+    client: &mut Client<AnyClusterWorld>,
     mut selection: Selection,
     level: Level,
     timeout: Duration,

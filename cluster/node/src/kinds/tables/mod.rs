@@ -4,36 +4,17 @@
 
 mod stale;
 
-use std::ops::RangeInclusive;
-use std::sync::Arc;
-
 use bytes::Bytes;
 
 pub(crate) use self::stale::StaleReads;
 use crate::data_model::{DataModel, Definition};
 use crate::outcome::{Error, ErrorCode};
-use crate::ring::{PartitionId, Partitioner, Token};
-use crate::tables::{key_payloads, token_of_key};
+use crate::tables::key_payloads;
 
 #[derive(Debug)]
 pub(super) struct Table;
 
-impl Partitioner for Table {
-    fn partition_of(&self, key: &[u8], partitions: u32) -> PartitionId {
-        Token(token_of_key(key)).partition(partitions)
-    }
-
-    fn partitions_of_range(&self, from: &[u8], until: &[u8], partitions: u32) -> Option<RangeInclusive<PartitionId>> {
-        let last = if until.is_empty() { &[u8::MAX; 8] } else { until };
-        Some(self.partition_of(from, partitions)..=self.partition_of(last, partitions))
-    }
-}
-
 impl DataModel for Table {
-    fn partitioner(self: Arc<Self>) -> Option<Arc<dyn Partitioner>> {
-        Some(self)
-    }
-
     fn validate(&self, Definition { name, catalog }: Definition<'_>, value: &Bytes) -> Result<Vec<String>, Error> {
         let gone = || Error::not_applied(ErrorCode::KeyspaceNotFound, format!("table `{name}` was dropped"));
         let key = catalog.table(name).ok_or_else(gone)?.key.iter().map(|it| (it.name.as_str(), it.kind as u8));

@@ -17,7 +17,6 @@ use crate::cells::{Deleted, Layout, NotACell, Retention, Scopes, row_of};
 use crate::data_model::DataModel;
 use crate::metadata::Kind;
 use crate::outcome::{Error, ErrorCode};
-use crate::ring::Partitioner;
 
 pub(super) const REGISTRATION: Registration = Registration::new(Kind::WIDE, |kind, history| {
     let layout = if let Kind::Wide(layout) = kind { layout.clone() } else { Layout::default() };
@@ -25,10 +24,6 @@ pub(super) const REGISTRATION: Registration = Registration::new(Kind::WIDE, |kin
 });
 
 impl DataModel for Retention {
-    fn partitioner(self: Arc<Self>) -> Option<Arc<dyn Partitioner>> {
-        Some(Arc::new(self.layout.clone()))
-    }
-
     fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), Error> {
         self.layout.check_key(key, is_value).map_err(|error| match error {
             NotACell::Key => Error::invalid(ErrorCode::UnsupportedOperation, error),

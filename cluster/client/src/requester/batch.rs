@@ -9,19 +9,19 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use stormglass_api::{
+    Base64, Condition, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, WriteBatch, WriteItem,
+    WriteOptions, check_batch,
+};
+use stormglass_model::cells::Address;
+use stormglass_model::limits::{check_key, check_value};
+use stormglass_model::versioning::{Expiry, Stamp};
+use stormglass_protocol::outcome::{Error, ErrorCode, Level};
+use stormglass_world::any::BoxFuture;
+use stormglass_world::{Clock, Instant, World};
 
 use super::reads::wall_time;
-use super::{Client, Condition, Entry, malformed};
-use crate::api::{
-    Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, WriteBatch, WriteItem, WriteOptions,
-    check_batch,
-};
-use crate::cells::Address;
-use crate::limits::{check_key, check_value};
-use crate::outcome::{Error, ErrorCode, Failure, FailureKind, Level};
-use crate::versioning::{Expiry, Stamp};
-use crate::world::ClusterWorld;
+use super::{Entry, Requester, malformed};
 
 /// One write of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,9 +31,9 @@ pub struct BatchPut {
     pub key: Bytes,
     /// The value.
     pub value: Bytes,
-    /// The causal context, as in [`Client::put_knowing`]; empty for none.
+    /// The causal context of the siblings to replace; empty for none.
     pub context: Bytes,
-    /// Takes precedence over [`Client::set_expiry`].
+    /// Takes precedence over the expiry of the whole batch.
     pub expiry: Option<Expiry>,
     /// Whether the key is deleted instead.
     pub is_delete: bool,
@@ -82,12 +82,12 @@ impl BatchPut {
         Self { expiry, ..self }
     }
 
-    /// The bytes that count towards [`MAX_BATCH_BYTES`](crate::limits::MAX_BATCH_BYTES).
+    /// The bytes that count towards [`MAX_BATCH_BYTES`](stormglass_model::limits::MAX_BATCH_BYTES).
     pub fn bytes(&self) -> usize {
         self.key.len() + self.value.len() + self.context.len()
     }
 
-    fn check(&self) -> Result<(), Failure> {
+    fn check(&self) -> Result<(), Error> {
         Ok(check_key(&self.key).and_then(|()| check_value(&self.value))?)
     }
 }
@@ -102,39 +102,21 @@ pub struct Written {
     pub warnings: Vec<String>,
 }
 
-impl<W: ClusterWorld> Client<W> {
+impl Requester {
     /// Writes or deletes several keys, and returns an outcome for each item, in order. `timeout` covers the whole batch.
-    ///
-    /// Items with the same key run one after the other, in order, whatever the outcome of the earlier ones.
-    ///
-    /// # Errors
-    ///
-    /// The batch exceeds a [limit](crate::limits::MAX_BATCH_ITEMS), and nothing was sent.
-    ///
-    /// ```
-    /// # use stormglass_node as cluster;
-    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
-    /// # use std::time::Duration;
-    /// use cluster::client::BatchPut;
-    ///
-    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
-    /// let items = [BatchPut::new("user:1", "Ada"), BatchPut::new("user:2", "Grace")];
-    /// for outcome in client.put_batch(&items, None, timeout).await? {
-    ///     println!("version {}", outcome?.version);
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
-    pub async fn put_batch(
-        &mut self,
-        items: &[BatchPut],
-        level: impl Into<Option<Level>>,
+    #[inline(never)]
+    pub fn put_batch<'a>(
+        &'a mut self,
+        items: &'a [BatchPut],
+        level: Option<Level>,
         timeout: Duration,
-    ) -> Result<Vec<Result<Written, Failure>>, Failure> {
-        let valid: Vec<&BatchPut> = items.iter().filter(|item| item.check().is_ok()).collect();
-        check_batch(items.len(), valid.iter().map(|item| item.bytes()).sum())?;
-        let mut sent = self.put_valid(&valid, level.into(), timeout).await.into_iter();
-        Ok(items.iter().map(|item| item.check().and_then(|()| sent.next().ok_or_else(malformed)?)).collect())
+    ) -> BoxFuture<'a, Result<Vec<Result<Written, Error>>, Error>> {
+        Box::pin(async move {
+            let valid: Vec<&BatchPut> = items.iter().filter(|item| item.check().is_ok()).collect();
+            check_batch(items.len(), valid.iter().map(|item| item.bytes()).sum())?;
+            let mut sent = self.put_valid(&valid, level, timeout).await.into_iter();
+            Ok(items.iter().map(|item| item.check().and_then(|()| sent.next().ok_or_else(malformed)?)).collect())
+        })
     }
 
     async fn put_valid(
@@ -142,35 +124,34 @@ impl<W: ClusterWorld> Client<W> {
         items: &[&BatchPut],
         level: Option<Level>,
         timeout: Duration,
-    ) -> Vec<Result<Written, Failure>> {
+    ) -> Vec<Result<Written, Error>> {
         let deadline = self.deadline(timeout);
         let idempotency_key = self.idempotency_key.take();
         let is_plain = idempotency_key.is_none()
             && !self.options.keeps_expiry
             && items.iter().all(|item| !item.is_delete && item.condition.is_none());
-        let replies = match is_plain {
-            true => self.execute(self.plain_batch(items, level), timeout).await.result,
-            false => {
-                let batch = WriteBatch { idempotency_key, ..self.write_batch(items, level) };
-                self.execute(batch, timeout).await.result.map(|outcomes| outcomes.0)
-            }
+        let replies = if is_plain {
+            self.execute(self.plain_batch(items, level), timeout).await.result
+        } else {
+            let batch = WriteBatch { idempotency_key, ..self.write_batch(items, level) };
+            self.execute(batch, timeout).await.result.map(|outcomes| outcomes.0)
         };
         let mut results = Vec::new();
         match replies {
             Ok(replies) => {
                 for (item, reply) in items.iter().zip(replies) {
-                    results.push(reply.map_err(Failure::from).map(|PutItemReply { version, warnings }| {
+                    results.push(reply.map(|PutItemReply { version, warnings }| {
                         self.note(&item.key, Some(version.into()));
                         Written { version: version.into(), warnings }
                     }));
                 }
             }
-            Err(failure) if is_plain && lacks_batches(&failure) => {
+            Err(error) if is_plain && lacks_batches(&error) => {
                 for item in items {
                     results.push(self.put_alone(item, level, (deadline, timeout)).await);
                 }
             }
-            Err(failure) => results.resize(items.len(), Err(failure.into())),
+            Err(error) => results.resize(items.len(), Err(error)),
         }
         results
     }
@@ -203,7 +184,8 @@ impl<W: ClusterWorld> Client<W> {
             condition: item.condition.as_ref().map(Condition::to_wire),
         };
         let items = items.iter().map(item).collect();
-        let (keyspace, level) = (self.keyspace.clone(), wire_level(level));
+        let keyspace = self.keyspace.clone();
+        let level = wire_level(level);
         WriteBatch { keyspace, level, schema_version, keeps_expiry, items, idempotency_key: None }
     }
 
@@ -212,57 +194,42 @@ impl<W: ClusterWorld> Client<W> {
         item: &BatchPut,
         level: Option<Level>,
         time: (Instant, Duration),
-    ) -> Result<Written, Failure> {
+    ) -> Result<Written, Error> {
         let BatchPut { key, value, context, expiry, .. } = item.clone();
         let left = self.time_left(time)?;
         if expiry.is_some() || self.options != WriteOptions::default() {
             let reason = format!("{} runs an older build, which has no TTLs or schema versions; upgrade it", self.node);
-            return Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired));
+            return Err(Error::not_applied(ErrorCode::UpgradeRequired, reason));
         }
         let version = self.put_knowing(key, value, context, level, left).await.result?;
         Ok(Written { version, warnings: self.take_warnings() })
     }
 
-    /// Reads several keys as [`Client::read`] does, and returns an outcome for each, in order. The reads are not a snapshot.
-    ///
-    /// Values that do not fit in one reply are fetched with further requests. `timeout` covers them all.
-    ///
-    /// # Errors
-    ///
-    /// The batch exceeds a [limit](crate::limits::MAX_BATCH_ITEMS), and nothing was sent.
-    ///
-    /// ```
-    /// # use stormglass_node as cluster;
-    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
-    /// # use std::time::Duration;
-    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
-    /// for entry in client.read_batch(&["user:1".into(), "user:2".into()], None, timeout).await? {
-    ///     println!("{:?}", entry?.value());
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
-    pub async fn read_batch(
-        &mut self,
-        keys: &[Bytes],
-        level: impl Into<Option<Level>>,
+    /// Reads several keys as [`Requester::read`] does, and returns an outcome for each, in order. The reads are not a snapshot.
+    #[inline(never)]
+    pub fn read_batch<'a>(
+        &'a mut self,
+        keys: &'a [Bytes],
+        level: Option<Level>,
         timeout: Duration,
-    ) -> Result<Vec<Result<Entry, Error>>, Error> {
-        check_batch(keys.len(), keys.iter().filter(|key| check_key(key).is_ok()).map(Bytes::len).sum())?;
-        let level = level.into();
-        let time = (self.deadline(timeout), timeout);
-        let mut results: Vec<_> = keys.iter().map(|key| check_key(key).err().map(|error| Err(error.into()))).collect();
-        loop {
-            let open: Vec<usize> = (0..keys.len()).filter(|position| results[*position].is_none()).collect();
-            if open.is_empty() {
-                return Ok(results.into_iter().flatten().collect());
+    ) -> BoxFuture<'a, Result<Vec<Result<Entry, Error>>, Error>> {
+        Box::pin(async move {
+            check_batch(keys.len(), keys.iter().filter(|key| check_key(key).is_ok()).map(Bytes::len).sum())?;
+            let time = (self.deadline(timeout), timeout);
+            let mut results: Vec<_> =
+                keys.iter().map(|key| check_key(key).err().map(|error| Err(error.into()))).collect();
+            loop {
+                let open: Vec<usize> = (0..keys.len()).filter(|position| results[*position].is_none()).collect();
+                if open.is_empty() {
+                    return Ok(results.into_iter().flatten().collect());
+                }
+                let wanted: Vec<Bytes> = open.iter().map(|position| keys[*position].clone()).collect();
+                match self.get_some(wanted, level, time).await {
+                    Ok(read) => open.into_iter().zip(read).for_each(|(position, read)| results[position] = read),
+                    Err(error) => open.into_iter().for_each(|position| results[position] = Some(Err(error.clone()))),
+                }
             }
-            let wanted: Vec<Bytes> = open.iter().map(|position| keys[*position].clone()).collect();
-            match self.get_some(wanted, level, time).await {
-                Ok(read) => open.into_iter().zip(read).for_each(|(position, read)| results[position] = read),
-                Err(failure) => open.into_iter().for_each(|position| results[position] = Some(Err(failure.clone()))),
-            }
-        }
+        })
     }
 
     /// One request. The result for a key is `None` if it did not fit in the reply.
@@ -294,15 +261,15 @@ impl<W: ClusterWorld> Client<W> {
                     }));
                 }
             }
-            Err(failure) if lacks_batches(&failure) => {
+            Err(error) if lacks_batches(&error) => {
                 for key in keys {
                     results.push(Some(match self.time_left(time) {
                         Ok(left) => self.read(key, level, left).await.result,
-                        Err(failure) => Err(failure),
+                        Err(error) => Err(error),
                     }));
                 }
             }
-            Err(failure) => return Err(failure),
+            Err(error) => return Err(error),
         }
         Ok(results)
     }

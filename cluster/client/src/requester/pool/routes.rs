@@ -4,10 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::metadata::{Conflict, Metadata};
-use crate::ring::Placement;
-use crate::world::NodeId;
-use crate::{Feature, kinds};
+use stormglass_metadata::{Conflict, Metadata, partitioner_of};
+use stormglass_protocol::Feature;
+use stormglass_protocol::ring::{Placement, has_partitioner};
+use stormglass_world::NodeId;
 
 /// A copy of the placement. It may be outdated, because any node can coordinate any request.
 #[derive(Debug, Default)]
@@ -20,13 +20,16 @@ pub(super) struct Routes {
     pub(super) nodes: Vec<NodeId>,
 }
 
-/// Where the keys of a named keyspace are.
-pub(in crate::client) fn placement_of(metadata: &Metadata, name: &str) -> Option<Placement> {
+/// Where the keys of a named keyspace are. `None` also if this build lacks its partitioner.
+pub(crate) fn placement_of(metadata: &Metadata, name: &str) -> Option<Placement> {
     let catalog = metadata.keyspaces();
     let keyspace = catalog.get(name)?;
-    let model = kinds::model_of(&catalog.kind(name), catalog.model(name), &[])?;
+    let partitioner = partitioner_of(&catalog.kind(name), catalog.model(name));
+    if partitioner.is_none() && has_partitioner(keyspace.id) {
+        return None;
+    }
     let placement = metadata.placement()?.of_keyspace(keyspace.id, keyspace.replication).ok()?;
-    Some(placement.partitioned_by(model.partitioner()))
+    Some(placement.partitioned_by(partitioner))
 }
 
 impl Routes {
@@ -37,15 +40,16 @@ impl Routes {
     /// `before` are the nodes that were used so far. They stand for the data centre of a seed that has left the cluster.
     pub(super) fn of(metadata: &Metadata, seeds: &[NodeId], before: &[NodeId]) -> Self {
         let Some(placement) = metadata.placement() else { return Self::of_seeds(seeds) };
-        let known =
-            Vec::from_iter(seeds.iter().chain(before).copied().filter(|node| placement.members().contains(node)));
+        let known: Vec<NodeId> =
+            seeds.iter().chain(before).copied().filter(|node| placement.members().contains(node)).collect();
         let known = if known.is_empty() { seeds } else { &known };
         let is_near = |node: &&NodeId| known.iter().any(|other| placement.is_near(**node, *other));
         let nodes: Vec<NodeId> = placement.members().iter().filter(is_near).copied().collect();
         let catalog = metadata.keyspaces();
         let named = catalog.names().filter_map(|name| Some((name.to_string(), placement_of(metadata, name)?)));
         let mut placements: BTreeMap<String, Placement> = named.collect();
-        let is_linearizable = |name: &&str| catalog.get(name).is_some_and(|it| it.conflict == Conflict::Linearizable);
+        let is_linearizable =
+            |name: &&str| catalog.get(name).is_some_and(|keyspace| keyspace.conflict == Conflict::Linearizable);
         let names = catalog.names().filter(|_| placement.supports(Feature::ClientRequestNumbers));
         let numbered = names.filter(is_linearizable).map(str::to_string).collect();
         placements.insert(String::new(), placement);

@@ -8,15 +8,14 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use crate::versioning::Stamp;
+use stormglass_model::versioning::Stamp;
 
 /// The number of recent keys that are always tracked. Older ones are evicted a generation at a time.
 const KEYS: usize = 10_000;
 
 /// The versions seen, in two generations.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Session {
+pub(crate) struct Session {
     now: BTreeMap<Bytes, Stamp>,
     before: BTreeMap<Bytes, Stamp>,
 }
@@ -40,7 +39,7 @@ impl Session {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::world::NodeId;
+    use stormglass_world::NodeId;
 
     #[test]
     fn the_newest_version_is_kept_and_memory_is_bounded() {

@@ -10,16 +10,18 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::WallTime;
+use stormglass_api::{
+    ItemReply, RegisterCommand, RegisterOperation, RegisterRequest, Requirement, TransactRequest, malformed,
+};
+use stormglass_model::documents::{Decimal, Modification, Patch};
+use stormglass_model::limits::{self, MAX_BATCH_BYTES, MAX_TRANSACTION_BYTES, MAX_TRANSACTION_ITEMS};
+use stormglass_model::versioning::{Expiry, Stamp, TransactionId};
+use stormglass_protocol::outcome::{Error, ErrorCode, Level};
+use stormglass_world::WallTime;
+use stormglass_world::any::BoxFuture;
 
+use super::Requester;
 use super::reads::wall_time;
-use super::{Client, Expiry, Requirement};
-use crate::api::{ItemReply, RegisterCommand, RegisterOperation, RegisterRequest, TransactRequest, malformed};
-use crate::documents::{Decimal, Modification, Patch};
-use crate::limits::{self, MAX_BATCH_BYTES, MAX_TRANSACTION_BYTES, MAX_TRANSACTION_ITEMS};
-use crate::outcome::{Error, ErrorCode, Level};
-use crate::versioning::{Stamp, TransactionId};
-use crate::world::ClusterWorld;
 
 /// What a transaction does with one key.
 #[derive(Debug, Clone)]
@@ -70,19 +72,19 @@ impl Item {
         self
     }
 
-    /// See [`Client::set_expiry`].
+    /// When the value expires. With `None`, a put never expires, and a patch or an increment keeps the key's expiry.
     pub fn with_expiry(mut self, expiry: Option<Expiry>) -> Self {
         self.0.command.options.expiry = expiry;
         self
     }
 
-    /// See [`Client::set_keeps_expiry`].
+    /// Lets an existing value keep its expiry. [`Item::with_expiry`] then applies only if the key has no value.
     pub fn with_kept_expiry(mut self, keeps_expiry: bool) -> Self {
         self.0.command.options.keeps_expiry = keeps_expiry;
         self
     }
 
-    /// See [`Client::set_schema_version`].
+    /// The schema version in which the item is written. During a migration the node converts it.
     pub fn with_schema_version(mut self, version: Option<u32>) -> Self {
         self.0.command.options.schema_version = version;
         self
@@ -183,64 +185,53 @@ impl Transacted {
 
     /// The error that describes a cancellation; `None` after a commit.
     pub fn cancellation(&self) -> Option<Error> {
-        let (position, reason) = self.items.iter().enumerate().find_map(|(at, it)| Some((at, it.reason.as_ref()?)))?;
+        let (position, reason) =
+            self.items.iter().enumerate().find_map(|(at, item)| Some((at, item.reason.as_ref()?)))?;
         let message = format!("the transaction was cancelled by items[{position}]: {}", reason.message);
         Some(Error::invalid(ErrorCode::TransactionCancelled, message))
     }
 }
 
-impl<W: ClusterWorld> Client<W> {
+impl Requester {
     /// Runs a transaction, which is strictly serializable with all other operations on its keys. Needs cluster version 4. The items name
     /// their own keyspaces and options; those of this client do not apply.
-    ///
-    /// ```
-    /// # use stormglass_node as cluster;
-    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
-    /// # use std::time::Duration;
-    /// use cluster::client::{Item, Requirement, Transaction};
-    ///
-    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
-    /// let checkout = Transaction::new([
-    ///     Item::increment("stock", "apple", "count", -1).when(Requirement::Present),
-    ///     Item::put("orders", "1042", r#"{"item": "apple"}"#).when(Requirement::Absent),
-    /// ]);
-    /// client.transact(&checkout.with_idempotency_key("checkout-1042"), timeout).await?.committed()?;
-    /// # Ok(())
-    /// # }
-    /// ```
-    ///
-    /// # Errors
-    ///
-    /// The transaction is invalid, or did not finish. A cancellation is no error.
-    pub async fn transact(&mut self, transaction: &Transaction, timeout: Duration) -> Result<Transacted, Error> {
-        let mut request = transaction.0.clone();
-        request.idempotency_key = request.idempotency_key.or(self.idempotency_key.take());
-        check_size(&request)?;
-        let asked = Vec::from_iter(request.items.iter().map(|item| (item.keyspace.clone(), item.command.key.clone())));
-        let is_read = !request.is_write();
-        let has_purpose = request.purpose.is_some();
-        let reply = self.execute(request, timeout).await.result;
-        let reply =
-            reply.map_err(|error| if is_read { Error::not_applied(error.code, error.message) } else { error })?;
-        if has_purpose && reply.is_replay {
-            return Ok(Transacted { is_committed: true, id: reply.id, is_replay: true, items: Vec::new() });
-        }
-        if reply.items.len() != asked.len() {
-            return Err(malformed());
-        }
-        let result = |((keyspace, key), item): ((String, Bytes), ItemReply)| ItemResult {
-            keyspace,
-            version: item.stamp(),
-            reason: item.reason(),
-            key: item.key.unwrap_or(key),
-            value: item.value,
-            is_value_omitted: item.is_value_omitted,
-            old_value: item.old,
-            expires: wall_time(NonZeroU64::new(item.expires_micros)),
-            warnings: item.warnings,
-        };
-        let items = asked.into_iter().zip(reply.items).map(result).collect();
-        Ok(Transacted { is_committed: reply.is_committed, id: reply.id, is_replay: reply.is_replay, items })
+    #[inline(never)]
+    pub fn transact<'a>(
+        &'a mut self,
+        transaction: &'a Transaction,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Transacted, Error>> {
+        Box::pin(async move {
+            let mut request = transaction.0.clone();
+            request.idempotency_key = request.idempotency_key.or(self.idempotency_key.take());
+            check_size(&request)?;
+            let asked: Vec<_> =
+                request.items.iter().map(|item| (item.keyspace.clone(), item.command.key.clone())).collect();
+            let is_read = !request.is_write();
+            let has_purpose = request.purpose.is_some();
+            let reply = self.execute(request, timeout).await.result;
+            let reply =
+                reply.map_err(|error| if is_read { Error::not_applied(error.code, error.message) } else { error })?;
+            if has_purpose && reply.is_replay {
+                return Ok(Transacted { is_committed: true, id: reply.id, is_replay: true, items: Vec::new() });
+            }
+            if reply.items.len() != asked.len() {
+                return Err(malformed());
+            }
+            let result = |((keyspace, key), item): ((String, Bytes), ItemReply)| ItemResult {
+                keyspace,
+                version: item.stamp(),
+                reason: item.reason(),
+                key: item.key.unwrap_or(key),
+                value: item.value,
+                is_value_omitted: item.is_value_omitted,
+                old_value: item.old,
+                expires: wall_time(NonZeroU64::new(item.expires_micros)),
+                warnings: item.warnings,
+            };
+            let items = asked.into_iter().zip(reply.items).map(result).collect();
+            Ok(Transacted { is_committed: reply.is_committed, id: reply.id, is_replay: reply.is_replay, items })
+        })
     }
 
     /// Gives the next write, batch of writes or transaction an idempotency key of 1 to 255 bytes. For ten minutes, a repeat with that key

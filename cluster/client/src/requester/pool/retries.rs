@@ -10,24 +10,23 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use engine::world::{Clock, probe};
+use stormglass_api::{self as api, Encoding, RegisterReply, RegisterRequest};
+use stormglass_model::versioning::{RequestId, Stamp};
+use stormglass_protocol::outcome::{Error, ErrorCode, Reported};
+use stormglass_world::{Clock, NodeId, World, probe};
 
 use super::{ATTEMPTS_MAX, Pool, unreachable};
-use crate::api::{self, Encoding, RegisterReply, RegisterRequest};
-use crate::outcome::{Error, ErrorCode, Reported};
-use crate::versioning::{RequestId, Stamp};
-use crate::world::{ClusterWorld, NodeId};
 
 /// Added to a deadline for the difference between this clock and the cluster's.
 const CLOCK_SLACK: Duration = Duration::from_secs(1);
 
-impl<W: ClusterWorld> Pool<W> {
+impl Pool {
     /// Whether the keyspace is known to be linearizable, in a cluster that takes request numbers from clients.
-    pub(in crate::client) fn numbers_writes(&self, keyspace: &str) -> bool {
+    pub(crate) fn numbers_writes(&self, keyspace: &str) -> bool {
         self.0.routes.load().numbers_writes(keyspace)
     }
 
-    pub(in crate::client) fn forget_routes(&self) {
+    pub(crate) fn forget_routes(&self) {
         self.0.is_outdated.store(true, Ordering::Relaxed);
     }
 
@@ -38,13 +37,15 @@ impl<W: ClusterWorld> Pool<W> {
         timeout: Duration,
         asked: &mut NodeId,
     ) -> Reported<api::Reply> {
-        let (shared, clock) = (&*self.0, self.0.world.clock());
+        let shared = &*self.0;
+        let clock = shared.world.clock();
         let end = clock.now() + timeout;
         let wall = clock.wall().micros.saturating_add_signed(shared.clock_offset_micros.load(Ordering::Relaxed));
         let deadline = Stamp::time_of_wall(wall.saturating_add((timeout + CLOCK_SLACK).as_micros() as u64));
         let key = request.command.key.clone();
         let mut numbered = shared.numbers.next(&key, deadline);
-        let (mut tried, mut attempt) = (Vec::new(), 0);
+        let mut tried = Vec::new();
+        let mut attempt = 0;
         let mut completed = Reported::new(Err(unreachable()), None);
         let mut silent = None;
         loop {

@@ -9,18 +9,16 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-
-use super::{Client, Pool, Versioned, malformed};
-use crate::api::{
-    ChangeReply, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, WriteOptions,
+use stormglass_api::{
+    ChangeReply, Condition, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, WriteOptions,
 };
-use crate::coordinator::{Completed, Level};
-use crate::limits;
-use crate::outcome::{Error, ErrorCode};
-pub use crate::register::Condition;
-use crate::versioning::Stamp;
-use crate::wire::ClientChange;
-use crate::world::ClusterWorld;
+use stormglass_model::limits;
+use stormglass_model::versioning::Stamp;
+use stormglass_protocol::outcome::{Error, ErrorCode, Level, Reported};
+use stormglass_protocol::wire::ClientChange;
+use stormglass_world::any::BoxFuture;
+
+use super::{Pool, Requester, Versioned, malformed};
 
 /// The result of a conditional write.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,55 +29,18 @@ pub enum Changed {
     Differs(Versioned),
 }
 
-impl<W: ClusterWorld> Client<W> {
-    /// Writes a value if the condition holds, or unconditionally if there is none. The consistency level is at least quorum.
-    ///
-    /// ```
-    /// # use stormglass_node as cluster;
-    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
-    /// # use std::time::Duration;
-    /// use cluster::client::{Changed, Condition};
-    ///
-    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
-    /// match client.put_if("leader".into(), "ada".into(), Condition::Absent, None, timeout).await.result? {
-    ///     Changed::Made(version) => println!("elected at {version}"),
-    ///     Changed::Differs(current) => println!("{:?} leads", current.value),
-    /// }
-    /// # Ok(())
-    /// # }
-    /// ```
-    pub async fn put_if(
-        &mut self,
-        key: Bytes,
-        value: Bytes,
-        condition: impl Into<Option<Condition>>,
-        level: impl Into<Option<Level>>,
-        timeout: Duration,
-    ) -> Completed<Changed> {
-        self.put_or_delete_if(key, Some(value), condition, level, timeout).await
-    }
-
-    /// Deletes a key if the condition holds.
-    pub async fn delete_if(
-        &mut self,
-        key: Bytes,
-        condition: impl Into<Option<Condition>>,
-        level: impl Into<Option<Level>>,
-        timeout: Duration,
-    ) -> Completed<Changed> {
-        self.put_or_delete_if(key, None, condition, level, timeout).await
-    }
-
+impl Requester {
     /// Conditionally writes `value`, or deletes the key if it is `None`.
-    pub async fn put_or_delete_if(
+    #[inline(never)]
+    pub fn put_or_delete_if(
         &mut self,
         key: Bytes,
         value: Option<Bytes>,
-        condition: impl Into<Option<Condition>>,
-        level: impl Into<Option<Level>>,
+        condition: Option<Condition>,
+        level: Option<Level>,
         timeout: Duration,
-    ) -> Completed<Changed> {
-        self.change((key, value), condition.into(), None, level.into(), timeout).await
+    ) -> BoxFuture<'_, Reported<Changed>> {
+        Box::pin(self.change((key, value), condition, None, level, timeout))
     }
 
     /// Whether a put or a delete must be sent as a linearizable command. Only a proposal sees the current expiry.
@@ -96,23 +57,26 @@ impl<W: ClusterWorld> Client<W> {
         context: &Bytes,
         level: Option<Level>,
         timeout: Duration,
-    ) -> Option<Completed<Stamp>> {
+    ) -> Option<Reported<Stamp>> {
         let is_required = (self.options.keeps_expiry && value.is_some()) || self.idempotency_key.is_some();
         if !context.is_empty() {
             let error =
                 Error::invalid_request("a causal context cannot be combined with a kept TTL or an idempotency key");
-            return is_required.then(|| Completed { result: Err(error.into()), report: None });
+            return is_required.then(|| Reported::new(Err(error), None));
         }
         let changed = self.change((key, value), None, None, level, timeout).await;
         if !is_required
-            && changed.result.as_ref().is_err_and(|it| it.code() == ErrorCode::UnsupportedOperation && !it.unknown)
+            && changed
+                .result
+                .as_ref()
+                .is_err_and(|error| error.code == ErrorCode::UnsupportedOperation && !error.is_unknown())
         {
             self.pool.iter().for_each(Pool::forget_routes);
             return None;
         }
         Some(changed.and_then(|changed| match changed {
             Changed::Made(version) => Ok(version),
-            Changed::Differs(_) => Err(malformed().into()),
+            Changed::Differs(_) => Err(malformed()),
         }))
     }
 
@@ -124,21 +88,21 @@ impl<W: ClusterWorld> Client<W> {
         revision: Option<u64>,
         level: Option<Level>,
         timeout: Duration,
-    ) -> Completed<Changed> {
+    ) -> Reported<Changed> {
         let checked = limits::check_key(&key).and_then(|()| value.as_deref().map_or(Ok(()), limits::check_value));
         if let Err(error) = checked {
-            return Completed { result: Err(error.into()), report: None };
+            return Reported::new(Err(error.into()), None);
         }
         let replied = if self.options != WriteOptions::default() || (revision.is_none() && self.needs_proposal(false)) {
             let command =
                 RegisterCommand { condition, ..RegisterCommand::new(key.clone(), RegisterOperation::Write(value)) };
-            self.register(command, level, timeout).await.and_then(|reply| Ok(ChangeReply::of(reply)?))
+            self.register(command, level, timeout).await.and_then(ChangeReply::of)
         } else {
             let (level, timeout_micros, keyspace) = self.common(level, timeout);
             let condition = condition.map(|condition| condition.to_wire());
             let shape = revision;
             let change = ClientChange { key: key.clone(), value, level, timeout_micros, keyspace, condition, shape };
-            self.call(Box::new(change), timeout).await
+            self.execute(Box::new(change), timeout).await
         };
         replied.map(|reply| match reply {
             ChangeReply::Applied(written) => Changed::Made(self.note_write(&key, written)),
@@ -156,11 +120,11 @@ impl<W: ClusterWorld> Client<W> {
         command: RegisterCommand,
         level: Option<Level>,
         timeout: Duration,
-    ) -> Completed<RegisterReply> {
+    ) -> Reported<RegisterReply> {
         let (level, _, keyspace) = self.common(level, timeout);
         let command =
             RegisterCommand { options: self.options, idempotency_key: self.idempotency_key.take(), ..command };
         let request = RegisterRequest { keyspace, level, command };
-        self.call(Box::new(request), timeout).await
+        self.execute(Box::new(request), timeout).await
     }
 }

@@ -8,20 +8,20 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::WallTime;
+use stormglass_api::{Encoding, Page, PageRow, ReadPage};
+use stormglass_model::documents::{DocumentError, Refinement};
+use stormglass_model::limits::MAX_SCAN_ROWS;
+use stormglass_model::order::Order;
+use stormglass_model::versioning::Stamp;
+use stormglass_protocol::outcome::{Error, ErrorCode, Level, Reported};
+use stormglass_protocol::wire::{IndexQuery, QueryCost};
+use stormglass_world::WallTime;
+use stormglass_world::any::BoxFuture;
 
 use super::reads::wall_time;
-use super::{Client, Wanted};
-use crate::api::{Encoding, Page, PageRow, ReadPage};
-use crate::documents::{DocumentError, Refinement};
-use crate::limits::MAX_SCAN_ROWS;
-use crate::order::Order;
-use crate::outcome::{Error, ErrorCode, Level, Reported};
-use crate::versioning::Stamp;
-use crate::wire::{IndexQuery, QueryCost};
-use crate::world::ClusterWorld;
+use super::{Requester, Wanted};
 
-/// What [`Client::search`] reads.
+/// The rows that a scan or a query reads.
 #[derive(Debug, Clone, Default)]
 pub struct Search {
     range: (Bytes, Bytes),
@@ -41,7 +41,7 @@ impl Search {
         Self { index: Some(wanted), ..Self::default() }
     }
 
-    /// The items of a table between two positions in one of its indexes (see [`crate::tables::position`]).
+    /// The items of a table between two positions in one of its indexes (see [`stormglass_model::tables::position`]).
     #[doc(hidden)]
     pub fn positions(index: &str, from: Bytes, until: Bytes) -> Self {
         Self { range: (from, until), ..Self::index(Wanted { on: index.to_string(), ..Wanted::default() }) }
@@ -100,38 +100,34 @@ impl Rows {
     }
 }
 
-impl<W: ClusterWorld> Client<W> {
+impl Requester {
     /// Returns up to `limit` rows. `after` is empty for the first page, and then the `next` of the previous one.
-    ///
-    /// Each row is what a read of its key would return at this level. Pages share no snapshot: a document whose indexed value changes
-    /// between pages may appear twice or not at all.
-    ///
-    /// ```
-    /// # use stormglass_node as cluster;
-    /// # use cluster::{client::Client, outcome::Error, world::ClusterWorld};
-    /// # use std::time::Duration;
-    /// use cluster::client::{Search, Wanted};
-    ///
-    /// # async fn example<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<(), Error> {
-    /// let oldest = Search::index(Wanted { on: "age".to_string(), ..Wanted::default() }).descending(true);
-    /// let page = client.search(&oldest, Default::default(), 10, None, timeout).await.result?;
-    /// println!("{} documents", page.rows.len());
-    /// # Ok(())
-    /// # }
-    /// ```
-    pub async fn search(
-        &mut self,
-        search: &Search,
+    #[inline(never)]
+    pub fn search<'a>(
+        &'a mut self,
+        search: &'a Search,
         after: Bytes,
         limit: usize,
-        level: impl Into<Option<Level>>,
+        level: Option<Level>,
         timeout: Duration,
-    ) -> Reported<Rows> {
-        self.search_in(Encoding::Typed, (search, after, limit), level.into(), timeout).await
+    ) -> BoxFuture<'a, Reported<Rows>> {
+        Box::pin(self.search_in(Encoding::Typed, (search, after, limit), level, timeout))
     }
 
-    /// Like [`Client::search`]. The released encoding has no versions, and saves a round trip with an older node.
-    pub(crate) async fn search_in(
+    /// Like [`Requester::search`], without the versions of the rows. That saves a round trip with an older node.
+    #[inline(never)]
+    pub fn search_unversioned<'a>(
+        &'a mut self,
+        search: &'a Search,
+        after: Bytes,
+        limit: usize,
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Reported<Rows>> {
+        Box::pin(self.search_in(Encoding::Released, (search, after, limit), level, timeout))
+    }
+
+    async fn search_in(
         &mut self,
         encoding: Encoding,
         (search, after, limit): (&Search, Bytes, usize),
@@ -146,7 +142,7 @@ impl<W: ClusterWorld> Client<W> {
             let page = self.read_page(request, encoding, timeout).await.map(Rows::of);
             let rows = page.result.as_ref().map_or(&[][..], |found| &found.rows);
             examined += rows.len();
-            let is_match = Vec::from_iter(rows.iter().map(|row| refinement.matches(&row.value)));
+            let is_match: Vec<bool> = rows.iter().map(|row| refinement.matches(&row.value)).collect();
             match (0..is_match.len()).filter(|place| is_match[*place]).nth(limit) {
                 // Only a node can make a cursor, so ask for a page that ends before the first surplus match.
                 Some(surplus) => wanted = surplus,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::WallTime;
 
-use crate::api::{Encoding, malformed};
+use crate::api::malformed;
 use crate::client::{Client, Entry, Found, Row, Rows, Search, Values, Wanted};
 use crate::coordinator::Page;
 use crate::documents::Refinement;
@@ -17,20 +17,26 @@ use crate::world::ClusterWorld;
 
 /// The expiry times of the values in the last reply.
 #[derive(Default)]
-pub(crate) struct LastExpiries(BTreeMap<Bytes, WallTime>);
+pub(super) struct LastExpiries {
+    /// The number of the request that returned them. Any later request voids them.
+    request: u64,
+    times: BTreeMap<Bytes, WallTime>,
+}
 
 impl LastExpiries {
-    pub(crate) fn clear(&mut self) {
-        self.0.clear();
+    fn note(&mut self, key: &Bytes, expires: Option<WallTime>) {
+        if let Some(time) = expires {
+            self.times.insert(key.clone(), time);
+        }
     }
 
     fn of_entry(&mut self, key: &Bytes, entry: Entry) -> Values {
-        self.0.extend(entry.expires.map(|time| (key.clone(), time)));
+        self.note(key, entry.expires);
         entry.into()
     }
 
     fn of_rows(&mut self, rows: Vec<Row>) -> Vec<(Bytes, Bytes)> {
-        self.0.extend(rows.iter().filter_map(|row| row.expires.map(|time| (row.key.clone(), time))));
+        rows.iter().for_each(|row| self.note(&row.key, row.expires));
         rows.into_iter().map(|row| (row.key, row.value)).collect()
     }
 }
@@ -44,7 +50,16 @@ impl From<Entry> for Values {
 impl<W: ClusterWorld> Client<W> {
     /// When the value of `key` that the last `get`, `get_all`, `get_batch`, `scan` or `query` returned expires; `None` if it does not.
     pub fn expiry_of(&self, key: &[u8]) -> Option<WallTime> {
-        self.last_expiries.0.get(key).copied()
+        let LastExpiries { request, times } = &self.last_expiries;
+        times.get(key).copied().filter(|_| *request == self.requester.last_request())
+    }
+
+    fn expiries(&mut self) -> &mut LastExpiries {
+        let request = self.requester.last_request();
+        if self.last_expiries.request != request {
+            self.last_expiries = LastExpiries { request, times: BTreeMap::new() };
+        }
+        &mut self.last_expiries
     }
 
     /// Reads all siblings (concurrent values) of a key, with their causal context. See [`Client::read`].
@@ -54,7 +69,7 @@ impl<W: ClusterWorld> Client<W> {
         level: impl Into<Option<Level>>,
         timeout: Duration,
     ) -> Completed<Values> {
-        self.read(key.clone(), level, timeout).await.map(|entry| self.last_expiries.of_entry(&key, entry)).into()
+        self.read(key.clone(), level, timeout).await.map(|entry| self.expiries().of_entry(&key, entry)).into()
     }
 
     /// Reads several keys. See [`Client::read_batch`].
@@ -69,7 +84,7 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Result<Vec<Result<Values, Failure>>, Failure> {
         let entries = self.read_batch(keys, level, timeout).await?;
-        Ok(keys.iter().zip(entries).map(|(key, entry)| Ok(self.last_expiries.of_entry(key, entry?))).collect())
+        Ok(keys.iter().zip(entries).map(|(key, entry)| Ok(self.expiries().of_entry(key, entry?))).collect())
     }
 
     /// Reads a page of keys. See [`Client::read_range`].
@@ -82,9 +97,10 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<Page> {
         let page = self
-            .search_in(Encoding::Released, (&Search::keys(from, until), Bytes::new(), limit), level.into(), timeout)
+            .requester
+            .search_unversioned(&Search::keys(from, until), Bytes::new(), limit, level.into(), timeout)
             .await;
-        page.map(|Rows { rows, next, .. }| Page { rows: self.last_expiries.of_rows(rows), next }).into()
+        page.map(|Rows { rows, next, .. }| Page { rows: self.expiries().of_rows(rows), next }).into()
     }
 
     /// Queries an index. See [`Client::search`].
@@ -109,9 +125,9 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<Found> {
         let search = Search::index(wanted.clone()).refined(refinement.clone());
-        let page = self.search_in(Encoding::Released, (&search, after, limit), level.into(), timeout).await;
+        let page = self.requester.search_unversioned(&search, after, limit, level.into(), timeout).await;
         let found = |Rows { rows, next, cost, .. }| {
-            Ok(Found { documents: self.last_expiries.of_rows(rows), next, cost: cost.ok_or_else(malformed)? })
+            Ok(Found { documents: self.expiries().of_rows(rows), next, cost: cost.ok_or_else(malformed)? })
         };
         page.and_then(found).into()
     }

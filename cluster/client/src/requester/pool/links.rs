@@ -6,10 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stormglass_protocol::message::EncodedReply;
+use stormglass_protocol::rpc::DUPLICATES_WINDOW;
 use tokio::sync::oneshot;
-
-use crate::message::EncodedReply;
-use crate::rpc::DUPLICATES_WINDOW;
 
 /// A node that has been down for this many checks is probed only at every that many.
 const SLOW_PROBING: u32 = 10;

@@ -1,9 +1,9 @@
 //! A pipelined connection to a whole cluster, which many clients share.
 //!
 //! ```text
-//!   Client ─┐                         ┌─▶ n1   any number of requests in flight on one connection
-//!   Client ─┼─▶ Pool ─▶ routes.rs ────┼─▶ n2   a node that is down or refuses: the next one
-//!   Client ─┘           links.rs      └─▶ n3
+//!   Requester ─┐                         ┌─▶ n1   any number of requests in flight on one connection
+//!   Requester ─┼─▶ Pool ─▶ routes.rs ────┼─▶ n2   a node that is down or refuses: the next one
+//!   Requester ─┘           links.rs      └─▶ n3
 //! ```
 //!
 //! A request goes to another node only if that is safe: it is a read, the node has said that it was not applied, or it has an
@@ -21,20 +21,20 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
-use engine::world::{Clock, TaskHandle, Tasks, probe};
+use stormglass_api::{self as api, Access, Encoding};
+use stormglass_metadata::command;
+use stormglass_protocol::message::{EncodedReply, EncodedRequest, Header, Message};
+use stormglass_protocol::outcome::{Error, ErrorCode, Reported};
+use stormglass_protocol::rpc::RequestNumbers;
+use stormglass_world::any::AnyTaskHandle;
+use stormglass_world::{AnyClusterWorld, Clock, ClusterWorld, Network, NodeId, Peer, TaskHandle, Tasks, World, probe};
 use tokio::sync::Notify;
 
 use self::links::Link;
 use self::routes::Routes;
+use super::Requester;
+
 pub(super) use self::routes::placement_of;
-use super::Client;
-use crate::api::{self, Encoding};
-use crate::context::Access;
-use crate::message::{EncodedReply, EncodedRequest, Header, Message};
-use crate::metadata::command;
-use crate::outcome::{Error, ErrorCode, Reported};
-use crate::rpc::RequestNumbers;
-use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// A node is down after three of these without a frame, and so after 300 to 450 ms.
 const CHECK_INTERVAL: Duration = Duration::from_millis(150);
@@ -50,28 +50,13 @@ const SMALL_BYTES_MAX: usize = 8 << 10;
 
 /// Connections to the nodes of a cluster. Clones share them.
 ///
-/// Each [`Client`] of a pool is a cheap session with one request in flight. The pool sends it to a replica of its key, and avoids nodes
-/// that do not answer. `cluster/docs/rust-client.md` is a guide.
-///
-/// ```no_run
-/// # use stormglass_node as cluster;
-/// use std::time::Duration;
-///
-/// use cluster::client::Pool;
-/// use cluster::world::real::RealClusterWorld;
-///
-/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
-/// let (world, node) = RealClusterWorld::connect("127.0.0.1:7101").await?;
-/// let pool = Pool::new(world, node, &[]);
-/// let mut client = pool.client().in_keyspace("people");
-/// client.put("ada".into(), "{}".into(), None, Duration::from_secs(5)).await.result?;
-/// # Ok(())
-/// # }
-/// ```
-pub struct Pool<W: ClusterWorld>(Arc<Shared<W>>);
+/// Each [`Requester`] of a pool is a cheap session with one request in flight. The pool sends it to a replica of its key, and avoids nodes
+/// that do not answer.
+#[derive(Clone)]
+pub struct Pool(Arc<Shared>);
 
-struct Shared<W: ClusterWorld> {
-    world: W,
+struct Shared {
+    world: AnyClusterWorld,
     seeds: Vec<NodeId>,
     routes: ArcSwap<Routes>,
     links: Mutex<BTreeMap<NodeId, Link>>,
@@ -89,22 +74,16 @@ struct Shared<W: ClusterWorld> {
     numbers: Arc<RequestNumbers>,
     /// The cluster's time minus this machine's, once a node has told it.
     clock_offset_micros: AtomicI64,
-    task: Mutex<Option<<W::Tasks as Tasks>::Handle<()>>>,
+    task: Mutex<Option<AnyTaskHandle<()>>>,
 }
 
 /// Takes a request out of its link, also when the caller gives up.
-struct Sent<'a, W: ClusterWorld>(&'a Shared<W>, NodeId, u64);
+struct Sent<'a>(&'a Shared, NodeId, u64);
 
-impl<W: ClusterWorld> Clone for Pool<W> {
-    fn clone(&self) -> Self {
-        Self(self.0.clone())
-    }
-}
-
-impl<W: ClusterWorld> Pool<W> {
+impl Pool {
     /// A pool that starts with `seed` and `other_seeds`, which the world's network must know, and then finds the other nodes of their data
     /// centres. It receives all frames of that network, so no other client may use it.
-    pub fn new(world: W, seed: NodeId, other_seeds: &[NodeId]) -> Self {
+    pub fn new(world: AnyClusterWorld, seed: NodeId, other_seeds: &[NodeId]) -> Self {
         let seeds = [&[seed], other_seeds].concat();
         let shared = Arc::new(Shared {
             world: world.clone(),
@@ -117,7 +96,7 @@ impl<W: ClusterWorld> Pool<W> {
             turn: AtomicUsize::new(0),
             epoch: AtomicU64::new(0),
             is_outdated: AtomicBool::new(true),
-            numbers: Arc::new(RequestNumbers::of_client(crate::rpc::new_origin(&world))),
+            numbers: Arc::new(RequestNumbers::of_client(stormglass_protocol::rpc::new_origin(&world))),
             clock_offset_micros: AtomicI64::new(0),
             task: Mutex::default(),
         });
@@ -126,9 +105,9 @@ impl<W: ClusterWorld> Pool<W> {
         Self(shared)
     }
 
-    /// A new session. [`Client::ask_node`] has no effect on it, and requests about one node, such as its status, go to any.
-    pub fn client(&self) -> Client<W> {
-        Client { pool: Some(self.clone()), ..Client::new(self.0.world.clone(), self.0.seeds[0]) }
+    /// A new session. [`Requester::ask_node`] has no effect on it, and requests about one node, such as its status, go to any.
+    pub fn requester(&self) -> Requester {
+        Requester { pool: Some(self.clone()), ..Requester::new(self.0.world.clone(), self.0.seeds[0]) }
     }
 
     /// Waits for the reply without a timeout. `asked` is kept at the node that has the request.
@@ -145,7 +124,7 @@ impl<W: ClusterWorld> Pool<W> {
                     && request.command.idempotency_key.is_none()
                     && self.numbers_writes(&request.keyspace) =>
             {
-                let timeout = Duration::from_micros(timeout_micros.min(crate::limits::MAX_TIMEOUT_MICROS));
+                let timeout = Duration::from_micros(timeout_micros.min(stormglass_model::limits::MAX_TIMEOUT_MICROS));
                 Box::pin(self.execute_numbered(*request, timeout, asked)).await
             }
             request => self.execute_as_given(kind, request, timeout_micros, asked).await,
@@ -210,7 +189,7 @@ fn unreachable() -> Error {
     Error::not_applied(ErrorCode::Unavailable, "no node of the cluster answers; check the nodes and the network")
 }
 
-impl<W: ClusterWorld> Shared<W> {
+impl Shared {
     fn links(&self) -> MutexGuard<'_, BTreeMap<NodeId, Link>> {
         self.links.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -292,11 +271,11 @@ impl<W: ClusterWorld> Shared<W> {
 
     /// Reads the placement. Without the grant for it, requests keep going to the seeds in turn.
     async fn refresh(self: Arc<Self>) -> bool {
-        let metadata = match Box::pin(Pool(self.clone()).client().topology(REFRESH_INTERVAL, true)).await {
+        let metadata = match Pool(self.clone()).requester().topology(REFRESH_INTERVAL, true).await {
             Ok(metadata) => metadata,
-            Err(failure) => {
-                self.is_outdated.fetch_or(!failure.code().is_caller_error(), Ordering::Relaxed);
-                return failure.code() != ErrorCode::PermissionDenied;
+            Err(error) => {
+                self.is_outdated.fetch_or(!error.code.is_caller_error(), Ordering::Relaxed);
+                return error.code != ErrorCode::PermissionDenied;
             }
         };
         let routes = Routes::of(&metadata, &self.seeds, &self.routes.load().nodes);
@@ -313,8 +292,9 @@ impl<W: ClusterWorld> Shared<W> {
 }
 
 /// Receives replies, watches the nodes and keeps the routes current, until the pool is dropped.
-async fn maintain<W: ClusterWorld>(world: W, pool: Weak<Shared<W>>) {
-    let (clock, receiver) = (world.clock(), pool.clone());
+async fn maintain(world: AnyClusterWorld, pool: Weak<Shared>) {
+    let clock = world.clock();
+    let receiver = pool.clone();
     let receiving = world.network().deliver_to(move |from, frame| {
         receiver.upgrade().into_iter().zip([frame]).for_each(|(pool, frame)| pool.receive(from, frame));
     });
@@ -343,7 +323,7 @@ async fn maintain<W: ClusterWorld>(world: W, pool: Weak<Shared<W>>) {
     }
 }
 
-impl<W: ClusterWorld> Drop for Sent<'_, W> {
+impl Drop for Sent<'_> {
     fn drop(&mut self) {
         let Self(pool, node, number) = self;
         let has_made_space = pool.links().get_mut(node).is_some_and(|link| link.end(*number));
@@ -353,7 +333,7 @@ impl<W: ClusterWorld> Drop for Sent<'_, W> {
     }
 }
 
-impl<W: ClusterWorld> Drop for Shared<W> {
+impl Drop for Shared {
     fn drop(&mut self) {
         self.task.get_mut().unwrap_or_else(PoisonError::into_inner).iter().for_each(TaskHandle::cancel);
     }

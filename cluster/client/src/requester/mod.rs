@@ -1,0 +1,347 @@
+//! Builds requests and reads their replies, for both public clients: one request in flight, and an explicit outcome for each.
+//!
+//! ```text
+//!   request 41 ──▶ node        reply 41 ──▶ Ok | NotApplied | Unknown        timeout ──▶ Unknown
+//! ```
+//!
+//! A requester of one node never retries. One of a [`Pool`] does when that is safe, which includes every write of one linearizable key.
+//! Late replies to timed-out requests are dropped. A request without a consistency level uses the keyspace's default.
+//!
+//! The body of an `async fn` is compiled in every crate that awaits it, so public methods return boxed futures and are never inlined.
+
+mod batch;
+mod cells;
+mod changes;
+mod documents;
+mod feed;
+mod maintenance;
+mod pool;
+mod queries;
+mod reads;
+mod search;
+mod session;
+mod system;
+mod topology;
+mod transactions;
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use stormglass_api::{self as api, Encoding, NodeStatus, Put, Rpc, WriteOptions, WriteReply, malformed};
+use stormglass_metadata::{Answer, command};
+use stormglass_model::limits;
+use stormglass_model::versioning::{Expiry, Stamp};
+use stormglass_protocol::message::{Header, Message};
+use stormglass_protocol::outcome::{Error, ErrorCode, Level, Reported};
+use stormglass_protocol::wire::{self, BackupState, HotState, RepairState};
+use stormglass_world::any::BoxFuture;
+use stormglass_world::{AnyClusterWorld, Clock, ClusterWorld, Network, NodeId, Peer, World};
+
+pub use batch::{BatchPut, Written};
+pub use cells::{Cell, CellPage};
+pub use changes::Changed;
+pub use documents::Patched;
+pub use feed::{BuildProgress, Events, Start, Watch};
+pub use pool::Pool;
+pub use queries::Wanted;
+pub use reads::Entry;
+pub use search::{Row, Rows, Search};
+pub(crate) use session::Session;
+pub use transactions::{Item, ItemResult, Transacted, Transaction};
+
+/// A value with the version it was read at.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Versioned {
+    /// The value; `None` when the key has none.
+    pub value: Option<Bytes>,
+    /// The version read. A tombstone has a version; a key that was never written has none.
+    pub version: Option<Stamp>,
+}
+
+/// A node in this process, which is reached without the network.
+pub trait LocalNode: Send + Sync {
+    /// Runs the request that has this number.
+    fn execute(&self, number: u64, request: api::Request, timeout_micros: u64) -> BoxFuture<'_, Reported<api::Reply>>;
+}
+
+/// Sends one request at a time to a node, or through a pool.
+pub struct Requester {
+    world: AnyClusterWorld,
+    node: NodeId,
+    /// Set if the network is bypassed.
+    local: Option<Box<dyn LocalNode>>,
+    /// The pool that chooses the node, if any.
+    pool: Option<Pool>,
+    last_request: u64,
+    /// Empty for the default keyspace.
+    keyspace: String,
+    /// `None` if session guarantees are disabled.
+    session: Option<Session>,
+    /// Added to the coordinator's timeout to allow for the round trip.
+    patience: Duration,
+    /// Schema warnings from the last reply.
+    warnings: Vec<String>,
+    /// The revision in which the last document was served.
+    revision: u64,
+    /// What writes state.
+    options: WriteOptions,
+    /// For the next write.
+    idempotency_key: Option<Bytes>,
+}
+
+impl Requester {
+    /// A client that sends its requests to `node`.
+    pub fn new(world: AnyClusterWorld, node: NodeId) -> Self {
+        Self {
+            world,
+            node,
+            local: None,
+            pool: None,
+            last_request: 0,
+            keyspace: String::new(),
+            session: Some(Session::default()),
+            patience: Duration::from_millis(500),
+            warnings: Vec::new(),
+            revision: 0,
+            options: WriteOptions::default(),
+            idempotency_key: None,
+        }
+    }
+
+    /// A requester of `node`, which runs in this process.
+    pub fn local(world: AnyClusterWorld, node: NodeId, local: Box<dyn LocalNode>) -> Self {
+        Self { local: Some(local), ..Self::new(world, node) }
+    }
+
+    /// The world that it runs in.
+    pub fn world(&self) -> &AnyClusterWorld {
+        &self.world
+    }
+
+    /// The number of requests so far.
+    pub fn last_request(&self) -> u64 {
+        self.last_request
+    }
+
+    /// How much longer than the coordinator's timeout to wait for its answer (500 ms unless set).
+    pub fn with_patience(mut self, patience: Duration) -> Self {
+        self.patience = patience;
+        self
+    }
+
+    /// Disables session guarantees: a read below quorum may return an older version than this client has already read or written.
+    /// By default the client tracks the versions of the last 10,000 keys.
+    pub fn without_session(mut self) -> Self {
+        self.session = None;
+        self
+    }
+
+    /// Uses the named keyspace instead of the default keyspace.
+    pub fn in_keyspace(mut self, name: impl Into<String>) -> Self {
+        self.keyspace = name.into();
+        self
+    }
+
+    /// Sets the expiry of this client's later puts, patches and increments. With `None`, a put never expires, and a patch or an increment
+    /// keeps the key's expiry. Needs cluster version 3.
+    pub fn set_expiry(&mut self, expiry: Option<Expiry>) {
+        self.options.expiry = expiry;
+    }
+
+    /// Lets this client's later writes leave the expiry of an existing value as it is. The expiry of [`Requester::set_expiry`] then applies
+    /// only when the key has no value. Needs a linearizable keyspace and cluster version 4.
+    pub fn set_keeps_expiry(&mut self, keeps_expiry: bool) {
+        self.options.keeps_expiry = keeps_expiry;
+    }
+
+    /// Sends the next requests to `node`.
+    pub fn ask_node(&mut self, node: NodeId) {
+        self.node = node;
+    }
+
+    /// Writes a value that replaces the siblings covered by `context`. Concurrent values remain as siblings.
+    #[inline(never)]
+    pub fn put_knowing(
+        &mut self,
+        key: Bytes,
+        value: Bytes,
+        context: Bytes,
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Reported<Stamp>> {
+        Box::pin(async move {
+            if let Err(error) = limits::check_key(&key).and_then(|()| limits::check_value(&value)) {
+                return Reported::new(Err(error.into()), None);
+            }
+            if self.needs_proposal(self.options.keeps_expiry)
+                && let Some(written) =
+                    Box::pin(self.write_by_proposal((key.clone(), Some(value.clone())), &context, level, timeout)).await
+            {
+                return written;
+            }
+            let (level, timeout_micros, keyspace) = self.common(level, timeout);
+            let token = self.token(&key);
+            let known = key.clone();
+            let message = wire::ClientPut { key, value, level, timeout_micros, token, keyspace, context };
+            self.execute(Put { message, options: self.options }, timeout)
+                .await
+                .map(|written| self.note_write(&known, written))
+        })
+    }
+
+    /// Deletes the siblings covered by `context`.
+    #[inline(never)]
+    pub fn delete_knowing(
+        &mut self,
+        key: Bytes,
+        context: Bytes,
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Reported<Stamp>> {
+        Box::pin(async move {
+            if let Err(error) = limits::check_key(&key) {
+                return Reported::new(Err(error.into()), None);
+            }
+            if self.needs_proposal(false)
+                && let Some(deleted) =
+                    Box::pin(self.write_by_proposal((key.clone(), None), &context, level, timeout)).await
+            {
+                return deleted;
+            }
+            let (level, timeout_micros, keyspace) = self.common(level, timeout);
+            let token = self.token(&key);
+            let known = key.clone();
+            let delete = wire::ClientDelete { key, level, timeout_micros, token, keyspace, context };
+            self.execute(delete, timeout).await.map(|deleted| self.note_write(&known, deleted))
+        })
+    }
+
+    /// Returns the node's status as name-value pairs, in the order the node reports them.
+    #[inline(never)]
+    pub fn status(&mut self, timeout: Duration) -> BoxFuture<'_, Result<Vec<(String, String)>, Error>> {
+        Box::pin(self.facts(NodeStatus { probe_micros: 0 }, timeout))
+    }
+
+    /// Like `status`, and also checks whether the node can write at the default consistency level. `can_write` is `yes` or `no`; if `no`,
+    /// `cannot_write_reason` says why. The node waits up to `timeout` for the other replicas.
+    #[inline(never)]
+    pub fn health(&mut self, timeout: Duration) -> BoxFuture<'_, Result<Vec<(String, String)>, Error>> {
+        Box::pin(self.facts(NodeStatus { probe_micros: micros(timeout) }, timeout))
+    }
+
+    async fn facts(&mut self, request: NodeStatus, timeout: Duration) -> Result<Vec<(String, String)>, Error> {
+        let facts = self.execute(request, timeout).await.result?;
+        Ok(facts.into_iter().map(|fact| (fact.name, fact.value)).collect())
+    }
+
+    /// Sends a read or change request to the metadata Raft group.
+    #[inline(never)]
+    pub fn administer(&mut self, request: command::Request, timeout: Duration) -> BoxFuture<'_, Result<Answer, Error>> {
+        Box::pin(async move { self.execute(Box::new(request), timeout).await.result })
+    }
+
+    /// Starts a backup of the node with this number and returns the backup status. Number 0 only returns the status.
+    #[inline(never)]
+    pub fn backup(&mut self, number: u32, timeout: Duration) -> BoxFuture<'_, Result<BackupState, Error>> {
+        Box::pin(async move { self.execute(wire::ClientBackup { number }, timeout).await.result })
+    }
+
+    /// Sends one step of a cluster backup.
+    #[inline(never)]
+    pub fn backup_step(
+        &mut self,
+        request: api::BackupRequest,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<(api::BackupReply, BackupState), Error>> {
+        Box::pin(async move { self.execute(Box::new(request), timeout).await.result })
+    }
+
+    /// Returns the node's repair status. With `begin`, first starts an unthrottled repair of all partitions that the node leads.
+    #[inline(never)]
+    pub fn repair(&mut self, begin: bool, timeout: Duration) -> BoxFuture<'_, Result<RepairState, Error>> {
+        Box::pin(async move { self.execute(wire::ClientRepair { begin }, timeout).await.result })
+    }
+
+    /// Returns the node's hot keys and partitions.
+    #[inline(never)]
+    pub fn hot(&mut self, timeout: Duration) -> BoxFuture<'_, Result<HotState, Error>> {
+        Box::pin(async move { self.execute(wire::ClientHot {}, timeout).await.result })
+    }
+
+    /// Takes the schema validation warnings for the last document written.
+    pub fn take_warnings(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.warnings)
+    }
+
+    fn token(&self, key: &Bytes) -> Option<wire::Version> {
+        self.session.as_ref()?.token(key).map(Into::into)
+    }
+
+    fn note(&mut self, key: &Bytes, version: Option<Stamp>) {
+        if let Some(session) = &mut self.session {
+            session.note(key, version);
+        }
+    }
+
+    /// Records an applied write in the session, and returns its version.
+    fn note_write(&mut self, key: &Bytes, WriteReply { version, warnings }: WriteReply) -> Stamp {
+        self.note(key, Some(version));
+        self.warnings = warnings;
+        version
+    }
+
+    /// The fields common to all key requests: consistency level, timeout in microseconds, keyspace.
+    fn common(&self, level: Option<Level>, timeout: Duration) -> (u32, u64, String) {
+        (level.map_or(Level::OF_KEYSPACE, Level::to_wire), micros(timeout), self.keyspace.clone())
+    }
+
+    /// Sends one request and waits for its reply.
+    async fn execute<R: Rpc>(&mut self, request: R, timeout: Duration) -> Reported<R::Reply> {
+        self.exchange(R::KIND, request.into(), timeout).await.and_then(R::from_reply)
+    }
+
+    async fn exchange(&mut self, kind: api::Kind, request: api::Request, timeout: Duration) -> Reported<api::Reply> {
+        self.last_request += 1;
+        self.warnings.clear();
+        let clock = self.world.clock();
+        let deadline = clock.sleep_until(clock.now() + timeout + self.patience);
+        tokio::pin!(deadline);
+        let mut asked = self.node;
+        tokio::select! {
+            biased;
+            reply = self.reply(kind, request, micros(timeout), &mut asked) => return reply,
+            () = &mut deadline => {}
+        }
+        Reported::new(Err(Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {asked}"))), None)
+    }
+
+    async fn reply(
+        &self,
+        kind: api::Kind,
+        request: api::Request,
+        timeout_micros: u64,
+        asked: &mut NodeId,
+    ) -> Reported<api::Reply> {
+        if let Some(pool) = &self.pool {
+            return pool.execute(kind, request, timeout_micros, asked).await;
+        }
+        let number = self.last_request;
+        if let Some(node) = &self.local {
+            return node.execute(number, request, timeout_micros).await;
+        }
+        let request = request.encode(Encoding::Released, timeout_micros);
+        let sent = Encoding::of(&request);
+        self.world.network().send(Peer::Node(self.node), Message::Request(request).encode(Header::new(number, (0, 0))));
+        loop {
+            let (from, frame) = self.world.network().recv().await;
+            let Ok((header, Message::Reply(reply))) = Message::decode(frame) else { continue };
+            if from == Peer::Node(self.node) && header.request == number {
+                return api::Reply::decode(kind, sent, reply);
+            }
+        }
+    }
+}
+
+fn micros(timeout: Duration) -> u64 {
+    u64::try_from(timeout.as_micros()).unwrap_or(u64::MAX).max(1)
+}

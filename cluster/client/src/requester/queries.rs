@@ -1,0 +1,89 @@
+//! Secondary index queries in keyspaces created with `--kind document`.
+//!
+//! ```text
+//!   Wanted { on: "address.city", equals: "\"London\"" } ─▶ page of documents, and where the next one begins
+//! ```
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use stormglass_api::{IndexStatus, MigrationReport, MigrationReportRequest};
+use stormglass_model::documents::Refinement;
+use stormglass_model::limits::MAX_SCAN_ROWS;
+use stormglass_protocol::outcome::{Error, Level};
+use stormglass_protocol::wire::{IndexState, MigrationState};
+use stormglass_world::any::BoxFuture;
+
+use super::{Requester, Search};
+
+/// An index query. Values are JSON.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Wanted {
+    /// The name of an index, or the path that it is on.
+    pub on: String,
+    /// Matches exactly this value.
+    pub equals: Option<String>,
+    /// The inclusive lower bound. Only values of the same type match. Requires a range index.
+    pub from: Option<String>,
+    /// The exclusive upper bound.
+    pub until: Option<String>,
+}
+
+impl Requester {
+    /// Counts the documents that a query finds and that meet the filters. It reads them all; `timeout` applies to each page.
+    #[inline(never)]
+    pub fn count<'a>(
+        &'a mut self,
+        (wanted, refinement): (&'a Wanted, &'a Refinement),
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<u64, Error>> {
+        Box::pin(async move {
+            let search = Search::index(wanted.clone());
+            let mut next = Some(Bytes::new());
+            let mut count = 0;
+            while let Some(after) = next {
+                let page = self.search_unversioned(&search, after, MAX_SCAN_ROWS, level, timeout).await.result?;
+                count += page.rows.iter().filter(|row| refinement.matches(&row.value)).count() as u64;
+                next = page.next;
+            }
+            Ok(count)
+        })
+    }
+
+    /// Returns the node's progress on the keyspace's active migration, if there is one.
+    #[inline(never)]
+    pub fn migration<'a>(
+        &'a mut self,
+        keyspace: &'a str,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Option<MigrationState>, Error>> {
+        Box::pin(
+            async move { Ok(self.execute(IndexStatus { keyspace: keyspace.to_string() }, timeout).await.result?.1) },
+        )
+    }
+
+    /// Returns the keyspace's schema versions, and the documents that this node's backfill could not convert.
+    #[inline(never)]
+    pub fn migration_report<'a>(
+        &'a mut self,
+        keyspace: &'a str,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<MigrationReport, Error>> {
+        Box::pin(async move {
+            self.execute(MigrationReportRequest { keyspace: keyspace.to_string() }, timeout).await.result
+        })
+    }
+
+    /// Returns the status of a keyspace's indexes on the node.
+    #[inline(never)]
+    pub fn indexes<'a>(
+        &'a mut self,
+        keyspace: &'a str,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Vec<IndexState>, Error>> {
+        Box::pin(
+            async move { Ok(self.execute(IndexStatus { keyspace: keyspace.to_string() }, timeout).await.result?.0) },
+        )
+    }
+}

@@ -1,0 +1,42 @@
+//! Reads the part of the metadata that says where data lives.
+//!
+//! It takes several requests, so a concurrent change may show in some documents only.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use stormglass_metadata::command::Request;
+use stormglass_metadata::{Answer, Metadata, PLACEMENT_PREFIX, TARGETS};
+use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_world::any::BoxFuture;
+
+use super::{Requester, malformed};
+
+const PREFIXES: [&str; 8] =
+    ["cluster", "rules", "member/", TARGETS, PLACEMENT_PREFIX, "keyspace/", "balance", "weight/"];
+
+impl Requester {
+    /// Members, placement, keyspaces and weights. With `is_stale` the node answers without contacting the metadata leader.
+    #[inline(never)]
+    pub fn topology(&mut self, timeout: Duration, is_stale: bool) -> BoxFuture<'_, Result<Metadata, Error>> {
+        Box::pin(async move {
+            let mut all = BTreeMap::new();
+            for prefix in PREFIXES {
+                let mut after = String::new();
+                loop {
+                    // Only the first read goes to the leader.
+                    let stale = is_stale || !all.is_empty();
+                    let read = Request::Read { prefix: prefix.to_string(), after, stale };
+                    let Answer::Documents { documents, .. } = self.administer(read, timeout).await? else {
+                        return Err(malformed());
+                    };
+                    let Some(last) = documents.keys().next_back().cloned() else { break };
+                    all.extend(documents);
+                    after = last;
+                }
+            }
+            Metadata::told(all)
+                .map_err(|error| Error::not_applied(ErrorCode::Internal, format!("{error}; upgrade this client")))
+        })
+    }
+}
