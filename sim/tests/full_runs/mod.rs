@@ -18,12 +18,15 @@
 //!   amplification  the model's write and space amplification match the engine's
 //!   cap            the runs of the CAP report do not depend on the number of jobs
 //!   predictions    write stalls that the model predicts occur on a real node with a slow disk
+//!   compaction_model, consensus, replica_sets   models that run without a cluster
 //! ```
 //!
-//! These are not unit tests, because those would build the engine and the cluster for the simulator a second time.
+//! These are not unit tests, because those are not optimised.
 
 mod amplification;
 mod cap;
+mod compaction_model;
+mod consensus;
 mod crashes;
 mod expectations;
 mod expiry;
@@ -34,6 +37,7 @@ mod ledger;
 mod losses;
 mod messages;
 mod predictions;
+mod replica_sets;
 mod shrinking;
 mod soundness;
 mod system;

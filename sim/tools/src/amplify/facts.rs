@@ -289,32 +289,3 @@ fn strategy_sentence(config: &Config) -> String {
         format_bytes(config.strategy.table_bytes())
     )
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[track_caller]
-    fn assert_each_key_is_stored_once(config: &str) {
-        let config = Config::parse(config).expect("the config is valid");
-        let facts = facts(&config, String::new(), None).expect("the engine runs");
-        let space = facts.levels.iter().map(|level| level.bytes).sum::<u64>() as f64 / facts.live_bytes as f64;
-        assert!((0.9999..1.02).contains(&space), "{space}");
-    }
-
-    #[test]
-    fn merges_lose_no_keys_when_compaction_falls_behind() {
-        assert_each_key_is_stored_once(
-            "workload: { keys: 40k, value_bytes: 6000, rate: 8k }\n\
-             engine: { memtable: 150KB, strategy: { kind: leveled, base_bytes: 300KB, table_bytes: 40KB } }\n\
-             disk: { rate: 70MB }",
-        );
-    }
-
-    #[test]
-    fn the_keys_of_the_last_memtable_take_space_too() {
-        let config = "workload: { keys: 1500, value_bytes: 1000 }\nengine: { memtable: 1MiB }";
-        assert_each_key_is_stored_once(config);
-        assert_each_key_is_stored_once(&format!("{config}\ndisk: {{ rate: 100MB }}"));
-    }
-}

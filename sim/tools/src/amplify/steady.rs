@@ -110,32 +110,3 @@ pub fn point_miss_optimum(fanout: u64, (upper, last): (u64, u64), bits: u64) -> 
         * libm::pow(last, (fanout - 1.0) / fanout)
         * libm::pow(upper, 1.0 / fanout)
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn space_amplification_stays_within_the_bound_of_dynamic_level_sizes() {
-        for (fanout, leveled, lazy) in [(4, 1.331, 1.246), (10, 1.110, 1.090)] {
-            let bound = fanout as f64 / (fanout as f64 - 1.0);
-            for ((name, strategy), golden) in strategies(fanout).into_iter().zip([leveled, lazy]) {
-                let Steady { space_most, .. } = steady(strategy, 1_000, 4);
-                assert!(space_most <= bound, "{name}, {fanout}: {space_most}");
-                assert!((space_most - golden).abs() < 0.001, "{name}, {fanout}: {space_most} instead of {golden}");
-            }
-        }
-    }
-
-    #[test]
-    fn filter_memory_divided_by_the_engine_costs_absent_keys_the_optimum_of_monkey() {
-        // exp(-10 ln²2) T^(T/(T-1)) / (T-1) Z^((T-1)/T) K^(1/T), by hand.
-        for (fanout, runs, golden) in
-            [(10, (1, 1), 0.01176), (10, (9, 9), 0.10581), (10, (9, 1), 0.01465), (4, (1, 1), 0.01734)]
-        {
-            let (divided, optimum) = (point_miss(fanout, 8, runs, 10), point_miss_optimum(fanout, runs, 10));
-            assert!((optimum / golden - 1.0).abs() < 0.001, "{fanout} {runs:?}: {optimum}");
-            assert!((divided / golden - 1.0).abs() < 0.01, "{fanout} {runs:?}: {divided}");
-        }
-    }
-}

@@ -15,8 +15,6 @@ mod explore;
 pub mod handover;
 mod rule;
 mod state;
-#[cfg(test)]
-mod tests;
 
 pub use explore::{Explored, Scope, explore};
 pub use rule::Rule;

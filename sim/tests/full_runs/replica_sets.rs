@@ -1,6 +1,6 @@
 //! The smallest scopes in full; the others are explored by `storm replica-sets`.
 
-use super::*;
+use sim::replica_sets::{Rule, Scope, explore, handover};
 
 #[test]
 fn no_promise_is_broken_while_a_disk_is_replaced() {
