@@ -9,8 +9,8 @@
 
 - reason: "production only: calls the operating system; runs use simulated clocks, disks, tasks and networks"
   code:
-    - engine/src/world/real/*
-    - cluster/node/src/world/real/*
+    - engine/real/src/*
+    - cluster/network/src/*
 
 - reason: "production only: parses node.yaml and human-readable sizes before a node starts"
   code:
@@ -19,8 +19,8 @@
 
 - reason: "production only: `stormglass inspect` prints the contents of files"
   code:
-    - engine/src/inspect/*
-    - engine/src/format/segment.rs is_segment
+    - engine/lsm/src/inspect/*
+    - engine/lsm/src/format/segment.rs is_segment
     - cluster/node/src/replica/keys.rs readable_key
 
 - reason: "production only: `stormglass` on a directory without a cluster; `storm syscalls` tests it under power loss"
@@ -33,8 +33,8 @@
 
 - reason: "production only: `stormglass cluster` previews a rebalance from a node's metadata"
   code:
-    - cluster/node/src/metadata/rebalance.rs Metadata::planned
-    - cluster/node/src/metadata/rebalance.rs Metadata::told
+    - cluster/metadata/src/machine/rebalance.rs Metadata::planned
+    - cluster/metadata/src/machine/rebalance.rs Metadata::told
 
 - reason: "production only: migrates data from static membership, which only earlier versions wrote"
   code:
@@ -43,60 +43,60 @@
 
 - reason: "production only: blocking wrappers; runs call the asynchronous API directly"
   code:
-    - engine/src/blocking.rs
-    - engine/src/open.rs open
+    - engine/lsm/src/blocking.rs
+    - engine/lsm/src/open.rs open
 
 - reason: "production only: formats text for logs, errors and commands"
   code:
-    - engine/src/* *::fmt
-    - cluster/node/src/* *::fmt
-    - cluster/node/src/* *::expecting
+    - engine/lsm/src/* *::fmt
+    - cluster/* *::fmt
+    - cluster/* *::expecting
 
 - reason: "production only: the command line parses timestamps"
   code:
-    - cluster/node/src/model/versioning/stamp.rs Stamp::from_str
+    - cluster/model/src/versioning/stamp.rs Stamp::from_str
 
 - reason: "production only: reads logs whose records have no keyspaces, which only earlier versions wrote"
   code:
-    - engine/src/format/operation.rs with_default_keyspace
+    - engine/lsm/src/format/operation.rs with_default_keyspace
 
 - reason: "tests only: contract tests for the real and the simulated world"
   code:
-    - cluster/node/src/world/contract.rs
+    - cluster/network/src/contract.rs
 
 - reason: "tests only: hand-built tables, sorted runs and placements"
   code:
-    - engine/src/shape/run.rs Run::of
-    - engine/src/shape/run.rs Run::with
-    - engine/src/shape/run.rs Run::with_edit
-    - engine/src/shape/run.rs Run::bytes_overlapping
-    - engine/src/shape/mod.rs Shape::max_sequence
-    - engine/src/table/mod.rs TableOptions::default
-    - cluster/node/src/protocol/ring/placement.rs Placement::shares
-    - cluster/node/src/protocol/ring/placement.rs Placement::with_new_disks
+    - engine/lsm/src/shape/run.rs Run::of
+    - engine/lsm/src/shape/run.rs Run::with
+    - engine/lsm/src/shape/run.rs Run::with_edit
+    - engine/lsm/src/shape/run.rs Run::bytes_overlapping
+    - engine/lsm/src/shape/mod.rs Shape::max_sequence
+    - engine/lsm/src/table/mod.rs TableOptions::default
+    - cluster/protocol/src/ring/placement.rs Placement::shares
+    - cluster/protocol/src/ring/placement.rs Placement::with_new_disks
 
 - reason: "elsewhere: `storm amplify` uses it to model tables without data"
   code:
-    - engine/src/compaction/filters.rs false_positive_rate
-    - engine/src/shape/facts.rs TableFacts::facts
+    - engine/lsm/src/compaction/filters.rs false_positive_rate
+    - engine/lsm/src/shape/facts.rs TableFacts::facts
 
 - reason: "cannot happen: only after a task of the engine has panicked, which fails a run at once"
   code:
-    - engine/src/db/commit.rs abandon
-    - engine/src/db/commit.rs turn_away
-    - engine/src/db/core.rs Core::lost_answer
-    - engine/src/db/watch.rs reason
+    - engine/lsm/src/db/commit.rs abandon
+    - engine/lsm/src/db/commit.rs turn_away
+    - engine/lsm/src/db/core.rs Core::lost_answer
+    - engine/lsm/src/db/watch.rs reason
 
 - reason: "cannot happen: a block with a valid checksum has malformed entries"
   code:
-    - engine/src/table/cursor.rs TableCursor::handle_of_held
+    - engine/lsm/src/table/cursor.rs TableCursor::handle_of_held
 
 - reason: "cannot happen: only after four billion files, or when another process writes to the log of a locked directory"
   code:
-    - engine/src/backup/mod.rs numbers_used_up
-    - engine/src/wal/recovery.rs numbers_used_up
-    - engine/src/wal/writer.rs Writer::error
+    - engine/lsm/src/backup/mod.rs numbers_used_up
+    - engine/lsm/src/wal/recovery.rs numbers_used_up
+    - engine/lsm/src/wal/writer.rs Writer::error
 
 - reason: "cannot happen: the compiler evaluates it"
   code:
-    - engine/src/format/properties.rs number
+    - engine/lsm/src/format/properties.rs number

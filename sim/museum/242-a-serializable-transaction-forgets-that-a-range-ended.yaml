@@ -1,7 +1,7 @@
 title: a serializable transaction misses a key inserted after its scan's last result
 origin: >-
   this design: what a serializable transaction has read must be as it was when it commits, also where it found nothing
-  (engine/src/db/transaction.rs)
+  (engine/lsm/src/db/transaction.rs)
 mechanism: >-
   Only the range up to the last returned key is recorded, which is correct for a full page but wrong for a scan that
   reached the end of its range.

@@ -1,7 +1,7 @@
 title: a former leader commits its own stale entries, and its metadata diverges permanently
 origin: >-
   this design: Raft (Ongaro, 2014): a follower commits only what it is known to hold as the leader does
-  (cluster/node/src/raft/replication.rs)
+  (cluster/raft/src/replication.rs)
 mechanism: >-
   Heartbeats carry the leader's full commit index. The follower caps it only by its log length, and commits entries of
   an old term.

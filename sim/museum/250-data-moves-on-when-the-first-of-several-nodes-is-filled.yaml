@@ -1,6 +1,6 @@
 title: a move to several nodes proceeds when the first has finished streaming
 origin: >-
-  this design: a move step ends when every target has finished streaming (cluster/node/src/metadata/rebalance.rs)
+  this design: a move step ends when every target has finished streaming (cluster/metadata/src/machine/rebalance.rs)
 mechanism: >-
   One finished target is enough. The others serve partitions that they have only partly streamed, and the old replicas
   delete their rows.

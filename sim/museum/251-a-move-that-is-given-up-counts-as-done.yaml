@@ -1,6 +1,6 @@
 title: an aborted move still transfers ownership
 origin: >-
-  this design: an aborted step changes no ownership (cluster/node/src/metadata/rebalance.rs)
+  this design: an aborted step changes no ownership (cluster/metadata/src/machine/rebalance.rs)
 mechanism: >-
   Aborting ends the step as if all targets had finished streaming. Nodes own partitions for which they have partial data
   or none.

@@ -1,6 +1,6 @@
 title: deleted keys appear in scans but not in point reads
 origin: >-
-  this design: a table with nothing but tombstones seems to have nothing to show (engine/src/db/iterate.rs)
+  this design: a table with nothing but tombstones seems to have nothing to show (engine/lsm/src/db/iterate.rs)
 mechanism: >-
   Scans skip tables that contain only tombstones, which exposes the deleted values in older tables.
 check: reads

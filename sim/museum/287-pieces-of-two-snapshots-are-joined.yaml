@@ -1,6 +1,6 @@
 title: a node that was down for long does not rejoin the metadata group
 origin: >-
-  this design: chunks belong to one snapshot (cluster/node/src/raft/snapshot.rs); RedisLabs/raft 162 for offsets that went
+  this design: chunks belong to one snapshot (cluster/raft/src/snapshot.rs); RedisLabs/raft 162 for offsets that went
   wrong
 mechanism: >-
   Chunks of one snapshot are kept for the next snapshot of the same term. If the leader compacts its log during the
