@@ -193,6 +193,7 @@ async fn a_page_that_is_not_cached_is_read_by_another_thread() {
     fs::write(&path, &content).unwrap();
     let on_disk = fs::File::open(&path).unwrap();
     on_disk.sync_all().unwrap();
+    #[cfg(target_os = "linux")]
     rustix::fs::fadvise(&on_disk, 0, None, rustix::fs::Advice::DontNeed).unwrap();
     let file = RealWorld::new().disk().open(&path, Access::Read).await.unwrap();
     for (offset, length) in [(299_990, 100), (0, 4_096), (1_000, 200_000), (0, 300_000)] {
@@ -213,6 +214,7 @@ async fn a_file_of_which_the_kernel_has_forgotten_parts_reads_the_same() {
     let on_disk = fs::File::open(&path).unwrap();
     on_disk.sync_all().unwrap();
     // Disable read-ahead, which would reload evicted pages.
+    #[cfg(target_os = "linux")]
     rustix::fs::fadvise(&on_disk, 0, None, rustix::fs::Advice::Random).unwrap();
     let file = RealWorld::new().disk().open(&path, Access::Read).await.unwrap();
     let drawn = |rng: &mut Rng| {
@@ -222,6 +224,7 @@ async fn a_file_of_which_the_kernel_has_forgotten_parts_reads_the_same() {
     let (mut waited, mut at_once) = (0, 0);
     for _ in 0..400 {
         // Evict everything, since the kernel keeps large folios whole; then reload some parts.
+        #[cfg(target_os = "linux")]
         rustix::fs::fadvise(&on_disk, 0, None, rustix::fs::Advice::DontNeed).unwrap();
         for _ in 0..4 {
             let (kept, bytes) = drawn(&mut rng);
