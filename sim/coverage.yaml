@@ -15,7 +15,6 @@
 - reason: "production only: parses node.yaml and human-readable sizes before a node starts"
   code:
     - cluster/node/src/config.rs
-    - cluster/node/src/text.rs yaml_fault
 
 - reason: "production only: `stormglass inspect` prints the contents of files"
   code:
@@ -82,8 +81,8 @@
 
 - reason: "cannot happen: only after a task of the engine has panicked, which fails a run at once"
   code:
-    - engine/lsm/src/db/commit.rs abandon
-    - engine/lsm/src/db/commit.rs turn_away
+    - engine/lsm/src/db/commit/mod.rs abandon
+    - engine/lsm/src/db/commit/mod.rs turn_away
     - engine/lsm/src/db/core.rs Core::lost_answer
     - engine/lsm/src/db/watch.rs reason
 

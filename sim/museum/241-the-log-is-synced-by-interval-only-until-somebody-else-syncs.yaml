@@ -1,7 +1,7 @@
 title: interval syncs stop after an explicit sync
 origin: >-
   this design: durability by interval promises that a power loss takes only what was written within the interval
-  (engine/lsm/src/db/commit.rs)
+  (engine/lsm/src/db/commit/mod.rs)
 mechanism: >-
   If the timer finds everything synced, it returns early without clearing the timer-running flag. Later writes see the
   flag and start no timer.

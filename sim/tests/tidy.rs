@@ -26,8 +26,11 @@ fn no_package_exceeds_40000_lines() {
 fn crates_depend_only_on_lower_layers() {
     let mut violations: Vec<Violation> = sources().iter().flat_map(layers::crates).collect();
     for name in folders() {
-        assert!(layers::layer(&name).is_some(), "add {name} to `LAYERS` in sim/tests/tidy_rules/layers.rs");
         let path = format!("{name}/Cargo.toml");
+        if layers::layer(&name).is_none() {
+            violations.push(Violation::new(&path, 1, "add the package to `LAYERS` in sim/tests/tidy_rules/layers.rs"));
+            continue;
+        }
         violations.extend(layers::manifest(&path, &read(&root().join(&path))));
     }
     none(violations);

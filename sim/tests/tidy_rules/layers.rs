@@ -129,7 +129,7 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
         "engine/lsm/src/world.rs",
         "engine/lsm/src/open.rs",
         "cluster/network/",
-        "cluster/node/src/world/",
+        "cluster/node/src/world.rs",
         "cluster/node/src/compat/ending.rs",
         "cluster/server/",
         "cluster/commands/",
