@@ -17,8 +17,12 @@
 
 mod coverage;
 mod manifest;
+mod service;
 mod store;
 
+pub(crate) use self::service::Backups;
+#[doc(hidden)]
+pub use self::service::usual_folder;
 use std::path::Path;
 
 use engine::Error;

@@ -53,9 +53,9 @@ mod startup;
 mod swim;
 mod telemetry;
 pub use stormglass_text as text;
-mod transaction;
 pub mod transfer;
 mod witness;
+mod worker;
 mod workers;
 pub mod world;
 

@@ -30,12 +30,12 @@ use stormglass_world::{AnyClusterWorld, Clock, World};
 
 use self::inbox::Inbox;
 use crate::access::Origin;
+pub use crate::backup::usual_folder as usual_backups_folder;
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
 use crate::metadata::{CLUSTER_VERSION, Founding};
-pub use crate::service::usual_folder as usual_backups_folder;
 use crate::service::{Admission, Service};
 pub use crate::startup::StartError;
 pub(crate) use crate::startup::ownership::claim;

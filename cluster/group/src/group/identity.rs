@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use stormglass_world::{Clock, ClusterWorld, NodeId, World};
+use stormglass_world::{Clock, NodeId, World};
 
 use super::Group;
 use crate::member::{Clearance, ConfiguredNodes, Event, LISTENING, Ties};

@@ -6,7 +6,6 @@ use std::sync::atomic::Ordering;
 
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::rpc::Lineage;
-use stormglass_world::ClusterWorld;
 use tokio::sync::oneshot;
 
 use super::Group;

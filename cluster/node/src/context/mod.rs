@@ -5,8 +5,10 @@
 
 mod access;
 mod epochs;
+mod handler;
 mod keyspaces;
 mod peers;
+mod transactions;
 
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -17,9 +19,11 @@ use stormglass_group::Group;
 use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, Tasks, World};
 
 pub(crate) use self::epochs::{FollowUp, FollowUpRunner, Operation, Outcome};
+pub(crate) use self::handler::{Call, Handler};
 use self::keyspaces::Coordinators;
 pub(crate) use self::keyspaces::{Access, ModelFactory, Route, Target};
 pub(crate) use self::peers::Sent;
+pub(crate) use self::transactions::{Running, Transactions};
 use crate::config::NodeConfig;
 use crate::coordinator::Coordinator;
 use crate::limits::MAX_TIMEOUT_MICROS;
@@ -29,7 +33,6 @@ use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
 use crate::rpc::Exchanges;
 use crate::swim::DownNodes;
-use crate::transaction::Transactions;
 use crate::witness::Witness;
 use crate::world::NodeId;
 

@@ -26,7 +26,6 @@ mod proposal_queue;
 mod proposers;
 pub(crate) mod quorum;
 mod read;
-mod repair;
 mod scan;
 mod scan_quorum;
 mod siblings;
@@ -71,7 +70,6 @@ use outbox::Outbox;
 use quorum::Counted;
 pub(crate) use quorum::wanted;
 pub(crate) use read::ReadOperation;
-pub(crate) use repair::{Comparison, Stopped};
 pub(crate) use scan::{Listed, Listing, RegisterRead, Registers, ScanOrder};
 pub(crate) use scan_quorum::Through;
 pub(crate) use siblings::NotBegun;
@@ -423,7 +421,7 @@ impl Coordinator {
 }
 
 /// A replica's refusal as part of a longer message.
-fn refusal_by(node: NodeId, message: &str) -> String {
+pub(crate) fn refusal_by(node: NodeId, message: &str) -> String {
     format!("{node}: {message}")
 }
 

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::{Head, Segment};
-use crate::transaction::search::search;
+use crate::replication::transactions::record::search::search;
 use crate::versioning::{Cause, Outbox, Stamp};
 use crate::world::NodeId;
 

@@ -9,10 +9,14 @@
 //! Any node may publish. An outbox that is read after the trim holds nothing that this head has, and the append fails on any other head.
 //! A change's sequence number is its segment times 10,000, plus its place there. The numbers of a shard rise, with gaps.
 //!
-//! This module does no I/O; `replication/feed` does. `explore.rs` checks the rules.
+//! This file does no I/O, and `explore.rs` checks its rules. `publisher.rs` runs `publish.rs`, and `read.rs` serves readers.
 
 #[cfg(test)]
 mod explore;
+mod publish;
+mod publisher;
+mod read;
+mod store;
 
 use std::collections::BTreeMap;
 
@@ -20,6 +24,8 @@ use bytes::Bytes;
 use engine::world::Limit;
 use prost::Message;
 
+pub(crate) use self::publisher::Publisher;
+pub(crate) use self::read::read;
 pub(crate) use crate::api::Cursor;
 pub(crate) use crate::api::Segment;
 use crate::versioning::{Stamp, StoredChange};

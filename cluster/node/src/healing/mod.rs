@@ -1,11 +1,11 @@
-//! The decisions of self-healing, as pure functions. `workers/healing.rs` carries them out; `docs/corruption.md` is the operator's view.
+//! The decisions of self-healing, as pure functions. `healer.rs` carries them out; `docs/corruption.md` is the operator's view.
 //!
 //! ```text
 //!   region     what a range of engine keys holds, and so where its contents come from
 //!   sources    which replicas must be read
-//!   rebuilt    the row that replaces a lost one
 //! ```
 
+mod healer;
 #[cfg(test)]
 mod tests;
 
@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+pub(crate) use self::healer::Healer;
 use crate::replica_set::{Configuration, Disk};
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, Siblings, merge};
@@ -55,23 +56,4 @@ pub(crate) fn sources(configuration: &Configuration, own: NodeId) -> (Vec<NodeId
         |disk: Disk| disk.node != own && configuration.serves(disk) && configuration.disk_of(disk.node) == Some(disk);
     let nodes = configuration.members().filter(|disk| is_source(*disk)).map(|disk| disk.node).collect();
     (nodes, configuration.is_filled(is_source))
-}
-
-/// The row that replaces a lost one, from the other replicas' `copies` and their highest GC watermark.
-///
-/// `salvaged` comes from an older table. It may be the only copy of a write, or the corrupt block may have purged it, so only what
-/// is at or above the watermark is kept.
-pub(crate) fn rebuilt(copies: Vec<ReadRow>, salvaged: Option<ReadRow>, watermark: u64) -> Option<ReadRow> {
-    let merged = |held: ReadRow, incoming: ReadRow, watermark| match merge(Some(&held), &incoming, watermark) {
-        Merged::Held => held,
-        Merged::Incoming => incoming,
-        Merged::Both(both) => both,
-    };
-    let copy = copies.into_iter().reduce(|held, incoming| merged(held, incoming, 0));
-    let Some(salvaged) = salvaged.filter(|row| row.row.stamp.time >= watermark) else { return copy };
-    Some(match (copy, &salvaged.siblings) {
-        (Some(copy), _) => merged(copy, salvaged, watermark),
-        (None, Some(siblings)) => ReadRow::of_siblings(Siblings::default().merge(siblings, watermark)),
-        (None, None) => salvaged,
-    })
 }

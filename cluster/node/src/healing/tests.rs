@@ -3,7 +3,8 @@
 //! Real nodes are tested in `tests/corruption.rs`.
 
 use super::*;
-use crate::versioning::{Actor, VersionVector};
+use crate::replica::rebuild::rebuilt;
+use crate::versioning::{Actor, ReadRow, Siblings, VersionVector};
 
 #[test]
 fn a_range_is_split_at_partitions_and_skips_unused_prefixes() {

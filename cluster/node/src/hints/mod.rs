@@ -13,6 +13,8 @@
 //! byte quota per target. Beyond it only the affected partitions are recorded, and they are repaired first when the target returns.
 //! Hints are written asynchronously in batches; `repair` covers any lost in a power failure.
 
+mod handoff;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,6 +26,7 @@ use prost::Message;
 use stormglass_world::{AnyWorld, Limit, probe};
 use tokio::sync::Notify;
 
+pub(crate) use self::handoff::{HintReplay, HintWriter};
 use crate::replica::{PREFIX_BYTES, system_key};
 use crate::ring::PartitionId;
 use crate::world::NodeId;

@@ -21,7 +21,7 @@ use crate::context::NodeContext;
 use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, ConfiguredNodes, Founding, Member};
 use crate::ring::Token;
-use crate::workers::{Next, Worker};
+use crate::worker::{Next, Worker};
 use crate::world::NodeId;
 
 /// The name prefix of member documents.

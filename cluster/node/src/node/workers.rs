@@ -3,12 +3,15 @@
 
 use super::Parts;
 use super::bootstrap::AddressReporter;
+use crate::feed::Publisher;
+use crate::hints::{HintReplay, HintWriter};
 use crate::kinds::documents::{Backfill, IndexBuilder};
 use crate::kinds::wide::CellReclaimer;
+use crate::repair::AntiEntropy;
+use crate::worker::spawn;
 use crate::workers::{
-    Agenda, AntiEntropy, Builder, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector,
-    HintReplay, HintWriter, MarkExchange, MarkWriter, PrincipalCheck, Publisher, Streaming, TimeWriter, WorkerStatus,
-    spawn,
+    Agenda, Builder, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, MarkExchange,
+    MarkWriter, PrincipalCheck, Streaming, TimeWriter, WorkerStatus,
 };
 
 impl Parts {

@@ -9,15 +9,16 @@
 //!           ReplicaHeal    rows 4 and 17       ─▶ n3   stored
 //! ```
 //!
-//! Each page has a Merkle tree ([`Tree`]): rows, leaves that each sum the digests of about thirty rows, and a root. Very recent rows are
+//! Each page has a Merkle tree (`replica/merkle_tree.rs`): rows, leaves that each sum the digests of about thirty rows, and a root. Very recent rows are
 //! excluded because they may still be in flight. A page is repeated until a round stores nothing, so rows lost during repair are found
 //! in the same pass. All steps are idempotent.
 //!
 //! The first live replica in the preference list leads.
-//! `workers/anti_entropy.rs` drives the repair; `replica/compare.rs` serves its requests.
+//! `anti_entropy.rs` drives the repair; `replica/compare.rs` serves its requests.
 
+mod anti_entropy;
+mod comparison;
 mod pass;
-mod tree;
 
+pub(crate) use anti_entropy::{AntiEntropy, Repairs};
 pub(crate) use pass::{Pass, Passes};
-pub(crate) use tree::{LEAVES_MAX, Missing, Tree, leaves_for};

@@ -13,10 +13,10 @@ use bytes::Bytes;
 use engine::ScanLimits;
 use engine::world::{Clock, World};
 
+use super::merkle_tree::{LEAVES_MAX, Missing, Tree, leaves_for};
 use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
 use crate::metrics::Metrics;
 use crate::register::Ballot;
-use crate::repair::{LEAVES_MAX, Missing, Tree, leaves_for};
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
 use crate::versioning::{ReadRow, Stamp};

@@ -15,8 +15,8 @@ use engine::world::{Limit, probe};
 use engine::{Batch, Snapshot};
 
 use super::{PREFIX_BYTES, Refusal, Replica, generation};
-use crate::healing::rebuilt;
 use crate::ring::PartitionId;
+use crate::versioning::{Merged, ReadRow, Siblings, merge};
 
 /// The size of a batch. The key limit is halved after each conflict.
 const KEYS_MAX: Limit<usize> = Limit::new("keys in a batch of a range rebuild", 1_024, 1);
@@ -44,6 +44,25 @@ struct Draft {
     end: Bytes,
     /// The lost keys, each with its value from an older table, if any.
     lost: Vec<(Bytes, Option<Bytes>)>,
+}
+
+/// The row that replaces a lost one, from the other replicas' `copies` and their highest GC watermark.
+///
+/// `salvaged` comes from an older table. It may be the only copy of a write, or the corrupt block may have purged it, so only what
+/// is at or above the watermark is kept.
+pub(crate) fn rebuilt(copies: Vec<ReadRow>, salvaged: Option<ReadRow>, watermark: u64) -> Option<ReadRow> {
+    let merged = |held: ReadRow, incoming: ReadRow, watermark| match merge(Some(&held), &incoming, watermark) {
+        Merged::Held => held,
+        Merged::Incoming => incoming,
+        Merged::Both(both) => both,
+    };
+    let copy = copies.into_iter().reduce(|held, incoming| merged(held, incoming, 0));
+    let Some(salvaged) = salvaged.filter(|row| row.row.stamp.time >= watermark) else { return copy };
+    Some(match (copy, &salvaged.siblings) {
+        (Some(copy), _) => merged(copy, salvaged, watermark),
+        (None, Some(siblings)) => ReadRow::of_siblings(Siblings::default().merge(siblings, watermark)),
+        (None, None) => salvaged,
+    })
 }
 
 impl Replica {

@@ -9,13 +9,12 @@ use bytes::Bytes;
 use engine::world::{Clock, World};
 
 use super::admission::DEFERRAL;
+use super::merkle_tree::Missing;
 use super::{Origin, Refusal, Replica, ReplicaPage};
 use crate::message::{Claim, ReplicaReply, ReplicaRequest};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Refused, Vote};
-use crate::repair::Missing;
-use crate::versioning::Readings;
-use crate::versioning::Stamp;
+use crate::versioning::{Readings, Stamp};
 use crate::wire::{
     ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaRow, ReplicaUpdate, ReplicaVote,
     ReplicaVoted,

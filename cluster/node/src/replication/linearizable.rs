@@ -9,7 +9,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World, invariant, probe};
 
-use super::intents::{self, Approach};
+use super::transactions::intents;
+use super::transactions::intents::Approach;
 use super::updates::{reply, wanted};
 use super::{Read, Replication, Write, forwarding, routing, transactions};
 use crate::Feature;
@@ -44,7 +45,7 @@ impl Replication for Linearizable {
 }
 
 /// The failure for a reply that the operation cannot have.
-pub(super) fn unexpected() -> Error {
+pub(crate) fn unexpected() -> Error {
     Error::unknown(ErrorCode::Internal, "the result does not match the request")
 }
 

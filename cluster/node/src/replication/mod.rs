@@ -10,9 +10,7 @@
 //!
 //! Each protocol is made of the coordinator's steps, and is retried across epochs by `context/epochs.rs`.
 
-pub(crate) mod feed;
 mod forwarding;
-mod intents;
 mod last_write_wins;
 mod linearizable;
 mod routing;
@@ -27,7 +25,7 @@ use bytes::Bytes;
 
 use self::last_write_wins::LastWriteWins;
 use self::linearizable::Linearizable;
-pub(crate) use self::linearizable::{execute, execute_forwarded, propose};
+pub(crate) use self::linearizable::{execute, execute_forwarded, propose, unexpected};
 use self::siblings::Siblings;
 pub(crate) use self::store::Store;
 use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply, WriteOptions, WriteReply};

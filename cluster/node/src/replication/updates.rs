@@ -4,14 +4,13 @@
 use bytes::Bytes;
 
 use super::linearizable::unexpected;
-use crate::api::{GetReply, ItemReply, RegisterCommand, RegisterOperation, RegisterReply, Staged, WriteReply};
+use crate::api::{GetReply, ItemReply, KeyOf, RegisterCommand, RegisterOperation, RegisterReply, Staged, WriteReply};
 use crate::context::Target;
 use crate::coordinator::vote_failures::result_not_kept;
 use crate::data_model::{Rules, Stated};
 use crate::limits;
 use crate::outcome::Error;
 use crate::register::{Condition, Current, Effect, Ended, Rejection, Requirement, Update, Upkeep, Wanted, Written};
-use crate::transaction::KeyOf;
 use crate::versioning::{Expiry, Stamp, Tagged};
 
 type Change = Box<dyn Fn(&Current) -> Effect + Send + Sync>;

@@ -3,12 +3,15 @@
 //! No record changed between the first checkpoint and the last. A committed transaction therefore has all its intents or writes in the
 //! backup, and any other has none of its writes.
 
+use engine::world::World;
+
 use super::RestoreError;
 use super::rows::{Replica, read_key};
+use crate::api::Phase;
 use crate::internal_keys;
 use crate::metadata::{Metadata, TRANSACTIONS};
+use crate::replication::transactions::record::Record;
 use crate::ring::PartitionId;
-use crate::transaction::{Phase, Record};
 use crate::versioning::{ReadRow, Tagged};
 
 /// The id of a backup's keyspace of records.

@@ -3,17 +3,16 @@
 
 use std::sync::Arc;
 
-use super::{Call, Handler, names};
-use crate::Feature;
+use super::names;
 use crate::access::Need;
-use crate::context::{NodeContext, Outcome};
-use crate::kinds;
+use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
 use crate::metadata::Answer;
 use crate::metadata::command::{Command, Request};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::{ClientRepair, RepairState};
 use crate::workers::WorkerStatus;
+use crate::{Feature, kinds};
 
 pub(super) struct Admin {
     pub(super) context: Arc<NodeContext>,

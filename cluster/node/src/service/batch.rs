@@ -13,18 +13,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, Limit, TaskHandle, Tasks, World};
 
+use super::Admission;
 use super::data::{DataService, not_linearizable, require, route};
 use super::follow_up::FollowUps;
 use super::router::dispatch;
 use super::statistics::RequestStatistics;
-use super::{Admission, Call, Handler};
 use crate::Feature;
 use crate::api::{
     Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemVersion, Payload, Put, PutBatch, PutItemReply,
     RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Reply, Request, Rpc, TransactReply, WriteBatch,
     WriteItem, WriteOptions, WriteOutcomes, WriteReply, check_batch, malformed,
 };
-use crate::context::{Access, NodeContext, Outcome, Route};
+use crate::context::{Access, Call, Handler, NodeContext, Outcome, Route};
 use crate::limits::MAX_BATCH_BYTES;
 use crate::metadata::Conflict;
 use crate::metrics::Metrics;

@@ -14,12 +14,11 @@ use tokio::sync::SemaphorePermit;
 
 use super::statistics::RequestStatistics;
 use super::transactions::idempotency;
-use super::{Call, Handler};
 use crate::api::{
     ChangeReply, GetReply, Page, PageRow, Put, ReadPage, RegisterCommand, RegisterOperation, RegisterReply,
     RegisterRequest, ScanReply, TransactRequest, WriteOptions, WriteReply,
 };
-use crate::context::{Access, NodeContext, Outcome, Route, Target};
+use crate::context::{Access, Call, Handler, NodeContext, Outcome, Route, Target};
 use crate::coordinator::vote_failures::outlived_by_ballots;
 use crate::coordinator::{Listing, ScanOrder};
 use crate::data_model::Definition;

@@ -13,12 +13,12 @@ use std::time::Duration;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Disk, Space, World};
 
-use super::backups::Backups;
+use super::Admission;
 use super::statistics::RequestStatistics;
-use super::{Admission, Call, Handler};
 use crate::access::Need;
 use crate::api::{IndexStatus, MigrationReport, MigrationReportRequest, NodeStatus, Rpc};
-use crate::context::{NodeContext, Outcome};
+use crate::backup::Backups;
+use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::coordinator::Obstacles;
 use crate::kinds::documents::{Migrations, index_status};
 use crate::limits::{MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};

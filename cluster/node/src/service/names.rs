@@ -7,8 +7,7 @@ use std::time::Duration;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, World, probe};
 
-use super::Call;
-use crate::context::NodeContext;
+use crate::context::{Call, NodeContext};
 use crate::metadata::Answer;
 use crate::metadata::command::{Command, Request};
 use crate::outcome::{Error, ErrorCode};

@@ -1,9 +1,8 @@
 //! The handlers of requests that only nodes send.
 //! They have no state of their own.
 
-use super::handler::{Call, Handler};
 use crate::api::{AwaitTransaction, ExchangeMarks, MarksSeen, PhaseReply};
-use crate::context::{NodeContext, Outcome};
+use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::outcome::Error;
 use crate::world::NodeId;
 

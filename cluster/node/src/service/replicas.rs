@@ -19,10 +19,10 @@ use crate::coordinator::Coordinator;
 use crate::message::{Header, Message, ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode};
+use crate::repair::Repairs;
 use crate::replica::{is_point_read, outdated, serve_batch, serve_replica};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::rpc::{RecentRequests, Slot};
-use crate::workers::Repairs;
 use crate::world::network::Reservation;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 

@@ -7,7 +7,6 @@ use engine::world::probe;
 
 use super::Admission;
 use super::admin::Admin;
-use super::backups::Backups;
 use super::batch::Batches;
 use super::data::DataService;
 use super::follow_up::FollowUps;
@@ -15,9 +14,9 @@ use super::monitor::Monitor;
 use super::statistics::RequestStatistics;
 use super::transactions::TransactionService;
 use crate::api::{Reply, Request, Rpc};
-use crate::context::{NodeContext, Outcome};
+use crate::backup::Backups;
+use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
-use crate::service::handler::{Call, Handler};
 use crate::workers::WorkerStatus;
 
 /// One handler for each group of requests.

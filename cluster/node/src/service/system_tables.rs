@@ -16,9 +16,8 @@ use stormglass_group::Group;
 use stormglass_world::{Clock, World};
 
 use super::monitor::Monitor;
-use super::{Call, Handler};
 use crate::api::SystemTable;
-use crate::context::Outcome;
+use crate::context::{Call, Handler, Outcome};
 use crate::metadata::command::Request;
 use crate::metadata::{Answer, Change};
 use crate::outcome::Error;

@@ -9,20 +9,18 @@ use bytes::Bytes;
 use stormglass_world::{Clock, World};
 
 use super::data::{DataService, require, route};
-use super::{Call, Handler};
-use crate::Feature;
 use crate::access::Need;
 use crate::api::{
     BuildReport, BuildStatus, FeedPage, Payload, ReadFeed, RegisterCommand, RegisterOperation, RegisterRequest,
     TransactReply, TransactRequest,
 };
-use crate::context::{Access, NodeContext, Outcome, Target};
+use crate::context::{Access, Call, Handler, NodeContext, Outcome, Target};
 use crate::limits::{self, MAX_TRANSACTION_BYTES, MAX_TRANSACTION_ITEMS};
 use crate::metadata::Conflict;
 use crate::outcome::{Error, ErrorCode, Level};
-use crate::replication::feed;
 use crate::replication::transactions::{self, Idempotency, Plan, not_applied};
 use crate::workers::Builds;
+use crate::{Feature, feed};
 
 pub(super) struct TransactionService {
     pub(super) context: Arc<NodeContext>,

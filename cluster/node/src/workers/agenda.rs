@@ -16,7 +16,6 @@ use bytes::Bytes;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, Limit, World, probe};
 
-use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::internal_keys;
@@ -28,6 +27,7 @@ use crate::replication::Store;
 use crate::replication::transactions::finish_abandoned;
 use crate::rpc::together;
 use crate::versioning::Stamp;
+use crate::worker::{Next, Worker};
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between passes over the agenda", 400, 20);
 

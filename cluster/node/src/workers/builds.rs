@@ -15,7 +15,6 @@ use bytes::Bytes;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, Limit, World, probe};
 
-use super::{Next, Worker};
 use crate::api::{BuildReport, DuplicateKeys, GetReply};
 use crate::context::NodeContext;
 use crate::coordinator::{Listed, Listing};
@@ -24,6 +23,7 @@ use crate::outcome::{Error, Level};
 use crate::replication::transactions::claims::Claims;
 use crate::replication::{Store, scan};
 use crate::rpc::together;
+use crate::worker::{Next, Worker};
 
 const PAGE_ROWS: Limit<usize> = Limit::new("rows in a page of a build", 200, 2);
 const AT_ONCE: usize = 32;

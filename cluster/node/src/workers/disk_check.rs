@@ -22,13 +22,13 @@ use stormglass_group::Group;
 use stormglass_world::{Clock, Instant, Rng, World, probe};
 
 use super::incarnation::Incarnation;
-use super::{Next, Worker};
 use crate::Feature;
 use crate::context::NodeContext;
 use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, Clearance, Member, Started};
 use crate::outcome::{Error, ErrorCode};
 use crate::wire::SPEAK_VERSION;
+use crate::worker::{Next, Worker};
 
 /// How long requests wait for the metadata group to confirm the disk after startup. An election takes up to two seconds.
 pub(crate) const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);

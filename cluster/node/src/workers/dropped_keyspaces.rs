@@ -9,11 +9,11 @@ use engine::{Batch, Db, ScanLimits};
 use stormglass_group::Group;
 use stormglass_world::{AnyWorld, probe};
 
-use super::{Next, Worker};
 use crate::replica::{
     DroppedIds, GcWatermarks, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace,
 };
 use crate::ring::PartitionId;
+use crate::worker::{Next, Worker};
 
 /// The retry delay after a failed deletion. A full disk may regain space, and a corrupt block may be rebuilt.
 const RETRY: Duration = Duration::from_secs(1);

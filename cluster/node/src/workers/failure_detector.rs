@@ -14,10 +14,10 @@ use stormglass_world::{Clock, Instant, World};
 use tokio::sync::Mutex;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
-use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::message::{Header, Message};
 use crate::swim::Swim;
+use crate::worker::{Next, Worker};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// The inbox capacity. Further messages are dropped, like packet loss.

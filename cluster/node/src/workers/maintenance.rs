@@ -15,12 +15,12 @@ use std::time::Duration;
 use engine::QuarantinedBlock;
 use stormglass_world::{AnyWorld, Clock, Limit, Rng, Tasks, World};
 
-use super::healing::Healer;
-use super::{Next, Status, Worker, spawn, unless_zero};
 use crate::context::NodeContext;
+use crate::healing::Healer;
 use crate::hints::Hints;
 use crate::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
 use crate::replica::Refusal;
+use crate::worker::{Next, Status, Worker, spawn, unless_zero};
 
 const RECLAIM_INTERVAL_MILLIS: Limit<u64> = Limit::new("milliseconds between reclaims of space", 5_000, 100);
 const GC_CLOCK_INTERVAL: Duration = Duration::from_secs(60);

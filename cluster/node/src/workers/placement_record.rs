@@ -15,13 +15,14 @@ use stormglass_group::Group;
 use stormglass_world::{AnyWorld, probe};
 
 use super::release::Release;
-use super::{Next, Worker, streaming};
+use super::streaming;
 use crate::context::NodeContext;
 use crate::metadata::{Plan, placement};
 use crate::replica::{store_system_record, system_key};
 use crate::replica_set::NewDisk;
 use crate::ring::{Arrangement, Handover, PartitionId, Placement};
 use crate::startup::StartError;
+use crate::worker::{Next, Worker};
 use crate::world::NodeId;
 
 const NAME: &[u8] = b"placement";

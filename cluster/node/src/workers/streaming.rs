@@ -18,7 +18,6 @@ use stormglass_world::{Clock, Rng, World, probe};
 use tokio::sync::Notify;
 
 use self::stream::{Stream, Timeouts};
-use super::{Next, Status, Worker, unless_zero};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::metadata::Keyspaces;
@@ -27,6 +26,7 @@ use crate::replica::system_key;
 use crate::replica_set::Disk;
 use crate::rpc::together;
 use crate::transfer::{Plan, Progress, Saved};
+use crate::worker::{Next, Status, Worker, unless_zero};
 
 /// How long the metadata group may take to answer a report.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);

@@ -29,7 +29,7 @@ use crate::register::{Effect, Update, Wanted, Written};
 use crate::replication::{propose, scan};
 use crate::rpc::together;
 use crate::wire::MigrationState;
-use crate::workers::{Next, Worker};
+use crate::worker::{Next, Worker};
 
 /// Documents per scan page.
 const PAGE: usize = 200;

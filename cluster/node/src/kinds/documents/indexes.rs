@@ -22,7 +22,7 @@ use crate::outcome::{Error, ErrorCode};
 use crate::replica::IndexWork;
 use crate::ring::Placement;
 use crate::wire::{IndexQuery, IndexState, QueryCost};
-use crate::workers::{Next, Worker};
+use crate::worker::{Next, Worker};
 use crate::{Feature, tables};
 
 /// The retry delay after an index build or drop fails.

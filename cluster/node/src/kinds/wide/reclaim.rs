@@ -11,7 +11,8 @@ use bytes::Bytes;
 use stormglass_world::{Clock, World, probe};
 
 use crate::context::NodeContext;
-use crate::workers::{Next, Repairs, Worker};
+use crate::repair::Repairs;
+use crate::worker::{Next, Worker};
 
 /// The pause between passes.
 const INTERVAL: Duration = Duration::from_secs(60);

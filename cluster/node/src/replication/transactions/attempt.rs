@@ -8,19 +8,19 @@ use bytes::Bytes;
 use engine::world::{linger, probe};
 
 use super::super::Store;
-use super::super::intents::conflict;
 use super::super::linearizable::unexpected;
 use super::cleanup::Leftovers;
+use super::intents::conflict;
+use super::record::Record;
 use super::{AT_ONCE, Plan, claims, not_applied};
-use crate::api::{ItemReply, RegisterCommand, RegisterReply, Staged, Staging, TransactReply};
-use crate::context::NodeContext;
+use crate::api::{ItemReply, KeyOf, Phase, RegisterCommand, RegisterReply, Staged, Staging, TransactReply};
+use crate::context::{NodeContext, Running};
 use crate::internal_keys;
 use crate::limits::MAX_TRANSACTION_BYTES;
 use crate::outcome::{Error, ErrorCode};
 use crate::register::Condition;
 use crate::ring::PartitionId;
 use crate::rpc::together;
-use crate::transaction::{KeyOf, Phase, Record, Running};
 use crate::versioning::{Holder, Stamp};
 
 /// How many partitions are tried for one that this node proposes for.

@@ -13,12 +13,11 @@ use engine::world::probe;
 use super::super::Store;
 use super::attempt::Attempt;
 use super::{AT_ONCE, not_applied};
-use crate::api::{GetReply, RegisterCommand, RegisterOperation, Staged};
+use crate::api::{GetReply, KeyOf, RegisterCommand, RegisterOperation, Staged};
 use crate::context::NodeContext;
 use crate::metadata::UniqueIndex;
 use crate::outcome::{Error, ErrorCode};
 use crate::rpc::together;
-use crate::transaction::KeyOf;
 
 /// A unique index, with its documents and its claims.
 pub(crate) struct Claims<'a> {

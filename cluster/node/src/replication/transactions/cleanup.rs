@@ -7,16 +7,15 @@ use std::collections::BTreeMap;
 use stormglass_world::{Clock, Instant, Limit, TaskHandle, Tasks, World, linger, probe};
 
 use super::super::Store;
-use super::super::intents::{ask_coordinator, consult_record};
 use super::AT_ONCE;
-use crate::api::AwaitTransaction;
-use crate::context::NodeContext;
+use super::intents::{ask_coordinator, consult_record};
+use crate::api::{AwaitTransaction, KeyOf, Phase};
+use crate::context::{NodeContext, Running};
 use crate::internal_keys;
 use crate::metadata::TRANSACTIONS;
 use crate::outcome::Error;
 use crate::register::Upkeep;
 use crate::rpc::together;
-use crate::transaction::{KeyOf, Phase, Running};
 use crate::versioning::TransactionId;
 
 /// While a node has more attempts than this, each is cleaned up before its reply, which slows the clients down.

@@ -1,7 +1,9 @@
-//! Coordinates transactions (see `transaction` for the protocol).
+//! Transactions over linearizable keys.
 //!
 //! | file | job |
 //! |---|---|
+//! | `record.rs` | the protocol, without I/O |
+//! | `intents.rs` | what a request does about an intent on its key |
 //! | `attempt.rs` | one attempt, from its record to its commit |
 //! | `claims.rs` | unique indexes: one more key for each new value |
 //! | `idempotency.rs` | one more key, with the reply |
@@ -12,6 +14,8 @@ mod attempt;
 pub(crate) mod claims;
 mod cleanup;
 mod idempotency;
+pub(super) mod intents;
+pub(crate) mod record;
 mod snapshot;
 
 use stormglass_world::{Clock, Instant, World, probe};

@@ -17,9 +17,9 @@ use engine::backup::Checkpoint;
 use stormglass_world::{AnyWorld, Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks, World};
 
 use self::job::{Job, Stage};
-use super::{Call, Handler};
-use crate::backup::{self, BackupReply, BackupRequest, Manifest, NodeCheckpoint};
-use crate::context::{NodeContext, Outcome};
+use super::{BackupReply, BackupRequest, Manifest, NodeCheckpoint};
+use crate::backup;
+use crate::context::{Call, Handler, NodeContext, Outcome};
 use crate::outcome::Error;
 use crate::wire::{BackupState, ClientBackup};
 
@@ -37,10 +37,10 @@ const SURVEY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The complete backups in a node's folder.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Stock {
-    pub(super) complete: usize,
+pub(crate) struct Stock {
+    pub(crate) complete: usize,
     /// When the newest was made, in microseconds since 1970.
-    pub(super) newest_micros: Option<u64>,
+    pub(crate) newest_micros: Option<u64>,
 }
 
 /// The default backup directory, next to the data directory.
@@ -87,7 +87,7 @@ impl Handler<Box<BackupRequest>> for Arc<Backups> {
 }
 
 impl Backups {
-    pub(super) fn new(context: Arc<NodeContext>) -> Self {
+    pub(crate) fn new(context: Arc<NodeContext>) -> Self {
         let folder = usual_folder(&context.config.data);
         let survey_at = Instant::default();
         let inner = Inner { folder, state: BackupState::default(), job: None, stock: None, survey_at };
@@ -103,13 +103,13 @@ impl Backups {
     }
 
     /// The bytes done and the total of the running backup.
-    pub(super) fn progress(&self) -> Option<(u64, u64)> {
+    pub(crate) fn progress(&self) -> Option<(u64, u64)> {
         let state = &self.backups().state;
         (state.making > 0).then_some((state.bytes_done, state.bytes_total))
     }
 
     /// The row of the system table.
-    pub(super) fn row(&self) -> serde_json::Value {
+    pub(crate) fn row(&self) -> serde_json::Value {
         let Inner { folder, state, stock, .. } = &*self.backups();
         serde_json::json!({
             "folder": folder.to_string_lossy(),
@@ -123,7 +123,7 @@ impl Backups {
     }
 
     /// The result of the last survey.
-    pub(super) fn stock(&self) -> Option<Stock> {
+    pub(crate) fn stock(&self) -> Option<Stock> {
         self.backups().stock
     }
 

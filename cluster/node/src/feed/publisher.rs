@@ -7,9 +7,9 @@ use std::time::Duration;
 use stormglass_world::{Limit, Tasks, World, probe};
 use tokio::sync::Semaphore;
 
-use super::{Next, Worker};
+use super::publish::publish;
 use crate::context::NodeContext;
-use crate::replication::feed::publish;
+use crate::worker::{Next, Worker};
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between appends to a feed", 100, 2);
 

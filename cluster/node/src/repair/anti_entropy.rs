@@ -18,13 +18,14 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World, probe};
 
 pub(crate) use self::status::Repairs;
-use super::{Next, Worker};
+use super::Pass;
+use super::comparison::{Comparison, Stopped};
 use crate::context::NodeContext;
-use crate::coordinator::{Comparison, Coordinator, Stopped};
+use crate::coordinator::Coordinator;
 use crate::message::ReplicaRequest;
-use crate::repair::Pass;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::versioning::Stamp;
+use crate::worker::{Next, Worker};
 use crate::world::NodeId;
 
 /// Rows younger than this are excluded, since they may still be in flight to some replicas.

@@ -12,7 +12,7 @@ use crate::context::NodeContext;
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// The rechecks of one pass.
-pub(super) struct Recheck {
+pub(crate) struct Recheck {
     /// How many blocks were quarantined when the pass began.
     blocks: usize,
     due: Instant,
@@ -20,15 +20,15 @@ pub(super) struct Recheck {
 }
 
 impl Recheck {
-    pub(super) fn new(blocks: usize, now: Instant) -> Self {
+    pub(crate) fn new(blocks: usize, now: Instant) -> Self {
         Self { blocks, due: now + INTERVAL, has_released: false }
     }
 
-    pub(super) fn has_released(&self) -> bool {
+    pub(crate) fn has_released(&self) -> bool {
         self.has_released
     }
 
-    pub(super) async fn run_if_due(&mut self, context: &NodeContext) {
+    pub(crate) async fn run_if_due(&mut self, context: &NodeContext) {
         if context.world.clock().now() >= self.due {
             context.db().recheck_quarantined().await;
             self.has_released |= context.db().quarantined().len() < self.blocks;
@@ -37,7 +37,7 @@ impl Recheck {
     }
 
     /// Rechecks until `wait` ends. If a block is released first, cancels `wait` and returns `None`.
-    pub(super) async fn during<T>(&mut self, context: &NodeContext, wait: impl Future<Output = T>) -> Option<T> {
+    pub(crate) async fn during<T>(&mut self, context: &NodeContext, wait: impl Future<Output = T>) -> Option<T> {
         tokio::pin!(wait);
         while !self.has_released {
             tokio::select! {

@@ -1,15 +1,10 @@
-//! Publishes and reads change feeds (see `feed` for the protocol).
-//! `publish.rs` also applies the retention.
+//! Reads the heads and segments of a feed from its internal keyspace.
+//! Publishers and readers both do.
 
-mod publish;
-mod read;
-
-pub(crate) use self::publish::publish;
-pub(crate) use self::read::read;
-use super::Store;
-use crate::feed::{Head, Segment};
+use super::{Head, Segment};
 use crate::internal_keys;
 use crate::outcome::{Error, ErrorCode};
+use crate::replication::Store;
 use crate::versioning::Stamp;
 
 fn corrupt(shard: u16) -> Error {
@@ -17,14 +12,14 @@ fn corrupt(shard: u16) -> Error {
 }
 
 /// With its version; `None` before the first append.
-async fn head(feed: &Store<'_>, shard: u16) -> Result<(Head, Option<Stamp>), Error> {
+pub(super) async fn head(feed: &Store<'_>, shard: u16) -> Result<(Head, Option<Stamp>), Error> {
     let read = feed.get(internal_keys::head(shard)).await?;
     let version = read.version.filter(|_| read.value.is_some());
     Ok((Head::read(read.value).ok_or_else(|| corrupt(shard))?, version))
 }
 
 /// `None` if retention has deleted it.
-async fn segment(feed: &Store<'_>, shard: u16, number: u64) -> Result<Option<Segment>, Error> {
+pub(super) async fn segment(feed: &Store<'_>, shard: u16, number: u64) -> Result<Option<Segment>, Error> {
     let read = feed.get(internal_keys::segment(shard, number)).await?;
     read.value.map(|value| prost::Message::decode(value).map_err(|_| corrupt(shard))).transpose()
 }

@@ -5,14 +5,14 @@
 use engine::world::{Instant, probe};
 use prost::Message;
 
-use super::super::Store;
-use super::{head, segment};
+use super::store::{head, segment};
+use super::{Cursor, Location, position};
 use crate::api::{FeedPage, ReadFeed, Sequenced};
 use crate::context::{NodeContext, Target};
-use crate::feed::{Cursor, Location, position};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::PAGE_BYTES;
+use crate::replication::Store;
 use crate::rpc::together;
 use crate::versioning::StoredChange;
 

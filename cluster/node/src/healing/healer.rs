@@ -18,10 +18,9 @@ use engine::QuarantinedBlock;
 use stormglass_group::Group;
 use stormglass_world::{Clock, Tasks, World, probe};
 
-use super::recheck::Recheck;
+use super::{Content, region, sources};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::healing::{Content, region, sources};
 use crate::hints::Hints;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metadata::command::{Command, Request};
@@ -35,6 +34,7 @@ use crate::replica::{
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::startup::ownership;
 use crate::wire::ReplicaFill;
+use crate::worker::recheck::Recheck;
 use crate::world::NodeId;
 
 /// For a request to the metadata group, or for a page. Doubled for each further attempt at a page.
@@ -49,7 +49,7 @@ const LAST_KEY: &[u8] = &[u8::MAX; PREFIX_BYTES];
 
 /// The blocks that are being rebuilt, and the newest epoch in which one of them may have served.
 #[derive(Debug, Default)]
-pub(super) struct Healer {
+pub(crate) struct Healer {
     known: BTreeSet<(PathBuf, u64)>,
     served_in: u64,
     fences: u64,
@@ -70,7 +70,7 @@ struct Pass<'a> {
 
 impl Healer {
     /// Rebuilds what it can, and returns the first obstacle. No scrub may run meanwhile: its findings would not be fenced.
-    pub(super) async fn heal(
+    pub(crate) async fn heal(
         &mut self,
         context: &Arc<NodeContext>,
         hints: &Hints,
@@ -122,7 +122,7 @@ impl Healer {
     }
 
     /// Deletes the index entries that were unreadable when their rows were rebuilt. After a failure, the next call tries again.
-    pub(super) async fn sweep_indexes(&mut self, context: &NodeContext) {
+    pub(crate) async fn sweep_indexes(&mut self, context: &NodeContext) {
         let Some(group) = &context.group else { return };
         if self.is_swept || group.view().status.epoch == 0 {
             return;

@@ -8,20 +8,18 @@
 //! Each step is one write of a register, and no record is created twice. A request that meets an intent asks its coordinator, which
 //! knows first and may give it up for an older request (wound-wait). If the coordinator is silent, the record decides.
 //!
-//! This module does no I/O; `replication/transactions` does. `explore.rs` checks the rules.
+//! This module does no I/O. `explore.rs` checks the rules.
 
 #[cfg(test)]
 mod explore;
 #[cfg(test)]
 mod explore_claims;
-mod running;
 #[cfg(test)]
 pub(crate) mod search;
 
 use bytes::Bytes;
 use prost::Message;
 
-pub(crate) use self::running::{Running, Transactions};
 pub(crate) use crate::api::{KeyOf, Phase};
 use crate::register::Current;
 use crate::versioning::Intent;

@@ -11,7 +11,8 @@
 use bytes::Bytes;
 
 use super::search::search;
-use super::{Phase, visible};
+use super::visible;
+use crate::api::Phase;
 use crate::register::Current;
 use crate::versioning::{Holder, Intent, Stamp, Tagged};
 

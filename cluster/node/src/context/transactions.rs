@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::Notify;
 
-use super::Phase;
+use crate::api::Phase;
 use crate::versioning::TransactionId;
 use crate::world::NodeId;
 

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
+use super::Outcome;
 use crate::access::Caller;
 use crate::api::Rpc;
-use crate::context::Outcome;
 use crate::outcome::Error;
 use crate::world::ClientId;
 

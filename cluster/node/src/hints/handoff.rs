@@ -15,13 +15,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use stormglass_world::{Clock, World, probe};
 
-use super::{Next, Status, Worker};
+use super::{Hint, Hints, Of, Page};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::hints::{Hint, Hints, Of, Page};
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::wire::{ReplicaHints, ReplicaRow};
+use crate::worker::{Next, Status, Worker};
 use crate::world::NodeId;
 
 /// The window in which hints are batched into one write.

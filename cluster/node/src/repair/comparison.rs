@@ -11,11 +11,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Limit, probe};
 
-use super::Coordinator;
+use super::Pass;
+use crate::coordinator::{Coordinator, refusal_by};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::ErrorCode;
-use crate::repair::{Pass, Tree};
+use crate::replica::merkle_tree::Tree;
 use crate::replica::{Compared, Refusal};
 use crate::ring::PartitionId;
 use crate::wire::{
@@ -73,10 +74,10 @@ impl Coordinator {
                 ..Default::default()
             };
             let own = |refusal: Refusal| {
-                self.replica.note(&refusal);
+                self.replica().note(&refusal);
                 Stopped::Own(refusal.reason)
             };
-            let Compared { mut tree, old_deletions, .. } = self.replica.own_page(&mut range).await.map_err(own)?;
+            let Compared { mut tree, old_deletions, .. } = self.replica().own_page(&mut range).await.map_err(own)?;
             let mut stored = 0;
             let mut equal = Vec::new();
             for other in comparison.others.clone() {
@@ -90,13 +91,13 @@ impl Coordinator {
                 }
             }
             comparison.pass.healed_rows += stored;
-            Metrics::add(&self.metrics.repair_rows_healed, stored);
+            Metrics::add(&self.metrics().repair_rows_healed, stored);
             if stored == 0 || round == ROUNDS_MAX.get() {
                 if stored > 0 {
                     probe("repair: replicas differ after the last round");
                     comparison.pass.obstacle = "replicas still differed after the last repair round".to_string();
                 }
-                Metrics::add(&self.metrics.repair_pages, 1);
+                Metrics::add(&self.metrics().repair_pages, 1);
                 let others = comparison.others.len() + comparison.silent.len();
                 comparison.pass.rows += tree.len() as u64;
                 comparison.pass.old_deletions += old_deletions;
@@ -110,7 +111,7 @@ impl Coordinator {
     /// Advances the tombstone GC watermarks on all replicas of a partition. Returns whether all succeeded.
     pub(crate) async fn settle(&self, comparison: &mut Comparison, promised: u64, closed: u64) -> bool {
         let step = ReplicaSettle { partition: u32::from(comparison.partition.0), promised, closed };
-        if !comparison.silent.is_empty() || self.replica.settle(&step).await.is_err() {
+        if !comparison.silent.is_empty() || self.replica().settle(&step).await.is_err() {
             return false;
         }
         for other in comparison.others.clone() {
@@ -148,7 +149,7 @@ impl Coordinator {
         let (rows, compared) = self.ask_to_repair(other, ReplicaRequest::Missing(missing), pass).await?;
         let own = |reason: String| Failed::Stopped(Stopped::Own(reason));
         let given: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
-        let mut stored = self.replica.take_in(&given).await.map_err(|refusal| own(refusal.reason))? as u64;
+        let mut stored = self.replica().take_in(&given).await.map_err(|refusal| own(refusal.reason))? as u64;
         let mut new = Vec::new();
         for (key, row) in given {
             if tree.take(&key, &row).map_err(|error| Failed::Refused(error.to_string()))? {
@@ -197,7 +198,7 @@ impl Coordinator {
         let reply = reply.ok_or(Failed::Silent)?;
         pass.sent_bytes += reply.encoded_len() as u64;
         let ReplicaReply { refused, rows, newer_epoch, compared, .. } = reply;
-        if newer_epoch > self.placement.epoch() {
+        if newer_epoch > self.placement().epoch() {
             probe("repair: a comparison meets a newer epoch");
             return Err(Failed::Stopped(Stopped::Epoch));
         }
@@ -222,7 +223,7 @@ impl Comparison {
                 "no response".to_string()
             }
         };
-        self.pass.obstacle = super::refusal_by(other, &reason);
+        self.pass.obstacle = refusal_by(other, &reason);
     }
 }
 

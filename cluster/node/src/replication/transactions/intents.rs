@@ -13,15 +13,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World, probe};
 
-use super::linearizable::unexpected;
-use super::store::{Store, out_of_time};
-use crate::api::{AwaitTransaction, RegisterCommand, RegisterOperation};
+use super::record::{Record, visible};
+use crate::api::{AwaitTransaction, Phase, RegisterCommand, RegisterOperation};
 use crate::context::{NodeContext, Target};
 use crate::internal_keys;
 use crate::metadata::TRANSACTIONS;
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Current, Ended, Resolution, Upkeep};
-use crate::transaction::{Phase, Record, visible};
+use crate::replication::store::{Store, out_of_time};
+use crate::replication::unexpected;
 use crate::versioning::{Holder, TransactionId};
 
 /// How long a write waits before it looks at a full outbox again.
@@ -36,7 +36,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(1);
 
 /// How a request treats an undecided transaction.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Approach {
+pub(crate) enum Approach {
     /// It reads the old value.
     Reading,
     /// It fails.
@@ -48,7 +48,7 @@ pub(super) enum Approach {
 }
 
 impl Approach {
-    pub(super) fn of(command: &RegisterCommand) -> Self {
+    pub(crate) fn of(command: &RegisterCommand) -> Self {
         match (&command.operation, command.staging) {
             (RegisterOperation::Upkeep(Upkeep::Rewrite), _) => Self::Waiting,
             (RegisterOperation::Read, None) => Self::Reading,
@@ -58,7 +58,7 @@ impl Approach {
     }
 }
 
-pub(super) fn conflict() -> Error {
+pub(crate) fn conflict() -> Error {
     Error::not_applied(ErrorCode::Conflict, "a concurrent transaction holds the key; try again")
 }
 
@@ -66,7 +66,7 @@ pub(super) fn conflict() -> Error {
 type Passed = ControlFlow<Current, Option<Resolution>>;
 
 /// Boxed, because it runs requests of its own.
-pub(super) fn pass<'a>(
+pub(crate) fn pass<'a>(
     context: &'a NodeContext,
     (target, key): (&'a Target, &'a Bytes),
     obstacle: Ended,
@@ -149,7 +149,7 @@ async fn phase_of(context: &NodeContext, request: AwaitTransaction, deadline: In
 }
 
 /// `Unknown` also if the coordinator does not answer.
-pub(super) async fn ask_coordinator(context: &NodeContext, request: AwaitTransaction) -> Phase {
+pub(crate) async fn ask_coordinator(context: &NodeContext, request: AwaitTransaction) -> Phase {
     let (node, own) = (request.id.coordinator(), context.coordinator());
     if context.world.buggify().fires("a transaction's coordinator is taken for dead") {
         return Phase::Unknown;
@@ -173,7 +173,7 @@ pub(super) async fn ask_coordinator(context: &NodeContext, request: AwaitTransac
 }
 
 /// Reads a record. With `aborts`, a pending one is aborted first.
-pub(super) async fn consult_record(records: &Store<'_>, id: TransactionId, aborts: bool) -> Result<Record, Error> {
+pub(crate) async fn consult_record(records: &Store<'_>, id: TransactionId, aborts: bool) -> Result<Record, Error> {
     let key = internal_keys::record(id);
     loop {
         let read = records.get(key.clone()).await?;

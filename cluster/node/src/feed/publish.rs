@@ -8,16 +8,15 @@ use bytes::Bytes;
 use engine::world::{Limit, linger, probe};
 use prost::Message;
 
-use super::super::Store;
-use super::super::linearizable::unexpected;
-use super::{head, segment};
+use super::store::{head, segment};
+use super::{APPEND_MAX, Head};
 use crate::api::{RegisterCommand, RegisterReply};
 use crate::context::NodeContext;
 use crate::coordinator::{Backlog, Shard};
-use crate::feed::{APPEND_MAX, Head};
 use crate::internal_keys;
 use crate::outcome::Error;
 use crate::register::{Condition, Upkeep};
+use crate::replication::{Store, unexpected};
 use crate::rpc::together;
 use crate::versioning::{Stamp, StoredChange};
 

@@ -11,10 +11,8 @@ use std::time::Duration;
 
 use stormglass_world::{Clock, Instant, World, probe};
 
-use super::super::{Call, Handler};
-use super::Backups;
-use crate::backup::{BackupReply, HoldRequest, HoldStage, HoldState, Manifest, NodeCheckpoint};
-use crate::context::Outcome;
+use crate::backup::{BackupReply, Backups, HoldRequest, HoldStage, HoldState, Manifest, NodeCheckpoint};
+use crate::context::{Call, Handler, Outcome};
 use crate::metadata::{Conflict, TRANSACTIONS};
 use crate::outcome::Error;
 use crate::rpc::new_origin;

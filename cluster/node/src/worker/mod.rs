@@ -1,0 +1,58 @@
+//! Background jobs. Each [`Worker`] owns its state, and runs in a task of its own until the node stops.
+//! The worker of a feature is in that feature's folder; the others are in `workers`.
+
+pub(crate) mod recheck;
+
+use std::time::Duration;
+
+use stormglass_world::{AnyClusterWorld, Clock, Tasks, World};
+
+/// When a worker's next step runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Next {
+    /// At once. The step itself must have waited for something, or it would starve other tasks.
+    Continue,
+    Sleep(Duration),
+    Stop,
+}
+
+/// A background job.
+pub(crate) trait Worker: Send + 'static {
+    /// The name of its task.
+    const NAME: &str;
+
+    /// Runs once before the first step, for example to load saved progress.
+    fn start(&mut self) -> impl Future<Output = Next> + Send {
+        async { Next::Continue }
+    }
+
+    /// Does one unit of work.
+    fn step(&mut self) -> impl Future<Output = Next> + Send;
+}
+
+/// Runs a worker in a new task.
+pub(crate) fn spawn<K: Worker>(world: &AnyClusterWorld, mut worker: K) {
+    let own = world.clone();
+    drop(world.tasks().spawn(K::NAME, async move {
+        let mut next = worker.start().await;
+        loop {
+            match next {
+                Next::Continue => {}
+                Next::Sleep(time) => own.clock().sleep_until(own.clock().now() + time).await,
+                Next::Stop => return,
+            }
+            next = worker.step().await;
+        }
+    }));
+}
+
+/// The part of a worker's state that appears in `stormglass status`.
+pub(crate) trait Status {
+    /// Entries by name. One without a value is left out.
+    fn entries(&self) -> Vec<(&'static str, Option<String>)>;
+}
+
+/// A count as a status value; `None` for 0.
+pub(crate) fn unless_zero(count: u64) -> Option<String> {
+    (count > 0).then(|| count.to_string())
+}
