@@ -19,7 +19,6 @@ use cluster::ring::Placement;
 use cluster::world::{ClientId, NodeId};
 use engine::world::TaskHandle;
 use sim::world::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode, Simulator, run_sealed, thread_cpu_micros};
-use stormglass_sim_node::Membership;
 
 const PARTITIONS: u32 = 1_024;
 const KEYS_PER_NODE: u64 = 1_000;
@@ -63,8 +62,8 @@ impl Cluster {
         let (machine, serving) = (self.simulator.node(node, NodeSettings::default()), self.serving.clone());
         drop(machine.start(move |world| async move {
             let started = match is_founder {
-                true => Membership::Bootstrap(BTreeMap::new()).start(world, config).await.unwrap(),
-                false => Membership::Join.start(world, config).await.unwrap(),
+                true => Node::start_by_file(world, config).await.unwrap(),
+                false => Node::start_in_group(world, config, None).await.unwrap(),
             };
             serving.lock().unwrap().insert(node, started.clone());
             started.serve().await;

@@ -450,7 +450,7 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
         let world = RealWorld::new();
         let settings = TcpSettings::new(0, world.rng("reconnect"));
         let network = TcpNetwork::client(ClientId(1), [(NodeId(1), "127.0.0.1:1".to_string())].into(), settings);
-        let node = stormglass_real_node::start(RealClusterWorld::new(world, network), config, None).await.unwrap();
+        let node = Node::start_as_configured(RealClusterWorld::new(world, network), config, None).await.unwrap();
         of(&node, &node.vitals(std::time::Duration::from_secs(1)).await, None, &Responses::default())
     }
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use cluster::client::{Client, Transaction};
 use cluster::config::NodeConfig;
 use cluster::maintenance::MaintenanceTask;
+use cluster::node::Node;
 use cluster::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 use engine::world::real::RealWorld;
 use engine::world::{Rng, World};
@@ -25,7 +26,7 @@ async fn storage_returns_to_its_level() {
     let settings = TcpSettings::new(0, world.rng("reconnect"));
     let network =
         TcpNetwork::listen(config.node, address.parse().unwrap(), config.nodes.clone(), settings).await.unwrap();
-    let node = stormglass_real_node::start(RealClusterWorld::new(world, network), config, None).await.unwrap();
+    let node = Node::start_as_configured(RealClusterWorld::new(world, network), config, None).await.unwrap();
     node.keep_deletions_for(Duration::from_secs(8));
     let serving = node.clone();
     tokio::spawn(async move { serving.serve().await });

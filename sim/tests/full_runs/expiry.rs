@@ -12,7 +12,6 @@ use cluster::node::Node;
 use cluster::world::NodeId;
 use engine::world::{Clock, TaskHandle, World};
 use sim::world::{NodeSettings, NodeWorld, Simulator, run_sealed};
-use stormglass_sim_node::Membership;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -47,7 +46,7 @@ fn only_expired_values_are_purged() {
     let main = async |world: NodeWorld| {
         let text = "node: n1\ndata: /data\nreplication: 1\npartitions: 2\nnodes: { n1: \"n1:7101\" }\n";
         let (config, clock) = (NodeConfig::parse(Path::new("/n1.yaml"), text).expect("valid"), world.clock().clone());
-        let node = Membership::Bootstrap(BTreeMap::new()).start(world, config).await.expect("the disk is empty");
+        let node = Node::start_by_file(world, config).await.expect("the disk is empty");
         node.keep_deletions_for(Duration::from_secs(8));
         let work = async {
             clock.sleep_until(clock.now() + TIMEOUT).await;

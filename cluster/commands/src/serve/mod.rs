@@ -137,7 +137,7 @@ async fn open(
     let node = tokio::select! {
         biased;
         signal = signals.stop() => return stopping(signal),
-        node = stormglass_real_node::start(world.clone(), config, file.cluster) => node?,
+        node = Node::start_as_configured(world.clone(), config, file.cluster) => node?,
     };
     let _attached = security.as_ref().map(|security| security.attach(&node));
     file.backups.iter().for_each(|folder| node.keep_backups_in(folder));

@@ -25,12 +25,12 @@ use engine::world::Rng;
 pub(super) use self::restore::{Restored, restore};
 pub(super) use self::verdict::judge;
 use super::machine::{Machine, address};
+use super::membership::Membership;
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::operators;
 use super::setup::{config, settings};
 use crate::scenario::{Check, DataModel, Metric, Scenario};
 use crate::world::{ClientWorld, SimulatedTask, Simulator};
-use stormglass_sim_node::Membership;
 
 /// The first client id of the backup operators.
 const FIRST_CLIENT: u64 = 1 << 44;

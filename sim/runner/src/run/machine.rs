@@ -9,12 +9,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use cluster::config::NodeConfig;
-use cluster::metadata::GroupStatus;
-use cluster::metadata::OpenError;
+use cluster::metadata::{GroupStatus, OpenError};
 use cluster::node::{Node, StartError};
 use cluster::world::NodeId;
-use stormglass_sim_node::Membership;
 
+use super::membership::Membership;
 use super::{credentials, reopening};
 use crate::scenario::Recoveries;
 use crate::world::{NodeWorld, SimulatedNode};

@@ -37,6 +37,7 @@ mod machine;
 mod maintenance;
 mod measured;
 mod members;
+mod membership;
 mod memory;
 mod models;
 mod monitoring;

@@ -20,6 +20,7 @@ use cluster::world::NodeId;
 
 pub(super) use super::machine::EngineWrites;
 use super::machine::{Machine, address};
+use super::membership::Membership;
 use super::setup::{config, gc_grace, replication_of_others, set_up_network, settings};
 use super::workloads::{self, cells};
 use super::{cold, models, operators};
@@ -27,7 +28,6 @@ use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
 use crate::scenario::{self, GC_GRACE_MICROS, Recoveries, Scenario};
 use crate::world::{Simulator, Survival};
-use stormglass_sim_node::Membership;
 
 /// How long the nodes of a new cluster may take to start.
 const START_MICROS: u64 = 30_000_000;

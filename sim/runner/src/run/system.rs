@@ -14,9 +14,9 @@ use cluster::metadata::Request as MetadataRequest;
 use cluster::node::Node;
 use cluster::outcome::ErrorCode;
 use stormglass_harness::{Error, Host, Model, Operation, Reply, Request, System, Workload};
-use stormglass_sim_node::Membership;
 
 use super::arrivals::Order;
+use super::membership::Membership;
 use super::setup::config;
 use super::workloads::{self, Context};
 use crate::history::{OperationKind, Outcome};

@@ -9,9 +9,9 @@
 use cluster::metadata::Command;
 use engine::world::TaskHandle as _;
 use reports::facts::{ExpectationFact, Held};
-use stormglass_sim_node::Membership;
 
 use super::members::Operator;
+use super::membership::Membership;
 use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::{Scenario, VersionPlan};
 use crate::world::{SimulatedTask, Simulator};
