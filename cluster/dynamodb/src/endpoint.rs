@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 use stormglass_node::access::{Credential, Origin};
 use stormglass_node::node::Node;
 use stormglass_node::world::ClusterWorld;
+use stormglass_world::any::{AnyClusterWorld, BoxFuture};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::operations::{self, Call, Shared, expiry};
@@ -53,11 +54,13 @@ impl Endpoint {
 
     /// Like [`Endpoint::serve`], on any store.
     #[doc(hidden)]
-    pub async fn serve_from(&self, store: &dyn Store, target: &str, body: &[u8]) -> Response {
-        match self.execute(store, target, body).await {
-            Ok(reply) => self.respond(200, &reply),
-            Err(error) => self.refuse(error),
-        }
+    pub fn serve_from<'a>(&'a self, store: &'a dyn Store, target: &'a str, body: &'a [u8]) -> BoxFuture<'a, Response> {
+        Box::pin(async move {
+            match self.execute(store, target, body).await {
+                Ok(reply) => self.respond(200, &reply),
+                Err(error) => self.refuse(error),
+            }
+        })
     }
 
     /// The response to a request that has failed.
@@ -77,16 +80,24 @@ impl Endpoint {
     /// One round of [`Endpoint::expire_items`].
     #[doc(hidden)]
     pub async fn sweep<W: ClusterWorld>(&self, node: &Node<W>) {
-        let store = || NodeStore::new(node, Credential::Node.into());
-        for name in store().map(|store| store.table_names()).unwrap_or_default() {
-            let mut next = Some(None);
-            while let (Some(from), Ok(store)) = (next.take(), store()) {
-                match expiry::sweep_page(Call { store: &store, shared: &self.shared }, &name, from).await {
-                    Ok(boundary) => next = boundary.map(Some),
-                    Err(error) => tracing::debug!("cannot delete the expired items of `{name}` now: {}", error.message),
+        self.sweep_erased(&node.erased()).await;
+    }
+
+    fn sweep_erased<'a>(&'a self, node: &'a Node<AnyClusterWorld>) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            let store = || NodeStore::new(node, Credential::Node.into());
+            for name in store().map(|store| store.table_names()).unwrap_or_default() {
+                let mut next = Some(None);
+                while let (Some(from), Ok(store)) = (next.take(), store()) {
+                    match expiry::sweep_page(Call { store: &store, shared: &self.shared }, &name, from).await {
+                        Ok(boundary) => next = boundary.map(Some),
+                        Err(error) => {
+                            tracing::debug!("cannot delete the expired items of `{name}` now: {}", error.message)
+                        }
+                    }
                 }
             }
-        }
+        })
     }
 
     async fn execute(&self, store: &dyn Store, target: &str, body: &[u8]) -> Result<Json> {

@@ -189,6 +189,13 @@ impl<W: ClusterWorld> Node<W> {
         &self.world
     }
 
+    /// The same node without the type of its world, for a front end that is compiled once.
+    #[doc(hidden)]
+    pub fn erased(&self) -> Node<AnyClusterWorld> {
+        let context = self.context();
+        Node { parts: self.parts.clone(), world: context.world.clone(), group: context.group.clone().map(Into::into) }
+    }
+
     /// A new in-process client with the permissions of `origin`.
     pub(crate) fn requester(&self, origin: Origin) -> Requester {
         in_process::requester(self.parts.clone(), self.id(), origin)

@@ -52,7 +52,7 @@ impl Endpoints {
         &self,
         choice: u64,
         (target, body): (String, Bytes),
-        wrap: impl FnOnce(NodeStore<NodeWorld>) -> S + Send + 'static,
+        wrap: impl FnOnce(NodeStore) -> S + Send + 'static,
     ) -> Option<Response> {
         let replication = Some(self.stage.replication);
         let serve = move |endpoint: Arc<Endpoint>, node| async move {

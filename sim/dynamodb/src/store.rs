@@ -17,7 +17,6 @@ use stormglass_node::access::Need;
 use stormglass_node::client::{Change, Cursor, Start};
 use stormglass_node::metadata::TableDefinition;
 use stormglass_node::tables;
-use stormglass_runner::world::NodeWorld;
 
 use crate::faults::FaultKind;
 
@@ -70,7 +69,7 @@ impl Injector {
 }
 
 pub(crate) struct FaultyStore {
-    pub(crate) node: NodeStore<NodeWorld>,
+    pub(crate) node: NodeStore,
     pub(crate) injector: Arc<Mutex<Injector>>,
     pub(crate) is_batch: bool,
 }

@@ -154,10 +154,6 @@ async fn open(
     let serving = async { tokio::join!(node.serve(), monitor.run(&node), search).0 };
     tokio::pin!(serving);
     let stop = watch::Sender::new(());
-    let stopped = || {
-        let mut stop = stop.subscribe();
-        async move { drop(stop.changed().await) }
-    };
     let announce = |protocol: &str, listener: &http::Listener| {
         let address = listener.local_addr().map_or_else(|_| "?".into(), |at| at.to_string());
         tracing::info!("{name} serves {protocol}{} on {address}", if security.is_some() { "S" } else { "" });
@@ -165,12 +161,11 @@ async fn open(
     let [api, dynamodb] = listeners;
     let api = api.map(|listener| {
         announce("HTTP", &listener);
-        let (node, world, stopped) = (node.clone(), world.clone(), stopped());
-        tokio::spawn(async move { http::serve(listener, (&node, &world), fixed, stopped).await })
+        http::tasks::spawn_api(listener, node.clone(), fixed, stop.subscribe())
     });
     let dynamodb = dynamodb.map(|listener| {
         announce("DynamoDB over HTTP", &listener);
-        tokio::spawn(http::serve_dynamodb(listener, node.clone(), settings.access_keys.clone(), stopped()))
+        http::tasks::spawn_dynamodb(listener, node.clone(), settings.access_keys.clone(), stop.subscribe())
     });
     let servers = Vec::from_iter(api.into_iter().chain(dynamodb));
     let signal = tokio::select! {

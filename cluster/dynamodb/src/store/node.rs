@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant};
+use engine::world::{Clock, Instant, World};
 use futures_util::future::BoxFuture;
 use stormglass_node::Feature;
 use stormglass_node::access::{Caller, Need, Origin};
@@ -18,6 +18,7 @@ use stormglass_node::node::Node;
 use stormglass_node::outcome::{self, ErrorCode, Level};
 use stormglass_node::tables::index_name;
 use stormglass_node::world::ClusterWorld;
+use stormglass_world::AnyClusterWorld;
 
 use super::{Address, Effect, Page, Pending, Range, Store, Stored, Token, Transacted, Write};
 use crate::error::{Error, ErrorKind, Result};
@@ -26,9 +27,9 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_FOR: Duration = Duration::from_secs(1);
 const POLL: Duration = Duration::from_millis(2);
 
-/// See the module.
-pub struct NodeStore<W: ClusterWorld> {
-    node: Node<W>,
+/// The tables of a cluster, as one request reaches them through the node in this process.
+pub struct NodeStore {
+    node: Node<AnyClusterWorld>,
     origin: Origin,
     caller: Caller,
     began: Instant,
@@ -46,15 +47,15 @@ fn level(is_consistent: bool) -> Level {
     if is_consistent { Level::Quorum } else { Level::ONE }
 }
 
-impl<W: ClusterWorld> NodeStore<W> {
+impl NodeStore {
     /// For one request of this client.
     ///
     /// # Errors
     ///
     /// The node does not accept its credential.
-    pub fn new(node: &Node<W>, origin: Origin) -> Result<Self> {
+    pub fn new(node: &Node<impl ClusterWorld>, origin: Origin) -> Result<Self> {
         let caller = node.authenticate_from(&origin, "dynamodb")?;
-        Ok(Self { node: node.clone(), origin, caller, began: node.world().clock().now(), replication: None })
+        Ok(Self { node: node.erased(), origin, caller, began: node.world().clock().now(), replication: None })
     }
 
     fn elapsed(&self) -> Duration {
@@ -64,7 +65,7 @@ impl<W: ClusterWorld> NodeStore<W> {
     async fn call<T, F>(
         &self,
         table: &str,
-        attempt: impl Fn(Client<W>, Duration) -> F,
+        attempt: impl Fn(Client<AnyClusterWorld>, Duration) -> F,
     ) -> std::result::Result<T, outcome::Error>
     where
         F: Future<Output = std::result::Result<T, outcome::Error>>,
@@ -103,7 +104,7 @@ impl<W: ClusterWorld> NodeStore<W> {
     }
 }
 
-impl<W: ClusterWorld> Store for NodeStore<W> {
+impl Store for NodeStore {
     fn now_micros(&self) -> u64 {
         self.node.world().clock().wall().micros
     }

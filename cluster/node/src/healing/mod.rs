@@ -16,7 +16,6 @@ use bytes::Bytes;
 pub(crate) use self::healer::Healer;
 use crate::replica_set::{Configuration, Disk};
 use crate::ring::PartitionId;
-use crate::versioning::{Merged, ReadRow, Siblings, merge};
 use crate::world::NodeId;
 
 /// What the engine keys with one four-byte prefix hold.

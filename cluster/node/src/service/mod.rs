@@ -47,7 +47,7 @@ pub(crate) use self::replicas::ReplicaService;
 use self::router::Handlers;
 use crate::access::{Caller, Origin};
 use crate::api::{Encoding, Reply, Request};
-use crate::context::{Call, Handler, NodeContext, Outcome};
+use crate::context::{Call, NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
 use crate::message::{EncodedRequest, Header, Message};
 use crate::metrics::Metrics;

@@ -31,9 +31,6 @@ mod timekeeping;
 mod witness;
 
 use std::sync::Arc;
-use std::time::Duration;
-
-use stormglass_world::{AnyClusterWorld, Clock, Tasks, World};
 
 pub(crate) use self::agenda::Agenda;
 pub(crate) use self::builds::{Builder, Builds};

@@ -12,6 +12,7 @@ use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use axum::response::IntoResponse;
 use axum::routing::{MethodFilter, on};
+use stormglass_world::any::BoxFuture;
 use utoipa::ToSchema;
 use utoipa::openapi::path::{HttpMethod, OperationBuilder};
 use utoipa::openapi::request_body::RequestBodyBuilder;
@@ -22,12 +23,11 @@ use utoipa::openapi::{
     Schema,
 };
 
-use super::Shared;
 use super::access::Rule;
 use super::input::Input;
 use super::parameters::{IDEMPOTENCY_KEY, Parameter, Place};
 use super::response::{JSON, OCTETS, Reply};
-use super::{idempotency, schemas};
+use super::{Shared, idempotency, schemas};
 use crate::members::Dial;
 
 /// The name of the security scheme in the OpenAPI document.
@@ -174,6 +174,9 @@ impl Endpoint {
     }
 }
 
+/// Executes the requests of one endpoint.
+pub(super) type Handler<W> = dyn Fn(Shared<W>, Input) -> BoxFuture<'static, Reply> + Send + Sync;
+
 /// Collects the routes and their descriptions.
 pub(super) struct Api<W: Dial> {
     served: Shared<W>,
@@ -194,13 +197,20 @@ impl<W: Dial> Api<W> {
         endpoint: Endpoint,
         handler: impl Fn(Shared<W>, Input) -> F + Copy + Send + Sync + 'static,
     ) {
+        self.route(endpoint, Arc::new(move |served, input| Box::pin(handler(served, input))));
+    }
+
+    /// All routes have one type, so that what they share is compiled once.
+    fn route(&mut self, endpoint: Endpoint, handler: Arc<Handler<W>>) {
         self.describe(&endpoint);
         let filter = MethodFilter::try_from(endpoint.method.clone()).expect("endpoints use standard methods");
-        let (path, endpoint, served) = (endpoint.path, Arc::new(endpoint), self.served.clone());
+        let path = endpoint.path;
+        let endpoint = Arc::new(endpoint);
+        let served = self.served.clone();
         let handle = move |request: Request| async move {
             let response = match Input::read(&endpoint, request, &served).await {
                 Ok(input) if idempotency::is_asked(&endpoint, &input) => {
-                    Box::pin(idempotency::serve(&endpoint, served.clone(), input, handler)).await
+                    Box::pin(idempotency::serve(&endpoint, served.clone(), input, &*handler)).await
                 }
                 Ok(input) => handler(served.clone(), input).await.into_response(),
                 Err(problem) => problem.into_response(),

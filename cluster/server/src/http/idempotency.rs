@@ -7,11 +7,10 @@ use bytes::Bytes;
 use stormglass_node::Feature;
 use stormglass_node::metadata::Conflict;
 
-use super::endpoint::Endpoint;
+use super::endpoint::{Endpoint, Handler};
 use super::headers::single;
 use super::input::Input;
 use super::problem::Problem;
-use super::response::Reply;
 use super::{Served, Shared};
 use crate::members::Dial;
 
@@ -24,11 +23,11 @@ pub(super) fn is_asked(endpoint: &Endpoint, input: &Input) -> bool {
 }
 
 /// Handles a request that has the header.
-pub(super) async fn serve<W: Dial, F: Future<Output = Reply>>(
+pub(super) async fn serve<W: Dial>(
     endpoint: &Endpoint,
     served: Shared<W>,
     mut input: Input,
-    handler: impl Fn(Shared<W>, Input) -> F,
+    handler: &Handler<W>,
 ) -> Response {
     input.idempotency_key = match honoured_key(endpoint, &served, &input).await {
         Ok(key) => key,

@@ -31,6 +31,8 @@ mod problem;
 mod queries;
 mod response;
 mod schemas;
+#[doc(hidden)]
+pub mod tasks;
 mod transactions;
 mod typed_target;
 

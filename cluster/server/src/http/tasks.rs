@@ -1,0 +1,38 @@
+//! The servers of a real node, as tasks. Each ends once its receiver has changed and its requests have finished.
+//! Generic code is compiled in the crate that chooses its types. That happens here, because this package is optimised and the commands are not.
+
+use std::collections::BTreeMap;
+
+use stormglass_node::node::Node;
+use stormglass_node::world::NodeId;
+use stormglass_node::world::real::RealClusterWorld;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+use super::{Listener, serve, serve_dynamodb};
+use crate::security::AccessKeys;
+
+/// Spawns [`serve`].
+pub fn spawn_api(
+    listener: Listener,
+    node: Node<RealClusterWorld>,
+    fixed: BTreeMap<NodeId, String>,
+    stop: watch::Receiver<()>,
+) -> JoinHandle<()> {
+    tokio::spawn(async move { serve(listener, (&node, node.world()), fixed, changed(stop)).await })
+}
+
+/// Spawns [`serve_dynamodb`].
+pub fn spawn_dynamodb(
+    listener: Listener,
+    node: Node<RealClusterWorld>,
+    keys: Option<AccessKeys>,
+    stop: watch::Receiver<()>,
+) -> JoinHandle<()> {
+    tokio::spawn(serve_dynamodb(listener, node, keys, changed(stop)))
+}
+
+async fn changed(mut stop: watch::Receiver<()>) {
+    // A dropped sender stops the server too.
+    let _ = stop.changed().await;
+}
