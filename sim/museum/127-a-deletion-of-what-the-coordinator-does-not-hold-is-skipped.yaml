@@ -19,6 +19,6 @@ edits:
       let mut report = ConsistencyReport::new
     with: |-
       if write.timeout == Duration::MAX {
-          return (Tried { completed: Reported { result: Ok(write.stamp), report: None }, newer_epoch: None }, None);
+          return (Tried { completed: Reported::new(Ok(write.stamp), None), newer_epoch: None }, None);
       }
       let mut report = ConsistencyReport::new

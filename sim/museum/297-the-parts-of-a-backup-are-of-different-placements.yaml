@@ -14,10 +14,10 @@ edits:
       && status.epoch >= manifest.epoch
   - item: Backups::copy
     replace: |-
-      checkpoint.back_up(&self.context.world, &self.own_backups(), Some(number), manifest, progress).await
+      checkpoint.back_up(&AnyWorld::new(self.context.world.clone()), &self.own_backups(), Some(number), manifest, progress).await
     with: |-
       {
-          let made = checkpoint.back_up(&self.context.world, &self.own_backups(), Some(number), manifest, progress).await?;
+          let made = checkpoint.back_up(&AnyWorld::new(self.context.world.clone()), &self.own_backups(), Some(number), manifest, progress).await?;
           if let Some(group) = &self.context.group {
               // The metadata is taken after the rows are copied.
               let folder = self.own_backups().join(crate::metadata::FOLDER);

@@ -6,7 +6,7 @@ mechanism: >-
 check: disaster recovery
 campaign: swarm
 edits:
-  - item: Node::join
+  - item: Parts::join
     replace: |-
       stored.as_ref().map_or(0, Placement::cluster)
     with: |-
