@@ -1,6 +1,6 @@
 //! Every package can be published under a name that begins with `stormglass`, and is small enough to compile beside others.
 //!
-//! The exceptions are the facades, whose names belong to others on crates.io, and packages that only have tests.
+//! The exceptions are the facades, whose names belong to others on crates.io, and packages that only have tests, named `*-tests`.
 
 use std::path::{Path, PathBuf};
 
@@ -22,7 +22,6 @@ pub(crate) struct Package {
     /// The permitted registries; `None` permits all.
     publish: Option<Vec<String>>,
     dependencies: Vec<Dependency>,
-    targets: Vec<Target>,
 }
 
 #[derive(Deserialize)]
@@ -31,18 +30,13 @@ struct Dependency {
     name: String,
 }
 
-#[derive(Deserialize)]
-struct Target {
-    kind: Vec<String>,
-}
-
 impl Package {
     pub(crate) fn folder(&self) -> &Path {
         self.manifest_path.parent().unwrap()
     }
 
     pub(crate) fn has_only_tests(&self) -> bool {
-        self.targets.iter().all(|target| target.kind == ["test"])
+        self.name.ends_with("-tests")
     }
 }
 
@@ -84,7 +78,6 @@ fn a_wrong_name_a_published_facade_and_a_dependency_on_one_are_found() {
             manifest_path: PathBuf::new(),
             publish: (!is_published).then(Vec::new),
             dependencies: vec![Dependency { name: dependency.to_string() }],
-            targets: vec![Target { kind: vec!["lib".to_string()] }],
         };
         publishing(&package).len()
     };
