@@ -10,6 +10,7 @@ mod bench;
 mod browser;
 mod bulk;
 mod changing_members;
+mod client;
 mod client_commands;
 mod corruption;
 mod demo;

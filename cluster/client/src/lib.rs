@@ -1,5 +1,51 @@
-//! The Stormglass client, without the storage engine.
-//! `requester` builds requests, routes them and reads their replies.
+//! The Rust client of the Stormglass database. It needs a tokio runtime.
+//!
+//! ```no_run
+//! use stormglass_client::{Client, Error, Level};
+//!
+//! # async fn example() -> Result<(), Error> {
+//! let client = Client::connect(["127.0.0.1:7101", "127.0.0.1:7102"]).await?;
+//! client.put("user:1", "Ada").await?;
+//! let name = client.get("user:1").level(Level::All).await?;
+//! # Ok(()) }
+//! ```
+//!
+//! Start with [`Client`]. Its methods return [`calls`], which take options and run when they are awaited. Every failure is an [`Error`].
+//!
+//! The modules, each depending only on those below it:
+//!
+//! ```text
+//!   builder, seeds   settings, and connecting to addresses
+//!   calls            one type for each kind of request
+//!   client, stream   the shared handle; pages as a stream of items
+//!   requester        builds requests, routes them and reads their replies
+//! ```
 
+mod builder;
+pub mod calls;
+mod client;
 #[doc(hidden)]
 pub mod requester;
+mod seeds;
+mod stream;
+
+pub use bytes::Bytes;
+#[doc(inline)]
+pub use stormglass_api::{Change, Condition, Cursor, NotACursor, Requirement};
+pub use stormglass_model::documents::{Comparison, Decimal, DocumentError, Patch};
+pub use stormglass_model::versioning::{Expiry, Stamp, TransactionId};
+pub use stormglass_model::{cells, limits};
+pub use stormglass_network::Guard;
+pub use stormglass_protocol::outcome::{ConsistencyReport, Error, ErrorCode, Level, Outcome};
+pub use stormglass_world::{NodeId, WallTime};
+
+pub use self::builder::Builder;
+pub use self::calls::{Detailed, Updated};
+pub use self::client::Client;
+#[doc(inline)]
+pub use self::requester::{
+    BatchPut, Cell, CellPage, Entry, Event, Item, ItemResult, Row, Rows, Start, Transacted, Transaction, Versioned,
+    Written,
+};
+pub use self::seeds::Addresses;
+pub use self::stream::Stream;

@@ -66,7 +66,7 @@ pub struct Values {
 
 /// A client. Not for use by two tasks at once: a session has one operation in flight.
 ///
-/// `cluster/docs/rust-client.md` is a guide.
+/// New programs should use [`stormglass_client::Client`], which tasks can share. `cluster/docs/rust-client.md` is a guide.
 ///
 /// ```no_run
 /// # use stormglass_node as cluster;
@@ -92,10 +92,14 @@ pub struct Client<W: ClusterWorld> {
 }
 
 impl<W: ClusterWorld> Client<W> {
-    /// Wraps a requester, whatever its world is.
-    #[doc(hidden)]
-    pub fn of(requester: Requester) -> Self {
+    fn of(requester: Requester) -> Self {
         Self { requester, last_expiries: LastExpiries::default(), world: PhantomData }
+    }
+
+    /// The requester that this client wraps.
+    #[doc(hidden)]
+    pub fn requester(&mut self) -> &mut Requester {
+        &mut self.requester
     }
 
     pub(crate) fn erased(self) -> Client<AnyClusterWorld> {

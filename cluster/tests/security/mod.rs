@@ -2,6 +2,7 @@
 //! `requests.rs` and `routes.rs` try every request type and every route with every kind of credential.
 
 mod certificates;
+mod client;
 mod counting;
 mod monitoring;
 mod operation;

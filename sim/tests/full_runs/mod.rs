@@ -12,6 +12,7 @@
 //!   ledger         writes of every keyspace kind are found on disk, and excused when their only disk is wiped
 //!   forks          a rollback that forks the metadata costs no later write
 //!   expiry         expired values are purged from the disk
+//!   client         failover applies a write once, and clones share a session
 //!   upgrades       a cluster starts at an earlier version and reaches a later one
 //!   system         the database passes under the general harness
 //!   shrinking      a plan with its random choices made explicit gives the same run
@@ -25,6 +26,7 @@
 
 mod amplification;
 mod cap;
+mod client;
 mod compaction_model;
 mod consensus;
 mod crashes;

@@ -130,6 +130,7 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
         "engine/lsm/src/open.rs",
         "cluster/network/",
         "cluster/node/src/world.rs",
+        "cluster/client/src/seeds.rs",
         "cluster/node/src/compat/ending.rs",
         "cluster/server/",
         "cluster/commands/",

@@ -14,6 +14,7 @@ mod cells;
 mod changes;
 mod documents;
 mod feed;
+mod follower;
 mod maintenance;
 mod pool;
 mod queries;
@@ -42,7 +43,9 @@ pub use cells::{Cell, CellPage};
 pub use changes::Changed;
 pub use documents::Patched;
 pub use feed::{BuildProgress, Events, Start, Watch};
-pub use pool::Pool;
+pub use follower::{Event, Follower};
+pub(crate) use pool::WeakPool;
+pub use pool::{Pool, Routing};
 pub use queries::Wanted;
 pub use reads::Entry;
 pub use search::{Row, Rows, Search};
@@ -92,6 +95,10 @@ pub struct Requester {
 impl Requester {
     /// A client that sends its requests to `node`.
     pub fn new(world: AnyClusterWorld, node: NodeId) -> Self {
+        Self::in_session(world, node, Some(Session::default()))
+    }
+
+    fn in_session(world: AnyClusterWorld, node: NodeId, session: Option<Session>) -> Self {
         Self {
             world,
             node,
@@ -99,7 +106,7 @@ impl Requester {
             pool: None,
             last_request: 0,
             keyspace: String::new(),
-            session: Some(Session::default()),
+            session,
             patience: Duration::from_millis(500),
             warnings: Vec::new(),
             revision: 0,
@@ -278,7 +285,7 @@ impl Requester {
     }
 
     fn note(&mut self, key: &Bytes, version: Option<Stamp>) {
-        if let Some(session) = &mut self.session {
+        if let Some(session) = &self.session {
             session.note(key, version);
         }
     }

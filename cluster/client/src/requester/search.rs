@@ -24,9 +24,9 @@ use super::{Requester, Wanted};
 /// The rows that a scan or a query reads.
 #[derive(Debug, Clone, Default)]
 pub struct Search {
-    range: (Bytes, Bytes),
-    index: Option<Wanted>,
-    refinement: Refinement,
+    pub(crate) range: (Bytes, Bytes),
+    pub(crate) index: Option<Wanted>,
+    pub(crate) refinement: Refinement,
     order: Order,
 }
 

@@ -6,6 +6,7 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use stormglass_model::versioning::Stamp;
@@ -13,15 +14,30 @@ use stormglass_model::versioning::Stamp;
 /// The number of recent keys that are always tracked. Older ones are evicted a generation at a time.
 const KEYS: usize = 10_000;
 
-/// The versions seen, in two generations.
+/// The versions that a client has seen. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Session {
+pub(crate) struct Session(Arc<Mutex<Versions>>);
+
+impl Session {
+    pub(super) fn note(&self, key: &Bytes, version: Option<Stamp>) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).note(key, version);
+    }
+
+    /// The newest version that was seen of a key.
+    pub(super) fn token(&self, key: &Bytes) -> Option<Stamp> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).token(key)
+    }
+}
+
+/// The versions seen, in two generations.
+#[derive(Debug, Default)]
+struct Versions {
     now: BTreeMap<Bytes, Stamp>,
     before: BTreeMap<Bytes, Stamp>,
 }
 
-impl Session {
-    pub(super) fn note(&mut self, key: &Bytes, version: Option<Stamp>) {
+impl Versions {
+    fn note(&mut self, key: &Bytes, version: Option<Stamp>) {
         let Some(version) = version.max(self.token(key)) else { return };
         if self.now.len() >= KEYS {
             self.before = std::mem::take(&mut self.now);
@@ -30,8 +46,7 @@ impl Session {
         self.now.insert(Bytes::copy_from_slice(key), version);
     }
 
-    /// The newest version that was seen of a key.
-    pub(super) fn token(&self, key: &Bytes) -> Option<Stamp> {
+    fn token(&self, key: &Bytes) -> Option<Stamp> {
         self.now.get(key).max(self.before.get(key)).copied()
     }
 }
@@ -43,7 +58,8 @@ mod tests {
 
     #[test]
     fn the_newest_version_is_kept_and_memory_is_bounded() {
-        let (mut session, stamp) = (Session::default(), |time| Some(Stamp { time, node: NodeId(1) }));
+        let mut session = Versions::default();
+        let stamp = |time| Some(Stamp { time, node: NodeId(1) });
         let key = |number: u64| Bytes::from(number.to_string());
         session.note(&key(0), stamp(7));
         session.note(&key(0), stamp(5));

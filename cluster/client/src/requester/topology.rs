@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_metadata::command::Request;
-use stormglass_metadata::{Answer, Metadata, PLACEMENT_PREFIX, TARGETS};
+use stormglass_metadata::{Answer, Conflict, Keyspace, Metadata, PLACEMENT_PREFIX, TARGETS};
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_world::any::BoxFuture;
 
@@ -16,6 +16,22 @@ const PREFIXES: [&str; 8] =
     ["cluster", "rules", "member/", TARGETS, PLACEMENT_PREFIX, "keyspace/", "balance", "weight/"];
 
 impl Requester {
+    /// Whether this requester's keyspace keeps siblings; `None` if it does not exist.
+    pub(crate) async fn keeps_siblings(&mut self, timeout: Duration) -> Result<Option<bool>, Error> {
+        let name = format!("keyspace/{}", self.keyspace);
+        // The node may not have learned of a new keyspace yet.
+        for stale in [true, false] {
+            let read = Request::Read { prefix: name.clone(), after: String::new(), stale };
+            if let Answer::Documents { mut documents, .. } = self.administer(read, timeout).await?
+                && let Some(document) = documents.remove(&name)
+            {
+                let keyspace = serde_json::from_value::<Keyspace>(document);
+                return Ok(Some(keyspace.is_ok_and(|keyspace| keyspace.conflict == Conflict::Siblings)));
+            }
+        }
+        Ok(None)
+    }
+
     /// Members, placement, keyspaces and weights. With `is_stale` the node answers without contacting the metadata leader.
     #[inline(never)]
     pub fn topology(&mut self, timeout: Duration, is_stale: bool) -> BoxFuture<'_, Result<Metadata, Error>> {

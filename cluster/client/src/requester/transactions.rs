@@ -134,6 +134,18 @@ impl Transaction {
     }
 }
 
+impl From<Vec<Item>> for Transaction {
+    fn from(items: Vec<Item>) -> Self {
+        Self::new(items)
+    }
+}
+
+impl<const N: usize> From<[Item; N]> for Transaction {
+    fn from(items: [Item; N]) -> Self {
+        Self::new(items)
+    }
+}
+
 /// The result of a transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[must_use = "a transaction may have been cancelled"]

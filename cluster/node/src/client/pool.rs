@@ -39,7 +39,10 @@ impl<W: ClusterWorld> Pool<W> {
     /// A pool that starts with `seed` and `other_seeds`, which the world's network must know, and then finds the other nodes of their data
     /// centres. It receives all frames of that network, so no other client may use it.
     pub fn new(world: W, seed: NodeId, other_seeds: &[NodeId]) -> Self {
-        Self { pool: requester::Pool::new(AnyClusterWorld::new(world), seed, other_seeds), world: PhantomData }
+        Self {
+            pool: requester::Pool::new(AnyClusterWorld::new(world), seed, other_seeds, requester::Routing::ByKey),
+            world: PhantomData,
+        }
     }
 
     /// A new session. [`Client::ask_node`] has no effect on it, and requests about one node, such as its status, go to any.

@@ -3,8 +3,6 @@
 //! No record changed between the first checkpoint and the last. A committed transaction therefore has all its intents or writes in the
 //! backup, and any other has none of its writes.
 
-use engine::world::World;
-
 use super::RestoreError;
 use super::rows::{Replica, read_key};
 use crate::api::Phase;

@@ -186,7 +186,7 @@ async fn next_text<W: Dial>(follower: &mut Follower, client: &mut Client<W>, inp
                 cursor = Some(after.clone());
                 event.name()
             }
-            Event::Row(_) => event.name(),
+            _ => event.name(),
         };
         text.extend(cursor.iter().map(|cursor| format!("id: {cursor}\n")));
         text += &format!("event: {name}\ndata: {}\n\n", event_json(&event, input.wants_json_values));

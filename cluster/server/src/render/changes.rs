@@ -59,6 +59,7 @@ pub fn event_json(event: &Event, as_document: bool) -> String {
             (fields, None)
         }
         Event::Change(change) => (change_fields(change), change.old_value.as_ref()),
+        _ => (Map::new(), None),
     };
     fields.insert("type".to_string(), event.name().into());
     with_old(fields, old, as_document)

@@ -63,8 +63,15 @@ impl Link {
 
     /// A reply has arrived. Returns where it goes, if anyone still waits.
     pub(super) fn hear(&mut self, number: u64) -> Option<oneshot::Sender<EncodedReply>> {
-        (self.silent_checks, self.is_up) = (0, true);
+        self.silent_checks = 0;
+        self.is_up = true;
         self.in_flight.remove(&number).map(|request| request.reply)
+    }
+
+    /// Gives up the requests that another node can run.
+    pub(super) fn mark_down(&mut self) {
+        self.is_up = false;
+        self.in_flight.retain(|_, request| !request.is_repeatable);
     }
 
     /// Called at regular intervals. Returns whether to probe the node.
@@ -76,8 +83,7 @@ impl Link {
         self.silent_checks += 1;
         // The first check may come right after a request was sent.
         if self.silent_checks >= 3 {
-            self.is_up = false;
-            self.in_flight.retain(|_, request| !request.is_repeatable);
+            self.mark_down();
         }
         let is_long_down = self.silent_checks > SLOW_PROBING && !self.silent_checks.is_multiple_of(SLOW_PROBING);
         (!self.is_up || self.silent_checks == 2) && !is_long_down

@@ -32,7 +32,7 @@ use tokio::sync::Notify;
 
 use self::links::Link;
 use self::routes::Routes;
-use super::Requester;
+use super::{Requester, Session};
 
 pub(super) use self::routes::placement_of;
 
@@ -55,9 +55,30 @@ const SMALL_BYTES_MAX: usize = 8 << 10;
 #[derive(Clone)]
 pub struct Pool(Arc<Shared>);
 
+/// A pool that may have been dropped.
+pub(crate) struct WeakPool(Weak<Shared>);
+
+impl WeakPool {
+    pub(crate) fn upgrade(&self) -> Option<Pool> {
+        self.0.upgrade().map(Pool)
+    }
+}
+
+/// Which node coordinates a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Routing {
+    /// A replica of its key, or another node if that fails.
+    ByKey,
+    /// The first seed. It is sent each request once, and nothing else.
+    Pinned,
+}
+
 struct Shared {
     world: AnyClusterWorld,
-    seeds: Vec<NodeId>,
+    routing: Routing,
+    /// Not empty. Seeds and routes change only while `links` is locked.
+    seeds: ArcSwap<Vec<NodeId>>,
     routes: ArcSwap<Routes>,
     links: Mutex<BTreeMap<NodeId, Link>>,
     /// Changed only while `links` is locked. The metadata group tells a client's commands apart by number, whichever node sent them.
@@ -83,14 +104,24 @@ struct Sent<'a>(&'a Shared, NodeId, u64);
 impl Pool {
     /// A pool that starts with `seed` and `other_seeds`, which the world's network must know, and then finds the other nodes of their data
     /// centres. It receives all frames of that network, so no other client may use it.
-    pub fn new(world: AnyClusterWorld, seed: NodeId, other_seeds: &[NodeId]) -> Self {
-        let seeds = [&[seed], other_seeds].concat();
+    pub fn new(world: AnyClusterWorld, seed: NodeId, other_seeds: &[NodeId], routing: Routing) -> Self {
+        let seeds = if routing == Routing::Pinned { vec![seed] } else { [&[seed], other_seeds].concat() };
+        Self::start(world, seeds, routing, 0)
+    }
+
+    /// A pool on the connection of `requester`. It continues its request numbers, which the node would otherwise take for duplicates.
+    pub(crate) fn take_over(requester: &Requester, routing: Routing) -> Self {
+        Self::start(requester.world.clone(), vec![requester.node], routing, requester.last_request)
+    }
+
+    fn start(world: AnyClusterWorld, seeds: Vec<NodeId>, routing: Routing, last_number: u64) -> Self {
         let shared = Arc::new(Shared {
             world: world.clone(),
             routes: ArcSwap::from_pointee(Routes::of_seeds(&seeds)),
             links: Mutex::new(seeds.iter().map(|seed| (*seed, Link::of_seed())).collect()),
-            seeds,
-            last_number: AtomicU64::new(0),
+            routing,
+            seeds: ArcSwap::from_pointee(seeds),
+            last_number: AtomicU64::new(last_number),
             changing_metadata: tokio::sync::Mutex::default(),
             space: Notify::new(),
             turn: AtomicUsize::new(0),
@@ -100,14 +131,53 @@ impl Pool {
             clock_offset_micros: AtomicI64::new(0),
             task: Mutex::default(),
         });
-        let task = world.tasks().spawn("pool", maintain(world.clone(), Arc::downgrade(&shared)));
+        let task = world.tasks().spawn("pool", maintain(world.clone(), Arc::downgrade(&shared), routing));
         *shared.task.lock().unwrap_or_else(PoisonError::into_inner) = Some(task);
         Self(shared)
     }
 
     /// A new session. [`Requester::ask_node`] has no effect on it, and requests about one node, such as its status, go to any.
     pub fn requester(&self) -> Requester {
-        Requester { pool: Some(self.clone()), ..Requester::new(self.0.world.clone(), self.0.seeds[0]) }
+        self.requester_in(Some(Session::default()))
+    }
+
+    pub(crate) fn requester_in(&self, session: Option<Session>) -> Requester {
+        Requester {
+            pool: Some(self.clone()),
+            ..Requester::in_session(self.0.world.clone(), self.0.seeds.load()[0], session)
+        }
+    }
+
+    pub(crate) fn downgrade(&self) -> WeakPool {
+        WeakPool(Arc::downgrade(&self.0))
+    }
+
+    /// Adds a seed, which is used once it answers a probe. A node that is in use already keeps its connection.
+    pub(crate) fn add_seed(&self, node: NodeId, address: &str) {
+        let shared = &*self.0;
+        let mut links = shared.links();
+        let mut seeds = shared.seeds.load().to_vec();
+        if seeds.contains(&node) {
+            return;
+        }
+        seeds.push(node);
+        if !links.entry(node).or_default().is_up {
+            shared.world.network().know(node, address);
+        }
+        let mut routes = Routes::clone(&shared.routes.load());
+        if !routes.nodes.contains(&node) {
+            routes.nodes.push(node);
+        }
+        shared.routes.store(Arc::new(routes));
+        shared.seeds.store(Arc::new(seeds));
+        self.forget_routes();
+    }
+
+    /// Avoids a node whose connection has ended, until it answers a probe.
+    pub(crate) fn mark_down(&self, node: NodeId) {
+        if let Some(link) = self.0.links().get_mut(&node) {
+            link.mark_down();
+        }
     }
 
     /// Waits for the reply without a timeout. `asked` is kept at the node that has the request.
@@ -141,7 +211,7 @@ impl Pool {
         let shared = &*self.0;
         let operation = request.operation();
         let has_key = request.has_idempotency_key();
-        let is_read = operation.access == Some(Access::Read) || has_key;
+        let is_read = operation.access == Some(Access::Read) || matches!(request, api::Request::GetBatch(_)) || has_key;
         let mut is_in_doubt = false;
         let keyspace = operation.keyspace.to_string();
         let key = operation.key.cloned();
@@ -160,7 +230,7 @@ impl Pool {
             let chosen = shared.choose(&keyspace, key.as_deref(), &tried);
             let Some(node) = chosen.or_else(|| silent.take()) else { break };
             *asked = node;
-            let may_leave = chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
+            let may_leave = shared.routing == Routing::ByKey && chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
             let reply = shared.call(node, &request, may_leave, is_read).await;
             silent = reply.is_none().then_some(node);
             is_in_doubt |= has_key && reply.is_none();
@@ -204,7 +274,10 @@ impl Shared {
         let links = self.links();
         let is_usable = |node: &NodeId| !tried.contains(node) && links.get(node).is_some_and(|link| link.is_up);
         let usable = routes.candidates(keyspace, key, turn).find(is_usable).filter(|_| tried.len() < ATTEMPTS_MAX);
-        usable.or(tried.is_empty().then(|| self.seeds[turn % self.seeds.len()]))
+        usable.or_else(|| {
+            let seeds = self.seeds.load();
+            tried.is_empty().then(|| seeds[turn % seeds.len()])
+        })
     }
 
     /// With `may_leave`, returns `None` if the node goes down, and the request is a read or has not been sent.
@@ -251,7 +324,9 @@ impl Shared {
         }
         let waiting = self.links().get_mut(&node).and_then(|link| link.hear(header.request));
         // The receiver is gone if the caller has just timed out.
-        waiting.into_iter().zip([reply]).for_each(|(waiting, reply)| drop(waiting.send(reply)));
+        if let Some(waiting) = waiting {
+            drop(waiting.send(reply));
+        }
     }
 
     /// Any reply to a probe will do. This request needs no grant and no other node.
@@ -278,26 +353,34 @@ impl Shared {
                 return error.code != ErrorCode::PermissionDenied;
             }
         };
-        let routes = Routes::of(&metadata, &self.seeds, &self.routes.load().nodes);
+        let mut links = self.links();
+        let seeds = self.seeds.load();
+        let routes = Routes::of(&metadata, &seeds, &self.routes.load().nodes);
         for (node, member) in metadata.members().into_iter().filter(|(node, _)| routes.nodes.contains(node)) {
-            if !self.seeds.contains(&node) {
+            if !seeds.contains(&node) {
                 self.world.network().know(node, &member.address);
             }
-            self.links().entry(node).or_default();
+            links.entry(node).or_default();
         }
         self.routes.store(Arc::new(routes));
+        drop(links);
         self.check_links();
         true
     }
 }
 
 /// Receives replies, watches the nodes and keeps the routes current, until the pool is dropped.
-async fn maintain(world: AnyClusterWorld, pool: Weak<Shared>) {
+async fn maintain(world: AnyClusterWorld, pool: Weak<Shared>, routing: Routing) {
     let clock = world.clock();
     let receiver = pool.clone();
     let receiving = world.network().deliver_to(move |from, frame| {
-        receiver.upgrade().into_iter().zip([frame]).for_each(|(pool, frame)| pool.receive(from, frame));
+        if let Some(pool) = receiver.upgrade() {
+            pool.receive(from, frame);
+        }
     });
+    if routing == Routing::Pinned {
+        return receiving.await;
+    }
     let checking = async {
         loop {
             clock.sleep_until(clock.now() + CHECK_INTERVAL).await;

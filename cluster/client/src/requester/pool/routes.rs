@@ -10,7 +10,7 @@ use stormglass_protocol::ring::{Placement, has_partitioner};
 use stormglass_world::NodeId;
 
 /// A copy of the placement. It may be outdated, because any node can coordinate any request.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Routes {
     /// By keyspace name, which is empty for the default keyspace.
     placements: BTreeMap<String, Placement>,

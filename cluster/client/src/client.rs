@@ -1,0 +1,99 @@
+//! The handle that an application shares between its tasks.
+//! `builder.rs` creates it, and its requests are in `calls`.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use stormglass_protocol::outcome::{Error, Outcome};
+
+use crate::requester::{Pool, Requester, Session};
+
+/// A connection to a cluster, for one of its keyspaces.
+///
+/// Clones are cheap and share one pipelined connection to each node. A request goes to a replica of its key, and to another node if
+/// that one fails and the request cannot be applied twice.
+///
+/// Clones also share a session: at any level, a read of a key returns no older version than one that any of them had read or written
+/// when it began. That covers the last 10,000 keys of each keyspace, and no scans.
+#[derive(Clone)]
+pub struct Client {
+    shared: Arc<Shared>,
+    keyspace: Arc<Keyspace>,
+    pub(crate) timeout: Duration,
+}
+
+struct Shared {
+    pool: Pool,
+    keyspaces: Mutex<BTreeMap<String, Arc<Keyspace>>>,
+}
+
+/// What the clones know about one keyspace.
+struct Keyspace {
+    name: String,
+    session: Option<Session>,
+    may_keep_siblings: AtomicBool,
+}
+
+impl Keyspace {
+    fn new(name: &str, has_session: bool) -> Arc<Self> {
+        let session = has_session.then(Session::default);
+        Arc::new(Self { name: name.to_string(), session, may_keep_siblings: AtomicBool::new(!name.is_empty()) })
+    }
+}
+
+impl Client {
+    pub(crate) fn new(pool: Pool, timeout: Duration, has_session: bool) -> Self {
+        let keyspace = Keyspace::new("", has_session);
+        let keyspaces = Mutex::new(BTreeMap::from([(String::new(), keyspace.clone())]));
+        Self { shared: Arc::new(Shared { pool, keyspaces }), keyspace, timeout }
+    }
+
+    /// A clone for another keyspace. The default keyspace has the empty name.
+    ///
+    /// ```no_run
+    /// # use stormglass_client::*;
+    /// # async fn example(client: Client) -> Result<(), Error> {
+    /// client.keyspace("users").put("ada", "{}").await?;
+    /// # Ok(()) }
+    /// ```
+    #[must_use]
+    pub fn keyspace(&self, name: &str) -> Self {
+        let mut keyspaces = self.shared.keyspaces.lock().unwrap_or_else(PoisonError::into_inner);
+        let has_session = self.keyspace.session.is_some();
+        let keyspace = keyspaces.entry(name.to_string()).or_insert_with(|| Keyspace::new(name, has_session));
+        Self { shared: self.shared.clone(), keyspace: keyspace.clone(), timeout: self.timeout }
+    }
+
+    /// A requester with this client's connections, keyspace and session.
+    #[doc(hidden)]
+    pub fn requester(&self) -> Requester {
+        self.shared.pool.requester_in(self.keyspace.session.clone()).in_keyspace(&self.keyspace.name)
+    }
+
+    /// A node acknowledges a delete without a causal context although it removes no sibling.
+    pub(crate) async fn check_delete_without_context(&self, timeout: Duration) -> Result<(), Error> {
+        if !self.keyspace.may_keep_siblings.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        match self.requester().keeps_siblings(timeout).await {
+            Ok(Some(true)) => {
+                let reason = "a delete in a keyspace with siblings needs a causal context; read the key's entry, and pass its context";
+                return Err(Error::invalid_request(reason));
+            }
+            Ok(Some(false)) => self.keyspace.may_keep_siblings.store(false, Ordering::Relaxed),
+            Err(error) if !error.code.is_caller_error() => return Err(error.with_outcome(Outcome::NotApplied)),
+            // The delete itself reports a missing keyspace or grant.
+            Ok(None) | Err(_) => {}
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Client").field("keyspace", &self.keyspace.name).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,132 @@
+//! Seeds, routing and failover.
+//! A listener that never accepts stands for a node that hangs.
+
+use std::collections::BTreeSet;
+use std::net::TcpListener;
+use std::time::{Duration, Instant};
+
+use stormglass_client::{Client, ErrorCode, NodeId, Outcome};
+
+use super::{Nodes, refusal};
+use crate::support::{PATIENCE, free_ports};
+
+async fn coordinators(client: &Client) -> BTreeSet<NodeId> {
+    let mut nodes = BTreeSet::new();
+    for number in 0..40 {
+        nodes.extend(client.get(format!("k{number}")).detailed().await.report.map(|report| report.coordinator));
+    }
+    nodes
+}
+
+async fn wait_for_coordinators(client: &Client, count: usize) {
+    let started = Instant::now();
+    while coordinators(client).await.len() != count {
+        assert!(started.elapsed() < PATIENCE, "the client does not use {count} nodes");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+#[tokio::test]
+async fn malformed_and_unreachable_addresses_are_named() {
+    for address in ["", "localhost", "http://localhost:1", "localhost:65536", ":1"] {
+        assert_eq!(refusal(Client::connect(address).await), ErrorCode::InvalidRequest, "{address}");
+    }
+    assert_eq!(refusal(Client::connect([""; 0]).await), ErrorCode::InvalidRequest);
+    let hung = TcpListener::bind("127.0.0.1:0").unwrap();
+    let addresses = [hung.local_addr().unwrap().to_string(), format!("127.0.0.1:{}", free_ports(1)[0])];
+    let error = Client::builder().connect_timeout(Duration::from_millis(100)).connect(&addresses).await.unwrap_err();
+    assert_eq!(error.code, ErrorCode::Unavailable);
+    assert!(addresses.iter().all(|address| error.message.contains(address)), "{error}");
+}
+
+#[tokio::test]
+async fn a_hung_or_repeated_seed_does_not_disturb_a_client() {
+    let nodes = Nodes::start(1);
+    let hung = TcpListener::bind("127.0.0.1:0").unwrap();
+    let addresses = format!("{}, {node}, {node}", hung.local_addr().unwrap(), node = nodes.files.address(1));
+    let connecting = Client::builder().connect_timeout(Duration::MAX).timeout(PATIENCE).connect(addresses);
+    let client = tokio::time::timeout(PATIENCE, connecting).await.unwrap().unwrap();
+    for number in 0..20 {
+        client.put("k", [number]).await.unwrap();
+    }
+    assert_eq!(client.get("k").await.unwrap().unwrap(), vec![19]);
+}
+
+#[tokio::test]
+async fn a_seed_of_another_cluster_gets_no_request() {
+    let own = Nodes::start(1);
+    let other = Nodes::start(2);
+    other.servers[1].signal("STOP");
+    let client =
+        Client::builder().timeout(PATIENCE).connect([own.files.address(1), other.files.address(2)]).await.unwrap();
+    other.servers[1].signal("CONT");
+    for _ in 0..30 {
+        assert_eq!(client.scan().await.unwrap(), []);
+        other.client().await.put("foreign", "v").await.unwrap();
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn clones_count_exactly_while_their_only_seed_is_killed() {
+    let mut nodes = Nodes::start(3);
+    let counters = nodes.keyspace("--conflict linearizable").await;
+    let pinned = Client::builder().pinned().connect(nodes.files.address(1)).await.unwrap();
+    wait_for_coordinators(&counters, 3).await;
+    assert_eq!(coordinators(&pinned).await, BTreeSet::from([NodeId(1)]));
+    let mut tasks = tokio::task::JoinSet::new();
+    for _ in 0..8 {
+        let counters = counters.clone();
+        tasks.spawn(async move {
+            for number in 0..60 {
+                counters.increment(format!("k{}", number % 12), 1).await.unwrap();
+            }
+        });
+    }
+    while counters.get("k5").await.unwrap().is_none() {}
+    nodes.servers.remove(0).kill();
+    tasks.join_all().await;
+    let plain = counters.keyspace("");
+    for number in 0..12 {
+        assert_eq!(counters.get(format!("k{number}")).await.unwrap().unwrap(), "40");
+        plain.put(format!("k{number}"), "v").await.unwrap();
+    }
+    let error = pinned.put("k", "v").timeout(Duration::from_millis(50)).await.unwrap_err();
+    assert_eq!((error.code, error.outcome), (ErrorCode::Timeout, Outcome::Unknown));
+    nodes.servers.push(nodes.files.serve(1));
+    wait_for_coordinators(&counters, 3).await;
+    wait_for_coordinators(&pinned, 1).await;
+}
+
+#[tokio::test]
+async fn an_idle_client_avoids_a_killed_node_and_reads_leave_a_hung_one() {
+    let mut nodes = Nodes::start(3);
+    let client = nodes.client().await;
+    wait_for_coordinators(&client, 3).await;
+    nodes.servers[1].signal("STOP");
+    for _ in 0..3 {
+        assert!(client.get_batch(["k"]).await.unwrap()[0].is_ok());
+    }
+    nodes.servers[1].signal("CONT");
+    wait_for_coordinators(&client, 3).await;
+    nodes.servers.remove(0).kill();
+    tokio::time::sleep(Duration::from_millis(100)).await;
+    for number in 0..40 {
+        client.put(format!("k{number}"), "v").await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_seed_that_answers_late_is_used() {
+    let mut nodes = Nodes::start(3);
+    // The placement does not lead a client to another data centre.
+    for node in 1..=3 {
+        nodes.run(&format!("cluster zone n{node} centre-{node}"));
+    }
+    nodes.servers.remove(2).kill();
+    let client = Client::connect([nodes.files.address(3), nodes.files.address(1)]).await.unwrap();
+    assert_eq!(coordinators(&client).await, BTreeSet::from([NodeId(1)]));
+    nodes.servers.push(nodes.files.serve(3));
+    wait_for_coordinators(&client, 2).await;
+    assert!(!coordinators(&client).await.contains(&NodeId(2)));
+}
