@@ -1,5 +1,5 @@
 //! Connections to nodes, and the metadata requests that several command groups make.
-//! Nothing here retries a change.
+//! Nothing here retries a change. The futures that most commands await are boxed, so that each is compiled once.
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde_json::json;
-use stormglass_node::client::Client;
+use stormglass_client::Client;
 use stormglass_node::metadata::{Command, MigrationStep, Request};
 use stormglass_node::outcome::Failure;
 use stormglass_node::world::NodeId;
-use stormglass_node::world::real::RealClusterWorld;
+use stormglass_node::world::real::{Pending, RealClusterWorld};
 use stormglass_server::admin::{Admin, Description};
 use stormglass_server::members::Dial;
 
@@ -20,18 +20,22 @@ use crate::error::{Failed, query_failed};
 use crate::output::print;
 
 /// A client's world, and the node that answers at `address`.
-pub async fn dial(address: &str) -> Result<(RealClusterWorld, NodeId), Failed> {
-    Ok(RealClusterWorld::dial(address).await?)
+#[inline(never)]
+pub fn dial(address: &str) -> Pending<'_, Result<(RealClusterWorld, NodeId), Failed>> {
+    Box::pin(async move { Ok(RealClusterWorld::dial(address).await?) })
 }
 
 /// A client connected to the node at `address`.
-pub async fn connect(address: &str) -> Result<Client<RealClusterWorld>, Failed> {
-    let (world, node) = dial(address).await?;
-    Ok(Client::new(world, node))
+#[inline(never)]
+pub fn connect(address: &str) -> Pending<'_, Result<NodeClient, Failed>> {
+    Box::pin(async move {
+        let (world, node) = dial(address).await?;
+        Ok(NodeClient::new(world, node))
+    })
 }
 
 /// Like [`connect`], for a command that is about one node. Failing over would make it act on another.
-pub(crate) async fn connect_to_one(address: &str) -> Result<Client<RealClusterWorld>, Failed> {
+pub(crate) async fn connect_to_one(address: &str) -> Result<NodeClient, Failed> {
     if address.contains(',') {
         return Err(Failed::usage(format!(
             "this command is about one node, and `{address}` names several; choose one with --node"
@@ -40,9 +44,19 @@ pub(crate) async fn connect_to_one(address: &str) -> Result<Client<RealClusterWo
     connect(address).await
 }
 
-/// A client for the target's node and keyspace.
-pub(crate) async fn connect_to(target: &Target) -> Result<Client<RealClusterWorld>, Failed> {
-    Ok(connect(&target.node).await?.in_keyspace(&target.keyspace))
+/// A client for the target's node and keyspace, with its timeout.
+pub(crate) async fn connect_to(target: &Target) -> Result<Client, Failed> {
+    Ok(pinned(connect(&target.node).await?, &target.keyspace, target.timeout))
+}
+
+/// A client for a keyspace, with the node and the timeout of the command line.
+pub(crate) async fn connect_in(keyspace: &str, asked: &Asked) -> Result<Client, Failed> {
+    Ok(pinned(connect(&asked.address).await?, keyspace, asked.timeout))
+}
+
+/// A client for rows, whose requests all have the connected node as their coordinator.
+pub(crate) fn pinned(mut node: NodeClient, keyspace: &str, timeout: Duration) -> Client {
+    Client::builder().pinned().without_session().timeout(timeout).take_over(node.requester()).keyspace(keyspace)
 }
 
 /// The grants of the commands that ask all nodes.
@@ -53,40 +67,44 @@ pub(crate) enum Grant {
 }
 
 /// Like [`connect`], but fails if the caller lacks a grant. A command that asks all nodes would take their denials for an outage.
-pub(crate) async fn connect_with(grant: Grant, asked: &Asked) -> Result<NodeClient, Failed> {
-    let mut client = connect(&asked.address).await?;
-    let timeout = asked.timeout.min(Duration::from_secs(1));
-    let no_principal = Request::Read { prefix: "principal//".to_string(), after: String::new(), stale: true };
-    let failure = match grant {
-        Grant::Monitor => client.status(timeout).await.err(),
-        Grant::ClusterAdmin => client.metadata(&no_principal, timeout).await.err(),
-    };
-    match failure.filter(|failure| failure.code().is_denial()) {
-        Some(denial) => Err(Failed::new(denial.code(), denial.message())),
-        None => Ok(client),
-    }
+#[inline(never)]
+pub(crate) fn connect_with(grant: Grant, asked: &Asked) -> Pending<'_, Result<NodeClient, Failed>> {
+    Box::pin(async move {
+        let mut client = connect(&asked.address).await?;
+        let timeout = asked.timeout.min(Duration::from_secs(1));
+        let no_principal = Request::Read { prefix: "principal//".to_string(), after: String::new(), stale: true };
+        let failure = match grant {
+            Grant::Monitor => client.status(timeout).await.err(),
+            Grant::ClusterAdmin => client.metadata(&no_principal, timeout).await.err(),
+        };
+        match failure.filter(|failure| failure.code().is_denial()) {
+            Some(denial) => Err(Failed::new(denial.code(), denial.message())),
+            None => Ok(client),
+        }
+    })
 }
 
 /// Polling interval.
 pub(crate) const LOOK: Duration = Duration::from_millis(20);
 
 /// The metadata of the cluster that the node belongs to.
-pub async fn admin(asked: &Asked) -> Result<Admin<RealClusterWorld>, Failed> {
-    Ok(Admin::new(connect(&asked.address).await?, asked.timeout))
+#[inline(never)]
+pub fn admin(asked: &Asked) -> Pending<'_, Result<Admin<RealClusterWorld>, Failed>> {
+    Box::pin(async move { Ok(Admin::new(connect(&asked.address).await?, asked.timeout)) })
 }
 
 /// Like [`connect_to`], for a command that only fits a keyspace that passes `check`.
 pub(crate) async fn connect_checked(
     target: &Target,
-    check: impl Fn(&Description) -> Result<(), stormglass_server::Error>,
-) -> Result<(NodeClient, Description), Failed> {
-    let mut admin = Admin::new(connect_to(target).await?, target.timeout);
+    check: &dyn Fn(&Description) -> Result<(), stormglass_server::Error>,
+) -> Result<(Client, Description), Failed> {
+    let mut admin = Admin::new(connect(&target.node).await?, target.timeout);
     let keyspace = admin.checked_keyspace(&target.keyspace, check).await.map_err(|error| match error {
         // Nothing has been written yet, whatever became of the lookup.
         stormglass_server::Error::Request(failure) => Failure { unknown: false, ..failure }.into(),
         other => Failed::from(other),
     })?;
-    Ok((admin.into_client(), keyspace))
+    Ok((pinned(admin.into_client(), &target.keyspace, target.timeout), keyspace))
 }
 
 /// Reads one metadata document.
@@ -95,8 +113,11 @@ pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> 
 }
 
 /// Fails unless the keyspace exists. The empty name is the default keyspace.
-pub(crate) async fn require_keyspace(name: &str, asked: &Asked) -> Result<(), Failed> {
-    admin(asked).await?.checked_keyspace(name, |_| Ok(())).await.map(drop).map_err(query_failed)
+#[inline(never)]
+pub(crate) fn require_keyspace<'a>(name: &'a str, asked: &'a Asked) -> Pending<'a, Result<(), Failed>> {
+    Box::pin(
+        async move { admin(asked).await?.checked_keyspace(name, |_| Ok(())).await.map(drop).map_err(query_failed) },
+    )
 }
 
 /// Commits a metadata change and prints its Raft log index.
@@ -106,8 +127,9 @@ pub(crate) async fn change(command: Command, asked: &Asked, json: bool) -> Resul
 }
 
 /// Commits a metadata change and returns its Raft log index.
-pub async fn commit(command: Command, asked: &Asked) -> Result<u64, Failed> {
-    Ok(admin(asked).await?.commit(command).await?)
+#[inline(never)]
+pub fn commit(command: Command, asked: &Asked) -> Pending<'_, Result<u64, Failed>> {
+    Box::pin(async move { Ok(admin(asked).await?.commit(command).await?) })
 }
 
 /// What a command has done, once it is committed.
@@ -166,13 +188,14 @@ pub async fn wait_for<T>(timeout: Duration, mut look: impl AsyncFnMut() -> Optio
     }
 }
 
-/// A client of one node.
-pub(crate) type NodeClient = Client<RealClusterWorld>;
+/// A client of one node, for requests about that node or the metadata.
+pub(crate) type NodeClient = stormglass_node::client::Client<RealClusterWorld>;
 
 /// Clients of all reachable nodes.
 pub(crate) type Clients = BTreeMap<NodeId, NodeClient>;
 
 /// Connects to every member. Returns the clients and the unreachable members.
-pub(crate) async fn nodes(asked: &Asked) -> Result<(Clients, Vec<NodeId>), Failed> {
-    admin(asked).await?.nodes().await.map_err(query_failed)
+#[inline(never)]
+pub(crate) fn nodes(asked: &Asked) -> Pending<'_, Result<(Clients, Vec<NodeId>), Failed>> {
+    Box::pin(async move { admin(asked).await?.nodes().await.map_err(query_failed) })
 }

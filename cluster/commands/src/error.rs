@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use stormglass_node::documents::DocumentError;
 use stormglass_node::limits::LimitError;
 use stormglass_node::node::StartError;
-use stormglass_node::outcome::{ErrorCode, Failure};
+use stormglass_node::outcome::{self, ErrorCode, Failure};
 
 use crate::output::{is_unread, print, say, write_error};
 
@@ -104,7 +104,8 @@ impl Failed {
 }
 
 /// Converts the failure of a read. The message does not say whether it was applied, because a read changes nothing.
-pub(crate) fn not_read(failure: Failure) -> Failed {
+pub(crate) fn not_read(failure: impl Into<Failure>) -> Failed {
+    let failure: Failure = failure.into();
     let message = format!("not read: {}", failure.message());
     Failed { message, ..Failed::from(failure) }
 }
@@ -125,6 +126,12 @@ impl From<Failure> for Failed {
             true => Self { exit_code: UNKNOWN, ..Self::new(code, format!("unknown whether applied: {message}")) },
             false => Self::new(code, format!("not applied: {message}")),
         }
+    }
+}
+
+impl From<outcome::Error> for Failed {
+    fn from(error: outcome::Error) -> Self {
+        Failure::from(error).into()
     }
 }
 

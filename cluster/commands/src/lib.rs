@@ -9,6 +9,7 @@
 //!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
 //!   connection, arguments, files, values, error, output    shared by the groups
+//!   boxed                                                  separates their futures
 //! ```
 //!
 //! Exit codes: 0 success; 1 a check failed or the key has no value; 2 invalid input or usage; 3 environment failure; 4 outcome unknown.
@@ -21,6 +22,7 @@
 )]
 
 pub mod arguments;
+mod boxed;
 mod bulk;
 pub mod cluster;
 pub mod command_line;
@@ -41,9 +43,10 @@ use std::process::ExitCode;
 
 use stormglass_node::outcome::{ErrorCode, LevelError};
 
+use crate::boxed::boxed;
 use crate::cluster::{metadata, repair};
 use crate::command_line::{Arguments, Chosen, Command, Extension, declaration};
-use crate::data::{cells, conditions, documents, embedded, keys, scan};
+use crate::data::{cells, documents, embedded, keys, scan};
 use crate::diagnose::ring::{self, Ring};
 use crate::diagnose::{health, hot};
 use crate::error::Failed;
@@ -101,58 +104,56 @@ async fn dispatch(command: Command, extension: &Extension, json: bool) -> Result
     let _owners = files::Owners::of(written);
     match command {
         Command::Cert(command) => security::cert::cert(&command, json),
-        Command::Access(command) => security::access::access(&command, json).await,
+        Command::Access(command) => boxed(security::access::access(&command, json)).await,
         Command::Completions { shell } => Ok(manuals::completions(declaration(extension), shell, json)),
         Command::Manuals { directory } => manuals::manuals(declaration(extension), &directory, json),
-        Command::Serve(serve) => serve::serve(&serve, json).await,
+        Command::Serve(serve) => boxed(serve::serve(&serve, json)).await,
         Command::Get(get) => match get.target.data.clone() {
-            Some(data) => embedded::get(&data, &get, json).await,
-            None => keys::get(&get, json).await,
+            Some(data) => boxed(embedded::get(&data, &get, json)).await,
+            None => boxed(keys::get(&get, json)).await,
         },
         Command::Put(put) => match put.target.data.clone() {
-            Some(data) => embedded::put(&data, &put, json).await,
-            None if put.condition.condition().is_some() => conditions::put(&put, json).await,
-            None => keys::put(&put, json).await,
+            Some(data) => boxed(embedded::put(&data, &put, json)).await,
+            None => boxed(keys::put(&put, json)).await,
         },
         Command::Delete(delete) => match delete.target.data.clone() {
-            Some(data) => embedded::delete(&data, &delete, json).await,
-            None if delete.condition.condition().is_some() => conditions::delete(&delete, json).await,
-            None => keys::delete(&delete, json).await,
+            Some(data) => boxed(embedded::delete(&data, &delete, json)).await,
+            None => boxed(keys::delete(&delete, json)).await,
         },
-        Command::Cell(command) => cells::cell(command, json).await,
-        Command::Increment(arguments) => data::increment::increment(&arguments, json).await,
-        Command::Transact(arguments) => data::transact::transact(&arguments, json).await,
-        Command::Watch(arguments) => data::watch::watch(&arguments, json).await,
-        Command::Document(command) => documents::document(command, json).await,
+        Command::Cell(command) => boxed(cells::cell(command, json)).await,
+        Command::Increment(arguments) => boxed(data::increment::increment(&arguments, json)).await,
+        Command::Transact(arguments) => boxed(data::transact::transact(&arguments, json)).await,
+        Command::Watch(arguments) => boxed(data::watch::watch(&arguments, json)).await,
+        Command::Document(command) => boxed(documents::document(command, json)).await,
         Command::Scan(scan) => match scan.target.data.clone() {
-            Some(data) => scan::on_directory(&data, &scan, json).await,
-            None => scan::on_node(&scan, json).await,
+            Some(data) => boxed(scan::on_directory(&data, &scan, json)).await,
+            None => boxed(scan::on_node(&scan, json)).await,
         },
-        Command::Batch(command) => bulk::batch::batch(&command, json).await,
-        Command::Import(import) => bulk::import::import(&import, json).await,
-        Command::Export(export) => bulk::export::export(&export, json).await,
-        Command::Status(status) => health::status(&status, json).await,
-        Command::Health(health) => health::health(&health, json).await,
-        Command::Cluster(command) => cluster::cluster(&command, json).await,
-        Command::Metadata(command) => metadata::metadata(&command, json).await,
-        Command::Keyspace(command) => keyspace::keyspace(&command, json).await,
-        Command::Repair(wanted) => repair::repair(&wanted, json).await,
-        Command::System(wanted) => crate::diagnose::system::system(&wanted, json).await,
-        Command::Top(wanted) => crate::diagnose::top::top(&wanted, json).await,
-        Command::Why(wanted) => crate::diagnose::why::why(&wanted, json).await,
-        Command::Hot(wanted) => hot::hot(&wanted, json).await,
-        Command::Ring(Ring::Explain(explain)) => ring::explain(&explain, json).await,
-        Command::Inspect(what) => inspect(&what, json).await,
-        Command::Verify(verify) => backup::verify(&verify, json).await,
-        Command::Explain(explain) => statistics::explain(&explain, json).await,
-        Command::Statistics(statistics) => statistics::statistics(&statistics, json).await,
-        Command::Flush(flush) => maintenance::flush(&flush, json).await,
-        Command::Compact(compact) => maintenance::compact(compact, json).await,
-        Command::Scrub(scrub) => maintenance::scrub(scrub, json).await,
-        Command::Relink(relink) => storage::relink::relink(&relink, json).await,
-        Command::Checkpoint(checkpoint) => backup::checkpoint(&checkpoint, json).await,
-        Command::Backup(backup) => backup::backup(&backup, json).await,
-        Command::Backups(backups) => backup::backups(&backups, json).await,
-        Command::Restore(restore) => backup::restore(&restore, json).await,
+        Command::Batch(command) => boxed(bulk::batch::batch(&command, json)).await,
+        Command::Import(import) => boxed(bulk::import::import(&import, json)).await,
+        Command::Export(export) => boxed(bulk::export::export(&export, json)).await,
+        Command::Status(status) => boxed(health::status(&status, json)).await,
+        Command::Health(health) => boxed(health::health(&health, json)).await,
+        Command::Cluster(command) => boxed(cluster::cluster(&command, json)).await,
+        Command::Metadata(command) => boxed(metadata::metadata(&command, json)).await,
+        Command::Keyspace(command) => boxed(keyspace::keyspace(&command, json)).await,
+        Command::Repair(wanted) => boxed(repair::repair(&wanted, json)).await,
+        Command::System(wanted) => boxed(crate::diagnose::system::system(&wanted, json)).await,
+        Command::Top(wanted) => boxed(crate::diagnose::top::top(&wanted, json)).await,
+        Command::Why(wanted) => boxed(crate::diagnose::why::why(&wanted, json)).await,
+        Command::Hot(wanted) => boxed(hot::hot(&wanted, json)).await,
+        Command::Ring(Ring::Explain(explain)) => boxed(ring::explain(&explain, json)).await,
+        Command::Inspect(what) => boxed(inspect(&what, json)).await,
+        Command::Verify(verify) => boxed(backup::verify(&verify, json)).await,
+        Command::Explain(explain) => boxed(statistics::explain(&explain, json)).await,
+        Command::Statistics(statistics) => boxed(statistics::statistics(&statistics, json)).await,
+        Command::Flush(flush) => boxed(maintenance::flush(&flush, json)).await,
+        Command::Compact(compact) => boxed(maintenance::compact(compact, json)).await,
+        Command::Scrub(scrub) => boxed(maintenance::scrub(scrub, json)).await,
+        Command::Relink(relink) => boxed(storage::relink::relink(&relink, json)).await,
+        Command::Checkpoint(checkpoint) => boxed(backup::checkpoint(&checkpoint, json)).await,
+        Command::Backup(backup) => boxed(backup::backup(&backup, json)).await,
+        Command::Backups(backups) => boxed(backup::backups(&backups, json)).await,
+        Command::Restore(restore) => boxed(backup::restore(&restore, json)).await,
     }
 }

@@ -9,10 +9,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use stormglass_node::client::{Client, Expiry};
+use stormglass_client::{Bytes, Expiry};
 use stormglass_node::config::{NodeConfig, ServeConfig, VARIABLE_PREFIX};
 use stormglass_node::coordinator::Level;
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::parse::timeout;
 
 use self::engine::EngineArguments;
@@ -66,14 +65,7 @@ pub(crate) struct Ttl {
     pub(crate) ttl: Option<Expiry>,
     /// An existing value keeps its expiry, and --ttl applies only to a new one. Needs a linearizable keyspace.
     #[arg(long, conflicts_with = "data")]
-    keep_ttl: bool,
-}
-
-impl Ttl {
-    pub(crate) fn apply_to(self, client: &mut Client<RealClusterWorld>) {
-        client.set_expiry(self.ttl);
-        client.set_keeps_expiry(self.keep_ttl);
-    }
+    pub(crate) keep_ttl: bool,
 }
 
 /// The idempotency key of a write.
@@ -85,8 +77,8 @@ pub(crate) struct Once {
 }
 
 impl Once {
-    pub(crate) fn apply_to(&self, client: &mut Client<RealClusterWorld>) {
-        client.set_idempotency_key(self.idempotency_key.clone().map(Into::into));
+    pub(crate) fn key(&self) -> Option<Bytes> {
+        self.idempotency_key.clone().map(Bytes::from)
     }
 }
 

@@ -11,8 +11,8 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::{Map, Value};
+use stormglass_client::{BatchPut, Condition, Error, Written};
 use stormglass_node::cells::Address;
-use stormglass_node::client::{BatchPut, Condition, Written};
 use stormglass_node::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
 use stormglass_node::outcome::{ErrorCode, Failure};
 use stormglass_server::admin::{Admin, Description};
@@ -22,7 +22,7 @@ use super::format::{InputArguments, Model, Reader, open_input};
 use super::keyspace::{KeyspaceArguments, WriteArguments};
 use super::progress::notice;
 use crate::arguments::Once;
-use crate::connection::connect;
+use crate::connection::{connect, connect_in, pinned};
 use crate::error::{Failed, query_failed};
 use crate::output::{print, say};
 use crate::values::{row_text, typed_key};
@@ -114,8 +114,8 @@ pub(crate) async fn batch(command: &Batch, json: bool) -> Result<ExitCode, Faile
 async fn get_keys(get: &GetBatch, json: bool) -> Result<ExitCode, Failed> {
     let KeyspaceArguments { keyspace, consistency, asked } = &get.target;
     let keys = get.keys.iter().map(|key| typed_key(key, get.key_base64)).collect::<Result<Vec<Bytes>, _>>()?;
-    let mut client = connect(&asked.address).await?.in_keyspace(keyspace);
-    let reads = client.read_batch(&keys, *consistency, asked.timeout).await.map_err(Failure::from)?;
+    let client = connect_in(keyspace, asked).await?;
+    let reads = client.get_batch(&keys).level(*consistency).await?;
     for (key, read) in keys.iter().zip(&reads) {
         match read {
             read if json => print(&batch_entry_text(key, read, get.json_values)),
@@ -132,34 +132,33 @@ async fn get_keys(get: &GetBatch, json: bool) -> Result<ExitCode, Failed> {
 async fn put_items(put: &PutBatch, json: bool) -> Result<ExitCode, Failed> {
     let KeyspaceArguments { keyspace, consistency, asked } = &put.target;
     let mut items = pairs(&put.pairs, put.key_base64)?;
-    let mut client = connect(&asked.address).await?.in_keyspace(keyspace);
-    put.once.apply_to(&mut client);
+    let client = connect_in(keyspace, asked).await?;
     let mut model = Model::Values;
     if let Some(file) = &put.file {
         model = put.target.look_up().await?.model;
         items = read_items(file, &put.input, model, client.timestamp(), json)?;
     }
-    put.write.apply_to(&mut client);
     let condition = put.if_absent.then_some(Condition::Absent);
-    let items = Vec::from_iter(items.into_iter().map(|item| item.with_condition(condition.clone())));
-    let results = client.put_batch(&items, *consistency, asked.timeout).await?;
-    Ok(print_writes(&items, &results, model, json))
+    let items: Vec<BatchPut> = items.into_iter().map(|item| item.with_condition(condition.clone())).collect();
+    let batch = client.write_batch(items.clone()).level(*consistency).set_idempotency_key(put.once.key());
+    let results = put.write.apply_to(batch).await?;
+    Ok(print_writes(&items, results, model, json))
 }
 
 async fn delete_keys(delete: &DeleteBatch, json: bool) -> Result<ExitCode, Failed> {
     let KeyspaceArguments { keyspace, consistency, asked } = &delete.target;
     let item = |key: &String| typed_key(key, delete.key_base64).map(BatchPut::delete);
     let items = delete.keys.iter().map(item).collect::<Result<Vec<_>, _>>()?;
-    let mut admin = Admin::new(connect(&asked.address).await?.in_keyspace(keyspace), asked.timeout);
+    let mut admin = Admin::new(connect(&asked.address).await?, asked.timeout);
     admin.checked_keyspace(keyspace, Description::check_delete_without_context).await.map_err(query_failed)?;
-    let mut client = admin.into_client();
-    delete.once.apply_to(&mut client);
-    let results = client.put_batch(&items, *consistency, asked.timeout).await?;
-    Ok(print_writes(&items, &results, Model::Values, json))
+    let client = pinned(admin.into_client(), keyspace, asked.timeout);
+    let results = client.write_batch(items.clone()).level(*consistency).set_idempotency_key(delete.once.key()).await?;
+    Ok(print_writes(&items, results, Model::Values, json))
 }
 
-fn print_writes(items: &[BatchPut], results: &[Result<Written, Failure>], model: Model, json: bool) -> ExitCode {
-    for (item, result) in items.iter().zip(results) {
+fn print_writes(items: &[BatchPut], results: Vec<Result<Written, Error>>, model: Model, json: bool) -> ExitCode {
+    let results: Vec<_> = results.into_iter().map(|result| result.map_err(Failure::from)).collect();
+    for (item, result) in items.iter().zip(&results) {
         let (name, fields) = describe(&item.key, model);
         match result {
             written if json => print(&batch_write_json(fields, written).to_string()),
@@ -173,7 +172,7 @@ fn print_writes(items: &[BatchPut], results: &[Result<Written, Failure>], model:
             }
         }
     }
-    exit_code(results).unwrap_or(ExitCode::SUCCESS)
+    exit_code(&results).unwrap_or(ExitCode::SUCCESS)
 }
 
 fn pairs(words: &[String], is_key_base64: bool) -> Result<Vec<BatchPut>, Failed> {

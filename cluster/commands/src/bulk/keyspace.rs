@@ -3,10 +3,10 @@
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
-use stormglass_node::client::{Client, Expiry};
+use stormglass_client::Expiry;
+use stormglass_client::calls::WriteBatch;
 use stormglass_node::metadata::{self, Conflict, Kind};
 use stormglass_node::outcome::{ErrorCode, Level};
-use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::status_of;
 
 use super::format::Model;
@@ -110,9 +110,7 @@ impl WriteArguments {
         Err(Failed::new(ErrorCode::UnsupportedOperation, reason))
     }
 
-    pub(super) fn apply_to(self, client: &mut Client<RealClusterWorld>) {
-        client.set_expiry(self.ttl);
-        client.set_keeps_expiry(self.keep_ttl);
-        client.set_schema_version(self.schema_version);
+    pub(super) fn apply_to(self, batch: WriteBatch) -> WriteBatch {
+        batch.expiry(self.ttl).keep_ttl(self.keep_ttl).schema_version(self.schema_version)
     }
 }

@@ -8,13 +8,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use stormglass_client::Client;
 use stormglass_node::config::parse_duration;
 use stormglass_node::outcome::Failure;
 use stormglass_node::world::NodeId;
 use stormglass_server::members::Roster;
 
 use super::keyspace::{Keyspace, KeyspaceArguments};
-use crate::connection::{NodeClient, connect};
+use crate::connection::{NodeClient, connect, pinned};
 use crate::error::Failed;
 
 const PAUSE_LEAST: Duration = Duration::from_millis(10);
@@ -72,7 +73,7 @@ impl Nodes {
 
 /// A client that moves to another node when its own fails.
 pub(super) struct Connection {
-    pub(super) client: NodeClient,
+    pub(super) client: Client,
     pub(super) nodes: Arc<Nodes>,
     position: usize,
 }
@@ -92,7 +93,7 @@ impl Backoff {
 impl Connection {
     /// Connections with consecutive positions go to different nodes.
     pub(super) async fn open(nodes: Arc<Nodes>, mut position: usize) -> Result<Self, Failed> {
-        let client = nodes.connect(&mut position).await?.in_keyspace(&nodes.target.keyspace).without_session();
+        let client = pinned(nodes.connect(&mut position).await?, &nodes.target.keyspace, nodes.target.asked.timeout);
         Ok(Self { client, nodes, position })
     }
 

@@ -2,9 +2,8 @@
 //! A cell comes with its encoded key. A key with siblings comes once for each, the oldest first, so that an import restores their order.
 
 use bytes::Bytes;
+use stormglass_client::{BatchPut, Expiry, Row};
 use stormglass_node::cells::{Resume, Rows, Selection};
-use stormglass_node::client::{BatchPut, Expiry, Row};
-use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::outcome::Failure;
 
 use super::format::Model;
@@ -41,21 +40,20 @@ impl Pages {
         }
     }
 
-    async fn attempt(&mut self, from: Bytes) -> Result<Page, Failure> {
-        let Connection { client, nodes, .. } = &mut self.connection;
+    async fn attempt(&self, from: Bytes) -> Result<Page, Failure> {
+        let Connection { client, nodes, .. } = &self.connection;
         let level = nodes.target.consistency;
-        let timeout = nodes.target.asked.timeout;
         match self.model {
             Model::Values | Model::Documents => {
-                let page = client.read_range(from, Bytes::new(), MAX_SCAN_ROWS, level, timeout).await.result?;
+                let page = client.scan().from(from).level(level).page().await?;
                 let row = |row: Row| BatchPut::new(row.key, row.value).with_expiry(row.expires.map(Expiry::At));
                 Ok(Page { rows: page.rows.into_iter().map(row).collect(), next: page.next })
             }
             Model::Siblings => {
-                let page = client.scan(from, Bytes::new(), SIBLING_KEYS_PER_PAGE, level, timeout).await.result?;
-                let (keys, mut rows): (Vec<Bytes>, _) =
-                    (page.rows.into_iter().map(|(key, _)| key).collect(), Vec::new());
-                for (key, read) in keys.iter().zip(client.get_batch(&keys, level, timeout).await?) {
+                let page = client.scan().from(from).level(level).page_size(SIBLING_KEYS_PER_PAGE).page().await?;
+                let keys: Vec<Bytes> = page.rows.into_iter().map(|row| row.key).collect();
+                let mut rows = Vec::new();
+                for (key, read) in keys.iter().zip(client.get_batch(&keys).level(level).await?) {
                     rows.extend(read?.values.into_iter().rev().map(|value| BatchPut::new(key.clone(), value)));
                 }
                 Ok(Page { rows, next: page.next })
@@ -64,7 +62,7 @@ impl Pages {
                 let resume =
                     Resume::of_bytes(&from).ok_or_else(|| Failure::bad_request("the checkpoint is malformed"))?;
                 let selection = Selection::of(&Rows::Between(Bytes::new(), Bytes::new()), &[]).after(resume);
-                let page = client.cells(&selection, level, timeout).await.result?;
+                let page = client.cells(selection).level(level).page().await?;
                 let rows = page.cells.into_iter().map(|cell| BatchPut::cell(&cell.address, cell.value)).collect();
                 Ok(Page { rows, next: page.next.map(|resume| resume.to_bytes()) })
             }

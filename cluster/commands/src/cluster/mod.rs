@@ -34,6 +34,7 @@ use stormglass_server::members::{members, status_of};
 use self::arguments::{Add, Cluster, Drain, Init, Move, OfNode, Replication, Weigh, Zone};
 use self::status::status;
 use crate::arguments::Asked;
+use crate::boxed::boxed;
 use crate::connection::{admin, change, connect, document, print_entry, wait_for};
 use crate::error::Failed;
 use crate::output::{print, say};
@@ -44,14 +45,14 @@ pub(crate) const STATUS: Duration = Duration::from_secs(1);
 pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, Failed> {
     loss::warn_of_old_version(command).await;
     match command {
-        Cluster::Init(init) => found(init, json).await,
-        Cluster::Status(asked) => status(asked, json).await,
-        Cluster::OkToStop(wanted) => ok_to_stop::ok_to_stop(wanted, json).await,
-        Cluster::Add(add) => self::add(add, json).await,
-        Cluster::Rebalance(rebalance) => rebalance::rebalance(rebalance, json).await,
-        Cluster::Replace(replace) => rebalance::replace(replace, json).await,
-        Cluster::Readmit(OfNode { member, asked }) => readmit(*member, asked, json).await,
-        Cluster::AcceptLoss(accept) => loss::accept_loss(accept, json).await,
+        Cluster::Init(init) => boxed(found(init, json)).await,
+        Cluster::Status(asked) => boxed(status(asked, json)).await,
+        Cluster::OkToStop(wanted) => boxed(ok_to_stop::ok_to_stop(wanted, json)).await,
+        Cluster::Add(add) => boxed(self::add(add, json)).await,
+        Cluster::Rebalance(rebalance) => boxed(rebalance::rebalance(rebalance, json)).await,
+        Cluster::Replace(replace) => boxed(rebalance::replace(replace, json)).await,
+        Cluster::Readmit(OfNode { member, asked }) => boxed(readmit(*member, asked, json)).await,
+        Cluster::AcceptLoss(accept) => boxed(loss::accept_loss(accept, json)).await,
         Cluster::Replication(Replication { replication, asked }) => {
             admin(asked).await?.require(Feature::ReplicationChanges).await?;
             Ok(print_entry(
@@ -60,9 +61,9 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
                 json,
             ))
         }
-        Cluster::Upgrade(asked) => durability::upgrade(asked, json).await,
-        Cluster::Recover(recover) => recovery::recover(recover, json).await,
-        Cluster::Rejoin(rejoin) => recovery::rejoin(rejoin, json).await,
+        Cluster::Upgrade(asked) => boxed(durability::upgrade(asked, json)).await,
+        Cluster::Recover(recover) => boxed(recovery::recover(recover, json)).await,
+        Cluster::Rejoin(rejoin) => boxed(recovery::rejoin(rejoin, json)).await,
         Cluster::Move(Move { member, to, asked }) => {
             let known: Option<Member> = document(&format!("member/{member}"), asked).await?;
             if let Some(known) = &known {
@@ -97,9 +98,9 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             }
             Ok(done)
         }
-        Cluster::TransferLeader(OfNode { member, asked }) => transfer(*member, asked, json).await,
-        Cluster::Backup(backup) => backup::backup(backup, json).await,
-        Cluster::Restore(restore) => crate::cluster::restore::restore(restore, json).await,
+        Cluster::TransferLeader(OfNode { member, asked }) => boxed(transfer(*member, asked, json)).await,
+        Cluster::Backup(backup) => boxed(backup::backup(backup, json)).await,
+        Cluster::Restore(restore) => boxed(crate::cluster::restore::restore(restore, json)).await,
     }
 }
 

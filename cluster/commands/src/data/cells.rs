@@ -9,11 +9,10 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::json;
+use stormglass_client::Cell;
 use stormglass_node::cells::{Address, Column, Resume, Rows, Selection};
-use stormglass_node::client::Cell;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::CellsCost;
@@ -190,15 +189,14 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
     match command {
         CellCommand::Put(put) => {
             let row = typed_key(&put.row, put.target.key_base64)?;
-            let (mut client, keyspace) =
-                connect_checked(&put.target, |keyspace| keyspace.check_columns([&put.column]).map(drop)).await?;
+            let (client, keyspace) =
+                connect_checked(&put.target, &|keyspace| keyspace.check_columns([&put.column]).map(drop)).await?;
             let Column { family, qualifier } = put.column;
             let now = client.timestamp();
             let qualifier = qualifier.unwrap_or_default();
             let timestamp = put.at.unwrap_or(now);
             let address = Address { row, family, qualifier, timestamp };
-            let level = put.target.consistency;
-            let completed = client.put_cell(&address, Bytes::from(put.value), level, put.target.timeout).await;
+            let completed = client.put_cell(&address, put.value).level(put.target.consistency).detailed().await;
             if let Some(warning) = keyspace.expiry_warning(&address, now).filter(|_| completed.result.is_ok()) {
                 warn(&warning, json);
             }
@@ -207,9 +205,9 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
         CellCommand::Delete(delete) => {
             let row = typed_key(&delete.row, delete.target.key_base64)?;
             let deleted = deletion(row.clone(), delete.column.clone(), delete.at).map_err(Failed::usage)?;
-            let (mut client, _) =
-                connect_checked(&delete.target, |keyspace| keyspace.check_columns(&delete.column).map(drop)).await?;
-            let completed = client.delete_cells(&deleted, delete.target.consistency, delete.target.timeout).await;
+            let (client, _) =
+                connect_checked(&delete.target, &|keyspace| keyspace.check_columns(&delete.column).map(drop)).await?;
+            let completed = client.delete_cells(&deleted).level(delete.target.consistency).detailed().await;
             written(completed, &row, &delete.target, json)
         }
         CellCommand::Get(get) => {
@@ -235,7 +233,7 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
 async fn read(rows: &Rows, filter: CellFilter, wanted: &Wanted, target: &Target, json: bool) -> Result<u64, Failed> {
     let selection = filter.selection(rows).map_err(Failed::usage)?;
     let is_scan = matches!(rows, Rows::Between(..));
-    let (mut client, _) = connect_checked(target, |keyspace| keyspace.check_columns(&filter.columns).map(drop)).await?;
+    let (client, _) = connect_checked(target, &|keyspace| keyspace.check_columns(&filter.columns).map(drop)).await?;
     let mut left = if wanted.all { usize::MAX } else { wanted.limit };
     let mut count = 0;
     let mut next = filter.after;
@@ -244,7 +242,7 @@ async fn read(rows: &Rows, filter: CellFilter, wanted: &Wanted, target: &Target,
         let limit = left.clamp(1, MAX_SCAN_ROWS) as u32;
         let page = Selection { limit, ..selection.clone() };
         let page = next.take().into_iter().fold(page, Selection::after);
-        let page = client.cells(&page, target.consistency, target.timeout).await.result.map_err(not_read)?;
+        let page = client.cells(page).level(target.consistency).page().await.map_err(not_read)?;
         page.costs.iter().for_each(|cost| add(&mut costs, cost));
         for cell in &page.cells {
             print_cell(cell, is_scan, json);

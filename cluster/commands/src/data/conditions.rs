@@ -10,18 +10,11 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use clap::Args;
 use serde_json::Value;
-use stormglass_node::client::{Changed, Condition, Versioned};
-use stormglass_node::coordinator::Completed;
-use stormglass_node::versioning::Stamp;
+use stormglass_client::{Condition, ConsistencyReport, Stamp, Versioned};
 use stormglass_server::render::{add_bytes, object_of_key, readable, report_json};
 
-use super::arguments::{Delete, Put};
-use super::keys::{show_report, tell_warnings, value_to_put, written};
-use crate::arguments::Target;
-use crate::connection::connect_to;
 use crate::error::Failed;
 use crate::output::print;
-use crate::values::typed_key;
 
 /// Conditions on an existing key.
 #[derive(Debug, Clone, Args)]
@@ -58,43 +51,16 @@ impl OfPut {
     }
 }
 
-pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
-    let key = typed_key(&put.key, put.target.key_base64)?;
-    let value = value_to_put(put)?;
-    // Checked before connecting, so that the error needs no running node.
-    stormglass_node::limits::check_value(&value)?;
-    let mut client = connect_to(&put.target).await?;
-    let target = &put.target;
-    client.set_schema_version(put.schema_version);
-    put.ttl.apply_to(&mut client);
-    put.once.apply_to(&mut client);
-    let condition = put.condition.condition();
-    let completed = client.put_if(key.clone(), value, condition, target.consistency, target.timeout).await;
-    tell_warnings(&mut client, json);
-    changed(completed, &key, target, json)
-}
-
-pub(crate) async fn delete(delete: &Delete, json: bool) -> Result<ExitCode, Failed> {
-    let target = &delete.target;
-    let key = typed_key(&delete.key, target.key_base64)?;
-    let mut client = connect_to(target).await?;
-    delete.once.apply_to(&mut client);
-    let condition = delete.condition.condition();
-    let completed = client.delete_if(key.clone(), condition, target.consistency, target.timeout).await;
-    changed(completed, &key, target, json)
-}
-
-fn changed(completed: Completed<Changed>, key: &[u8], target: &Target, json: bool) -> Result<ExitCode, Failed> {
-    let Completed { result, report } = completed;
-    let there = match result {
-        Ok(Changed::Made(version)) => return written(Completed { result: Ok(version), report }, key, target, json),
-        Err(failure) => return written(Completed { result: Err(failure), report }, key, target, json),
-        Ok(Changed::Differs(there)) => there,
-    };
-    let Versioned { value, version } = there;
+/// Reports the state of a key that has failed a condition.
+pub(super) fn not_changed(
+    key: &[u8],
+    current: Versioned,
+    report: Option<&ConsistencyReport>,
+    json: bool,
+) -> Result<ExitCode, Failed> {
+    let Versioned { value, version } = current;
     let version = version.map(|version| version.to_string());
     if !json {
-        show_report(&Completed { result: Ok(()), report }, target, json);
         let key = readable(key);
         return Err(Failed::check(match (value, version) {
             (Some(_), Some(version)) => format!("not changed: {key} has version {version}"),
@@ -111,7 +77,7 @@ fn changed(completed: Completed<Changed>, key: &[u8], target: &Target, json: boo
         Some(value) => add_bytes(&mut fields, "value", &value),
         None => drop(fields.insert("value".to_string(), Value::Null)),
     }
-    fields.insert("report".to_string(), report.as_ref().map(report_json).into());
+    fields.insert("report".to_string(), report.map(report_json).into());
     print(&Value::Object(fields).to_string());
     Ok(ExitCode::from(1))
 }

@@ -10,17 +10,16 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::Value;
-use stormglass_node::client::{Patched, Versioned};
-use stormglass_node::coordinator::Completed;
-use stormglass_node::documents::{DocumentError, Patch, check};
+use stormglass_client::Updated;
+use stormglass_node::documents::{Patch, check};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 use stormglass_server::admin::Description;
-use stormglass_server::render::{object_of_key, patch_cost_json, readable, report_json};
+use stormglass_server::render::{object_of_key, patch_cost_json, report_json};
 
 use super::arguments::{Delete, Get, Put};
-use super::conditions;
-use super::keys::{self, show_report, tell_warnings, value_to_put};
+use super::increment::update;
+use super::keys::{self, value_to_put};
 use super::queries::{QueryDocuments, query};
 use crate::arguments::{Once, Target, Ttl};
 use crate::connection::connect_checked;
@@ -103,10 +102,7 @@ pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, 
             require_documents(&put.target).await?;
             let document = String::from_utf8(document.to_vec()).expect("a valid document is UTF-8");
             let put = Put { value: Some(document), file: None, ..put };
-            match put.condition.condition() {
-                Some(_) => conditions::put(&put, json).await,
-                None => keys::put(&put, json).await,
-            }
+            keys::put(&put, json).await
         }
         Document::Patch(wanted) => patch(&wanted, json).await,
         Document::Query(wanted) if wanted.target.key_base64 => {
@@ -118,16 +114,13 @@ pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, 
         }
         Document::Delete(delete) => {
             require_documents(&delete.target).await?;
-            match delete.condition.condition() {
-                Some(_) => conditions::delete(&delete, json).await,
-                None => keys::delete(&delete, json).await,
-            }
+            keys::delete(&delete, json).await
         }
     }
 }
 
 async fn require_documents(target: &Target) -> Result<(), Failed> {
-    connect_checked(target, Description::check_documents).await.map(drop)
+    connect_checked(target, &Description::check_documents).await.map(drop)
 }
 
 async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
@@ -138,40 +131,27 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
         (None, operations) => Patch::Operations(Bytes::from(operations.clone().unwrap_or_default())),
     };
     patch.check()?;
-    let (mut client, _) = connect_checked(target, Description::check_documents).await?;
-    client.set_schema_version(wanted.schema_version);
-    wanted.ttl.apply_to(&mut client);
-    wanted.once.apply_to(&mut client);
-    let completed = client.patch(key.clone(), &patch, wanted.if_version, target.consistency, target.timeout).await;
-    tell_warnings(&mut client, json);
-    show_report(&completed, target, json);
-    let Completed { result, report } = completed;
-    match result? {
-        Patched::Made { version, document, begun_again } => {
-            let cost = patch_cost_json(&patch, &document, begun_again);
-            if json {
-                let mut fields = object_of_key(&key);
-                fields.insert("version".to_string(), version.to_string().into());
-                fields.insert("cost".to_string(), cost);
-                fields.insert("report".to_string(), report.as_ref().map(report_json).into());
-                print(&Value::Object(fields).to_string());
-            } else {
-                print(&format!("ok {version}"));
-                if target.report {
-                    say(&format!(
-                        "patch size: {} bytes; written to each replica: {} bytes",
-                        patch.bytes(),
-                        document.len()
-                    ));
-                }
-            }
-            Ok(ExitCode::SUCCESS)
+    let (client, _) = connect_checked(target, &Description::check_documents).await?;
+    let call = client
+        .patch(&key, patch.clone())
+        .schema_version(wanted.schema_version)
+        .expiry(wanted.ttl.ttl)
+        .keep_ttl(wanted.ttl.keep_ttl)
+        .set_idempotency_key(wanted.once.key());
+    let (Updated { version, value: document, retries, .. }, report) =
+        update(call, &key, wanted.if_version, target, json).await?;
+    let cost = patch_cost_json(&patch, &document, retries);
+    if json {
+        let mut fields = object_of_key(&key);
+        fields.insert("version".to_string(), version.to_string().into());
+        fields.insert("cost".to_string(), cost);
+        fields.insert("report".to_string(), report.as_ref().map(report_json).into());
+        print(&Value::Object(fields).to_string());
+    } else {
+        print(&format!("ok {version}"));
+        if target.report {
+            say(&format!("patch size: {} bytes; written to each replica: {} bytes", patch.bytes(), document.len()));
         }
-        Patched::Differs(Versioned { version, .. }) => {
-            let there = version.map_or("was never written".to_string(), |version| format!("has version {version}"));
-            Err(Failed::check(format!("not changed: {} {there}", readable(&key))))
-        }
-        Patched::Refused(error @ DocumentError::Conflict(_)) => Err(Failed::check(format!("not changed: {error}"))),
-        Patched::Refused(error) => Err(error.into()),
     }
+    Ok(ExitCode::SUCCESS)
 }

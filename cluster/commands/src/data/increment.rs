@@ -5,13 +5,11 @@ use std::process::ExitCode;
 
 use clap::Args;
 
-use stormglass_node::client::{Patched, Versioned};
-use stormglass_node::documents::{Decimal, DocumentError};
-use stormglass_node::outcome::ErrorCode;
-use stormglass_node::versioning::Stamp;
+use stormglass_client::calls::Update;
+use stormglass_client::{ConsistencyReport, Decimal, DocumentError, ErrorCode, Stamp, Updated, Versioned};
 use stormglass_server::render::{fields_json, object_of_key, readable, report_json};
 
-use super::keys::{show_report, tell_warnings};
+use super::keys::{show_report, warn};
 use crate::arguments::{Once, Target, Ttl};
 use crate::connection::connect_to;
 use crate::error::Failed;
@@ -59,30 +57,49 @@ pub(crate) async fn increment(arguments: &Increment, json: bool) -> Result<ExitC
     }
     let key = typed_key(key, target.key_base64)?;
     let path = path.as_deref().unwrap_or_default();
-    let mut client = connect_to(target).await?;
-    client.set_schema_version(*schema_version);
-    ttl.apply_to(&mut client);
-    once.apply_to(&mut client);
-    let completed = client.add(key.clone(), (path, *by), *if_version, target.consistency, target.timeout).await;
-    tell_warnings(&mut client, json);
-    show_report(&completed, target, json);
-    match completed.result? {
-        Patched::Made { version, document, .. } if json => {
-            let mut fields = object_of_key(&key);
-            fields.insert("value".to_string(), readable(&document).into());
-            fields.insert("version".to_string(), version.to_string().into());
-            fields.insert("report".to_string(), completed.report.as_ref().map(report_json).into());
-            print(&fields_json(fields, *json_values));
-        }
-        Patched::Made { document, .. } => print(&harmless(&readable(&document))),
-        Patched::Differs(Versioned { version, .. }) => {
-            let there = version.map_or("was never written".to_string(), |version| format!("has version {version}"));
-            return Err(Failed::check(format!("not changed: {} {there}", readable(&key))));
-        }
-        Patched::Refused(error @ DocumentError::Conflict(_)) => {
-            return Err(Failed::check(format!("not changed: {error}")));
-        }
-        Patched::Refused(error) => return Err(error.into()),
+    let call = connect_to(target)
+        .await?
+        .increment_field(&key, path, *by)
+        .schema_version(*schema_version)
+        .expiry(ttl.ttl)
+        .keep_ttl(ttl.keep_ttl)
+        .set_idempotency_key(once.key());
+    let (Updated { version, value, .. }, report) = update(call, &key, *if_version, target, json).await?;
+    if json {
+        let mut fields = object_of_key(&key);
+        fields.insert("value".to_string(), readable(&value).into());
+        fields.insert("version".to_string(), version.to_string().into());
+        fields.insert("report".to_string(), report.as_ref().map(report_json).into());
+        print(&fields_json(fields, *json_values));
+    } else {
+        print(&harmless(&readable(&value)));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Runs an increment or a patch, and prints its warnings and its report.
+pub(super) async fn update(
+    mut call: Update,
+    key: &[u8],
+    if_version: Option<Stamp>,
+    target: &Target,
+    json: bool,
+) -> Result<(Updated, Option<ConsistencyReport>), Failed> {
+    if let Some(version) = if_version {
+        call = call.if_version(version);
+    }
+    let completed = call.level(target.consistency).detailed().await;
+    if let Ok(updated) = &completed.result {
+        updated.warnings.iter().for_each(|warning| warn(warning, json));
+    }
+    show_report(&completed, target, json);
+    if let Some(Versioned { version, .. }) = completed.current {
+        let there = version.map_or("was never written".to_string(), |version| format!("has version {version}"));
+        return Err(Failed::check(format!("not changed: {} {there}", readable(key))));
+    }
+    match completed.inapplicable {
+        Some(error @ DocumentError::Conflict(_)) => Err(Failed::check(format!("not changed: {error}"))),
+        Some(error) => Err(error.into()),
+        None => Ok((completed.result?, completed.report)),
+    }
 }

@@ -6,17 +6,14 @@ use std::process::ExitCode;
 
 use bytes::Bytes;
 use serde_json::{Map, Value, json};
-use stormglass_node::client::Client;
-use stormglass_node::coordinator::Completed;
-use stormglass_node::outcome::ErrorCode;
-use stormglass_node::versioning::Stamp;
-use stormglass_node::world::real::RealClusterWorld;
+use stormglass_client::{Detailed, ErrorCode, Written};
 use stormglass_server::admin::Description;
 use stormglass_server::render::{
     add_value, context_text, fields_json, object_of_key, read_fields, report_json, with_expiry,
 };
 
 use super::arguments::{Delete, Get, Put};
+use super::conditions::not_changed;
 use crate::arguments::Target;
 use crate::connection::{connect_checked, connect_to};
 use crate::error::{Failed, not_read};
@@ -27,8 +24,8 @@ pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
     let target = &get.target;
     let json = json || get.json_values;
     let key = typed_key(&get.key, target.key_base64)?;
-    let mut client = connect_to(target).await?;
-    let completed = Completed::from(client.read(key.clone(), target.consistency, target.timeout).await);
+    let client = connect_to(target).await?;
+    let completed = client.entry(&key).level(target.consistency).detailed().await;
     show_report(&completed, target, json);
     let read = completed.result.map_err(not_read)?;
     if json {
@@ -68,21 +65,17 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let value = value_to_put(put)?;
     // Checked before connecting, so that the error needs no running node.
     stormglass_node::limits::check_value(&value)?;
-    let mut client = connect_to(&put.target).await?;
-    client.set_schema_version(put.schema_version);
-    put.ttl.apply_to(&mut client);
-    put.once.apply_to(&mut client);
-    let context = put.context.clone().unwrap_or_default();
-    let completed = client.put_knowing(key.clone(), value, context, put.target.consistency, put.target.timeout).await;
-    tell_warnings(&mut client, json);
-    written(completed, &key, &put.target, json)
-}
-
-/// Prints the schema validation warnings for the document just written.
-pub(crate) fn tell_warnings(client: &mut Client<RealClusterWorld>, json: bool) {
-    for warning in client.take_warnings() {
-        warn(&warning, json);
-    }
+    let client = connect_to(&put.target).await?;
+    let call = client
+        .put(&key, value)
+        .level(put.target.consistency)
+        .condition(put.condition.condition())
+        .context(put.context.clone().unwrap_or_default())
+        .schema_version(put.schema_version)
+        .expiry(put.ttl.ttl)
+        .keep_ttl(put.ttl.keep_ttl)
+        .set_idempotency_key(put.once.key());
+    written(call.detailed().await, &key, &put.target, json)
 }
 
 pub fn warn(warning: &str, json: bool) {
@@ -112,25 +105,36 @@ pub(crate) fn value_to_put(put: &Put) -> Result<Bytes, Failed> {
 pub(crate) async fn delete(delete: &Delete, json: bool) -> Result<ExitCode, Failed> {
     let target = &delete.target;
     let key = typed_key(&delete.key, target.key_base64)?;
-    let mut client = match delete.context {
-        Some(_) => connect_to(target).await?,
-        None => connect_checked(target, Description::check_delete_without_context).await?.0,
+    let condition = delete.condition.condition();
+    let client = if delete.context.is_some() || condition.is_some() {
+        connect_to(target).await?
+    } else {
+        connect_checked(target, &Description::check_delete_without_context).await?.0
     };
-    delete.once.apply_to(&mut client);
-    let context = delete.context.clone().unwrap_or_default();
-    let completed = client.delete_knowing(key.clone(), context, target.consistency, target.timeout).await;
-    written(completed, &key, target, json)
+    let call = client
+        .delete(&key)
+        .level(target.consistency)
+        .condition(condition)
+        .context(delete.context.clone().unwrap_or_default())
+        .set_idempotency_key(delete.once.key());
+    written(call.detailed().await, &key, target, json)
 }
 
 pub(crate) fn written(
-    completed: Completed<Stamp>,
+    completed: Detailed<Written>,
     key: &[u8],
     target: &Target,
     json: bool,
 ) -> Result<ExitCode, Failed> {
+    if let Ok(written) = &completed.result {
+        written.warnings.iter().for_each(|warning| warn(warning, json));
+    }
     show_report(&completed, target, json);
+    if let Some(current) = completed.current {
+        return not_changed(key, current, completed.report.as_ref(), json);
+    }
     let report = completed.report.as_ref().map(report_json);
-    let version = completed.result?.to_string();
+    let version = completed.result?.version.to_string();
     if json {
         let mut fields = object_of_key(key);
         fields.insert("version".to_string(), version.into());
@@ -142,11 +146,11 @@ pub(crate) fn written(
     Ok(ExitCode::SUCCESS)
 }
 
-pub(crate) fn show_report<T>(completed: &Completed<T>, target: &Target, json: bool) {
+pub(crate) fn show_report<T>(completed: &Detailed<T>, target: &Target, json: bool) {
     let Some(report) = completed.report.as_ref().filter(|_| target.report) else { return };
     if !json {
         say(report_text(report).trim_end());
-    } else if completed.result.is_err() {
+    } else if completed.result.is_err() && completed.current.is_none() && completed.inapplicable.is_none() {
         print(&report_json(report).to_string());
     }
 }

@@ -87,9 +87,9 @@ pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCod
     let search = search.refined(refinement);
     let is_watched = wanted.count && !json && std::io::stderr().is_terminal();
     let progress = if is_watched { ProgressBar::new_spinner() } else { ProgressBar::hidden() };
-    let mut client = match wanted.on {
+    let client = match wanted.on {
         Some(_) => connect_to(target).await?,
-        None => connect_checked(target, Description::check_documents).await?.0,
+        None => connect_checked(target, &Description::check_documents).await?.0,
     };
     let mut next = Some(wanted.after.clone().unwrap_or_default());
     let mut left = wanted.limit;
@@ -103,9 +103,8 @@ pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCod
             next = Some(after);
             break;
         }
-        let page = client.search(&search, after, limit, target.consistency, target.timeout).await;
-        let Rows { rows: documents, next: behind, cost: of_page, examined: read, .. } =
-            page.result.map_err(|error| not_read(error.into()))?;
+        let page = client.search(search.clone()).level(target.consistency).after(after).page_size(limit).page().await;
+        let Rows { rows: documents, next: behind, cost: of_page, examined: read, .. } = page.map_err(not_read)?;
         let of_page = of_page.unwrap_or_default();
         examined += read;
         for row in documents.iter().filter(|_| !wanted.count) {

@@ -15,7 +15,7 @@ use clap::Args;
 
 use engine::world::real::RealWorld;
 use serde_json::{Map, Value};
-use stormglass_node::client::{Row, Rows, Search};
+use stormglass_client::{Row, Rows};
 use stormglass_node::embedded::Embedded;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_server::parse::narrowed;
@@ -78,16 +78,16 @@ pub(crate) async fn on_node(scan: &Scan, json: bool) -> Result<ExitCode, Failed>
     if target.report {
         return Err(Failed::usage("--report cannot be used with a scan, which has no consistency report"));
     }
-    let mut client = connect_to(target).await?;
+    let client = connect_to(target).await?;
     let json = json || scan.json_values;
-    let search = Search::keys(from, until.clone()).descending(scan.reverse);
+    let range = client.scan().from(from).until(&until).level(target.consistency);
+    let range = if scan.reverse { range.descending() } else { range };
     let line = |row: Row| {
         let line = if json { row_json(&row, scan.json_values) } else { row_text(&row.key, &row.value) };
         (row.key, line)
     };
     let page = async |after, limit| {
-        let page = client.search(&search, after, limit, target.consistency, target.timeout).await;
-        let Rows { rows, next, .. } = page.result.map_err(|error| not_read(error.into()))?;
+        let Rows { rows, next, .. } = range.clone().after(after).page_size(limit).page().await.map_err(not_read)?;
         Ok((rows.into_iter().map(line).collect(), next))
     };
     let cut = print_pages(scan, until, page).await?;

@@ -10,15 +10,15 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use stormglass_node::client::ItemResult;
+use stormglass_client::ItemResult;
 use stormglass_node::limits::MAX_BATCH_BYTES;
-use stormglass_node::outcome::{ErrorCode, Failure};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_server::parse;
 use stormglass_server::render::transacted_json;
 
 use super::keys::warn;
 use crate::arguments::{Asked, Once};
-use crate::connection::connect;
+use crate::connection::connect_in;
 use crate::error::Failed;
 use crate::output::{print, say};
 use crate::values::row_text;
@@ -57,9 +57,8 @@ pub(crate) struct Transact {
 pub(crate) async fn transact(arguments: &Transact, json: bool) -> Result<ExitCode, Failed> {
     let invalid = |reason| Failed::usage(format!("invalid transaction: {reason}"));
     let transaction = parse::transaction(input(arguments)?).map_err(invalid)?;
-    let mut client = connect(&arguments.asked.address).await?;
-    arguments.once.apply_to(&mut client);
-    let result = client.transact(&transaction, arguments.asked.timeout).await.map_err(Failure::from)?;
+    let client = connect_in("", &arguments.asked).await?;
+    let result = client.transact(transaction).set_idempotency_key(arguments.once.key()).detailed().await?;
     if json || arguments.json_values {
         print(&transacted_json(&result, arguments.json_values));
         return Ok(ExitCode::from(u8::from(!result.is_committed)));
@@ -71,7 +70,7 @@ pub(crate) async fn transact(arguments: &Transact, json: bool) -> Result<ExitCod
     if result.is_replay {
         say("this is the result of an earlier request with the same idempotency key");
     }
-    result.cancellation().map_or(Ok(ExitCode::SUCCESS), |error| Err(Failure::from(error).into()))
+    result.cancellation().map_or(Ok(ExitCode::SUCCESS), |error| Err(error.into()))
 }
 
 fn input(arguments: &Transact) -> Result<Vec<u8>, Failed> {

@@ -6,15 +6,15 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use stormglass_node::client::{Cursor, Start};
-use stormglass_node::outcome::{ErrorCode, Failure};
-use stormglass_server::follow::{self, Event, Follower};
+use stormglass_client::calls::Feed;
+use stormglass_client::{Cursor, ErrorCode, Event, Start};
+use stormglass_server::follow;
 use stormglass_server::render::event_json;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::keys::warn;
 use crate::arguments::Asked;
-use crate::connection::{NodeClient, connect};
+use crate::connection::connect_in;
 use crate::error::{Failed, not_read};
 use crate::output::{is_unread, print, say};
 use crate::values::row_text;
@@ -57,44 +57,51 @@ pub(crate) async fn watch(arguments: &Watch, json: bool) -> Result<ExitCode, Fai
     let json = json || arguments.json_values;
     let saved = arguments.cursor_file.as_deref().map(load).transpose()?.flatten();
     let start = saved.or(arguments.after.clone()).map_or(arguments.start.clone(), Start::After);
-    let mut follower = Follower::new(start, arguments.shard);
+    let first_cursor = if let Start::After(cursor) = &start { Some(cursor.clone()) } else { None };
+    let mut feed = None;
     let listen = |kind| signal(kind).map_err(|error| Failed::environment(format!("cannot handle signals: {error}")));
-    let (mut interrupt, mut terminate) = (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
+    let mut interrupt = listen(SignalKind::interrupt())?;
+    let mut terminate = listen(SignalKind::terminate())?;
+    let following = async {
+        let client = connect_in(&arguments.keyspace, &arguments.asked).await?;
+        follow(feed.insert(client.watch(start).shard(arguments.shard)), arguments, json).await
+    };
     tokio::select! {
         biased;
         _ = interrupt.recv() => {}
         _ = terminate.recv() => {}
-        followed = follow(&mut follower, arguments, json) => match (followed, &arguments.cursor_file) {
+        followed = following => match (followed, &arguments.cursor_file) {
             (Err(failed), Some(file)) if failed.code() == ErrorCode::CursorExpired => {
                 return Err(failed.reworded(|reason| format!("{reason}: delete {}, and use --start rows", file.display())));
             }
             (followed, _) => followed?,
         },
     }
-    if let Some(cursor) = follower.cursor().filter(|_| !json && arguments.cursor_file.is_none() && !is_unread()) {
+    let cursor = feed.as_ref().map_or(first_cursor.as_ref(), Feed::cursor);
+    if let Some(cursor) = cursor.filter(|_| !json && arguments.cursor_file.is_none() && !is_unread()) {
         say(&format!("to continue: --after {cursor}"));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn follow(follower: &mut Follower, arguments: &Watch, json: bool) -> Result<(), Failed> {
-    let mut addresses = Vec::from_iter(arguments.asked.address.split(','));
-    let open = async |addresses: &[&str]| -> Result<NodeClient, Failed> {
-        Ok(connect(&addresses.join(",")).await?.in_keyspace(&arguments.keyspace))
-    };
-    let (mut client, mut is_failing) = (open(&addresses).await?, false);
+async fn follow(feed: &mut Feed, arguments: &Watch, json: bool) -> Result<(), Failed> {
+    let mut addresses: Vec<&str> = arguments.asked.address.split(',').collect();
+    let mut is_failing = false;
     loop {
-        let events = match follower.next(&mut client, arguments.asked.timeout).await {
+        let events = match feed.page().await {
             Ok(events) => events,
             Err(error) if error.code.is_caller_error() || arguments.no_follow => {
-                return Err(not_read(Failure::from(error)));
+                return Err(not_read(error));
             }
             Err(error) => {
                 if !std::mem::replace(&mut is_failing, true) {
                     warn(&format!("{}; trying again", error.message.split("; try ").next().unwrap_or_default()), json);
                 }
                 addresses.rotate_left(1);
-                client = open(&addresses).await.unwrap_or(client);
+                let asked = Asked { address: addresses.join(","), ..arguments.asked };
+                if let Ok(client) = connect_in(&arguments.keyspace, &asked).await {
+                    feed.set_client(client);
+                }
                 continue;
             }
         };
@@ -108,7 +115,7 @@ async fn follow(follower: &mut Follower, arguments: &Watch, json: bool) -> Resul
                 save(file, cursor).map_err(|error| Failed::environment(format!("{}: {error}", file.display())))?;
             }
         }
-        if arguments.no_follow && follower.is_at_end {
+        if arguments.no_follow && feed.is_at_end() {
             return Ok(());
         }
     }

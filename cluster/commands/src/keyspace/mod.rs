@@ -19,6 +19,7 @@ use self::arguments::{Keyspace, OfKeyspace};
 use self::indexes::indexes;
 use self::migrations::migrations;
 use self::schemas::schemas;
+use crate::boxed::boxed;
 use crate::cluster::durability::set_replication;
 use crate::cluster::metadata::{GetMetadata, documents};
 use crate::connection::{admin, print_entry};
@@ -26,17 +27,17 @@ use crate::error::Failed;
 
 pub(crate) async fn keyspace(command: &Keyspace, json: bool) -> Result<ExitCode, Failed> {
     match command {
-        Keyspace::Index(command) => indexes(command, json).await,
-        Keyspace::Feed(command) => feeds::feeds(command, json).await,
-        Keyspace::Migration(command) => migrations(command, json).await,
-        Keyspace::Schema(command) => schemas(command, json).await,
+        Keyspace::Index(command) => boxed(indexes(command, json)).await,
+        Keyspace::Feed(command) => boxed(feeds::feeds(command, json)).await,
+        Keyspace::Migration(command) => boxed(migrations(command, json)).await,
+        Keyspace::Schema(command) => boxed(schemas(command, json)).await,
         Keyspace::Create(of) => {
             let entry = admin(&of.asked).await?.create(&of.name, &options(of)).await?;
             Ok(print_entry(&format!("created keyspace `{}`", of.name), entry, json))
         }
         Keyspace::Alter(of) => Ok(print_entry(&format!("altered keyspace `{}`", of.name), alter(of).await?, json)),
-        Keyspace::Truncate(of) => discard::truncate(of, json).await,
-        Keyspace::Drop(of) => discard::drop_keyspace(of, json).await,
+        Keyspace::Truncate(of) => boxed(discard::truncate(of, json)).await,
+        Keyspace::Drop(of) => boxed(discard::drop_keyspace(of, json)).await,
         Keyspace::List(asked) => {
             let keyspaces = GetMetadata { prefix: "keyspace/".to_string(), stale: false, asked: asked.clone() };
             documents(&keyspaces, json).await.map(|_| ExitCode::SUCCESS)

@@ -11,7 +11,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use stormglass_node::client::{BatchPut, Written};
+use stormglass_client::{BatchPut, Written};
 use stormglass_node::limits::MAX_BATCH_BYTES;
 use stormglass_node::outcome::{ErrorCode, Failure};
 use tokio::sync::mpsc;
@@ -156,29 +156,31 @@ impl Lane {
 
     /// Returns the warnings or the failure of each item.
     async fn attempt(&mut self, batch: &[Item]) -> Result<Vec<Result<Vec<String>, Failure>>, Failure> {
-        let Connection { client, nodes, .. } = &mut self.connection;
+        let Connection { client, nodes, .. } = &self.connection;
         let level = nodes.target.consistency;
-        let timeout = nodes.target.asked.timeout;
-        self.write.apply_to(client);
         let mut outcomes = vec![None; batch.len()];
         if self.model == Model::Siblings {
             let keys: Vec<Bytes> = batch.iter().map(|item| item.put.key.clone()).collect();
-            let reads = client.get_batch(&keys, level, timeout).await?;
+            let reads = client.get_batch(&keys).level(level).await?;
             for ((item, read), outcome) in batch.iter().zip(reads).zip(&mut outcomes) {
                 *outcome = match read {
                     Ok(read) => {
                         let copies = read.values.iter().filter(|value| **value == item.put.value).count();
                         (copies > item.repeat).then(|| Ok(Vec::new()))
                     }
-                    Err(failure) => Some(Err(failure)),
+                    Err(error) => Some(Err(error.into())),
                 };
             }
         }
         let open = batch.iter().zip(&outcomes).filter(|(_, outcome)| outcome.is_none());
         let puts: Vec<BatchPut> = open.map(|(item, _)| item.put.clone()).collect();
-        let written = if puts.is_empty() { Vec::new() } else { client.put_batch(&puts, level, timeout).await? };
+        let written = if puts.is_empty() {
+            Vec::new()
+        } else {
+            self.write.apply_to(client.write_batch(puts).level(level)).await?
+        };
         for (outcome, written) in outcomes.iter_mut().filter(|outcome| outcome.is_none()).zip(written) {
-            *outcome = Some(written.map(|Written { warnings, .. }| warnings));
+            *outcome = Some(written.map(|Written { warnings, .. }| warnings).map_err(Failure::from));
         }
         Ok(outcomes.into_iter().map(|outcome| outcome.expect("a batch has an outcome for each item")).collect())
     }
