@@ -41,6 +41,7 @@ const STANDSTILL_MAX: Duration = Duration::from_secs(5);
 
 /// The peer is considered dead after this long without acknowledging data or a keepalive probe. A machine that lost power sends
 /// nothing, and by default the kernel would retry for about 15 minutes.
+#[cfg(target_os = "linux")]
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// Sets the options of a new socket. Failures are ignored, because the connection still works.

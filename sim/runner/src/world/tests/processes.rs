@@ -193,6 +193,7 @@ fn random_streams_differ_by_node_start_and_label_and_agree_otherwise() {
 }
 
 /// Three busy nodes, each holding a megabyte that would leak if the run were not torn down.
+#[cfg(target_os = "linux")]
 fn a_run_with_ballast(seed: u64) {
     run_sealed(seed, async |simulator: Simulator| {
         for id in [N1, N2, N3] {
