@@ -61,7 +61,8 @@ fn every_decoder_stands_its_samples_cut_anywhere_and_with_any_byte_changed() {
     for sample in samples() {
         let target = target(sample.target);
         // Long samples are mostly repetitive, so a few offsets are enough.
-        let step = 1 + sample.bytes.len() / 128;
+        let is_thorough = std::env::var_os("THOROUGH").is_some() || sample.bytes.len() < 512;
+        let step = 1 + sample.bytes.len() / if is_thorough { 128 } else { 24 };
         for index in (0..sample.bytes.len()).step_by(step) {
             target(&sample.bytes[..index]);
             for flip in [0x01, 0xff] {

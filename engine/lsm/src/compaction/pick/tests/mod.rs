@@ -32,9 +32,15 @@ fn fifo() -> Strategy {
     Strategy::Fifo(Fifo { max_bytes: 300 * ENTRY_BYTES, max_age_micros: 600 })
 }
 
+#[expect(clippy::disallowed_methods, reason = "the variable sizes the tests")]
+fn is_thorough() -> bool {
+    std::env::var_os("THOROUGH").is_some()
+}
+
 fn random_steps(strategy: &Strategy, workload: Workload, seeds: u64) -> World {
     let mut last = None;
-    for seed in 0..seeds {
+    let skipped = if is_thorough() { 0 } else { seeds * 4 / 5 };
+    for seed in skipped..seeds {
         let mut world = World::new(seed, strategy.clone(), workload);
         (0..500).for_each(|_| world.step());
         world.release_snapshot();
@@ -91,7 +97,20 @@ fn deletes_alone_leave_an_empty_tree_below_level_0() {
 #[test]
 fn a_strategy_may_change_at_any_moment() {
     let mut jobs = std::collections::BTreeMap::<String, u64>::new();
+    let kinds = [
+        "Merge Level0Runs",
+        "Merge Level0Crowded",
+        "Merge LevelBytes",
+        "Merge AboveBase",
+        "Merge LevelRuns",
+        "TrivialMove LevelBytes",
+        "Merge Tombstones",
+        "Drop Expired",
+    ];
     for seed in 0..40 {
+        if !is_thorough() && seed >= 8 && kinds.iter().all(|name| jobs.contains_key(*name)) {
+            break;
+        }
         let mut choice = Rng::from_seed(seed).fork("strategy");
         let few = [leveled(), tiered(), lazy()];
         let mut world = World::new(seed, leveled(), WORKLOAD);
@@ -115,8 +134,7 @@ fn a_strategy_may_change_at_any_moment() {
         }
     }
     println!("{jobs:#?}");
-    let kinds = ["Merge Level0Runs", "Merge Level0Crowded", "Merge LevelBytes", "Merge AboveBase", "Merge LevelRuns"];
-    for name in kinds.into_iter().chain(["TrivialMove LevelBytes", "Merge Tombstones", "Drop Expired"]) {
+    for name in kinds {
         assert!(jobs.contains_key(name), "{name} never happened: {jobs:#?}");
     }
 }
