@@ -293,6 +293,7 @@ impl Iteration {
     }
 
     /// The user key and value, unless the version is a tombstone, expired or covered by a range tombstone.
+    #[inline(always)]
     fn visible(&self, entry: &EntryRef<'_>) -> Option<(Bytes, Entry)> {
         let value = entry.value?;
         if entry.expires_micros != 0 && entry.expires_micros <= self.plan.wall.micros {

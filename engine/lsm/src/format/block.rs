@@ -324,7 +324,7 @@ impl<'a> Block<'a> {
     }
 
     /// Decodes the entry at `offset`; `None` if it is malformed or extends past the entries.
-    #[inline]
+    #[inline(always)]
     fn raw(&self, offset: usize) -> Option<RawEntry> {
         let entries = self.entries;
         let flags = *entries.get(offset)?;
@@ -374,7 +374,7 @@ impl Position {
     }
 
     /// Moves to the next entry. Returns false, without moving, if there is none.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn next(&mut self, block: Block<'_>) -> Result<bool, Fault> {
         self.decode(block, self.raw.end)
     }
@@ -420,7 +420,7 @@ impl Position {
         self.decode(block, offset)
     }
 
-    #[inline]
+    #[inline(always)]
     fn decode(&mut self, block: Block<'_>, offset: usize) -> Result<bool, Fault> {
         if offset >= block.entries.len() {
             return Ok(false);

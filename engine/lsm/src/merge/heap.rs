@@ -125,6 +125,7 @@ impl<C: Cursor> Cursor for MergeCursor<C> {
         }
     }
 
+    #[inline(always)]
     fn entry(&self) -> EntryRef<'_> {
         self.sources[self.heap[0] as usize].entry()
     }

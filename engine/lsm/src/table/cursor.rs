@@ -158,7 +158,7 @@ impl<F: File> Cursor for TableCursor<F> {
         self.follow(route);
     }
 
-    #[inline]
+    #[inline(always)]
     fn next(&mut self) {
         assert!(matches!(self.state, State::Entry), "the cursor must be valid to move forward");
         match self.position.next(self.held.layout.view(&self.held.bytes)) {

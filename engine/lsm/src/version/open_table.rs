@@ -138,6 +138,7 @@ impl Cursor for RunCursor {
         self.current.as_ref().map_or(At::End, |(_, cursor)| cursor.at())
     }
 
+    #[inline(always)]
     fn entry(&self) -> EntryRef<'_> {
         let (_, cursor) = self.current.as_ref().expect("a valid cursor has a current table");
         cursor.entry()
@@ -169,6 +170,7 @@ impl Cursor for RunCursor {
         }
     }
 
+    #[inline(always)]
     fn next(&mut self) {
         self.forward = true;
         if let Some((_, cursor)) = &mut self.current {
@@ -230,6 +232,7 @@ impl Cursor for Source {
         }
     }
 
+    #[inline(always)]
     fn entry(&self) -> EntryRef<'_> {
         match self {
             Self::Memtable(cursor) => cursor.entry(),
@@ -244,6 +247,7 @@ impl Cursor for Source {
         }
     }
 
+    #[inline(always)]
     fn next(&mut self) {
         match self {
             Self::Memtable(cursor) => cursor.next(),
