@@ -59,6 +59,11 @@ impl<W: World> Iter<W> {
     }
 }
 
+// `Iter: Drop` is part of the released API. Dropping its field records the metrics.
+impl<W: World> Drop for Iter<W> {
+    fn drop(&mut self) {}
+}
+
 impl MeteredIteration {
     pub(super) fn new(handle: &Handle, iteration: Iteration) -> Self {
         Self {
