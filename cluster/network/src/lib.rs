@@ -34,7 +34,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use stormglass_real_world::{RealClock, RealDisk, RealTasks, RealWorld};
-use stormglass_world::{Buggify, ClientId, ClusterWorld, NodeId, Rng, World};
+use stormglass_world::{AnyClusterWorld, AnyWorld, Buggify, ClientId, ClusterWorld, NodeId, Rng, World};
 
 pub use close_reason::{Ending, EventHook, NetworkEvent};
 pub use guard::{Channel, Duplex, Guard, Handshake, Pending};
@@ -98,6 +98,10 @@ impl World for RealClusterWorld {
     fn buggify(&self) -> &Buggify {
         self.world.buggify()
     }
+
+    fn into_any_world(self) -> AnyWorld {
+        self.world.into_any_world()
+    }
 }
 
 impl ClusterWorld for RealClusterWorld {
@@ -105,6 +109,10 @@ impl ClusterWorld for RealClusterWorld {
 
     fn network(&self) -> &TcpNetwork {
         &self.network
+    }
+
+    fn into_any_cluster_world(self) -> AnyClusterWorld {
+        AnyClusterWorld::wrap(self)
     }
 }
 

@@ -26,6 +26,7 @@ use std::time::Duration;
 use engine::Recovery;
 use stormglass_client::requester::Requester;
 use stormglass_group::Group;
+use stormglass_world::any::BoxFuture;
 use stormglass_world::{AnyClusterWorld, Clock, World};
 
 use self::inbox::Inbox;
@@ -64,6 +65,19 @@ struct Parts {
     /// The number of in-process clients created so far.
     clients: AtomicU64,
     recovery: Recovery,
+}
+
+impl Parts {
+    fn serve(self: &Arc<Self>) -> BoxFuture<'_, ()> {
+        self.start_workers();
+        let parts = self.clone();
+        Box::pin(
+            self.context
+                .world
+                .network()
+                .deliver_reserved(move |from, frame, held| parts.inbox.receive(from, frame, held)),
+        )
+    }
 }
 
 impl<W: ClusterWorld> Node<W> {
@@ -159,9 +173,7 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Serves until the task that runs it is cancelled, or the process ends.
     pub async fn serve(&self) {
-        self.parts.start_workers();
-        let parts = self.parts.clone();
-        self.world.network().deliver_reserved(move |from, frame, held| parts.inbox.receive(from, frame, held)).await;
+        self.parts.serve().await;
     }
 
     /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.

@@ -25,19 +25,18 @@ mod disk;
 mod file;
 mod tasks;
 
+use std::sync::OnceLock;
+
+use rand::TryRng as _;
+use rand::rngs::SysRng;
+use stormglass_world::{AnyWorld, Buggify, Rng, World};
+use tokio::runtime::{Builder, Runtime};
+
 pub use blocking::{block_on, wait};
 pub use clock::RealClock;
 pub use disk::{RealDisk, RealLock};
 pub use file::RealFile;
 pub use tasks::{RealTaskHandle, RealTasks};
-
-use std::sync::OnceLock;
-
-use rand::TryRng as _;
-use rand::rngs::SysRng;
-use tokio::runtime::{Builder, Runtime};
-
-use stormglass_world::{Buggify, Rng, World};
 
 /// The world of a production process.
 #[derive(Debug, Clone)]
@@ -113,6 +112,10 @@ impl World for RealWorld {
 
     fn buggify(&self) -> &Buggify {
         Buggify::off()
+    }
+
+    fn into_any_world(self) -> AnyWorld {
+        AnyWorld::wrap(self)
     }
 }
 

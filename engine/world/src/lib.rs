@@ -55,6 +55,13 @@ pub trait World: Clone + Send + Sync + 'static {
     fn rng(&self, label: &str) -> Rng;
     /// Decides whether to trigger rare but legal behaviour.
     fn buggify(&self) -> &Buggify;
+
+    /// What [`AnyWorld::new`] returns. The default is compiled in each crate that calls it, at that crate's optimisation level. A world that
+    /// repeats it is compiled once.
+    #[doc(hidden)]
+    fn into_any_world(self) -> AnyWorld {
+        AnyWorld::wrap(self)
+    }
 }
 
 /// A world with a network: what a cluster node, or a client of one, runs in.
@@ -64,4 +71,10 @@ pub trait ClusterWorld: World {
 
     /// This process's end of the network.
     fn network(&self) -> &Self::Network;
+
+    /// Like [`World::into_any_world`], for [`AnyClusterWorld::new`].
+    #[doc(hidden)]
+    fn into_any_cluster_world(self) -> AnyClusterWorld {
+        AnyClusterWorld::wrap(self)
+    }
 }

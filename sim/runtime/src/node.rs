@@ -12,8 +12,7 @@ use std::future::{Future, poll_fn};
 use std::sync::Arc;
 use std::task::Poll;
 
-use stormglass_world::{Buggify, Rng, Tasks, World};
-use stormglass_world::{ClusterWorld, Peer};
+use stormglass_world::{AnyClusterWorld, AnyWorld, Buggify, ClusterWorld, Peer, Rng, Tasks, World};
 
 use super::clock::{ClockControl, SimulatedClock};
 use super::counters::SeatCounters;
@@ -123,6 +122,10 @@ impl World for NodeWorld {
     fn buggify(&self) -> &Buggify {
         &self.sides.buggify
     }
+
+    fn into_any_world(self) -> AnyWorld {
+        AnyWorld::wrap(self)
+    }
 }
 
 impl ClusterWorld for NodeWorld {
@@ -130,6 +133,10 @@ impl ClusterWorld for NodeWorld {
 
     fn network(&self) -> &SimulatedNetwork {
         &self.sides.network
+    }
+
+    fn into_any_cluster_world(self) -> AnyClusterWorld {
+        AnyClusterWorld::wrap(self)
     }
 }
 

@@ -45,12 +45,11 @@ struct Parts {
 impl AnyWorld {
     /// Erases the type of `world`. An [`AnyWorld`] or an [`AnyClusterWorld`] is not wrapped again.
     pub fn new(world: impl World) -> Self {
-        if let Some(erased) = downcast::<Self>(&world) {
-            return erased.clone();
-        }
-        if let Some(erased) = downcast::<AnyClusterWorld>(&world) {
-            return erased.0.world.clone();
-        }
+        world.into_any_world()
+    }
+
+    #[doc(hidden)]
+    pub fn wrap(world: impl World) -> Self {
         Self(Arc::new(Parts {
             clock: AnyClock::new(world.clock().clone()),
             disk: AnyDisk::new(world.disk().clone()),
@@ -89,6 +88,10 @@ impl World for AnyWorld {
     fn buggify(&self) -> &Buggify {
         &self.0.buggify
     }
+
+    fn into_any_world(self) -> AnyWorld {
+        self
+    }
 }
 
 /// A [`ClusterWorld`] of any type. Cloning it increments one reference count.
@@ -103,9 +106,11 @@ struct ClusterParts {
 impl AnyClusterWorld {
     /// Erases the type of `world`. An [`AnyClusterWorld`] is not wrapped again.
     pub fn new(world: impl ClusterWorld) -> Self {
-        if let Some(erased) = downcast::<Self>(&world) {
-            return erased.clone();
-        }
+        world.into_any_cluster_world()
+    }
+
+    #[doc(hidden)]
+    pub fn wrap(world: impl ClusterWorld) -> Self {
         let network = AnyNetwork::new(world.network().clone());
         Self(Arc::new(ClusterParts { network, world: AnyWorld::new(world) }))
     }
@@ -139,6 +144,10 @@ impl World for AnyClusterWorld {
     fn buggify(&self) -> &Buggify {
         self.0.world.buggify()
     }
+
+    fn into_any_world(self) -> AnyWorld {
+        self.0.world.clone()
+    }
 }
 
 impl ClusterWorld for AnyClusterWorld {
@@ -147,6 +156,10 @@ impl ClusterWorld for AnyClusterWorld {
     #[inline]
     fn network(&self) -> &AnyNetwork {
         &self.0.network
+    }
+
+    fn into_any_cluster_world(self) -> AnyClusterWorld {
+        self
     }
 }
 

@@ -10,7 +10,7 @@ use std::future::{Future, poll_fn};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
 
-use stormglass_world::{Buggify, Clock, Instant, Rng, TaskEnd, TaskHandle, Tasks, WallTime, World};
+use stormglass_world::{AnyWorld, Buggify, Clock, Instant, Rng, TaskEnd, TaskHandle, Tasks, WallTime, World};
 use tokio::sync::oneshot;
 
 use super::disk::SoloDisk;
@@ -56,6 +56,10 @@ impl World for SoloWorld {
 
     fn buggify(&self) -> &Buggify {
         Buggify::off()
+    }
+
+    fn into_any_world(self) -> AnyWorld {
+        AnyWorld::wrap(self)
     }
 }
 
