@@ -28,23 +28,23 @@ use engine::Db;
 use serde::de::DeserializeOwned;
 use stormglass_metadata::command::{Request, Response};
 use stormglass_metadata::compat::{decode_request, decode_response, encode_request, encode_response};
-use stormglass_metadata::{Answer, Founding, GroupStatus, Keyspace, Keyspaces, Kind, Metadata, PLACEMENT_PREFIX};
+use stormglass_metadata::{Answer, Founding, GroupStatus, Keyspace, Keyspaces, Kind, PLACEMENT_PREFIX};
 use stormglass_protocol::access::Principals;
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::ring::Placement;
 use stormglass_protocol::rpc::{Exchanges, Lineage};
 use stormglass_protocol::wire::{self, GroupMessage, MetadataAsk, MetadataReply};
-use stormglass_raft::{HardState, Membership, Snapshot, Stored};
+use stormglass_raft::Stored;
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{
     AnyClusterWorld, AnyWorld, Clock, ClusterWorld, Instant, Network, NodeId, Peer, Tasks, World, probe,
 };
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use super::founding::begin;
 use super::member::{Caller, Event, Participant};
 use super::store::{Identity, OpenError, Store};
-use super::voters;
 
 /// Capacity of the member's inbox. When it is full, messages are dropped and requests rejected.
 const INBOX_EVENTS_MAX: usize = 4_096;
@@ -114,14 +114,9 @@ struct Shared {
 }
 
 /// A handle to the metadata group. Clones share one member.
+#[derive(Clone)]
 pub struct Group {
     shared: Arc<Shared>,
-}
-
-impl Clone for Group {
-    fn clone(&self) -> Self {
-        Self { shared: self.shared.clone() }
-    }
 }
 
 impl Group {
@@ -587,24 +582,6 @@ impl Shared {
         self.placement.rcu(|known| if placement.epoch() > known.epoch() { &placement } else { known }.clone());
         self.placement_bell.notify_waiters();
     }
-}
-
-/// The initial on-disk state of a bootstrap member, with its applied index.
-pub(super) fn begin(
-    node: NodeId,
-    founding: &Founding,
-) -> Result<(Identity, Stored, Metadata, u64), stormglass_metadata::Unreadable> {
-    let metadata = Metadata::found(founding).map_err(|error| stormglass_metadata::Unreadable {
-        name: "bootstrap record".to_string(),
-        reason: error.to_string(),
-    })?;
-    let disk = founding.members.get(&node).map_or(0, |member| member.disk);
-    assert!(disk != 0, "{node} must be a member of the cluster that it bootstraps");
-    let membership: Membership = voters::founders(&founding.members);
-    // Entry 1 represents the bootstrap state, so members that join later must receive it as a snapshot.
-    let snapshot = Snapshot { index: 1, term: 1, membership, data: metadata.encode() };
-    let stored = Stored { hard_state: HardState { term: 1, vote: None }, snapshot, entries: Vec::new() };
-    Ok((Identity { cluster: founding.cluster, disk }, stored, metadata, 1))
 }
 
 fn view(participant: &Participant) -> View {

@@ -1,4 +1,4 @@
-//! The Raft group that replicates the metadata of a Stormglass cluster.
+//! The Raft group that replicates the metadata of a Stormglass cluster. The modules:
 //!
 //! ```text
 //!   group         the node's handle, the task that runs its member, and forwarding to the leader
@@ -6,12 +6,14 @@
 //!   store         durable state, in a separate engine      steps       writes larger than one batch
 //!   voters        the choice of voters and learners        comparison  how two logs relate
 //!   acknowledged  what each disk has acknowledged          listened    the addresses that this node has had
+//!   founding      the first state of a new cluster
 //!   compat        the released handle                      sampling    how often a costly invariant is checked
 //! ```
 
 mod acknowledged;
 mod comparison;
 pub mod compat;
+mod founding;
 mod group;
 mod listened;
 mod member;

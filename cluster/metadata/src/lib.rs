@@ -1,4 +1,4 @@
-//! The metadata of a Stormglass cluster, as a state machine without I/O. `stormglass-group` replicates and stores it.
+//! The metadata of a Stormglass cluster, as a state machine without I/O. `stormglass-group` replicates and stores it. The modules:
 //!
 //! ```text
 //!   compat    the released commands and requests, and the encodings of all of them

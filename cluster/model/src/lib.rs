@@ -1,5 +1,11 @@
-//! What is stored: row versions, JSON documents, wide-column cells, the items of tables, and their size limits.
-//! Everything here is a pure function of its arguments; nothing performs I/O.
+//! What Stormglass stores. Everything here is a pure function of its arguments; nothing performs I/O. The modules:
+//!
+//! ```text
+//!   documents   JSON, patches, index entries and migrations      cells          wide columns
+//!   tables      the items of DynamoDB tables                     internal_keys  the keys of transaction records and feeds
+//!   versioning  rows, their versions and the clocks              order          the direction of a scan
+//!   limits      the sizes of keys, values and batches
+//! ```
 
 pub mod cells;
 pub mod documents;

@@ -11,16 +11,18 @@
 //!                                                        5  reads       answer each once its index is applied
 //! ```
 //!
+//! The modules:
+//!
 //! | module | responsibility |
 //! |---|---|
 //! | `membership` | voters, learners and quorums, including joint consensus |
 //! | `log` | entries since the snapshot; finding where two logs diverge |
 //! | `machine` | terms, roles, ticks and message dispatch |
-//! | `election` | pre-vote, voting and the leader's quorum check |
-//! | `replication` | sending entries and advancing the commit index |
-//! | `snapshot` | chunked snapshot transfer to lagging followers |
-//! | `change` | membership changes and leadership transfer |
-//! | `reads` | linearizable reads without a log write |
+//! | `machine/election` | pre-vote, voting and the leader's quorum check |
+//! | `machine/replication` | sending entries and advancing the commit index |
+//! | `machine/snapshot` | chunked snapshot transfer to lagging followers |
+//! | `machine/change` | membership changes and leadership transfer |
+//! | `machine/reads` | linearizable reads without a log write |
 //!
 //! The design follows Ongaro's thesis (2014), with joint consensus (section 4.3), pre-vote (9.6), read index (6.4), and replication
 //! in parallel with the leader's disk write (10.2.1). As in etcd, followers reply to a stale leader, so that a node whose term ran
@@ -31,21 +33,15 @@
 //!
 //! Interpreting and deduplicating commands is left to the caller's state machine.
 
-mod change;
-mod election;
 mod log;
 mod machine;
 mod membership;
 mod message;
-mod outputs;
 mod progress;
-mod reads;
-mod replication;
-mod snapshot;
 
 pub use log::{Body, Entry, Log};
+pub use machine::outputs::{HardState, Mark, Outputs, Persist, ReadReady};
+pub use machine::snapshot::Snapshot;
 pub use machine::{Machine, Refusal, Settings, Status, Stored};
 pub use membership::Membership;
 pub use message::{Message, MessageBody};
-pub use outputs::{HardState, Mark, Outputs, Persist, ReadReady};
-pub use snapshot::Snapshot;

@@ -7,18 +7,25 @@
 //!      ╰──────────── a newer term, a leader of this term, or loss of contact with a quorum ────────╯
 //! ```
 
+mod change;
+mod election;
+pub(crate) mod outputs;
+mod reads;
+mod replication;
+pub(crate) mod snapshot;
+
 use std::collections::BTreeMap;
 use std::mem;
 
 use stormglass_world::{Limit, NodeId, Rng, probe};
 
+use self::outputs::{HardState, Mark, Outputs, Persist, ReadReady};
+use self::reads::Reads;
+use self::snapshot::{Incoming, Snapshot};
 use super::log::{Body, Entry, Log};
 use super::membership::Membership;
 use super::message::{Message, MessageBody};
-use super::outputs::{HardState, Mark, Outputs, Persist, ReadReady};
 use super::progress::Progress;
-use super::reads::Reads;
-use super::snapshot::{Incoming, Snapshot};
 
 /// The defaults of the [`Settings`] of the same names.
 const ENTRIES_A_MESSAGE: Limit<usize> = Limit::new("entries in a Raft append", 64, 1);
@@ -106,7 +113,7 @@ pub enum Refusal {
 
 /// A node's Raft role.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) enum Role {
+enum Role {
     Follower,
     /// With the pre-vote responses so far.
     PreCandidate(BTreeMap<NodeId, bool>),
@@ -117,22 +124,22 @@ pub(super) enum Role {
 
 /// Leader-only state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub(super) struct Leadership {
-    pub(super) progress: BTreeMap<NodeId, Progress>,
-    pub(super) reads: Reads,
-    pub(super) successor: Option<Successor>,
+struct Leadership {
+    progress: BTreeMap<NodeId, Progress>,
+    reads: Reads,
+    successor: Option<Successor>,
     /// Ticks since the last quorum check.
-    pub(super) quorum_ticks: u32,
+    quorum_ticks: u32,
 }
 
 /// The target of a leadership transfer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct Successor {
-    pub(super) node: NodeId,
+struct Successor {
+    node: NodeId,
     /// Ticks since the transfer started.
-    pub(super) ticks: u32,
+    ticks: u32,
     /// Whether it was told to campaign since the last tick.
-    pub(super) is_called: bool,
+    is_called: bool,
 }
 
 /// The changes of the current call that must be persisted.
@@ -147,23 +154,23 @@ struct Changed {
 /// One Raft node, as a pure state machine. See the module docs.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Machine {
-    pub(super) id: NodeId,
-    pub(super) settings: Settings,
-    pub(super) hard_state: HardState,
-    pub(super) log: Log,
-    pub(super) snapshot: Snapshot,
-    pub(super) committed: u64,
+    id: NodeId,
+    settings: Settings,
+    hard_state: HardState,
+    log: Log,
+    snapshot: Snapshot,
+    committed: u64,
     /// The last locally durable index.
-    pub(super) persisted: u64,
-    pub(super) role: Role,
-    pub(super) leader: Option<NodeId>,
-    pub(super) incoming: Option<Incoming>,
+    persisted: u64,
+    role: Role,
+    leader: Option<NodeId>,
+    incoming: Option<Incoming>,
     /// Ticks since the election timer was reset.
     idle_ticks: u32,
     /// The randomized election timeout; 0 until chosen.
     patience_ticks: u32,
     changed: Changed,
-    pub(super) outputs: Outputs,
+    outputs: Outputs,
 }
 
 /// A node's state, for monitoring.
@@ -377,7 +384,7 @@ impl Machine {
     }
 
     /// Becomes a follower in `term`, whose leader may be unknown.
-    pub(super) fn follow(&mut self, term: u64, leader: Option<NodeId>) {
+    fn follow(&mut self, term: u64, leader: Option<NodeId>) {
         if term > self.hard_state.term {
             probe("raft: a follower adopts a newer term");
             self.set_hard_state(HardState { term, vote: None });
@@ -392,17 +399,17 @@ impl Machine {
     }
 
     /// Resets the election timer.
-    pub(super) fn rest(&mut self) {
+    fn rest(&mut self) {
         (self.idle_ticks, self.patience_ticks) = (0, 0);
     }
 
     /// Whether this node leads, or heard from a leader within the minimum election timeout.
-    pub(super) fn hears_leader(&self) -> bool {
+    fn hears_leader(&self) -> bool {
         self.leader.is_some() && (self.is_leader() || self.idle_ticks < self.settings.election_ticks)
     }
 
     /// Checks that this node is the leader and is not transferring leadership.
-    pub(super) fn check_leading(&self) -> Result<(), Refusal> {
+    fn check_leading(&self) -> Result<(), Refusal> {
         match &self.role {
             Role::Leader(Leadership { successor: Some(successor), .. }) => {
                 Err(Refusal::Transferring { to: successor.node })
@@ -412,34 +419,34 @@ impl Machine {
         }
     }
 
-    pub(super) fn set_hard_state(&mut self, hard_state: HardState) {
+    fn set_hard_state(&mut self, hard_state: HardState) {
         assert!(hard_state.term >= self.hard_state.term, "the term must increase");
         self.hard_state = hard_state;
         self.changed.hard_state = true;
     }
 
     /// Adds an entry of this term at the end of the log.
-    pub(super) fn append(&mut self, body: Body) {
+    fn append(&mut self, body: Body) {
         let after = self.log.last_index();
         self.log.push(Entry { index: after + 1, term: self.hard_state.term, body });
         self.log_changed(after);
     }
 
     /// Records that the log changed after this index.
-    pub(super) fn log_changed(&mut self, after: u64) {
+    fn log_changed(&mut self, after: u64) {
         assert!(after >= self.committed, "committed entries must not be truncated");
         self.persisted = self.persisted.min(after);
         self.changed.log_after = Some(self.changed.log_after.map_or(after, |before| before.min(after)));
     }
 
     /// Records that a snapshot replaced the log.
-    pub(super) fn snapshot_changed(&mut self) {
+    fn snapshot_changed(&mut self) {
         self.persisted = 0;
         self.changed = Changed { snapshot: true, log_after: None, ..self.changed };
     }
 
     /// Advances the commit index.
-    pub(super) fn commit(&mut self, index: u64) {
+    fn commit(&mut self, index: u64) {
         if index > self.committed {
             assert!(index <= self.log.last_index(), "the commit index must not exceed the last index");
             self.committed = index;
@@ -448,22 +455,22 @@ impl Machine {
     }
 
     /// Queues a message that does not depend on durable state.
-    pub(super) fn send(&mut self, to: NodeId, body: MessageBody) {
+    fn send(&mut self, to: NodeId, body: MessageBody) {
         let term = self.hard_state.term;
         self.outputs.messages.push(Message { from: self.id, to, term, body });
     }
 
     /// Queues a message that may be sent only once all changes so far are durable.
-    pub(super) fn reply(&mut self, to: NodeId, body: MessageBody) {
+    fn reply(&mut self, to: NodeId, body: MessageBody) {
         self.reply_of_term(to, self.hard_state.term, body);
     }
 
-    pub(super) fn reply_of_term(&mut self, to: NodeId, term: u64, body: MessageBody) {
+    fn reply_of_term(&mut self, to: NodeId, term: u64, body: MessageBody) {
         self.outputs.replies.push(Message { from: self.id, to, term, body });
     }
 
     /// The outputs of a call.
-    pub(super) fn finish(&mut self) -> Outputs {
+    fn finish(&mut self) -> Outputs {
         let changed = mem::take(&mut self.changed);
         if changed != Changed::default() {
             let persist = Persist {

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 
 use super::rejoin::{self, Successors};
 use super::{Clearance, Participant, Stopped, bootstrap, recovery};
-use crate::group::begin;
+use crate::founding::begin;
 use crate::store::Identity;
 
 /// The transitions that were asked for, and have not begun.

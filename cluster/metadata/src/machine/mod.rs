@@ -21,6 +21,7 @@ mod check;
 #[doc(hidden)]
 pub mod command;
 mod disks;
+mod effects;
 mod error_codes;
 mod gates;
 mod handover;

@@ -4,6 +4,7 @@
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use stormglass_model::cells::{Layout, Scopes};
 use stormglass_model::internal_keys;
 use stormglass_model::tables::token_of_key;
 use stormglass_protocol::ring::{PartitionId, Partitioner, Token};
@@ -16,7 +17,7 @@ pub fn partitioner_of(kind: &Kind, model: Option<&str>) -> Option<Arc<dyn Partit
     match (model, kind) {
         (Some(INTERNAL_MODEL), _) => Some(Arc::new(Internal)),
         (Some(TABLE_MODEL), _) => Some(Arc::new(Table)),
-        (None, Kind::Wide(layout)) => Some(Arc::new(layout.clone())),
+        (None, Kind::Wide(layout)) => Some(Arc::new(Wide(layout.clone()))),
         _ => None,
     }
 }
@@ -41,5 +42,20 @@ impl Partitioner for Table {
     fn partitions_of_range(&self, from: &[u8], until: &[u8], partitions: u32) -> Option<RangeInclusive<PartitionId>> {
         let last = if until.is_empty() { &[u8::MAX; 8] } else { until };
         Some(self.partition_of(from, partitions)..=self.partition_of(last, partitions))
+    }
+}
+
+#[derive(Debug)]
+struct Wide(Layout);
+
+impl Partitioner for Wide {
+    fn partition_of(&self, key: &[u8], partitions: u32) -> PartitionId {
+        let Self(layout) = self;
+        if layout.is_ordered() {
+            PartitionId(layout.partition_of_range(layout.range_of(key), partitions))
+        } else {
+            // Hash only the row key, so that a row's cells stay together.
+            Token::of(&key[..Scopes::of(key).row]).partition(partitions)
+        }
     }
 }

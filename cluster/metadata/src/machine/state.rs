@@ -21,6 +21,7 @@ use stormglass_world::{Limit, NodeId};
 
 use super::check::check;
 use super::command::{Command, Proposal};
+use super::effects::{adds_data, affects_requests};
 use super::keyspaces::Keyspaces;
 use super::outcome::{Done, Reason, Refused, StoredChange};
 use super::rebalance::{OWNERS, arrangement, weight_of};
@@ -549,41 +550,6 @@ impl Metadata {
         let is_longer = shown.len() < value.len();
         Ok(Done::Set(name.to_string(), shown, is_longer))
     }
-}
-
-/// Whether a command can change what [`Metadata`] caches for requests: the placement, the keyspaces or the principals.
-fn affects_requests(command: &Command) -> bool {
-    !matches!(
-        command,
-        Command::AddNode { .. }
-            | Command::DrainNode { .. }
-            | Command::ResumeNode { .. }
-            | Command::MoveNode { .. }
-            | Command::KnowDisk { .. }
-            | Command::DiskStarted { .. }
-            | Command::Weigh { .. }
-            | Command::Balance(_)
-            | Command::Rules { .. }
-            | Command::Set { .. }
-            | Command::OpenGate { .. }
-            | Command::Compare { .. }
-    )
-}
-
-/// Whether a command is rejected once the metadata has reached its size limit.
-fn adds_data(command: &Command) -> bool {
-    matches!(
-        command,
-        Command::AddNode { .. }
-            | Command::AddNodeInZone { .. }
-            | Command::CreateKeyspace { .. }
-            | Command::CreateKeyspaceOfKind { .. }
-            | Command::AlterFamilies { at_micros: None, .. }
-            | Command::CreateIndex { .. }
-            | Command::DefineTable { .. }
-            | Command::SetSchema { schema: Some(_), .. }
-            | Command::Set { value: Some(_), .. }
-    )
 }
 
 /// Computes the placement from a plan and the changes since its initial assignment.

@@ -6,9 +6,7 @@ use std::ops::RangeInclusive;
 use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
-use stormglass_model::cells::{Layout, Scopes};
-
-use super::token::{PartitionId, Token};
+use super::token::PartitionId;
 
 /// The flag. Higher bits of the id mark the auxiliary data that replicas store beside the rows.
 const HAS_PARTITIONER: u32 = 1 << 28;
@@ -27,17 +25,6 @@ pub trait Partitioner: Debug + Send + Sync + RefUnwindSafe {
         _partitions: u32,
     ) -> Option<RangeInclusive<PartitionId>> {
         None
-    }
-}
-
-impl Partitioner for Layout {
-    fn partition_of(&self, key: &[u8], partitions: u32) -> PartitionId {
-        if self.is_ordered() {
-            PartitionId(self.partition_of_range(self.range_of(key), partitions))
-        } else {
-            // Hash only the row key, so that a row's cells stay together.
-            Token::of(&key[..Scopes::of(key).row]).partition(partitions)
-        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::cells::{Address, Family, Rows};
+use crate::metadata::{Kind, partitioner_of};
 use crate::versioning::Stamp;
 
 fn key(row: &str, timestamp: u64) -> Bytes {
@@ -25,7 +26,7 @@ fn layout(versions: Option<u32>, splits: &[&str]) -> Layout {
 
 fn placement(layout: Layout) -> Placement {
     let placement = Placement::new(1, &[NodeId(1), NodeId(2), NodeId(3)], 3, 8).unwrap();
-    placement.of_keyspace(9, 3).unwrap().partitioned_by(Some(std::sync::Arc::new(layout)))
+    placement.of_keyspace(9, 3).unwrap().partitioned_by(partitioner_of(&Kind::Wide(layout), None))
 }
 
 /// The timestamps that a reader gets, and whether another page is needed.

@@ -8,8 +8,8 @@
 //! Reads that arrive during a round share the next one. Reads wait until the leader has committed an entry of its own term, because
 //! its commit index may be stale before that.
 
-use super::machine::{Leadership, Machine, Refusal, Role};
 use super::outputs::{Outputs, ReadReady};
+use super::{Leadership, Machine, Refusal, Role};
 
 /// A read awaiting confirmation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -10,11 +10,11 @@
 use bytes::Bytes;
 use stormglass_world::{NodeId, probe};
 
-use super::log::Log;
-use super::machine::{Machine, Role};
-use super::membership::Membership;
-use super::message::MessageBody;
-use super::progress::Mode;
+use super::{Machine, Role};
+use crate::log::Log;
+use crate::membership::Membership;
+use crate::message::MessageBody;
+use crate::progress::Mode;
 
 /// The state at a log index. It replaces all entries up to that index.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]

@@ -12,10 +12,10 @@ use std::collections::BTreeMap;
 
 use stormglass_world::{NodeId, probe};
 
-use super::log::Body;
-use super::machine::{Leadership, Machine, Role, Successor};
-use super::message::MessageBody;
 use super::outputs::HardState;
+use super::{Leadership, Machine, Role, Successor};
+use crate::log::Body;
+use crate::message::MessageBody;
 
 impl Machine {
     /// Starts a pre-vote, so that a node that cannot win does not raise the others' terms.

@@ -8,10 +8,10 @@
 
 use stormglass_world::{Limit, NodeId, probe};
 
-use super::log::Entry;
-use super::machine::{Leadership, Machine, Role};
-use super::message::{Message, MessageBody};
-use super::progress::{Mode, Progress};
+use super::{Leadership, Machine, Role};
+use crate::log::Entry;
+use crate::message::{Message, MessageBody};
+use crate::progress::{Mode, Progress};
 
 /// Size limit for the entries of one message. A single entry may exceed it.
 const BYTES_A_MESSAGE: Limit<usize> = Limit::new("bytes in a Raft append", 1 << 20, 1);

@@ -10,11 +10,11 @@
 
 use stormglass_world::{NodeId, probe};
 
-use super::log::Body;
-use super::machine::{Leadership, Machine, Refusal, Role, Successor};
-use super::membership::Membership;
-use super::message::MessageBody;
 use super::outputs::Outputs;
+use super::{Leadership, Machine, Refusal, Role, Successor};
+use crate::log::Body;
+use crate::membership::Membership;
+use crate::message::MessageBody;
 
 impl Machine {
     /// Starts a change to these voters and learners. It is complete once the final, non-joint membership is committed.

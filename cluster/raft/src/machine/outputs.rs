@@ -8,9 +8,9 @@
 
 use stormglass_world::NodeId;
 
-use super::log::{Entry, Log};
-use super::message::Message;
 use super::snapshot::Snapshot;
+use crate::log::{Entry, Log};
+use crate::message::Message;
 
 /// State besides the log that must survive a crash, or a node could vote twice in one term.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
