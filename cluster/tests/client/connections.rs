@@ -118,11 +118,8 @@ async fn an_idle_client_avoids_a_killed_node_and_reads_leave_a_hung_one() {
 
 #[tokio::test]
 async fn a_seed_that_answers_late_is_used() {
-    let mut nodes = Nodes::start(3);
     // The placement does not lead a client to another data centre.
-    for node in 1..=3 {
-        nodes.run(&format!("cluster zone n{node} centre-{node}"));
-    }
+    let mut nodes = Nodes::in_three_data_centres();
     nodes.servers.remove(2).kill();
     let client = Client::connect([nodes.files.address(3), nodes.files.address(1)]).await.unwrap();
     assert_eq!(coordinators(&client).await, BTreeSet::from([NodeId(1)]));

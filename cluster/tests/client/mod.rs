@@ -5,7 +5,7 @@ mod connections;
 mod requests;
 mod streams;
 
-use stormglass_client::{Client, Error, ErrorCode, Level, Outcome};
+use stormglass_client::{Client, Error, ErrorCode, Outcome};
 use tempfile::TempDir;
 
 use crate::support::{ClusterFiles, PATIENCE, Server, stormglass, wait_until};
@@ -22,17 +22,30 @@ impl Nodes {
         let files = ClusterFiles::new(folder.path(), count, &format!("replication: {count}\n"));
         let servers = (1..=count).map(|node| files.serve(node)).collect();
         for node in 1..=count {
-            let level = Level::All.to_string();
-            let read = ["get", "absent", "--consistency", &level, "--node", &files.address(node)];
+            let read = ["get", "absent", "--consistency", "all", "--node", &files.address(node)];
             wait_until("the node reaches all replicas", || stormglass(&read).code == 1);
         }
         Self { servers, files, _folder: folder }
     }
 
+    fn in_three_data_centres() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let files = ClusterFiles::new(folder.path(), 3, "");
+        let mut servers = Vec::new();
+        let mut init = "cluster init --partitions 16 --timeout 60s".to_string();
+        for node in 1..=3 {
+            let address = files.address(node);
+            std::fs::write(files.config(node), format!("node: n{node}\ndata: data-n{node}\nlisten: {address}\n"))
+                .unwrap();
+            servers.push(files.serve(node));
+            init += &format!(" n{node}={address} --zone n{node}=centre-{node}");
+        }
+        must_run(&init);
+        Self { servers, files, _folder: folder }
+    }
+
     fn run(&self, command: &str) {
-        let line = format!("{command} --timeout 60s --node {}", self.files.address(1));
-        let printed = stormglass(&line.split(' ').collect::<Vec<_>>());
-        assert_eq!(printed.code, 0, "{command}: {printed:?}");
+        must_run(&format!("{command} --timeout 60s --node {}", self.files.address(1)));
     }
 
     async fn client(&self) -> Client {
@@ -44,6 +57,11 @@ impl Nodes {
         self.run(&format!("keyspace create k --replication {} {options}", self.servers.len()));
         self.client().await.keyspace("k")
     }
+}
+
+fn must_run(command: &str) {
+    let printed = stormglass(&command.split(' ').collect::<Vec<_>>());
+    assert_eq!(printed.code, 0, "{command}: {printed:?}");
 }
 
 /// The code of a call that was certainly not applied.
