@@ -15,7 +15,7 @@ use bytes::Bytes;
 use prost::encoding::{decode_varint, encode_varint};
 use serde::{Deserialize, Serialize};
 
-/// The first byte of an item. No JSON document begins with it.
+/// The first byte of an item. It is the version of the format.
 pub const ITEM: u8 = 0x01;
 
 /// The first byte of an index value. Lower ones have other meanings in an index.
@@ -180,7 +180,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::documents::{IndexDefinition, Query};
+    use crate::documents::{IndexDefinition, Query, ValueFormat};
 
     fn item(attributes: &[(&str, u8, &[u8])]) -> Vec<u8> {
         let mut item = vec![ITEM];
@@ -194,14 +194,23 @@ mod tests {
     fn an_index_finds_an_item_only_if_it_has_all_key_attributes_with_their_types() {
         let key = [KeyAttribute { name: "a/b ~ c".into(), kind: 'S' }, KeyAttribute { name: "n".into(), kind: 'N' }];
         let on = IndexDefinition { paths: key.iter().map(KeyAttribute::path).collect(), range: true, each: false };
-        let query =
-            Query::of(crate::documents::IndexOn::from(on).definition(), all_index_values()).in_value_order(true);
+        let query = Query::of(ValueFormat::Item, crate::documents::IndexOn::from(on).definition(), all_index_values())
+            .in_value_order(true);
         let long = [0; 2_000];
         let found = query.place(b"k", &item(&[("n", b'N', b"1"), ("x", b'M', b""), ("a/b ~ c", b'S', &long)]));
         assert_eq!(found, Some(position(&index_value(&[&long[..], b"1"]), b"k")));
         for other in [("n", b'S', &b"1"[..]), ("m", b'N', b"1"), ("n", b'N', b"")] {
             assert_eq!(query.place(b"k", &item(&[("a/b ~ c", b'S', b"x"), other])), None);
         }
+    }
+
+    #[test]
+    fn an_index_reads_a_value_only_in_the_format_of_its_keyspace() {
+        let on = IndexDefinition::of_table_key(vec!["/a/S".to_string()]);
+        let entries =
+            |value: &[u8]| [ValueFormat::Item, ValueFormat::Json].map(|format| on.entries(format, b"k", value).len());
+        assert_eq!(entries(&item(&[("a", b'S', b"x")])), [1, 0]);
+        assert_eq!(entries(br#"{"a":{"S":"x"}}"#), [0, 1]);
     }
 
     #[test]

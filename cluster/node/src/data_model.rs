@@ -9,11 +9,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 pub(crate) use crate::api::Stated;
-use crate::documents::{DocumentError, Modification, check};
+use crate::documents::{DocumentError, IndexDefinition, Modification, Query, ValueFormat, check};
 use crate::metadata::{Keyspaces, Tracking};
 use crate::outcome::{Error, ErrorCode};
 use crate::register::{Rejection, Written};
 use crate::versioning::Tagged;
+use crate::wire::IndexQuery;
 
 /// A keyspace's entry in the catalog, which has the settings that can change at run time.
 #[derive(Clone, Copy)]
@@ -82,6 +83,17 @@ pub(crate) trait DataModel: Any + Send + Sync {
     /// Whether a replica must update secondary index entries with each row.
     fn has_indexes(&self) -> bool {
         false
+    }
+
+    /// How its indexes read a value. It must never change for a keyspace.
+    fn value_format(&self) -> ValueFormat {
+        ValueFormat::Json
+    }
+
+    /// Interprets the bounds of a client's query on one of its indexes.
+    fn query(&self, on: IndexDefinition, query: &IndexQuery) -> Result<Query, Error> {
+        let [equals, from, until] = [&query.equals, &query.from, &query.until].map(Option::as_deref);
+        Query::new(on, equals, from, until).map_err(Error::invalid_request)
     }
 
     /// Whether a linearizable keyspace lets one replica answer a read at the level `one`.

@@ -41,6 +41,15 @@ const ANYWHERE: u8 = 0x01;
 const HASHED: u8 = 0x02;
 const END: [u8; 2] = [0, 0];
 
+/// How an index reads the values of its keyspace. The keyspace's data model says which applies.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ValueFormat {
+    Json,
+    /// An item of a table.
+    Item,
+}
+
 /// The definition of an index. It is stored as an [`IndexOn`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "IndexOn", into = "IndexOn")]
@@ -117,10 +126,10 @@ impl IndexDefinition {
     }
 
     /// The document's indexed values, in order-preserving encoding. Values that cannot be queried are omitted.
-    pub(super) fn values(&self, document: &[u8]) -> BTreeSet<Vec<u8>> {
+    pub(super) fn values(&self, format: ValueFormat, document: &[u8]) -> BTreeSet<Vec<u8>> {
         let Ok(pointers) = self.pointers() else { return BTreeSet::new() };
         // In an item of a table, each path is a name and a type.
-        if document.first() == Some(&tables::ITEM) {
+        if format == ValueFormat::Item {
             let key = pointers.iter().map(|pointer| match pointer.steps() {
                 [name, kind] => (name.as_str(), kind.bytes().next().unwrap_or_default()),
                 _ => ("", 0),
@@ -169,8 +178,8 @@ impl IndexDefinition {
 
     /// The entries of a document under its key, each with its value: a summary for the overflow entry, and otherwise empty.
     #[doc(hidden)]
-    pub fn entries(&self, key: &[u8], document: &[u8]) -> BTreeMap<Bytes, Bytes> {
-        let values = self.values(document);
+    pub fn entries(&self, format: ValueFormat, key: &[u8], document: &[u8]) -> BTreeMap<Bytes, Bytes> {
+        let values = self.values(format, document);
         let value = |place: &[u8]| if place == [ANYWHERE] { summarise(&values) } else { Bytes::new() };
         self.places(key, &values).into_iter().map(|place| (entry(&place, key), value(&place))).collect()
     }
@@ -280,6 +289,7 @@ pub(super) fn scalar_bounds(
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct Query {
+    format: ValueFormat,
     on: IndexDefinition,
     /// The half-open range of encoded values.
     from: Vec<u8>,
@@ -294,8 +304,8 @@ impl Query {
     pub const PARTS: usize = 2;
 
     /// Rebuilds a query received from another node.
-    pub fn of(on: IndexDefinition, (from, until): (Vec<u8>, Vec<u8>)) -> Self {
-        Self { on, from, until, is_in_value_order: false }
+    pub fn of(format: ValueFormat, on: IndexDefinition, (from, until): (Vec<u8>, Vec<u8>)) -> Self {
+        Self { format, on, from, until, is_in_value_order: false }
     }
 
     /// Orders a range by whole values. The coordinator and all replicas must agree on this.
@@ -327,7 +337,7 @@ impl Query {
             1 => scalar_bounds(equals, from, until)?,
             paths => compound::bounds(paths, equals, from, until)?,
         };
-        let query = Self::of(on, bounds);
+        let query = Self::of(ValueFormat::Json, on, bounds);
         match query.on.range || (equals.is_some() && query.is_equality()) {
             true => Ok(query),
             false if equals.is_some() => malformed("this index needs all of its values; create one with `--range`"),
@@ -353,7 +363,7 @@ impl Query {
 
     /// The position at which the query finds a document; `None` if it does not match.
     pub fn place(&self, key: &[u8], document: &[u8]) -> Option<Bytes> {
-        let values = self.on.values(document);
+        let values = self.on.values(self.format, document);
         let first = values.iter().find(|value| self.wants(value))?;
         if self.is_in_value_order {
             return Some(entry(&first[..first.len().min(ORDER_BYTES_MAX)], key));
@@ -398,7 +408,11 @@ mod tests {
         let mut entries: Vec<(Bytes, &str)> = documents
             .iter()
             .flat_map(|(key, text)| {
-                query.on.entries(key.as_bytes(), text.as_bytes()).into_keys().map(move |at| (at, *text))
+                query
+                    .on
+                    .entries(ValueFormat::Json, key.as_bytes(), text.as_bytes())
+                    .into_keys()
+                    .map(move |at| (at, *text))
             })
             .collect();
         entries.sort();
@@ -481,7 +495,7 @@ mod tests {
         let many = format!("{{\"n\":{:?}}}", (0..10_000).collect::<Vec<_>>());
         let all = [("few", r#"{"n":[7]}"#), ("many", &many)];
         let query = |value: &str| Query::new(on("n", true, true), Some(value), None, None).unwrap();
-        assert_eq!(on("n", true, true).entries(b"many", many.as_bytes()).len(), 1);
+        assert_eq!(on("n", true, true).entries(ValueFormat::Json, b"many", many.as_bytes()).len(), 1);
         assert_eq!(found(&query("7"), &all), ["many", "few"]);
         assert_eq!(found(&query("7.5"), &all), [""; 0]);
     }

@@ -13,7 +13,7 @@ use super::index::{IndexDefinition, query_value};
 use super::json::{self, DEPTH_MAX, Json, Work};
 use super::ordered::kind;
 use super::pointer::Pointer;
-use super::{DocumentError, check};
+use super::{DocumentError, ValueFormat, check};
 
 /// The most filters, and the most fields, of one query.
 const PARTS_MAX: usize = 64;
@@ -110,7 +110,9 @@ fn pointer(path: &str, earlier: usize) -> Result<Pointer, DocumentError> {
 impl Filter {
     fn matches(&self, document: &[u8]) -> bool {
         // Only without `each` can a step be a position in an array.
-        let values = |each| IndexDefinition { paths: vec![self.path.clone()], range: true, each }.values(document);
+        let values = |each| {
+            IndexDefinition { paths: vec![self.path.clone()], range: true, each }.values(ValueFormat::Json, document)
+        };
         let values = [false, true].into_iter().flat_map(values);
         let mut orders = values.filter(|value| kind(value) == kind(&self.value)).map(|value| value.cmp(&self.value));
         match self.comparison {

@@ -1,10 +1,16 @@
 //! The data model of the internal keyspaces (`metadata/internal.rs`).
 //! Their keys are described in `model/internal_keys.rs`.
 
-use crate::data_model::DataModel;
+use std::sync::Arc;
 
-#[derive(Debug)]
-pub(super) struct Internal;
+use super::Registration;
+use crate::data_model::DataModel;
+use crate::metadata::INTERNAL_MODEL;
+
+pub(super) const REGISTRATION: Registration =
+    Registration { has_own_command: true, ..Registration::new(INTERNAL_MODEL, |_, _| Arc::new(Internal)) };
+
+struct Internal;
 
 impl DataModel for Internal {
     fn is_internal(&self) -> bool {

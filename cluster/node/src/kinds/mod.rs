@@ -12,11 +12,12 @@ use std::time::Duration;
 use crate::cells::Former;
 use crate::data_model::{DataModel, KeyValue};
 use crate::metadata::command::Command;
-use crate::metadata::{Feed, INTERNAL_MODEL, Kind, TABLE_MODEL};
+use crate::metadata::{Feed, Kind};
 use crate::outcome::Error;
 use crate::ring::Placement;
 
-const REGISTERED: &[Registration] = &[KEY_VALUE, documents::REGISTRATION, wide::REGISTRATION];
+const REGISTERED: &[Registration] =
+    &[KEY_VALUE, documents::REGISTRATION, wide::REGISTRATION, tables::REGISTRATION, internal::REGISTRATION];
 
 /// Creates the model of one keyspace, from its settings and the retention limits that it had before.
 type Constructor = fn(&Kind, &[Former]) -> Arc<dyn DataModel>;
@@ -25,13 +26,15 @@ type Constructor = fn(&Kind, &[Former]) -> Arc<dyn DataModel>;
 struct Registration {
     name: &'static str,
     new: Constructor,
+    /// Whether only a metadata command of its own creates its keyspaces, so that `--kind` does not offer it.
+    has_own_command: bool,
     /// Rejects a command with invalid settings for this model, before it reaches the metadata log.
     check_command: fn(&Command, &Placement) -> Result<(), Error>,
 }
 
 impl Registration {
     const fn new(name: &'static str, new: Constructor) -> Self {
-        Self { name, new, check_command: |_, _| Ok(()) }
+        Self { name, new, has_own_command: false, check_command: |_, _| Ok(()) }
     }
 }
 
@@ -39,18 +42,17 @@ const KEY_VALUE: Registration = Registration::new(Kind::KV, |_, _| Arc::new(KeyV
 
 /// The names of the data models that this build supports in addition to those of [`Kind`].
 pub fn registered_models() -> impl Iterator<Item = &'static str> {
-    REGISTERED.iter().map(|model| model.name).filter(|name| !Kind::NAMES.contains(name))
+    REGISTERED
+        .iter()
+        .filter(|model| !model.has_own_command)
+        .map(|model| model.name)
+        .filter(|name| !Kind::NAMES.contains(name))
 }
 
 /// The data model of a keyspace. `None` if `named` is a model that this build lacks.
 pub(crate) fn model_of(kind: &Kind, named: Option<&str>, history: &[Former]) -> Option<Arc<dyn DataModel>> {
     let name = named.unwrap_or(kind.model_name());
-    // These two have commands of their own.
-    match name {
-        INTERNAL_MODEL => Some(Arc::new(internal::Internal)),
-        TABLE_MODEL => Some(Arc::new(tables::Table)),
-        _ => REGISTERED.iter().find(|model| model.name == name).map(|model| (model.new)(kind, history)),
-    }
+    REGISTERED.iter().find(|model| model.name == name).map(|model| (model.new)(kind, history))
 }
 
 /// Lets every model reject a command before it reaches the metadata log.
@@ -73,7 +75,7 @@ pub(crate) fn check_command(command: &Command, placement: &Placement) -> Result<
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metadata::Keyspace;
+    use crate::metadata::{INTERNAL_MODEL, Keyspace, TABLE_MODEL};
     use crate::world::NodeId;
 
     #[test]
@@ -82,7 +84,7 @@ mod tests {
         assert!(!model_of(&Kind::Kv, None, &[]).unwrap().has_indexes());
         assert!(model_of(&Kind::Kv, Some("of a newer build"), &[]).is_none());
         let placement = Placement::new(1, &[NodeId(1)], 1, 4).unwrap();
-        for model in Kind::NAMES {
+        for model in Kind::NAMES.into_iter().chain([TABLE_MODEL, INTERNAL_MODEL]) {
             assert!(REGISTERED.iter().any(|registered| registered.name == model));
             let create =
                 Command::CreateKeyspaceOfModel { name: "k".into(), keyspace: Keyspace::default(), model: model.into() };

@@ -267,7 +267,7 @@ impl Handler<ReadPage> for DataService {
         }
         let plan = |query| {
             let definition = Definition { name: &target.keyspace, catalog: &self.context.keyspaces() };
-            IndexScan::plan(definition, query, target.coordinator.placement())
+            IndexScan::plan(&**target.coordinator.replica().model(), definition, query, target.coordinator.placement())
         };
         let index = query.as_deref().map(plan).transpose()?.map(Arc::new);
         let by = index.clone().map(|index| index as Arc<dyn ScanOrder>);

@@ -12,9 +12,10 @@ use bytes::Bytes;
 use stormglass_group::Group;
 use stormglass_world::{Clock, World};
 
+use crate::Feature;
 use crate::context::NodeContext;
 use crate::coordinator::{Listed, ScanOrder};
-use crate::data_model::Definition;
+use crate::data_model::{DataModel, Definition};
 use crate::documents::{Query, key_of};
 use crate::message::IndexRange;
 use crate::metadata::Index;
@@ -23,7 +24,6 @@ use crate::replica::IndexWork;
 use crate::ring::Placement;
 use crate::wire::{IndexQuery, IndexState, QueryCost};
 use crate::worker::{Next, Worker};
-use crate::{Feature, tables};
 
 /// The retry delay after an index build or drop fails.
 const RETRY: Duration = Duration::from_secs(1);
@@ -45,6 +45,7 @@ impl IndexScan {
     /// Chooses the index by name, or else the oldest one on the path that can serve the query. Indexes on one path may differ in what
     /// they find and in its order, so a new one must not take over.
     pub(crate) fn plan(
+        model: &dyn DataModel,
         Definition { name: keyspace, catalog }: Definition<'_>,
         query: &IndexQuery,
         placement: &Placement,
@@ -63,20 +64,7 @@ impl IndexScan {
             );
             return Err(Error::invalid(ErrorCode::IndexNotFound, reason));
         };
-        let [equals, from, until] = [&query.equals, &query.from, &query.until].map(Option::as_deref);
-        let query = match catalog.table(keyspace) {
-            None => Query::new(index.on.definition(), equals, from, until).map_err(Error::invalid_request)?,
-            // A range of its index is given by positions.
-            Some(_) if equals.or(from).or(until).is_none() => {
-                Query::of(index.on.definition(), tables::all_index_values())
-            }
-            Some(_) => {
-                return Err(Error::invalid(
-                    ErrorCode::UnsupportedOperation,
-                    "query a table through the DynamoDB endpoint",
-                ));
-            }
-        };
+        let query = model.query(index.on.definition(), query)?;
         let in_value_order = placement.supports(Feature::IndexValueOrder);
         Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order })
     }

@@ -4,15 +4,23 @@
 
 mod stale;
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 
 pub(crate) use self::stale::StaleReads;
+use super::Registration;
 use crate::data_model::{DataModel, Definition};
+use crate::documents::{IndexDefinition, Query, ValueFormat};
+use crate::metadata::TABLE_MODEL;
 use crate::outcome::{Error, ErrorCode};
-use crate::tables::key_payloads;
+use crate::tables::{all_index_values, key_payloads};
+use crate::wire::IndexQuery;
 
-#[derive(Debug)]
-pub(super) struct Table;
+pub(super) const REGISTRATION: Registration =
+    Registration { has_own_command: true, ..Registration::new(TABLE_MODEL, |_, _| Arc::new(Table)) };
+
+struct Table;
 
 impl DataModel for Table {
     fn validate(&self, Definition { name, catalog }: Definition<'_>, value: &Bytes) -> Result<Vec<String>, Error> {
@@ -24,6 +32,18 @@ impl DataModel for Table {
 
     fn has_indexes(&self) -> bool {
         true
+    }
+
+    fn value_format(&self) -> ValueFormat {
+        ValueFormat::Item
+    }
+
+    /// A range of its index is given by positions, not by values.
+    fn query(&self, on: IndexDefinition, query: &IndexQuery) -> Result<Query, Error> {
+        if query.equals.is_some() || query.from.is_some() || query.until.is_some() {
+            return Err(Error::invalid(ErrorCode::UnsupportedOperation, "query a table through the DynamoDB endpoint"));
+        }
+        Ok(Query::of(ValueFormat::Item, on, all_index_values()))
     }
 
     fn has_stale_reads(&self) -> bool {

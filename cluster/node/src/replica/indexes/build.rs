@@ -158,7 +158,7 @@ impl Replica {
             let mut batch = Batch::new().require(catalogue.key.clone(), catalogue.at);
             for (row_key, entry) in page.entries {
                 let user_key = row_key.slice(PREFIX_BYTES..);
-                let entries = index.entries(&user_key, &self.decode(entry.value)?);
+                let entries = index.entries(self.model.value_format(), &user_key, &self.decode(entry.value)?);
                 if !entries.is_empty() {
                     batch = batch.require(row_key, Expected::At(entry.sequence));
                 }

@@ -60,7 +60,7 @@ impl Replica {
         row: &Bytes,
     ) -> Result<Vec<Bytes>, Refusal> {
         let prefix = prefix(self.placement.keyspace(), partition, index.id);
-        let entries = index.entries(&key[PREFIX_BYTES..], &self.decode(row.clone())?);
+        let entries = index.entries(self.model.value_format(), &key[PREFIX_BYTES..], &self.decode(row.clone())?);
         Ok(entries.keys().map(|entry| Bytes::from([&prefix, &entry[..]].concat())).collect())
     }
     /// Returns the number of entries checked and the faults found, or `None` while an index is being built, swept or dropped. For tests and

@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Refusal, Replica, engine_key, keys_of, system_key};
 use crate::Feature;
-use crate::documents::IndexDefinition;
+use crate::documents::{IndexDefinition, ValueFormat};
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
 
@@ -56,9 +56,9 @@ pub(crate) struct KeptIndex {
 
 impl KeptIndex {
     /// The entries of a row. One with an intent has those of both its values, so that a query finds it whichever counts.
-    fn entries(&self, key: &[u8], row: &ReadRow) -> BTreeMap<Bytes, Bytes> {
+    fn entries(&self, format: ValueFormat, key: &[u8], row: &ReadRow) -> BTreeMap<Bytes, Bytes> {
         let mut all = BTreeMap::<Bytes, Bytes>::new();
-        for (entry, summary) in row.images().flat_map(|document| self.on.entries(key, document)) {
+        for (entry, summary) in row.images().flat_map(|document| self.on.entries(format, key, document)) {
             // An empty summary excludes nothing.
             all.entry(entry).and_modify(Bytes::clear).or_insert(summary);
         }
@@ -163,7 +163,9 @@ impl Replica {
         let partition = self.placement.partition_of(key);
         let row_bytes = key.len() + new.map_or(0, |new| new.stored.len());
         for index in indexes.iter().filter(|index| index.stage != Stage::Dropped) {
-            let entries = |row: Option<&ReadRow>| row.map(|row| index.entries(key, row)).unwrap_or_default();
+            let entries = |row: Option<&ReadRow>| {
+                row.map(|row| index.entries(self.model.value_format(), key, row)).unwrap_or_default()
+            };
             let before = entries(held);
             let now = entries(new);
             let prefix = prefix(self.placement.keyspace(), partition, index.id);

@@ -52,7 +52,8 @@ impl Replica {
         };
         let IndexRange { id, bounds, in_value_order } = range.clone();
         let index = catalogue.indexes.into_iter().find(|index| index.id == id && index.stage == Stage::Built);
-        let query = Query::of(index.ok_or_else(not_yet)?.on, bounds).in_value_order(in_value_order);
+        let query =
+            Query::of(self.model.value_format(), index.ok_or_else(not_yet)?.on, bounds).in_value_order(in_value_order);
         self.index_usage.note_page(id);
         let page_bytes = self.page_bytes();
         let limits = ScanLimits { entries: limit, bytes: page_bytes };

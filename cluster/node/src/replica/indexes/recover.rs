@@ -57,7 +57,7 @@ impl Replica {
             derived.extend(self.agenda_entry(&key[PREFIX_BYTES..], Some(&row)).filter(|key| range.contains(key)));
             for index in &indexes {
                 let prefix = prefix(keyspace, partition, index.id);
-                let entries = index.entries(&key[PREFIX_BYTES..], &row).into_keys();
+                let entries = index.entries(self.model.value_format(), &key[PREFIX_BYTES..], &row).into_keys();
                 let keys = entries.map(|entry| Bytes::from([&prefix, &entry[..]].concat()));
                 derived.extend(keys.filter(|key| range.contains(key)));
             }
@@ -119,7 +119,8 @@ impl Replica {
                 Some(row) => (Some(self.decode(row.value)?), Expected::At(row.sequence)),
                 None => (None, Expected::Absent),
             };
-            let is_stale = row.is_none_or(|row| !index.entries(&key, &row).contains_key(&entry));
+            let is_stale =
+                row.is_none_or(|row| !index.entries(self.model.value_format(), &key, &row).contains_key(&entry));
             // A client write may have deleted the entry since the snapshot.
             if is_stale && self.db.get(&entry_key).await.map_err(of_read)?.is_some() {
                 probe("index: a stale entry is swept");
