@@ -9,8 +9,8 @@ mechanism: >-
 check: a client gets the response to its own request
 campaign: not known
 edits:
-  - item: Requester::reply
+  - item: Direct::execute
     replace: |-
-      from == Peer::Node(self.node) && header.request == number
+      from == Peer::Node(node) && header.request == self.last_number
     with: |-
-      from == Peer::Node(self.node)
+      from == Peer::Node(node)

@@ -83,7 +83,7 @@ fn scenarios_can_list_every_site_and_no_other() {
 fn every_probe_is_listed_and_no_other() {
     let listed: BTreeSet<String> = sim::world::PROBES.keys().cloned().collect();
     let mut in_sources = names(probes_in);
-    in_sources.extend(variants("codec::table! {").iter().map(|name| format!("request: {name}")));
+    in_sources.extend(variants("table::table! {").iter().map(|name| format!("request: {name}")));
     in_sources.extend(variants("pub enum Command {").iter().map(|name| format!("command: {name}")));
     assert_eq!(in_sources, listed, "update sim/runner/src/world/probes.yaml");
 }

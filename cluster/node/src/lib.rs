@@ -60,15 +60,11 @@ mod workers;
 pub mod world;
 
 #[doc(hidden)]
-pub use api::{RequestClass, describe_request};
-#[doc(hidden)]
 pub use compat::causes::is_caused_by_clients;
 use stormglass_api as api;
 pub use stormglass_api::maintenance;
 pub use stormglass_model::{cells, limits, tables, versioning};
 use stormglass_model::{internal_keys, order};
-#[doc(hidden)]
-pub use stormglass_protocol::message::Unreleased;
 pub use stormglass_protocol::{Feature, access, outcome, replica_set, ring, wire};
 use stormglass_protocol::{message, rpc};
 #[doc(inline)]

@@ -110,6 +110,10 @@ features! {
     ChangeFeeds = 4, "a change feed";
     /// Keyspaces can be the tables of the DynamoDB endpoint.
     Tables = 4, "a DynamoDB table";
+    /// A build refuses to open the metadata of any later cluster version.
+    CheckedFormat = 5, "checking the format of the metadata";
+    /// Every request between nodes names its type, including those that older builds know only in their released encoding.
+    TypedProtocol = 5, "the typed encoding of this request";
 }
 
 impl Feature {

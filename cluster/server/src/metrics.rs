@@ -119,7 +119,7 @@ impl Responses {
     }
 }
 
-fn of_requests(operations: &[OperationCount], responses: &Responses) -> [Metric; 3] {
+fn of_requests(vitals: &Vitals, operations: &[OperationCount], responses: &Responses) -> [Metric; 4] {
     let labels =
         |count: &OperationCount| [label("operation", &count.operation), label("keyspace", &count.keyspace)].concat();
     let outcomes = |count: &OperationCount| {
@@ -139,6 +139,11 @@ fn of_requests(operations: &[OperationCount], responses: &Responses) -> [Metric;
             "requests_duration_seconds",
             "The sum of their latencies, by operation and keyspace.",
             operations.iter().map(|count| (labels(count), count.total_micros as f64 / 1e6)).collect(),
+        ),
+        counter(
+            "requests_released_encoding",
+            "Requests in the encoding of ccebf750 and earlier releases, which only older clients keep sending.",
+            one(vitals.requests_released_encoding as f64),
         ),
         counter(
             "http_responses",
@@ -352,7 +357,7 @@ pub(crate) fn of<W: ClusterWorld>(
             flag(streaming.obstacle.is_some()),
         ),
     ]);
-    all.extend(of_requests(&node.operations(), responses));
+    all.extend(of_requests(vitals, &node.operations(), responses));
     all.extend(of_security(vitals, security));
     let counters = node.metrics().described().into_iter();
     all.extend(counters.map(|(name, help, value)| counter(name, help, one(value as f64))));

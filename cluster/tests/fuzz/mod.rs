@@ -36,6 +36,7 @@ targets! {
     migrations: migrations::migrations, 4_000;
     schemas: schemas::schemas, 1_000;
     http_parameters: http::parameters, 1_000;
+    typed_payloads: wire::typed_payloads, 10_000;
     wire_messages: wire::messages, 20_000;
     dynamodb_expressions: dynamodb::expressions, 1_500;
     dynamodb_numbers: dynamodb::numbers, 500;

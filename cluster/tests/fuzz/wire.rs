@@ -1,8 +1,11 @@
-//! The target for wire messages: random protobuf fields with plausible tags, so that every message type is reached without a list.
+//! The targets for wire messages and typed payloads:
+//! random protobuf fields with plausible tags, so that every message type is reached without a list.
 
 use bytes::Bytes;
 use cluster::cells::Resume;
 use cluster::wire;
+use stormglass_api::{Encoding, Kind, Reply, Request};
+use stormglass_protocol::message::{Call, EncodedReply, EncodedRequest, Message, Return};
 
 use super::inputs::Inputs;
 
@@ -45,8 +48,54 @@ pub(crate) fn messages(inputs: &mut Inputs) {
     let frame = nested(tag, &content);
     let frame = Bytes::from(if inputs.one_in(3) { inputs.mutated(frame) } else { inputs.shown(frame) });
     let _ = Resume::of_bytes(&content);
+    if let Ok((_, Message::Request(request))) = Message::decode(frame.clone()) {
+        check_request(request);
+    }
     let Ok(message) = wire::decode(frame) else { return };
     let again = wire::encode_in(message.cluster, message.request, message.epoch, message.body.clone());
     let decoded = wire::decode(again.clone()).unwrap();
     assert_eq!(wire::encode_in(decoded.cluster, decoded.request, decoded.epoch, decoded.body), again);
+}
+
+/// Starting points for the payloads that are JSON.
+const DOCUMENTS: [&str; 7] = [
+    r#"{"change":{"rules":{"version":5}}}"#,
+    r#"{"read":{"prefix":"a","after":"","stale":true}}"#,
+    r#"{"backup_checkpoint":{"manifest":{"id":1}}}"#,
+    r#"{"maintenance":"scrub","id":1}"#,
+    r#"{"migration_report":"s"}"#,
+    r#"{"changed":{"index":1}}"#,
+    r#"["levels",[{}]]"#,
+];
+
+/// A JSON document, or protobuf fields that mostly keep the payload valid.
+fn payload(inputs: &mut Inputs, is_valid: impl Fn(Bytes) -> bool) -> Bytes {
+    let mut content = Vec::new();
+    for _ in 0..inputs.below(12) {
+        let next =
+            if inputs.one_in(4) { inputs.pick(&DOCUMENTS).into() } else { [&content[..], &field(inputs, 2)].concat() };
+        if is_valid(next.clone().into()) || inputs.one_in(30) {
+            content = next;
+        }
+    }
+    Bytes::from(if inputs.one_in(3) { inputs.mutated(content) } else { inputs.shown(content) })
+}
+
+/// Whatever decodes has a typed form that survives another round.
+fn check_request(encoded: EncodedRequest) {
+    let typed = |encoded| Request::decode(encoded).map(|(request, micros)| request.encode(Encoding::Typed, micros));
+    let Ok(first) = typed(encoded) else { return };
+    assert_eq!(typed(first.clone()), Ok(first));
+}
+
+pub(crate) fn typed_payloads(inputs: &mut Inputs) {
+    let tag = inputs.below(Kind::ALL.len() + 2) as u32;
+    let request = |payload| EncodedRequest::Typed(Box::new(Call { tag, timeout_micros: 1, payload }));
+    check_request(request(payload(inputs, |bytes| Request::decode(request(bytes)).is_ok())));
+
+    let kind = inputs.pick(Kind::ALL);
+    let decode = |encoded| Reply::decode(kind, Encoding::Typed, encoded);
+    let reply = |payload| decode(EncodedReply::Typed(Box::new(Return::new(Ok(payload), None))));
+    let first = Reply::encode(reply(payload(inputs, |bytes| reply(bytes).result.is_ok())), Encoding::Typed);
+    assert_eq!(Reply::encode(decode(first.clone()), Encoding::Typed), first);
 }

@@ -17,6 +17,8 @@ fn final_version(keys: &str, faults: &str) -> String {
 fn a_cluster_stays_at_its_version_until_it_is_upgraded() {
     assert_eq!(final_version("version: 2", ""), "2");
     assert_eq!(final_version("version: 2, upgrades: [{ at: 1s, to: 3 }]", ""), "3");
+    assert_eq!(final_version("version: 4", ""), "4");
+    assert_eq!(final_version("version: 4, upgrades: [{ at: 1s, to: 5 }]", ""), "5");
 }
 
 #[test]

@@ -8,8 +8,16 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use stormglass_protocol::wire::{BackupState, ClientBackup};
+
+use super::Payload;
+use super::payload::{json_payloads, protobuf_payloads};
+
+protobuf_payloads!(ClientBackup, BackupState, EncodedProgress, HoldRequest, HoldState);
+json_payloads!(Box<BackupRequest>, BackupReply);
 
 /// A backup request to a node. Each carries the manifest's id.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -33,6 +41,27 @@ pub enum BackupReply {
     /// The nodes could not hold their transaction records and feeds until all had their checkpoints.
     HoldLapsed,
     Failed(String),
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct EncodedProgress {
+    /// A [`BackupReply`].
+    #[prost(bytes = "bytes", tag = "1")]
+    reply: Bytes,
+    #[prost(message, required, tag = "2")]
+    state: BackupState,
+}
+
+impl Payload for (BackupReply, BackupState) {
+    fn into_bytes(self) -> Bytes {
+        let (reply, state) = self;
+        EncodedProgress { reply: reply.into_bytes(), state }.into_bytes()
+    }
+
+    fn from_bytes(bytes: Bytes) -> Option<Self> {
+        let EncodedProgress { reply, state } = Payload::from_bytes(bytes)?;
+        Some((Payload::from_bytes(reply)?, state))
+    }
 }
 
 /// Asks another node how far its checkpoint for this backup has come.

@@ -3,6 +3,10 @@
 
 use bytes::Bytes;
 
+use super::payload::protobuf_payloads;
+
+protobuf_payloads!(BuildStatus, BuildReport);
+
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct BuildStatus {
     #[prost(string, tag = "1")]

@@ -20,13 +20,14 @@ pub struct WriteOptions {
 }
 
 /// Writes one key.
+#[derive(Debug)]
 pub struct Put {
     pub message: ClientPut,
     pub options: WriteOptions,
 }
 
 /// The state of one key.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct GetReply {
     pub value: Option<Bytes>,
     pub version: Option<Stamp>,
@@ -45,6 +46,7 @@ impl GetReply {
 }
 
 /// An applied write.
+#[derive(Debug)]
 pub struct WriteReply {
     pub version: Stamp,
     /// Schema violations in a value that was written anyway.
@@ -52,6 +54,7 @@ pub struct WriteReply {
 }
 
 /// The result of a conditional write.
+#[derive(Debug)]
 pub enum ChangeReply {
     Applied(WriteReply),
     /// The condition failed on this state of the key.
@@ -70,6 +73,7 @@ impl ChangeReply {
 }
 
 /// One page of a scan or an index query.
+#[derive(Debug)]
 pub struct ScanReply {
     pub rows: Vec<(Bytes, Bytes, Expires)>,
     /// Where the next page begins; `None` after the last page.

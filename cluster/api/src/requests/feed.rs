@@ -6,6 +6,9 @@ use stormglass_model::versioning::{Stamp, StoredChange, TransactionId};
 use stormglass_world::WallTime;
 
 use super::Cursor;
+use super::payload::protobuf_payloads;
+
+protobuf_payloads!(ReadFeed, FeedPage);
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReadFeed {

@@ -3,6 +3,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::payload::json_payloads;
+
+json_payloads!(MigrationReportRequest, MigrationReport);
+
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MigrationReportRequest {

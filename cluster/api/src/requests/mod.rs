@@ -10,19 +10,20 @@
 mod admin;
 mod backup;
 mod batch;
+mod batch_codec;
 mod builds;
-mod codec;
-mod compat;
 mod condition;
 mod cursor;
 mod data;
-mod describe;
+mod data_codec;
 mod feed;
 mod migrations;
 mod operation;
 mod pages;
+mod payload;
 mod register;
 mod register_codec;
+mod table;
 mod transaction;
 mod witness;
 mod write_batch;
@@ -35,16 +36,16 @@ pub use self::admin::*;
 pub use self::backup::*;
 pub use self::batch::*;
 pub use self::builds::*;
-pub use self::codec::{Encoding, Payload, malformed};
 pub use self::condition::*;
 pub use self::cursor::{Cursor, NotACursor};
 pub use self::data::*;
-pub use self::describe::{RequestClass, describe_request};
 pub use self::feed::*;
 pub use self::migrations::MigrationReportRequest;
 pub use self::migrations::{MigrationReport, Unconverted};
 pub use self::operation::{Access, Operation};
 pub use self::pages::*;
+pub use self::payload::{Payload, malformed};
+pub(crate) use self::payload::{json, unknown_request};
 pub use self::register::*;
 pub use self::transaction::*;
 pub use self::witness::*;
@@ -64,27 +65,9 @@ pub trait Rpc: Into<Request> + Send {
     fn from_reply(reply: Reply) -> Result<Self::Reply, Error>;
 }
 
-// With a tag, request and reply are each a `Payload`. Tags are never reused. A request without one has only its released encoding.
-codec::table! {
-    Get: wire::ClientGet => GetReply;
-    Put: Put => WriteReply;
-    Delete: wire::ClientDelete => WriteReply;
-    Change: Box<wire::ClientChange> => ChangeReply;
+// Tags are never reused. Builds of cluster version 4 know those up to 9.
+table::table! {
     Register: Box<RegisterRequest> => RegisterReply, tag 1;
-    Scan: wire::ClientScan => ScanReply;
-    Cells: Box<wire::ClientCells> => Box<wire::CellsPage>;
-    GetBatch: GetBatch => Vec<Option<Result<GetItemReply, Error>>>;
-    PutBatch: PutBatch => Vec<Result<PutItemReply, Error>>;
-    Metadata: Box<command::Request> => Answer;
-    NodeStatus: NodeStatus => Vec<wire::Fact>;
-    IndexStatus: IndexStatus => (Vec<wire::IndexState>, Option<wire::MigrationState>);
-    MigrationReport: MigrationReportRequest => MigrationReport;
-    SystemTable: SystemTable => (String, Vec<serde_json::Value>);
-    Hot: wire::ClientHot => wire::HotState;
-    Repair: wire::ClientRepair => wire::RepairState;
-    NodeBackup: wire::ClientBackup => wire::BackupState;
-    ClusterBackup: Box<BackupRequest> => (BackupReply, wire::BackupState);
-    Maintenance: MaintenanceRequest => MaintenanceReply;
     ExchangeMarks: ExchangeMarks => MarksSeen, tag 2;
     ReadPage: ReadPage => Page, tag 3;
     WriteBatch: WriteBatch => WriteOutcomes, tag 4;
@@ -93,4 +76,22 @@ codec::table! {
     ReadFeed: ReadFeed => FeedPage, tag 7;
     BuildStatus: BuildStatus => BuildReport, tag 8;
     BackupHold: HoldRequest => HoldState, tag 9;
+    Get: wire::ClientGet => GetReply, tag 10;
+    Put: Put => WriteReply, tag 11;
+    Delete: wire::ClientDelete => WriteReply, tag 12;
+    Change: Box<wire::ClientChange> => ChangeReply, tag 13;
+    Scan: wire::ClientScan => ScanReply, tag 14;
+    Cells: Box<wire::ClientCells> => Box<wire::CellsPage>, tag 15;
+    GetBatch: GetBatch => Vec<Option<Result<GetItemReply, Error>>>, tag 16;
+    PutBatch: PutBatch => Vec<Result<WriteReply, Error>>, tag 17;
+    Metadata: Box<command::Request> => Answer, tag 18;
+    NodeStatus: NodeStatus => Vec<wire::Fact>, tag 19;
+    IndexStatus: IndexStatus => (Vec<wire::IndexState>, Option<wire::MigrationState>), tag 20;
+    MigrationReport: MigrationReportRequest => MigrationReport, tag 21;
+    SystemTable: SystemTable => (String, Vec<serde_json::Value>), tag 22;
+    Hot: wire::ClientHot => wire::HotState, tag 23;
+    Repair: wire::ClientRepair => wire::RepairState, tag 24;
+    NodeBackup: wire::ClientBackup => wire::BackupState, tag 25;
+    ClusterBackup: Box<BackupRequest> => (BackupReply, wire::BackupState), tag 26;
+    Maintenance: MaintenanceRequest => MaintenanceReply, tag 27;
 }

@@ -7,6 +7,9 @@ use bytes::Bytes;
 use stormglass_protocol::wire::{ClientScan, IndexQuery, QueryCost, Version};
 
 use super::ScanReply;
+use super::payload::protobuf_payloads;
+
+protobuf_payloads!(ReadPage, Page);
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReadPage {

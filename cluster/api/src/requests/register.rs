@@ -167,6 +167,7 @@ pub struct RegisterRequest {
 }
 
 /// The result of a [`RegisterCommand`].
+#[derive(Debug)]
 pub enum RegisterReply {
     /// With the new value, if the operation computed it.
     Applied(WriteReply, Option<Bytes>),

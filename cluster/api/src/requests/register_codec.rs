@@ -1,5 +1,5 @@
 //! The encoding of a [`RegisterRequest`] and of its reply.
-//! Fields from 15 on are unknown to the last release, so a request that has one is sent typed.
+//! Builds before cluster version 4 ignore the fields from 15 on, so a request that has one has no released encoding.
 
 use std::num::NonZeroU64;
 
@@ -9,10 +9,13 @@ use stormglass_model::documents::{Comparison, DocumentError, Modification, Patch
 use stormglass_model::versioning::{EncodedExpiry, RequestId, Stamp, Tagged, TransactionId};
 use stormglass_protocol::wire::{ChangeCondition, Version};
 
+use super::payload::protobuf_payloads;
 use super::{
     Condition, Current, GetReply, Payload, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest,
     Requirement, Segment, Staged, Staging, Upkeep, WriteOptions, WriteReply,
 };
+
+protobuf_payloads!(Encoded, EncodedReply);
 
 #[derive(Clone, PartialEq, Message)]
 struct EncodedRequirement {

@@ -12,7 +12,10 @@ use stormglass_protocol::message::Return;
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::Version;
 
+use super::payload::protobuf_payloads;
 use super::{GetReply, Payload, RegisterReply, RegisterRequest, WriteReply, malformed};
+
+protobuf_payloads!(EncodedRequest, AwaitTransaction, PhaseReply, TransactReply);
 
 #[derive(Debug, Clone, Default)]
 pub struct TransactRequest {

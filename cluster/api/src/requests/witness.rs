@@ -3,6 +3,10 @@
 
 use stormglass_protocol::wire::Mark;
 
+use super::payload::protobuf_payloads;
+
+protobuf_payloads!(ExchangeMarks, MarksSeen);
+
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ExchangeMarks {
     #[prost(message, optional, tag = "1")]

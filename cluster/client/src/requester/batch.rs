@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_api::{
-    Base64, Condition, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, WriteBatch, WriteItem,
-    WriteOptions, check_batch,
+    Condition, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, WriteBatch, WriteItem, WriteOptions, WriteReply,
+    check_batch,
 };
 use stormglass_model::cells::Address;
 use stormglass_model::limits::{check_key, check_value};
@@ -140,9 +140,9 @@ impl Requester {
         match replies {
             Ok(replies) => {
                 for (item, reply) in items.iter().zip(replies) {
-                    results.push(reply.map(|PutItemReply { version, warnings }| {
-                        self.note(&item.key, Some(version.into()));
-                        Written { version: version.into(), warnings }
+                    results.push(reply.map(|WriteReply { version, warnings }| {
+                        self.note(&item.key, Some(version));
+                        Written { version, warnings }
                     }));
                 }
             }
@@ -158,10 +158,10 @@ impl Requester {
 
     fn plain_batch(&self, items: &[&BatchPut], level: Option<Level>) -> PutBatch {
         let item = |item: &&BatchPut| PutItem {
-            key: Base64(item.key.clone()),
-            value: Base64(item.value.clone()),
-            context: Base64(item.context.clone()),
-            token: self.session.as_ref().and_then(|session| session.token(&item.key)).map(Into::into),
+            key: item.key.clone(),
+            value: item.value.clone(),
+            context: item.context.clone(),
+            token: self.session.as_ref().and_then(|session| session.token(&item.key)),
             expiry: item.expiry.or(self.options.expiry).map(Into::into),
         };
         let items = items.iter().map(item).collect();
@@ -241,8 +241,8 @@ impl Requester {
     ) -> Result<Vec<Option<Result<Entry, Error>>>, Error> {
         let mut batch = GetBatch { items: Vec::new(), keyspace: self.keyspace.clone(), level: wire_level(level) };
         for key in &keys {
-            let token = self.session.as_ref().and_then(|session| session.token(key)).map(Into::into);
-            batch.items.push(GetItem { key: Base64(key.clone()), token });
+            let token = self.session.as_ref().and_then(|session| session.token(key));
+            batch.items.push(GetItem { key: key.clone(), token });
         }
         let left = self.time_left(time)?;
         let mut results = Vec::new();
@@ -254,10 +254,8 @@ impl Requester {
                 for (key, reply) in keys.iter().zip(replies) {
                     results.push(reply.map(|reply| {
                         let GetItemReply { values, version, context, expires } = reply?;
-                        let values = values.into_iter().map(|value| value.0);
-                        let version = version.map(Stamp::from);
                         self.note(key, version);
-                        Ok(Entry { values: values.collect(), version, context: context.0, expires: wall_time(expires) })
+                        Ok(Entry { values, version, context, expires: wall_time(expires) })
                     }));
                 }
             }

@@ -12,6 +12,7 @@
 mod batch;
 mod cells;
 mod changes;
+mod direct;
 mod documents;
 mod feed;
 mod follower;
@@ -32,15 +33,15 @@ use stormglass_api::{self as api, Encoding, NodeStatus, Put, Rpc, WriteOptions, 
 use stormglass_metadata::{Answer, command};
 use stormglass_model::limits;
 use stormglass_model::versioning::{Expiry, Stamp};
-use stormglass_protocol::message::{Header, Message};
-use stormglass_protocol::outcome::{Error, ErrorCode, Level, Reported};
+use stormglass_protocol::outcome::{Cause, Error, ErrorCode, Level, Reported};
 use stormglass_protocol::wire::{self, BackupState, HotState, RepairState};
 use stormglass_world::any::BoxFuture;
-use stormglass_world::{AnyClusterWorld, Clock, ClusterWorld, Network, NodeId, Peer, World};
+use stormglass_world::{AnyClusterWorld, Clock, NodeId, World};
 
 pub use batch::{BatchPut, Written};
 pub use cells::{Cell, CellPage};
 pub use changes::Changed;
+use direct::Direct;
 pub use documents::Patched;
 pub use feed::{BuildProgress, Events, Start, Watch};
 pub use follower::{Event, Follower};
@@ -75,7 +76,9 @@ pub struct Requester {
     local: Option<Box<dyn LocalNode>>,
     /// The pool that chooses the node, if any.
     pool: Option<Pool>,
+    direct: Direct,
     last_request: u64,
+    last_error: Option<(ErrorCode, Option<Cause>)>,
     /// Empty for the default keyspace.
     keyspace: String,
     /// `None` if session guarantees are disabled.
@@ -104,7 +107,9 @@ impl Requester {
             node,
             local: None,
             pool: None,
+            direct: Direct::default(),
             last_request: 0,
+            last_error: None,
             keyspace: String::new(),
             session,
             patience: Duration::from_millis(500),
@@ -128,6 +133,11 @@ impl Requester {
     /// The number of requests so far.
     pub fn last_request(&self) -> u64 {
         self.last_request
+    }
+
+    /// Takes the code and the cause of the last request that failed.
+    pub fn take_last_error(&mut self) -> Option<(ErrorCode, Option<Cause>)> {
+        self.last_error.take()
     }
 
     /// How much longer than the coordinator's timeout to wait for its answer (500 ms unless set).
@@ -314,41 +324,34 @@ impl Requester {
         let deadline = clock.sleep_until(clock.now() + timeout + self.patience);
         tokio::pin!(deadline);
         let mut asked = self.node;
-        tokio::select! {
-            biased;
-            reply = self.reply(kind, request, micros(timeout), &mut asked) => return reply,
-            () = &mut deadline => {}
-        }
-        Reported::new(Err(Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {asked}"))), None)
-    }
-
-    async fn reply(
-        &self,
-        kind: api::Kind,
-        request: api::Request,
-        timeout_micros: u64,
-        asked: &mut NodeId,
-    ) -> Reported<api::Reply> {
-        if let Some(pool) = &self.pool {
-            return pool.execute(kind, request, timeout_micros, asked).await;
-        }
-        let number = self.last_request;
-        if let Some(node) = &self.local {
-            return node.execute(number, request, timeout_micros).await;
-        }
-        let request = request.encode(Encoding::Released, timeout_micros);
-        let sent = Encoding::of(&request);
-        self.world.network().send(Peer::Node(self.node), Message::Request(request).encode(Header::new(number, (0, 0))));
-        loop {
-            let (from, frame) = self.world.network().recv().await;
-            let Ok((header, Message::Reply(reply))) = Message::decode(frame) else { continue };
-            if from == Peer::Node(self.node) && header.request == number {
-                return api::Reply::decode(kind, sent, reply);
+        let timeout_micros = micros(timeout);
+        let replying = async {
+            if let Some(pool) = &self.pool {
+                pool.execute(kind, request, timeout_micros, &mut asked).await
+            } else if let Some(node) = &self.local {
+                node.execute(self.last_request, request, timeout_micros).await
+            } else {
+                let request = request.encode(Encoding::Typed, timeout_micros);
+                self.direct.execute(&self.world, self.node, kind, &request).await
             }
+        };
+        let reply = tokio::select! {
+            biased;
+            reply = replying => reply,
+            () = &mut deadline => {
+                Reported::new(Err(Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {asked}"))), None)
+            }
+        };
+        if let Err(error) = &reply.result {
+            self.last_error = Some((error.code, error.cause));
         }
+        reply
     }
 }
 
 fn micros(timeout: Duration) -> u64 {
     u64::try_from(timeout.as_micros()).unwrap_or(u64::MAX).max(1)
 }
+
+#[cfg(test)]
+mod encoding_tests;

@@ -8,7 +8,7 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_api::{Encoding, Page, PageRow, ReadPage};
+use stormglass_api::{Page, PageRow, ReadPage};
 use stormglass_model::documents::{DocumentError, Refinement};
 use stormglass_model::limits::MAX_SCAN_ROWS;
 use stormglass_model::order::Order;
@@ -111,7 +111,7 @@ impl Requester {
         level: Option<Level>,
         timeout: Duration,
     ) -> BoxFuture<'a, Reported<Rows>> {
-        Box::pin(self.search_in(Encoding::Typed, (search, after, limit), level, timeout))
+        Box::pin(self.search_in(true, (search, after, limit), level, timeout))
     }
 
     /// Like [`Requester::search`], without the versions of the rows. That saves a round trip with an older node.
@@ -124,12 +124,12 @@ impl Requester {
         level: Option<Level>,
         timeout: Duration,
     ) -> BoxFuture<'a, Reported<Rows>> {
-        Box::pin(self.search_in(Encoding::Released, (search, after, limit), level, timeout))
+        Box::pin(self.search_in(false, (search, after, limit), level, timeout))
     }
 
     async fn search_in(
         &mut self,
-        encoding: Encoding,
+        wants_versions: bool,
         (search, after, limit): (&Search, Bytes, usize),
         level: Option<Level>,
         timeout: Duration,
@@ -139,7 +139,7 @@ impl Requester {
         let mut examined = 0;
         loop {
             let request = self.page_request(search, after.clone(), wanted, level);
-            let page = self.read_page(request, encoding, timeout).await.map(Rows::of);
+            let page = self.read_page(request, wants_versions, timeout).await.map(Rows::of);
             let rows = page.result.as_ref().map_or(&[][..], |found| &found.rows);
             examined += rows.len();
             let is_match: Vec<bool> = rows.iter().map(|row| refinement.matches(&row.value)).collect();
@@ -172,11 +172,11 @@ impl Requester {
         }
     }
 
-    async fn read_page(&mut self, request: ReadPage, encoding: Encoding, timeout: Duration) -> Reported<Page> {
+    async fn read_page(&mut self, request: ReadPage, wants_versions: bool, timeout: Duration) -> Reported<Page> {
         let Some(released) = request.clone().released(super::micros(timeout)) else {
             return self.execute(request, timeout).await;
         };
-        if encoding == Encoding::Typed {
+        if wants_versions {
             let page = self.execute(request, timeout).await;
             if !page.result.as_ref().is_err_and(|error| error.code == ErrorCode::UpgradeRequired) {
                 return page;

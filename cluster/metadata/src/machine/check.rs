@@ -19,7 +19,7 @@ use super::replication::TARGETS;
 use super::state::{Remembered, placement};
 use super::succession::Cluster;
 use super::table::{Table, Unreadable};
-use super::version::FORMAT;
+use super::version::{FORMAT, check_format};
 use super::zones::ZONES;
 
 #[doc(hidden)]
@@ -30,7 +30,8 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
     for (name, document) in table.scan("", "") {
         let checked = match name.split('/').next().unwrap_or_default() {
             "cluster" => is::<Cluster>(document),
-            "rules" | "weight" | FORMAT => is::<u32>(document),
+            "rules" | "weight" => is::<u32>(document),
+            FORMAT => check_format(document),
             "member" => is::<Member>(document),
             "placement" => is::<Plan>(document).and_then(|()| {
                 let plan: Plan = serde_json::from_slice(document).map_err(|error| error.to_string())?;

@@ -199,7 +199,8 @@ pub struct Proposal {
 }
 
 /// A request to the metadata group.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Request {
     Change(Command),
     /// Reads the documents whose names start with `prefix` and sort after `after`. A stale read needs no messages.

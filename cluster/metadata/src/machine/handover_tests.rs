@@ -86,7 +86,7 @@ fn version_4_waits_for_every_member_keeps_the_hand_over_and_then_refuses_older_b
         log.settle(0);
         for node in 1..=3 {
             assert!(!log.accepts(Command::Rules { version: 4 }));
-            log.apply(started(node, 2, SPEAK_VERSION));
+            log.apply(started(node, 2, 6));
         }
         let before = log.metadata.handover().unwrap_or_default();
         assert!(!log.accepts(Command::Rules { version: 5 }) && !log.placement().supports(Feature::NativeCommands));
@@ -95,6 +95,21 @@ fn version_4_waits_for_every_member_keeps_the_hand_over_and_then_refuses_older_b
         assert_eq!(log.metadata.handover(), Some(before.at_version(4)));
         assert!(!log.metadata.admits_build(5) && !log.accepts(Command::Rules { version: 3 }));
     }
+}
+
+#[test]
+fn version_5_waits_for_every_member_and_then_refuses_older_builds() {
+    assert_eq!(Log::new(3, 3, 7).metadata.version(), 5);
+    let mut log = Log::new(3, 3, 6);
+    assert_eq!(log.metadata.version(), 4);
+    for node in [1, 2, 3].map(NodeId) {
+        assert!(!log.accepts(Command::Rules { version: 5 }));
+        log.apply(Command::DiskStarted { node, disk: 1, starts: 2, by: 1, speaks: 7 });
+    }
+    assert!(!log.placement().supports(Feature::TypedProtocol) && log.metadata.admits_build(6));
+    assert!(!log.accepts(Command::Rules { version: 6 }));
+    log.apply(Command::Rules { version: 5 });
+    assert!(log.placement().supports(Feature::TypedProtocol) && !log.metadata.admits_build(6));
 }
 
 #[test]

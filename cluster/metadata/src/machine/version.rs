@@ -4,11 +4,13 @@
 //!   1   e59ae59
 //!   2   161a69c; the leader upgrades to it automatically
 //!   3   ec931bdf
-//!   4   this build
+//!   4   ccebf750
+//!   5   this build
 //! ```
 //!
 //! From 3 on, the version is set at bootstrap, or by an operator once every member supports it.
 
+use serde::{Deserialize, Serialize};
 use stormglass_protocol::Feature;
 use stormglass_protocol::ring::Handover;
 use stormglass_world::NodeId;
@@ -21,16 +23,34 @@ use super::stored_text;
 use super::table::Table;
 
 /// The newest cluster version of this build.
-pub const CLUSTER_VERSION: u32 = 4;
+pub const CLUSTER_VERSION: u32 = 5;
 
 /// The cluster version that every build supports.
 const BASE_VERSION: u32 = 2;
 
 /// Each later cluster version, with the lowest protocol version of a build that supports it.
-const PROTOCOL_VERSIONS: [(u32, u32); 2] = [(3, 5), (4, 6)];
+const PROTOCOL_VERSIONS: [(u32, u32); 3] = [(3, 5), (4, 6), (5, 7)];
 
-/// A document that builds before cluster version 4 do not know, so that they refuse to open the metadata. Their clients do not read it.
+/// The document that makes older builds refuse to open the metadata. Their clients do not read it.
 pub(super) const FORMAT: &str = "format";
+
+/// Builds before cluster version 4 do not know the document. Those of version 4 accept any number, but nothing else.
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+enum Format {
+    Number(u32),
+    Checked { cluster_version: u32 },
+}
+
+/// Refuses the metadata of a cluster version that this build lacks.
+pub(super) fn check_format(document: &[u8]) -> Result<(), String> {
+    let (Format::Number(version) | Format::Checked { cluster_version: version }) =
+        serde_json::from_slice(document).map_err(|error| error.to_string())?;
+    if version > CLUSTER_VERSION {
+        return Err(format!("the cluster is at version {version}, but this build supports up to {CLUSTER_VERSION}"));
+    }
+    Ok(())
+}
 
 /// The lowest protocol version of a build that supports a cluster version.
 fn protocol_version_for(cluster_version: u32) -> u32 {
@@ -57,8 +77,10 @@ pub(super) fn record_version(table: &mut Table, version: u32) {
         let handover: Handover = table.get(HANDOVER).unwrap_or_default();
         table.put(HANDOVER.to_string(), &handover.at_version(version));
     }
-    if Feature::NativeCommands.is_in(version) {
-        table.put(FORMAT.to_string(), &version);
+    if Feature::CheckedFormat.is_in(version) {
+        table.put(FORMAT.to_string(), &Format::Checked { cluster_version: version });
+    } else if Feature::NativeCommands.is_in(version) {
+        table.put(FORMAT.to_string(), &Format::Number(version));
     }
 }
 
@@ -103,5 +125,23 @@ impl Metadata {
             node,
             speaks,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_build_refuses_the_format_of_a_later_version() {
+        let format = |version| {
+            let mut table = Table::default();
+            record_version(&mut table, version);
+            table.get::<serde_json::Value>(FORMAT).unwrap().to_string()
+        };
+        assert_eq!(format(4), "4");
+        assert_eq!(format(5), r#"{"cluster_version":5}"#);
+        assert!((4..=CLUSTER_VERSION).all(|version| check_format(format(version).as_bytes()).is_ok()));
+        assert!(check_format(format(CLUSTER_VERSION + 1).as_bytes()).is_err());
     }
 }

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use stormglass_world::{Clock, World};
 
-use crate::Feature;
 use crate::api::{Encoding, Reply, Request, Rpc};
 use crate::context::NodeContext;
 use crate::message::{EncodedReply, Header, Message};
@@ -53,8 +52,7 @@ impl NodeContext {
     pub(crate) fn send_to_node<R: Rpc>(&self, node: NodeId, request: R, timeout: Duration) -> Sent<R> {
         let exchange = self.forwarded.open();
         let request: Request = request.into();
-        let is_typed = self.coordinator().placement().supports(Feature::TypedRequests);
-        let encoding = if is_typed { Encoding::Typed } else { Encoding::Released };
+        let encoding = Encoding::between_nodes(R::KIND, self.coordinator().placement());
         let encoded = request.encode(encoding, (timeout.as_micros() as u64).max(1));
         let encoding = Encoding::of(&encoded);
         let header = Header::new(exchange.number(), self.cluster_and_epoch()).with_sender(self.sender_state());

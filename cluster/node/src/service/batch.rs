@@ -20,9 +20,9 @@ use super::router::dispatch;
 use super::statistics::RequestStatistics;
 use crate::Feature;
 use crate::api::{
-    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemVersion, Payload, Put, PutBatch, PutItemReply,
-    RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Reply, Request, Rpc, TransactReply, WriteBatch,
-    WriteItem, WriteOptions, WriteOutcomes, WriteReply, check_batch, malformed,
+    GetBatch, GetItem, GetItemReply, GetReply, Payload, Put, PutBatch, RegisterCommand, RegisterOperation,
+    RegisterReply, RegisterRequest, Reply, Request, Rpc, TransactReply, WriteBatch, WriteItem, WriteOptions,
+    WriteOutcomes, WriteReply, check_batch, malformed,
 };
 use crate::context::{Access, Call, Handler, NodeContext, Outcome, Route};
 use crate::limits::MAX_BATCH_BYTES;
@@ -32,7 +32,6 @@ use crate::outcome::{Error, ErrorCode, Level};
 use crate::register::Condition;
 use crate::replication::transactions::{self, Idempotency};
 use crate::rpc::{Slot, Slots};
-use crate::versioning::Stamp;
 use crate::wire::{ClientDelete, ClientGet, ClientPut, SiblingValues, Version};
 
 /// The items of one batch that run at the same time.
@@ -248,11 +247,11 @@ impl Handler<WriteBatch> for Batches {
 impl Handler<GetBatch> for Batches {
     async fn handle(&self, call: Call, batch: GetBatch) -> Result<Outcome<<GetBatch as Rpc>::Reply>, Error> {
         let GetBatch { items, keyspace, level } = batch;
-        check_batch(items.len(), items.iter().map(|item| item.key.0.len()).sum())?;
+        check_batch(items.len(), items.iter().map(|item| item.key.len()).sum())?;
         let (_memory, deadline) = self.admit(&call, (keyspace.clone(), level, Access::Read), MAX_BATCH_BYTES).await?;
         let get = |GetItem { key, token }| ClientGet {
-            key: key.0,
-            token: token.map(wire_version),
+            key,
+            token: token.map(Version::from),
             keyspace: keyspace.clone(),
             level,
             timeout_micros: 0,
@@ -283,10 +282,6 @@ fn without_token(item: &WriteItem) -> WriteItem {
     WriteItem { token: None, ..item.clone() }
 }
 
-fn wire_version(version: ItemVersion) -> Version {
-    Stamp::from(version).into()
-}
-
 /// The single request that an item stands for.
 fn write_request(batch: &WriteBatch, item: WriteItem) -> Result<Request, Error> {
     let WriteItem { key, value, context, token, expiry, condition } = item;
@@ -313,7 +308,7 @@ fn write_request(batch: &WriteBatch, item: WriteItem) -> Result<Request, Error> 
     Ok(Box::new(RegisterRequest { keyspace, level, command }).into())
 }
 
-fn write_reply(reply: Reply) -> Result<PutItemReply, Error> {
+fn write_reply(reply: Reply) -> Result<WriteReply, Error> {
     let WriteReply { version, warnings } = match reply {
         Reply::Put(written) | Reply::Delete(written) | Reply::Register(RegisterReply::Applied(written, _)) => written,
         Reply::Register(RegisterReply::Current(current)) => {
@@ -327,7 +322,7 @@ fn write_reply(reply: Reply) -> Result<PutItemReply, Error> {
         _ => return Err(malformed()),
     };
     let warnings = warnings.iter().take(WARNINGS_MAX).map(|warning| shortened(warning)).collect();
-    Ok(PutItemReply { version: version.into(), warnings })
+    Ok(WriteReply { version, warnings })
 }
 
 /// The bytes that count towards the size limit of the batch's reply.
@@ -340,8 +335,7 @@ fn reply_bytes(reply: &Reply) -> usize {
 fn get_reply(GetReply { value, version, siblings, expires, .. }: GetReply) -> GetItemReply {
     let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
     let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
-    let values = values.into_iter().map(Base64).collect();
-    GetItemReply { values, version: version.map(Into::into), context: Base64(context), expires }
+    GetItemReply { values, version, context, expires }
 }
 
 fn item_failure(failure: Error) -> Error {

@@ -105,6 +105,9 @@ impl Service {
         let is_forwarded = matches!(reply_to, ReplyTo::Node(..));
         let mut started = None;
         let admitted = self.decode(origin, incoming).and_then(|(caller, decoded, timeout_micros)| {
+            if matches!(reply_to, ReplyTo::Client(Encoding::Released, _)) {
+                self.handlers.monitor.statistics.count_released_encoding();
+            }
             // The node that the client called counts a forwarded request.
             started = (!is_forwarded).then(|| self.handlers.monitor.statistics.begin(&self.context, &decoded));
             self.authorize(&caller, &decoded)?;

@@ -2,6 +2,7 @@
 //! The service records every request here once, and the monitor reports them.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World};
@@ -20,6 +21,8 @@ pub(crate) struct RequestStatistics {
     operations: Operations,
     pub(crate) requests: Requests,
     pub(super) samples: Samples,
+    /// Requests that clients have sent in the released encoding.
+    pub(super) released_encoding: AtomicU64,
 }
 
 /// A request in progress.
@@ -60,6 +63,16 @@ impl RequestStatistics {
             let key = key.as_ref();
             let at = clock.wall();
             self.requests.keep(&Ended { operation, is_write, keyspace, key, took_micros, report, failure, at });
+        }
+    }
+
+    /// Counts a request of an older client, and logs the first.
+    pub(super) fn count_released_encoding(&self) {
+        if self.released_encoding.fetch_add(1, Ordering::Relaxed) == 0 {
+            tracing::info!(
+                "a client uses the encoding of older releases; stormglass_requests_released_encoding_total counts \
+                 such requests"
+            );
         }
     }
 

@@ -41,4 +41,6 @@ pub struct Vitals {
     pub requests_denied: u64,
     /// Requests without a credential that a permissive node has served.
     pub requests_anonymous: u64,
+    /// Requests that clients have sent in the encoding of ccebf750 and earlier releases.
+    pub requests_released_encoding: u64,
 }

@@ -2,6 +2,7 @@
 //! Each item is what would otherwise be a frame of its own.
 
 use super::{ReplicaReply, ReplicaRequest};
+use crate::outcome::Cause;
 use crate::wire::{self, MalformedMessage, ReplicaPut, ReplicaVote};
 
 /// The most writes in a batch.
@@ -26,6 +27,8 @@ pub(super) struct Reply {
     request: u64,
     #[prost(message, required, tag = "2")]
     reply: wire::ReplicaReply,
+    #[prost(uint32, tag = "3")]
+    cause: u32,
 }
 
 impl ReplicaRequest {
@@ -60,9 +63,17 @@ pub(super) fn decode_writes(writes: Vec<Write>) -> Result<Vec<(u64, ReplicaReque
 }
 
 pub(super) fn encode_replies(replies: Vec<(u64, ReplicaReply)>) -> Vec<Reply> {
-    replies.into_iter().map(|(request, reply)| Reply { request, reply: reply.into() }).collect()
+    replies
+        .into_iter()
+        .map(|(request, reply)| Reply { request, cause: Cause::to_wire(reply.cause()), reply: reply.into() })
+        .collect()
 }
 
 pub(super) fn decode_replies(replies: Vec<Reply>) -> Vec<(u64, ReplicaReply)> {
-    replies.into_iter().map(|Reply { request, reply }| (request, reply.into())).collect()
+    let decode = |Reply { request, reply, cause }| {
+        let mut reply = ReplicaReply::from(reply);
+        reply.set_cause(Cause::from_wire(cause));
+        (request, reply)
+    };
+    replies.into_iter().map(decode).collect()
 }

@@ -3,21 +3,23 @@
 
 use bytes::Bytes;
 
-use crate::outcome::{Error, ErrorCode, FailureKind};
+use crate::outcome::{Cause, Error, ErrorCode, FailureKind};
 use crate::wire::{Body, ClientReply, Report};
 
 #[derive(Debug, Clone, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "the large variant is the common one")]
 pub enum EncodedRequest {
     Typed(Box<Call>),
     Released(Body),
+    /// For a node of unknown age. This build receives it as `Typed`, and an older one as `Released`.
+    Both(Box<Call>, Body),
 }
 
 #[derive(Debug, Clone, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "the large variant is the common one")]
+#[expect(clippy::large_enum_variant, reason = "a box would cost older clients an allocation for each reply")]
 pub enum EncodedReply {
     Typed(Box<Return>),
-    Released(ClientReply),
+    /// With the cause of its failure, which accompanies it in the envelope.
+    Released(ClientReply, Option<Cause>),
 }
 
 impl EncodedRequest {
@@ -26,6 +28,17 @@ impl EncodedRequest {
         match self {
             Self::Typed(call) => prost::Message::encoded_len(&**call),
             Self::Released(body) => body.encoded_len(),
+            Self::Both(call, body) => prost::Message::encoded_len(&**call) + body.encoded_len(),
+        }
+    }
+}
+
+impl EncodedReply {
+    /// The error, if the request has failed.
+    pub fn error(&self) -> Option<Error> {
+        match self {
+            Self::Typed(returned) => returned.error.clone().map(Error::from),
+            Self::Released(reply, cause) => Some(Error::from_wire(reply.failure.clone()?).with_cause(*cause)),
         }
     }
 }
@@ -66,6 +79,16 @@ struct EncodedError {
     /// Stands in for a code that the receiver does not know.
     #[prost(uint32, tag = "4")]
     kind: u32,
+    #[prost(uint32, tag = "5")]
+    cause: u32,
+}
+
+impl From<EncodedError> for Error {
+    fn from(EncodedError { code, is_not_applied, message, kind, cause }: EncodedError) -> Self {
+        let kind = FailureKind::from_wire(kind);
+        let code = ErrorCode::named(&code).unwrap_or(kind.general_code());
+        Self { kind, cause: Cause::from_wire(cause), ..Self::not_applied(code, message).unknown_if(!is_not_applied) }
+    }
 }
 
 impl Return {
@@ -75,6 +98,7 @@ impl Return {
             is_not_applied: !error.is_unknown(),
             message: error.message,
             kind: error.kind.to_wire(),
+            cause: Cause::to_wire(error.cause),
         };
         match result {
             Ok(payload) => Self { error: None, payload, report },
@@ -83,9 +107,9 @@ impl Return {
     }
 
     pub fn into_result(self) -> Result<Bytes, Error> {
-        let Some(EncodedError { code, is_not_applied, message, kind }) = self.error else { return Ok(self.payload) };
-        let kind = FailureKind::from_wire(kind);
-        let code = ErrorCode::named(&code).unwrap_or(kind.general_code());
-        Err(Error { kind, ..Error::not_applied(code, message).unknown_if(!is_not_applied) })
+        match self.error {
+            None => Ok(self.payload),
+            Some(error) => Err(error.into()),
+        }
     }
 }

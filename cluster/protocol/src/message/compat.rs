@@ -25,7 +25,7 @@ pub fn refused_by_older_nodes() -> Body {
 pub(crate) fn into_body(message: Message) -> Option<Body> {
     Some(match message {
         Message::Request(EncodedRequest::Released(body)) => body,
-        Message::Reply(EncodedReply::Released(reply)) => Body::ClientReply(reply),
+        Message::Reply(EncodedReply::Released(reply, _)) => Body::ClientReply(reply),
         Message::Replica(request) => replica_body(request)?,
         Message::ReplicaReply(reply) => Body::ReplicaReply(reply.into()),
         Message::MetadataRequest(request) => Body::MetadataAsk(request),
@@ -91,7 +91,7 @@ pub(crate) fn from_body(body: Body) -> Message {
         Body::ReplicaSettle(settle) => ReplicaRequest::Settle(settle),
         Body::ReplicaHints(hints) => ReplicaRequest::Hints(hints),
         Body::ReplicaReply(reply) => return Message::ReplicaReply(reply.into()),
-        Body::ClientReply(reply) => return Message::Reply(EncodedReply::Released(reply)),
+        Body::ClientReply(reply) => return Message::Reply(EncodedReply::Released(reply, None)),
         Body::Group(message) => return Message::Raft(message, Default::default()),
         Body::Stranger(identity) => return Message::Identity(identity, Default::default()),
         Body::MetadataAsk(request) => return Message::MetadataRequest(request),

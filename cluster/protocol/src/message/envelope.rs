@@ -13,6 +13,7 @@ use stormglass_model::order::Order;
 use super::{
     Call, Claim, EncodedReply, EncodedRequest, Header, Message, ReplicaRequest, Return, SenderState, batch, compat,
 };
+use crate::outcome::Cause;
 use crate::wire::{
     Acknowledgement, Acknowledgements, Body, LogPosition, MalformedMessage, Mark, PeerState, Responder, SPEAK_VERSION,
     StateHash,
@@ -53,6 +54,9 @@ struct Envelope {
     replies: Vec<batch::Reply>,
     #[prost(message, optional, tag = "52")]
     membership_notice: Option<()>,
+    /// The typed form of the request in `released`. A build that has tag 47 but not the request's own would refuse it there.
+    #[prost(message, optional, boxed, tag = "53")]
+    offered_call: Option<Box<Call>>,
     #[prost(fixed64, tag = "100")]
     responds_to_disk: u64,
     #[prost(string, tag = "101")]
@@ -79,13 +83,16 @@ struct Envelope {
     mark: Option<Mark>,
     #[prost(bool, tag = "112")]
     is_descending: bool,
+    /// Of the failure in a released body.
+    #[prost(uint32, tag = "113")]
+    cause: u32,
 }
 
 impl Message {
     /// The frame of this message.
     #[doc(hidden)]
     pub fn encode(self, header: Header) -> Bytes {
-        let Header { request, cluster, epoch, keyspace, sender, mark } = header;
+        let Header { request, cluster, epoch, keyspace, sender, mark, protocol_version: _ } = header;
         let (keyspace, replication) = keyspace.unwrap_or_default();
         let mut envelope = Envelope {
             version: SPEAK_VERSION,
@@ -98,12 +105,21 @@ impl Message {
             is_sender_detached: sender.is_some_and(|sender| sender.is_detached),
             mark,
             is_descending: matches!(&self, Self::Replica(ReplicaRequest::Scan(scan)) if scan.order == Order::Descending),
+            cause: Cause::to_wire(match &self {
+                Self::Reply(EncodedReply::Released(_, cause)) => *cause,
+                Self::ReplicaReply(reply) => reply.cause(),
+                _ => None,
+            }),
             ..Envelope::default()
         };
         match self {
             Self::Request(EncodedRequest::Typed(call)) => {
                 envelope.released = Some(compat::refused_by_older_nodes());
                 envelope.call = Some(call);
+            }
+            Self::Request(EncodedRequest::Both(call, body)) => {
+                envelope.released = Some(body);
+                envelope.offered_call = Some(call);
             }
             Self::Reply(EncodedReply::Typed(returned)) => envelope.returned = Some(returned),
             Self::Replica(ReplicaRequest::Claim(claim)) => envelope.claim = Some(Box::new(claim)),
@@ -140,6 +156,7 @@ impl Message {
             return Err(MalformedMessage::OtherVersion(envelope.needs));
         }
         let header = Header {
+            protocol_version: envelope.version,
             request: envelope.request,
             cluster: envelope.cluster,
             epoch: envelope.epoch,
@@ -147,7 +164,7 @@ impl Message {
             sender: envelope.sender_state.map(|state| SenderState { state, is_detached: envelope.is_sender_detached }),
             mark: envelope.mark,
         };
-        let mut message = match (envelope.call, envelope.returned, envelope.released) {
+        let mut message = match (envelope.call.or(envelope.offered_call), envelope.returned, envelope.released) {
             (Some(call), ..) => Self::Request(EncodedRequest::Typed(call)),
             (_, Some(returned), _) => Self::Reply(EncodedReply::Typed(returned)),
             (.., Some(body)) => compat::from_body(body),
@@ -175,6 +192,8 @@ impl Message {
                 };
             }
             Self::Replica(ReplicaRequest::Scan(scan)) => scan.order = Order::descending_if(envelope.is_descending),
+            Self::Reply(EncodedReply::Released(_, cause)) => *cause = Cause::from_wire(envelope.cause),
+            Self::ReplicaReply(reply) => reply.set_cause(Cause::from_wire(envelope.cause)),
             _ => {}
         }
         Ok((header, message))

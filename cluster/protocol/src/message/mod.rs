@@ -14,14 +14,12 @@ mod call;
 pub mod compat;
 mod envelope;
 mod replica;
-mod unreleased;
 
 use bytes::Bytes;
 
 pub use self::batch::BATCH_WRITES_MAX;
 pub use self::call::{Call, EncodedReply, EncodedRequest, Return};
 pub use self::replica::{Claim, IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
-pub use self::unreleased::Unreleased;
 use crate::ring::{DATA_KEYSPACE, Placement};
 use crate::wire::{
     Acknowledgements, GroupMessage, IdentityReply, Mark, MetadataAsk, MetadataReply, Responder, StateHash,
@@ -63,6 +61,8 @@ pub struct SenderState {
 /// What a frame says about its sender and its exchange.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Header {
+    /// The protocol version of the sender of a received frame. A frame is always sent with that of this build.
+    pub protocol_version: u32,
     /// Chosen by the sender of a request, and echoed in the reply.
     pub request: u64,
     /// The sender's cluster id; 0 for none or for static membership.

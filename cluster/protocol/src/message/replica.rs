@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use stormglass_model::order::Order;
 
-use crate::outcome::Error;
+use crate::outcome::{Cause, Error};
 use crate::wire::{
     CellsCost, ReplicaCells, ReplicaCompare, ReplicaCompared, ReplicaFill, ReplicaGet, ReplicaHeal, ReplicaHints,
     ReplicaMissing, ReplicaPut, ReplicaRow, ReplicaSettle, ReplicaUpdate, ReplicaVote, ReplicaVoted, Version,
@@ -114,4 +114,17 @@ pub struct ReplicaReply {
     pub compared: Option<Box<ReplicaCompared>>,
     pub voted: Option<Box<ReplicaVoted>>,
     pub cells_cost: Option<Box<CellsCost>>,
+}
+
+impl ReplicaReply {
+    /// The cause of its refusal. The released reply has no field for it, so it travels beside that.
+    pub fn cause(&self) -> Option<Cause> {
+        self.refused.as_ref()?.cause
+    }
+
+    pub(super) fn set_cause(&mut self, cause: Option<Cause>) {
+        if let Some(refused) = &mut self.refused {
+            refused.cause = cause;
+        }
+    }
 }

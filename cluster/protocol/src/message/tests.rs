@@ -4,13 +4,16 @@
 use stormglass_world::NodeId;
 
 use super::*;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::wire::{self, Acknowledgement, Body, MalformedMessage, SPEAK_VERSION};
 
 #[track_caller]
 fn is_golden(header: Header, message: Message, bytes: &[u8]) {
     assert_eq!(message.clone().encode(header), [&[0x08, SPEAK_VERSION as u8], bytes].concat());
-    assert_eq!(Message::decode([&[0x08, 5], bytes].concat().into()), Ok((header, message)));
+    assert_eq!(
+        Message::decode([&[0x08, 5], bytes].concat().into()),
+        Ok((Header { protocol_version: 5, ..header }, message))
+    );
 }
 
 #[test]
@@ -101,4 +104,21 @@ fn garbage_an_empty_envelope_and_a_frame_for_a_newer_build_are_refused() {
     assert!(matches!(decode(b"\xff\x01garbage"), Err(MalformedMessage::NotAMessage(_))));
     assert_eq!(decode(b"\x08\x05"), Err(MalformedMessage::UnknownBody));
     assert_eq!(decode(b"\x38\x63\x8a\x02\0"), Err(MalformedMessage::OtherVersion(99)));
+}
+
+#[test]
+fn every_kind_of_reply_carries_the_cause_of_its_error() {
+    for cause in [Cause::NoLocalReplica, Cause::Contention, Cause::Backlog, Cause::Saturation] {
+        let error = Error::not_applied(ErrorCode::Unavailable, "why").with_cause(cause);
+        assert_eq!(Return::new(Err(error.clone()), None).into_result(), Err(error.clone()));
+        let released = wire::ClientReply { failure: Some(error.to_wire()), ..Default::default() };
+        let refusal = ReplicaReply { refused: Some(error), ..ReplicaReply::default() };
+        for message in [
+            Message::Reply(EncodedReply::Released(released, Some(cause))),
+            Message::ReplicaReply(refusal.clone()),
+            Message::ReplicaReplies(vec![(1, refusal)]),
+        ] {
+            assert_eq!(Message::decode(message.clone().encode(Header::default())).unwrap().1, message);
+        }
+    }
 }

@@ -143,7 +143,7 @@ impl From<Error> for Failure {
 impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
         let outcome = if failure.unknown { Outcome::Unknown } else { Outcome::NotApplied };
-        Self { code: failure.code(), outcome, message: failure.message().to_string(), kind: failure.kind }
+        Self { code: failure.code(), outcome, message: failure.message().to_string(), kind: failure.kind, cause: None }
     }
 }
 

@@ -5,7 +5,7 @@ use std::fmt;
 
 use stormglass_model::limits::LimitError;
 
-use super::{ErrorCode, Outcome};
+use super::{Cause, ErrorCode, Outcome};
 use crate::outcome::FailureKind;
 
 /// A request that did not succeed.
@@ -35,12 +35,15 @@ pub struct Error {
     /// What clients that predate codes branch on.
     #[doc(hidden)]
     pub kind: FailureKind,
+    /// What lies behind a general code, if the node has said so.
+    #[doc(hidden)]
+    pub cause: Option<Cause>,
 }
 
 impl Error {
     /// The request was not applied, and never will be.
     pub fn not_applied(code: ErrorCode, message: impl Into<String>) -> Self {
-        Self { code, outcome: Outcome::NotApplied, message: message.into(), kind: FailureKind::of(code) }
+        Self { code, outcome: Outcome::NotApplied, message: message.into(), kind: FailureKind::of(code), cause: None }
     }
 
     /// The request may have been applied, or may still be.
@@ -67,6 +70,12 @@ impl Error {
     #[doc(hidden)]
     pub fn with_code(self, code: ErrorCode) -> Self {
         Self { code, ..self }
+    }
+
+    /// The same error with another cause.
+    #[doc(hidden)]
+    pub fn with_cause(self, cause: impl Into<Option<Cause>>) -> Self {
+        Self { cause: cause.into(), ..self }
     }
 
     /// The same error with another outcome.

@@ -7,12 +7,14 @@
 //!   report    n1 stored it after 0.6 ms, ...      which replicas were contacted, and their responses
 //! ```
 
+mod cause;
 mod code;
 mod compat;
 mod error;
 mod level;
 mod report;
 
+pub use cause::Cause;
 pub use code::ErrorCode;
 pub use error::Error;
 pub use level::{Level, LevelError, majority};

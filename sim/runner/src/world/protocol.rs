@@ -4,18 +4,15 @@
 //! A request that one node forwards to another is a `client_metadata`, and every reply to a request is a `client_reply`.
 
 use bytes::Bytes;
-use cluster::Unreleased;
-use cluster::wire::{self, Body, Said};
+use cluster::wire::{ReplicaPut, SPEAK_VERSION, Said};
 use cluster::world::Peer;
-use cluster::{RequestClass, describe_request};
 use engine::world::observer;
+use stormglass_api::{RequestClass, describe_request};
+use stormglass_protocol::message::{Message, ReplicaRequest};
 use stormglass_runtime::{MessageClass, MessageKind, Protocol};
 
-/// The `origin` of a repair write (see `cluster::wire::ReplicaPut`).
-const ORIGIN_REPAIR: u32 = 2;
-
 /// What a newer build appends to every envelope: a higher version (the last occurrence wins) and an unknown field.
-const NEWER: [u8; 6] = [1 << 3, 2, 0xc2, 0x3e, 1, b'?'];
+const NEWER: [u8; 6] = [1 << 3, SPEAK_VERSION as u8 + 1, 0xc2, 0x3e, 1, b'?'];
 
 pub(crate) fn protocol() -> Protocol {
     let mut protocol = Protocol::default();
@@ -50,102 +47,87 @@ fn class_of(frame: &Bytes, sender: Peer) -> Option<MessageClass> {
     })
 }
 
-/// The kind of the message in a frame; `None` if it does not decode.
+/// The kind of a frame that has no class of its own; `None` if it does not decode.
 fn kind_of(frame: &Bytes) -> Option<MessageKind> {
-    let message = match wire::decode(frame.clone()) {
-        Ok(message) => message,
-        Err(_) => return unreleased(frame).0,
-    };
-    Some(match message.body {
-        Body::ClientGet(_) => MessageKind::ClientGet,
-        Body::ClientPut(_) | Body::ClientChange(_) => MessageKind::ClientPut,
-        Body::ClientDelete(_) => MessageKind::ClientDelete,
-        Body::ClientScan(_) | Body::ClientCells(_) => MessageKind::ClientScan,
-        Body::ClientStatus(_) | Body::ClientBackup(_) | Body::ClientRepair(_) | Body::ClientHot(_) => {
-            MessageKind::ClientStatus
-        }
-        Body::ClientReply(_) => MessageKind::ClientReply,
-        Body::ReplicaGet(_) => MessageKind::ReplicaGet,
-        Body::ReplicaPut(put) if put.origin == ORIGIN_REPAIR => MessageKind::WriteBack,
-        Body::ReplicaVote(vote) if vote.ballot.is_none() && vote.row.is_none() => MessageKind::ReplicaGet,
-        Body::ReplicaPut(_) | Body::ReplicaUpdate(_) | Body::ReplicaVote(_) => MessageKind::ReplicaPut,
-        Body::ReplicaScan(_) | Body::ReplicaCells(_) => MessageKind::ReplicaScan,
-        Body::ReplicaFill(_) => MessageKind::ReplicaFill,
-        Body::ReplicaCompare(_) | Body::ReplicaMissing(_) | Body::ReplicaHeal(_) | Body::ReplicaSettle(_) => {
-            MessageKind::ReplicaRepair
-        }
-        Body::ReplicaHints(_) => MessageKind::ReplicaHints,
-        Body::Presence(_) => MessageKind::Presence,
-        Body::ReplicaReply(_) => MessageKind::ReplicaReply,
-        Body::ClientMetadata(_) => MessageKind::ClientMetadata,
-        Body::MetadataAsk(_) => MessageKind::MetadataAsk,
-        Body::MetadataReply(_) => MessageKind::MetadataReply,
-        Body::Stranger(_) => MessageKind::GroupOther,
-        Body::Group(message) => match message.said {
-            Some(Said::PreVote(_) | Said::PreVoted(_) | Said::Vote(_) | Said::Voted(_)) => MessageKind::GroupVote,
-            Some(Said::Append(_)) => MessageKind::GroupAppend,
-            Some(Said::Appended(_)) => MessageKind::GroupAppended,
-            Some(Said::Piece(_)) => MessageKind::GroupPiece,
-            _ => MessageKind::GroupOther,
-        },
-    })
-}
-
-fn unreleased(frame: &Bytes) -> (Option<MessageKind>, &'static str) {
-    let (kind, name) = match Unreleased::of(frame) {
-        Some(Unreleased::TypedReply) => (MessageKind::ClientReply, "reply"),
-        Some(Unreleased::Claim) => (MessageKind::ReplicaPut, "prepare partition"),
-        Some(Unreleased::ReadUnderClaim) => (MessageKind::ReplicaGet, "replica get"),
-        Some(Unreleased::Batch) => (MessageKind::ReplicaPut, "replica batch"),
-        Some(Unreleased::BatchReplies) => (MessageKind::ReplicaReply, "replica reply"),
-        Some(Unreleased::MembershipNotice) => (MessageKind::GroupOther, "membership notice"),
-        _ => return (None, "not a message"),
-    };
-    (Some(kind), name)
+    let (_, message) = Message::decode(frame.clone()).ok()?;
+    Some(describe(&message).0)
 }
 
 fn name_of(frame: &Bytes) -> &'static str {
-    let Ok(message) = wire::decode(frame.clone()) else { return unreleased(frame).1 };
-    match message.body {
-        Body::ClientGet(_)
-        | Body::ClientPut(_)
-        | Body::ClientChange(_)
-        | Body::ClientDelete(_)
-        | Body::ClientScan(_)
-        | Body::ClientCells(_)
-        | Body::ClientStatus(_)
-        | Body::ClientBackup(_)
-        | Body::ClientRepair(_)
-        | Body::ClientHot(_)
-        | Body::ClientMetadata(_) => request_in(frame).map_or("malformed request", |(_, name)| name),
-        Body::ClientReply(_) => "reply",
-        Body::ReplicaGet(_) => "replica get",
-        Body::ReplicaPut(put) if put.origin == ORIGIN_REPAIR => "read repair",
-        Body::ReplicaPut(_) => "replica put",
-        Body::ReplicaUpdate(_) => "replica update",
-        Body::ReplicaVote(vote) if vote.row.is_some() => "accept",
-        Body::ReplicaVote(vote) if vote.ballot.is_some() => "prepare",
-        Body::ReplicaVote(_) => "replica get",
-        Body::ReplicaScan(scan) if scan.is_probe => "replica probe",
-        Body::ReplicaScan(_) => "replica scan",
-        Body::ReplicaCells(_) => "replica cell read",
-        Body::ReplicaFill(_) => "replica rebuild",
-        Body::Presence(_) => "failure detector",
-        Body::ReplicaHints(_) => "replica hints",
-        Body::ReplicaCompare(_) | Body::ReplicaMissing(_) | Body::ReplicaHeal(_) | Body::ReplicaSettle(_) => {
-            "replica repair"
+    match Message::decode(frame.clone()) {
+        Ok((_, Message::Request(_))) => request_in(frame).map_or("malformed request", |(_, name)| name),
+        Ok((_, message)) => describe(&message).1,
+        Err(_) => "not a message",
+    }
+}
+
+/// The kind and the name of a message.
+fn describe(message: &Message) -> (MessageKind, &'static str) {
+    match message {
+        Message::Request(_) => (MessageKind::ClientMetadata, "request"),
+        Message::Reply(_) => (MessageKind::ClientReply, "reply"),
+        Message::Replica(request) => describe_replica_request(request),
+        Message::ReplicaBatch(_) => (MessageKind::ReplicaPut, "replica batch"),
+        Message::ReplicaReply(_) | Message::ReplicaReplies(_) => (MessageKind::ReplicaReply, "replica reply"),
+        Message::Gossip(_) => (MessageKind::Presence, "failure detector"),
+        Message::MetadataRequest(_) => (MessageKind::MetadataAsk, "metadata request"),
+        Message::MetadataResponse(_) => (MessageKind::MetadataReply, "metadata reply"),
+        Message::Identity(..) => (MessageKind::GroupOther, "identity mismatch"),
+        Message::MembershipNotice => (MessageKind::GroupOther, "membership notice"),
+        Message::Raft(message, _) => {
+            let kind = match message.said {
+                Some(Said::PreVote(_) | Said::PreVoted(_) | Said::Vote(_) | Said::Voted(_)) => MessageKind::GroupVote,
+                Some(Said::Append(_)) => MessageKind::GroupAppend,
+                Some(Said::Appended(_)) => MessageKind::GroupAppended,
+                Some(Said::Piece(_)) => MessageKind::GroupPiece,
+                _ => MessageKind::GroupOther,
+            };
+            (kind, "metadata group")
         }
-        Body::ReplicaReply(_) => "replica reply",
-        Body::Group(_) => "metadata group",
-        Body::MetadataAsk(_) => "metadata request",
-        Body::MetadataReply(_) => "metadata reply",
-        Body::Stranger(_) => "identity mismatch",
+    }
+}
+
+fn describe_replica_request(request: &ReplicaRequest) -> (MessageKind, &'static str) {
+    match request {
+        ReplicaRequest::Put(put) if put.origin == ReplicaPut::ORIGIN_REPAIR => (MessageKind::WriteBack, "read repair"),
+        ReplicaRequest::Put(_) => (MessageKind::ReplicaPut, "replica put"),
+        ReplicaRequest::Update(_) => (MessageKind::ReplicaPut, "replica update"),
+        ReplicaRequest::Vote(vote) if vote.row.is_some() => (MessageKind::ReplicaPut, "accept"),
+        ReplicaRequest::Vote(vote) if vote.ballot.is_some() => (MessageKind::ReplicaPut, "prepare"),
+        ReplicaRequest::Claim(claim) if claim.is_first => (MessageKind::ReplicaPut, "prepare partition"),
+        ReplicaRequest::Get(_) | ReplicaRequest::Vote(_) | ReplicaRequest::Claim(_) => {
+            (MessageKind::ReplicaGet, "replica get")
+        }
+        ReplicaRequest::Probe => (MessageKind::ReplicaScan, "replica probe"),
+        ReplicaRequest::Scan(_) => (MessageKind::ReplicaScan, "replica scan"),
+        ReplicaRequest::Cells(_) => (MessageKind::ReplicaScan, "replica cell read"),
+        ReplicaRequest::Fill(_) | ReplicaRequest::Inventory { .. } => (MessageKind::ReplicaFill, "replica rebuild"),
+        ReplicaRequest::Hints(_) => (MessageKind::ReplicaHints, "replica hints"),
+        ReplicaRequest::Compare(_)
+        | ReplicaRequest::Missing(_)
+        | ReplicaRequest::Heal(_)
+        | ReplicaRequest::Settle(_) => (MessageKind::ReplicaRepair, "replica repair"),
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use cluster::wire::{self, Body};
+    use cluster::world::{ClientId, NodeId};
+    use stormglass_api::{Agreement, Encoding, Request};
+
     use super::*;
+
+    #[test]
+    fn a_request_has_the_same_class_and_name_in_every_encoding() {
+        let delete = Request::from(wire::ClientDelete::default()).encode(Encoding::Typed, 1);
+        for agreement in [Agreement::Pending, Agreement::Typed, Agreement::Released] {
+            let frame = Message::Request(agreement.adapt(&delete)).encode(Default::default());
+            assert_eq!(class_of(&frame, Peer::Client(ClientId(1))), Some(MessageKind::ClientDelete.into()));
+            assert_eq!(class_of(&frame, Peer::Node(NodeId(1))), None);
+            assert_eq!(name_of(&frame), "delete");
+        }
+    }
 
     #[test]
     fn a_put_that_repairs_is_a_write_back_and_garbage_is_no_message() {

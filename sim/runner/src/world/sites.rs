@@ -128,6 +128,7 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "the cache forgets everything",
     "the log goes on in a new segment early",
     "the metadata's log is cut early, and its states often compared",
+    "the protocol version of clients",
     "tombstones in a page of cells",
     "transactions cleaned up after their replies",
     "versions skipped before a seek",

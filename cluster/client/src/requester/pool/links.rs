@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stormglass_api::Agreement;
 use stormglass_protocol::message::EncodedReply;
 use stormglass_protocol::rpc::DUPLICATES_WINDOW;
 use tokio::sync::oneshot;
@@ -23,11 +24,12 @@ pub(super) struct Link {
     silent_checks: u32,
     /// False until a node that was not a seed has answered: its address may be private to the cluster.
     pub(super) is_up: bool,
+    pub(super) agreement: Agreement,
 }
 
 #[derive(Debug)]
 struct InFlight {
-    reply: oneshot::Sender<EncodedReply>,
+    reply: oneshot::Sender<(Agreement, EncodedReply)>,
     /// Whether to give it up when the node is down, because another node can run it.
     is_repeatable: bool,
 }
@@ -48,7 +50,7 @@ impl Link {
         number: u64,
         is_repeatable: bool,
         is_large: bool,
-    ) -> oneshot::Receiver<EncodedReply> {
+    ) -> oneshot::Receiver<(Agreement, EncodedReply)> {
         let (reply, replied) = oneshot::channel();
         self.in_flight.insert(number, InFlight { reply, is_repeatable });
         self.large.extend(is_large.then_some(number));
@@ -62,9 +64,14 @@ impl Link {
     }
 
     /// A reply has arrived. Returns where it goes, if anyone still waits.
-    pub(super) fn hear(&mut self, number: u64) -> Option<oneshot::Sender<EncodedReply>> {
+    pub(super) fn hear(
+        &mut self,
+        number: u64,
+        agreement: Agreement,
+    ) -> Option<oneshot::Sender<(Agreement, EncodedReply)>> {
         self.silent_checks = 0;
         self.is_up = true;
+        self.agreement = agreement;
         self.in_flight.remove(&number).map(|request| request.reply)
     }
 
@@ -102,7 +109,7 @@ mod tests {
         assert_eq!([0; 3].map(|_| (link.check(), link.is_up)), [(false, true), (true, true), (true, false)]);
         assert_eq!(read.try_recv(), Err(oneshot::error::TryRecvError::Closed));
         assert_eq!(written.try_recv(), Err(oneshot::error::TryRecvError::Empty));
-        assert!(link.hear(2).is_some() && link.is_up);
+        assert!(link.hear(2, Agreement::Typed).is_some() && link.is_up);
     }
 
     #[test]

@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
-use stormglass_api::{self as api, Access, Encoding};
+use stormglass_api::{self as api, Access, Agreement, Encoding};
 use stormglass_metadata::command;
 use stormglass_protocol::message::{EncodedReply, EncodedRequest, Header, Message};
 use stormglass_protocol::outcome::{Error, ErrorCode, Reported};
@@ -221,7 +221,7 @@ impl Pool {
             }
             _ => None,
         };
-        let request = request.encode(Encoding::Released, timeout_micros);
+        let request = request.encode(Encoding::Typed, timeout_micros);
         let mut tried = Vec::new();
         let mut completed = Reported::new(Err(unreachable()), None);
         // The last node that was left without a reply. If there is no other, the request waits for it after all.
@@ -231,11 +231,11 @@ impl Pool {
             let Some(node) = chosen.or_else(|| silent.take()) else { break };
             *asked = node;
             let may_leave = shared.routing == Routing::ByKey && chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
-            let reply = shared.call(node, &request, may_leave, is_read).await;
+            let reply = shared.call(node, kind, &request, may_leave, is_read).await;
             silent = reply.is_none().then_some(node);
             is_in_doubt |= has_key && reply.is_none();
             if let Some(reply) = reply {
-                completed = api::Reply::decode(kind, Encoding::of(&request), reply);
+                completed = reply;
                 is_in_doubt |= has_key && completed.result.as_ref().is_err_and(Error::is_unknown);
                 if !completed.result.as_ref().is_err_and(|error| may_fail_over(error, is_read)) {
                     break;
@@ -284,10 +284,31 @@ impl Shared {
     async fn call(
         &self,
         node: NodeId,
+        kind: api::Kind,
         request: &EncodedRequest,
         may_leave: bool,
         is_read: bool,
-    ) -> Option<EncodedReply> {
+    ) -> Option<Reported<api::Reply>> {
+        let agreement = self.links().get(&node).map(|link| link.agreement).unwrap_or_default();
+        let mut adapted = agreement.adapt(request);
+        loop {
+            let sent = Encoding::of(&adapted);
+            let (agreement, reply) = self.exchange(node, adapted, may_leave, is_read).await?;
+            match agreement.fall_back(request, sent, &reply) {
+                Some(released) => adapted = released,
+                None => return Some(api::Reply::decode(kind, sent, reply)),
+            }
+        }
+    }
+
+    /// Sends one frame of a call, and waits for its reply.
+    async fn exchange(
+        &self,
+        node: NodeId,
+        request: EncodedRequest,
+        may_leave: bool,
+        is_read: bool,
+    ) -> Option<(Agreement, EncodedReply)> {
         let is_large = request.encoded_len() > SMALL_BYTES_MAX;
         let (_sent, reply) = loop {
             let space = pin!(self.space.notified());
@@ -295,7 +316,7 @@ impl Shared {
             if let Some(link) = self.links().get_mut(&node) {
                 if let Some(number) = self.next_number(link) {
                     let reply = link.begin(number, may_leave && is_read, is_large);
-                    self.send(node, number, request.clone());
+                    self.send(node, number, request);
                     break (Sent(self, node, number), reply);
                 }
                 if may_leave && !link.is_up {
@@ -322,10 +343,11 @@ impl Shared {
             self.epoch.store(header.epoch, Ordering::Relaxed);
             self.is_outdated.store(true, Ordering::Relaxed);
         }
-        let waiting = self.links().get_mut(&node).and_then(|link| link.hear(header.request));
+        let agreement = Agreement::of_reply(&header, &reply);
+        let waiting = self.links().get_mut(&node).and_then(|link| link.hear(header.request, agreement));
         // The receiver is gone if the caller has just timed out.
         if let Some(waiting) = waiting {
-            drop(waiting.send(reply));
+            drop(waiting.send((agreement, reply)));
         }
     }
 
@@ -338,7 +360,7 @@ impl Shared {
                 && let Some(number) = self.next_number(link)
             {
                 let status = api::Request::from(Box::new(command::Request::Status));
-                self.send(*node, number, status.encode(Encoding::Released, 0));
+                self.send(*node, number, link.agreement.adapt(&status.encode(Encoding::Typed, 0)));
             }
         }
         self.space.notify_waiters();

@@ -57,13 +57,11 @@ impl Pool {
             let encoded =
                 api::Request::from(Box::new(request.clone())).encode(Encoding::Typed, left.as_micros() as u64);
             let may_leave = chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
-            let reply = shared.call(node, &encoded, may_leave, true).await;
+            let reply = shared.call(node, api::Kind::Register, &encoded, may_leave, true).await;
             silent = reply.is_none().then_some(node);
             // The next attempt replaces this result, unless the time is up.
             let no_reply = Error::unknown(ErrorCode::Timeout, format!("timed out: {node} has stopped responding"));
-            completed = reply.map_or(Reported::new(Err(no_reply), None), |reply| {
-                api::Reply::decode(api::Kind::Register, Encoding::Typed, reply)
-            });
+            completed = reply.unwrap_or(Reported::new(Err(no_reply), None));
             // Only a ballot can void an earlier attempt, and an error may come before it.
             completed.result = completed.result.map_err(|error| error.unknown_if(attempt > 0));
             match &completed.result {

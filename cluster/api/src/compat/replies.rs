@@ -10,10 +10,8 @@ use stormglass_model::versioning::{Expires, Stamp};
 use stormglass_protocol::outcome::{Error, ErrorCode, Failure};
 use stormglass_protocol::wire::{self, ClientReply, DocumentReply, Fact, KeyValue, Report, Version};
 
-use super::requests::json;
-use crate::requests::{
-    ChangeReply, GetItemReply, GetReply, Kind, PutItemReply, RegisterReply, Reply, ScanReply, WriteReply, malformed,
-};
+use super::batches::{GetItemReply, PutItemReply};
+use crate::requests::{ChangeReply, GetReply, Kind, RegisterReply, Reply, ScanReply, WriteReply, json, malformed};
 
 pub(crate) fn encode(result: Result<Reply, Error>, report: Option<Report>) -> ClientReply {
     let failed = |error: Error| ClientReply { failure: Some(error.to_wire()), ..Default::default() };
@@ -46,8 +44,15 @@ fn encode_reply(reply: Reply) -> Result<ClientReply, Error> {
             ClientReply { rows, next: next.unwrap_or_default(), documents, facts, ..Default::default() }
         }
         Reply::Cells(page) => ClientReply { cells: Some(page), ..Default::default() },
-        Reply::GetBatch(items) => carried(json(&Vec::from_iter(items.into_iter().map(|item| item.map(encode_item))))),
-        Reply::PutBatch(items) => carried(json(&Vec::from_iter(items.into_iter().map(encode_item)))),
+        Reply::GetBatch(items) => {
+            let items: Vec<Option<Result<GetItemReply, _>>> =
+                items.into_iter().map(|item| item.map(encode_item)).collect();
+            carried(json(&items))
+        }
+        Reply::PutBatch(items) => {
+            let items: Vec<Result<PutItemReply, _>> = items.into_iter().map(encode_item).collect();
+            carried(json(&items))
+        }
         Reply::Metadata(answer) => carried(json(&answer)),
         Reply::NodeStatus(facts) => ClientReply { facts, ..Default::default() },
         Reply::IndexStatus((indexes, migration)) => ClientReply {
@@ -63,7 +68,6 @@ fn encode_reply(reply: Reply) -> Result<ClientReply, Error> {
         Reply::NodeBackup(state) => ClientReply { backup: Some(state), ..Default::default() },
         Reply::ClusterBackup((reply, state)) => ClientReply { backup: Some(state), ..carried(json(&reply)) },
         Reply::Maintenance(reply) => carried(json(&reply)),
-        #[allow(unreachable_patterns, reason = "a new request needs no change here")]
         _ => return Err(malformed()),
     })
 }
@@ -116,7 +120,6 @@ pub(crate) fn decode(kind: Kind, mut reply: ClientReply) -> Result<Reply, Error>
         Kind::NodeBackup => Reply::NodeBackup(reply.backup.ok_or_else(malformed)?),
         Kind::ClusterBackup => Reply::ClusterBackup((parse(&reply.metadata)?, reply.backup.ok_or_else(malformed)?)),
         Kind::Maintenance => Reply::Maintenance(parse(&reply.metadata)?),
-        #[allow(unreachable_patterns, reason = "a new request needs no change here")]
         _ => return Err(malformed()),
     })
 }
@@ -176,16 +179,16 @@ struct ItemFailure {
     reason: String,
 }
 
-fn encode_item<T>(item: Result<T, Error>) -> Result<T, ItemFailure> {
-    item.map_err(|error| {
+fn encode_item<T>(item: Result<impl Into<T>, Error>) -> Result<T, ItemFailure> {
+    item.map(Into::into).map_err(|error| {
         let code = error.code;
         let Failure { unknown, kind, reason } = Failure::from(error).with_code(code);
         ItemFailure { unknown, kind: kind.to_wire(), reason }
     })
 }
 
-fn decode_item<T>(item: Result<T, ItemFailure>) -> Result<T, Error> {
-    item.map_err(|ItemFailure { unknown, kind, reason }| {
+fn decode_item<T>(item: Result<impl Into<T>, ItemFailure>) -> Result<T, Error> {
+    item.map(Into::into).map_err(|ItemFailure { unknown, kind, reason }| {
         Error::from_wire(wire::Failure { certainly_not_applied: !unknown, kind, reason })
     })
 }

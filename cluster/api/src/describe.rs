@@ -6,7 +6,7 @@ use bytes::Bytes;
 use stormglass_model::documents::Modification;
 use stormglass_protocol::message::Message;
 
-use super::{RegisterCommand, RegisterOperation, Request, Upkeep};
+use crate::requests::{RegisterCommand, RegisterOperation, Request, Upkeep};
 
 /// What a request does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,44 +4,23 @@
 //! by trying each. A node that predates one answers `invalid_request` at once. `ClientStatus` carries three, by the fields that are set.
 
 use bytes::Bytes;
-use prost::Message;
-use serde::Serialize;
 use stormglass_metadata::compat as metadata;
-use stormglass_model::versioning::EncodedExpiry;
 use stormglass_protocol::outcome::Error;
-use stormglass_protocol::wire::{Body, ClientMetadata, ClientPut, ClientStatus};
+use stormglass_protocol::wire::{Body, ClientMetadata, ClientStatus};
 
-use crate::requests::{IndexStatus, NodeStatus, Payload, Put, Request, SystemTable, WriteOptions};
+use super::batches::{GetBatch, PutBatch};
+use crate::requests::{IndexStatus, NodeStatus, Payload, Put, Request, SystemTable, WriteOptions, json};
 
 const PUT: &[u8] = b"\0put";
 const REGISTER: &[u8] = b"\0register";
 
-#[derive(Clone, PartialEq, Message)]
-struct PutWithOptions {
-    #[prost(message, required, tag = "1")]
-    message: ClientPut,
-    #[prost(uint32, optional, tag = "2")]
-    schema_version: Option<u32>,
-    #[prost(message, optional, tag = "3")]
-    expiry: Option<EncodedExpiry>,
-}
-
-/// Returns the request itself if no release has it.
+/// Returns the request itself if it has always been typed.
 pub(crate) fn encode(request: Request, timeout_micros: u64) -> Result<Body, Box<Request>> {
     let carried = |request| Body::ClientMetadata(ClientMetadata { request, timeout_micros });
     Ok(match request {
         Request::Get(get) => Body::ClientGet(get),
         Request::Put(put) if put.options == WriteOptions::default() => Body::ClientPut(put.message),
-        Request::Put(Put { message, options }) => {
-            let put = PutWithOptions {
-                message,
-                schema_version: options.schema_version,
-                expiry: options.expiry.map(Into::into),
-            };
-            let mut marked = PUT.to_vec();
-            put.encode(&mut marked).expect("a vector grows");
-            carried(marked.into())
-        }
+        Request::Put(put) => carried([PUT, &put.into_bytes()].concat().into()),
         Request::Delete(delete) => Body::ClientDelete(delete),
         Request::Change(change) => Body::ClientChange(change),
         Request::Register(request) if request.command.feature().is_none() => {
@@ -49,8 +28,8 @@ pub(crate) fn encode(request: Request, timeout_micros: u64) -> Result<Body, Box<
         }
         Request::Scan(scan) => Body::ClientScan(scan),
         Request::Cells(cells) => Body::ClientCells(cells),
-        Request::GetBatch(batch) => carried(json(&batch)),
-        Request::PutBatch(batch) => carried(json(&batch)),
+        Request::GetBatch(batch) => carried(json(&GetBatch::from(batch))),
+        Request::PutBatch(batch) => carried(json(&PutBatch::from(batch))),
         Request::Metadata(request) => carried(metadata::encode_request(*request)),
         Request::NodeStatus(NodeStatus { probe_micros }) => {
             Body::ClientStatus(ClientStatus { patience_micros: probe_micros, ..Default::default() })
@@ -70,10 +49,6 @@ pub(crate) fn encode(request: Request, timeout_micros: u64) -> Result<Body, Box<
 
         newer => return Err(Box::new(newer)),
     })
-}
-
-pub(super) fn json(value: &impl Serialize) -> Bytes {
-    serde_json::to_vec(value).expect("requests and replies serialize to JSON").into()
 }
 
 /// Returns the request and the timeout that it asks for, in microseconds.
@@ -103,17 +78,11 @@ fn decode_carried(bytes: &Bytes) -> Result<Request, Error> {
         return request.map(Request::Register).ok_or_else(|| Error::invalid_request("malformed request for a key"));
     }
     if bytes.starts_with(PUT) {
-        let put =
-            PutWithOptions::decode(bytes.slice(PUT.len()..)).map_err(|_| Error::invalid_request("malformed put"))?;
-        let options = WriteOptions {
-            schema_version: put.schema_version,
-            expiry: put.expiry.map(Into::into),
-            keeps_expiry: false,
-        };
-        return Ok(Request::Put(Put { message: put.message, options }));
+        let put = Payload::from_bytes(bytes.slice(PUT.len()..));
+        return put.map(Request::Put).ok_or_else(|| Error::invalid_request("malformed put"));
     }
-    (serde_json::from_slice(bytes).map(Request::PutBatch))
-        .or_else(|_| serde_json::from_slice(bytes).map(Request::GetBatch))
+    (serde_json::from_slice(bytes).map(|batch: PutBatch| Request::PutBatch(batch.into())))
+        .or_else(|_| serde_json::from_slice(bytes).map(|batch: GetBatch| Request::GetBatch(batch.into())))
         .or_else(|_| serde_json::from_slice(bytes).map(Request::ClusterBackup))
         .or_else(|_| serde_json::from_slice(bytes).map(Request::Maintenance))
         .or_else(|_| serde_json::from_slice(bytes).map(Request::MigrationReport))

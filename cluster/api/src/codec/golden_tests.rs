@@ -90,7 +90,7 @@ fn released_replies_are_read_and_encoded_as_before() {
         ),
     ];
     for (kind, reply, is_expected) in cases {
-        let golden = EncodedReply::Released(reply);
+        let golden = EncodedReply::Released(reply, None);
         let decoded = Reply::decode(kind, Encoding::Released, golden.clone());
         assert!(decoded.result.as_ref().is_ok_and(is_expected), "{golden:?}");
         assert_eq!(Reply::encode(decoded, Encoding::Released), golden);
