@@ -31,7 +31,7 @@ use stormglass_metadata::compat::{decode_request, decode_response, encode_reques
 use stormglass_metadata::{Answer, Founding, GroupStatus, Keyspace, Keyspaces, Kind, PLACEMENT_PREFIX};
 use stormglass_protocol::access::Principals;
 use stormglass_protocol::message::{Header, Message};
-use stormglass_protocol::outcome::{Error, ErrorCode};
+use stormglass_protocol::outcome::{Cause, Error, ErrorCode};
 use stormglass_protocol::ring::Placement;
 use stormglass_protocol::rpc::{Exchanges, Lineage};
 use stormglass_protocol::wire::{self, GroupMessage, MetadataAsk, MetadataReply};
@@ -510,7 +510,9 @@ impl Group {
                 let why = match reply {
                     // An earlier attempt may still commit without this node.
                     Response::NotStarted(error) if !is_local || is_over => {
-                        return Err(error.unknown_if(may_have_applied));
+                        // Only the leader sheds metadata requests.
+                        let cause = (error.code == ErrorCode::Overloaded).then_some(Cause::Saturation);
+                        return Err(error.unknown_if(may_have_applied).with_cause(cause));
                     }
                     Response::NotStarted(error) => error.message,
                     Response::Done(answer) => return Ok(answer),

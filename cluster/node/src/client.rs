@@ -27,6 +27,7 @@ use stormglass_world::AnyClusterWorld;
 use self::expiries::LastExpiries;
 use crate::access::{Credential, Origin};
 use crate::node::Node;
+use crate::outcome::{Cause, ErrorCode};
 use crate::versioning::Stamp;
 use crate::wire::QueryCost;
 use crate::world::{ClusterWorld, NodeId};
@@ -104,6 +105,12 @@ impl<W: ClusterWorld> Client<W> {
 
     pub(crate) fn erased(self) -> Client<AnyClusterWorld> {
         Client::of(self.requester)
+    }
+
+    /// Takes the code and the cause of the last request that failed. A [`Failure`] has no field for the cause.
+    #[doc(hidden)]
+    pub fn take_last_error(&mut self) -> Option<(ErrorCode, Option<Cause>)> {
+        self.requester.take_last_error()
     }
 
     /// A client that sends its requests to `node`.

@@ -14,7 +14,6 @@
 //!   metadata       metadata (members, placement, keyspaces), raft (a pure state machine)
 //!   foundations    protocol (messages, errors, features, ring, replica sets), model (versions, documents, cells),
 //!                  access (grants), telemetry, world (the network), config
-//!   beside all     compat (released types and encodings)
 //! ```
 //!
 //! The path of one write: `client` → `node` (drops duplicates) → `service` admits and validates it → `coordinator` timestamps it and sends
@@ -30,7 +29,6 @@
 
 pub mod backup;
 pub mod client;
-mod compat;
 pub mod config;
 mod context;
 pub mod coordinator;
@@ -59,8 +57,6 @@ mod worker;
 mod workers;
 pub mod world;
 
-#[doc(hidden)]
-pub use compat::causes::is_caused_by_clients;
 use stormglass_api as api;
 pub use stormglass_api::maintenance;
 pub use stormglass_model::{cells, limits, tables, versioning};

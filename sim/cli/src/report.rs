@@ -95,7 +95,7 @@ fn run(arguments: &RunReport, json: bool) -> Result<ExitCode, Failed> {
     let (plan, seed) = named::plan(&arguments.scenario, arguments.seed)?;
     results::folder(&arguments.out)?;
     let choice = arguments.messages.unwrap_or_default();
-    let (run, detail) =
+    let (run, detail, _) =
         crate::run::with_progress(&plan, seed, Some(choice), crate::run::Shown { json, ..Default::default() })?;
     let page = reports::write_page(&arguments.out, &run.facts, &detail).map_err(Failed::environment)?;
     let verdict = run.facts.verdict;

@@ -14,7 +14,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use reports::facts::Verdict;
 use reports::{RunDetail, Style};
 use serde_json::json;
-use stormglass_check::history::write_json_lines;
+use stormglass_check::history::{ErrorCodes, write_json_lines_with_codes};
 use stormglass_runner::run::{Choice, Progress, Run};
 use stormglass_runner::scenario::Scenario;
 use stormglass_runner::world::{Event, EventSink, Recording};
@@ -37,12 +37,14 @@ pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Fa
     arguments.out.as_deref().map_or(Ok(()), results::folder)?;
     let choice = arguments.out.is_some().then(Choice::default);
     let shown = Shown { last: arguments.events, each: arguments.trace, json };
-    let (run, detail) = match arguments.real {
-        true => with_real_nodes(&plan, seed, arguments.program.as_deref(), json)?,
-        false => with_progress(&plan, seed, choice, shown)?,
+    let (run, detail, codes) = if arguments.real {
+        let (run, detail) = with_real_nodes(&plan, seed, arguments.program.as_deref(), json)?;
+        (run, detail, ErrorCodes::new())
+    } else {
+        with_progress(&plan, seed, choice, shown)?
     };
     if let Some(directory) = &arguments.out {
-        write(directory, &run, &detail)?;
+        write(directory, &run, &detail, &codes)?;
     }
     if json {
         print(&serde_json::to_string(&run.facts).expect("facts serialize to JSON"));
@@ -76,21 +78,21 @@ pub(crate) struct Shown {
     pub(crate) json: bool,
 }
 
-/// Runs the scenario on a separate thread while this one shows progress. The detail is empty unless `choice` is given.
+/// Runs the scenario on a separate thread while this one shows progress. The detail and the codes are empty unless `choice` is given.
 pub(crate) fn with_progress(
     plan: &Scenario,
     seed: u64,
     choice: Option<Choice>,
     shown: Shown,
-) -> Result<(Run, RunDetail), Failed> {
+) -> Result<(Run, RunDetail, ErrorCodes), Failed> {
     let progress = Progress::default();
     let (inside, watched) = (plan.clone(), progress.clone());
     let printed = Arc::new(Mutex::new(BufWriter::new(std::io::stdout())));
     let each = shown.each.then(|| printing(printed.clone(), shown.json));
     let recording = Recording { last: shown.last, each };
     let run = thread::spawn(move || match choice {
-        Some(choice) => inside.run_in_detail(seed, &watched, recording, choice),
-        None => (inside.run_recording(seed, &watched, recording), RunDetail::default()),
+        Some(choice) => inside.run_with_codes(seed, &watched, recording, choice),
+        None => (inside.run_recording(seed, &watched, recording), RunDetail::default(), ErrorCodes::new()),
     });
     if !shown.json && !shown.each {
         show_progress(plan, &progress, "virtual", || run.is_finished());
@@ -158,13 +160,13 @@ fn printing(printed: Arc<Mutex<BufWriter<Stdout>>>, json: bool) -> EventSink {
     })
 }
 
-fn write(directory: &Path, run: &Run, detail: &RunDetail) -> Result<(), Failed> {
+fn write(directory: &Path, run: &Run, detail: &RunDetail, codes: &ErrorCodes) -> Result<(), Failed> {
     reports::write(directory, &run.facts).map_err(Failed::environment)?;
     reports::write_page(directory, &run.facts, detail).map_err(Failed::environment)?;
     let path = directory.join("history.jsonl");
     let written = File::create(&path).and_then(|file| {
         let mut file = BufWriter::new(file);
-        write_json_lines(&run.history, &mut file)?;
+        write_json_lines_with_codes(&run.history, codes, &mut file)?;
         file.flush()
     });
     written.map_err(|error| Failed::environment(format!("{}: {error}", path.display())))

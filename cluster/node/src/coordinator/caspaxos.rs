@@ -366,7 +366,7 @@ impl Coordinator {
             let heard = votes.tally(counted).standing();
             match Proposer::look(&votes.held, counted, epoch) {
                 _ if heard == Standing::InVain && report.silent().is_empty() => {
-                    return Some(Round::Failed(refused(report)));
+                    return Some(Round::Failed(refused(report, votes.cause)));
                 }
                 _ if heard == Standing::InVain => {}
                 Some((Some(row), true)) if self.has_expired(&agreement.key, row.expires) => {

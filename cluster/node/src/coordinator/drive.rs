@@ -340,14 +340,21 @@ async fn stored(write_back: &mut Option<(Exchange, Stamp)>) -> (NodeId, bool, u6
 
 fn write_answer(reply: ReplicaReply, stamp: Stamp) -> WriteAnswer {
     if let Some(refused) = reply.refused {
-        return WriteAnswer { said: Said::refusal(&refused), may_have_applied: refused.is_unknown() };
+        return WriteAnswer {
+            said: Said::refusal(&refused),
+            cause: refused.cause,
+            may_have_applied: refused.is_unknown(),
+        };
     }
     let held = reply.version.map(Stamp::try_from);
     match held {
-        Some(Ok(held)) if held == stamp => WriteAnswer { said: Said::Applied, may_have_applied: true },
-        Some(Ok(held)) if held > stamp => WriteAnswer { said: Said::Superseded(held), may_have_applied: true },
+        Some(Ok(held)) if held == stamp => WriteAnswer { said: Said::Applied, cause: None, may_have_applied: true },
+        Some(Ok(held)) if held > stamp => {
+            WriteAnswer { said: Said::Superseded(held), cause: None, may_have_applied: true }
+        }
         _ => WriteAnswer {
             said: Said::Refused("malformed response: missing version".to_string()),
+            cause: None,
             may_have_applied: true,
         },
     }

@@ -12,7 +12,7 @@
 use std::borrow::Cow;
 
 use super::{Level, majority};
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::replica_set::Configuration;
 use crate::ring::{PartitionId, Placement};
 use crate::world::NodeId;
@@ -105,7 +105,7 @@ fn no_replica(placement: &Placement, node: NodeId) -> Error {
     let reason = format!(
         "no replica is {centre}, where {node} is; use a node in a data centre that has a replica, or use quorum"
     );
-    Error::not_applied(ErrorCode::Unavailable, reason)
+    Error::not_applied(ErrorCode::Unavailable, reason).with_cause(Cause::NoLocalReplica)
 }
 
 #[cfg(test)]

@@ -66,7 +66,7 @@ pub(crate) struct ReadOperation {
     counted: Counted,
     phase: Phase,
     held: BTreeMap<NodeId, Option<Held>>,
-    refused: BTreeMap<NodeId, String>,
+    refused: BTreeMap<NodeId, Error>,
     newest: Option<ReadRow>,
     /// The newest version that the client has seen.
     token: Option<Stamp>,
@@ -165,7 +165,7 @@ impl ReadOperation {
         }
         match answer {
             Ok(row) => self.on_row(from, row),
-            Err(error) => self.on_refusal(from, error.message),
+            Err(error) => self.on_refusal(from, error),
         }
     }
 
@@ -243,8 +243,8 @@ impl ReadOperation {
         Some(ReadStep::Answer(self.chosen()))
     }
 
-    fn on_refusal(&mut self, from: NodeId, reason: String) -> Option<ReadStep> {
-        self.refused.insert(from, reason);
+    fn on_refusal(&mut self, from: NodeId, error: Error) -> Option<ReadStep> {
+        self.refused.insert(from, error);
         if self.phase == Phase::WritingBack && self.newest.is_none() {
             return self.on_not_stored(from);
         }
@@ -273,14 +273,15 @@ impl ReadOperation {
             );
             return Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason)));
         }
-        let refusals = self.refused.iter().map(|(node, reason)| super::refusal_by(*node, reason));
+        let refusals = self.refused.iter().map(|(node, error)| super::refusal_by(*node, &error.message));
+        let cause = self.refused.values().filter_map(|error| error.cause).max();
         let filling = self.held.keys().filter(|node| !self.counted.serves(**node));
         let reasons: Vec<String> =
             refusals.chain(filling.map(|node| format!("{node}: the replica is being rebuilt"))).collect();
         let required = self.report.required;
         let reason =
             format!("only {can_still_answer} of {required} required replicas can respond; {}", reasons.join("; "));
-        Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason)))
+        Some(ReadStep::Fail(Error::not_applied(ErrorCode::Unavailable, reason).with_cause(cause)))
     }
 
     /// Fails the read with a timeout.

@@ -363,12 +363,12 @@ impl Coordinator {
 #[derive(Debug, Default)]
 struct Heard {
     pages: BTreeMap<NodeId, NodePage>,
-    refused: BTreeMap<NodeId, String>,
+    refused: BTreeMap<NodeId, Error>,
 }
 
 impl Heard {
     /// Records a response. If the request was duplicated, a page takes precedence over a refusal in either order.
-    fn hear(&mut self, node: NodeId, answer: Result<NodePage, String>) {
+    fn hear(&mut self, node: NodeId, answer: Result<NodePage, Error>) {
         match answer {
             Ok(page) => {
                 self.refused.remove(&node);
@@ -393,15 +393,18 @@ fn versioned(row: &ReadRow) -> Option<Versioned> {
     Some((row.tagged()?, row.version()))
 }
 
-fn decode_page(reply: ReplicaReply) -> Result<NodePage, String> {
+fn decode_page(reply: ReplicaReply) -> Result<NodePage, Error> {
     if let Some(refused) = reply.refused {
-        return Err(refused.message);
+        return Err(refused);
     }
     let undecided = reply.undecided.iter().filter_map(|place| Some(reply.rows.get(*place as usize)?.key.clone()));
     let undecided = undecided.collect();
     let mut rows = BTreeMap::new();
     for row in reply.rows {
-        rows.insert(row.key, ReadRow::decode(row.row).map_err(|error| error.to_string())?);
+        rows.insert(
+            row.key,
+            ReadRow::decode(row.row).map_err(|error| Error::not_applied(ErrorCode::CorruptData, error.to_string()))?,
+        );
     }
     let complete_until = (!reply.complete_until.is_empty()).then_some(reply.complete_until);
     Ok(NodePage { rows, complete_until, undecided })
@@ -542,7 +545,7 @@ mod tests {
     fn a_node_that_rejects_a_request_and_answers_its_duplicate_counts_once() {
         for refuses_first in [true, false] {
             let mut heard = Heard::default();
-            let mut answers = [Err("disk full".to_string()), Ok(page(&[], None))];
+            let mut answers = [Err(Error::not_applied(ErrorCode::Unavailable, "disk full")), Ok(page(&[], None))];
             if !refuses_first {
                 answers.reverse();
             }

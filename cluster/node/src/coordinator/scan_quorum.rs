@@ -30,13 +30,14 @@ impl Through<'_> {
     }
 
     /// The failure of a read that has no quorum after all nodes responded. Lists their refusals and any pending sources.
-    pub(crate) fn refusal(self, refused: &BTreeMap<NodeId, String>) -> Error {
+    pub(crate) fn refusal(self, refused: &BTreeMap<NodeId, Error>) -> Error {
         let pending = self.placement.all().find(|partition| self.placement.has_backlog(*partition));
         let pending =
             pending.map(|partition| Counted::from(self.placement.configuration(partition)).transfer_obstacle());
         let reasons: Vec<String> =
-            refused.iter().map(|(node, reason)| super::refusal_by(*node, reason)).chain(pending).collect();
-        Error::not_applied(ErrorCode::Unavailable, reasons.join("; "))
+            refused.iter().map(|(node, error)| super::refusal_by(*node, &error.message)).chain(pending).collect();
+        let cause = refused.values().filter_map(|error| error.cause).max();
+        Error::not_applied(ErrorCode::Unavailable, reasons.join("; ")).with_cause(cause)
     }
 
     /// Whether enough replicas of a partition are among those that have sent a page.

@@ -63,6 +63,7 @@ impl Coordinator {
         candidates.sort_by_cached_key(|node| (*node != self.node, self.last_replies.is_silent_among(*node, &replicas)));
         let mut refused = Vec::new();
         let mut invalid = None;
+        let mut cause = None;
         for node in candidates {
             let update = ReplicaUpdate { key: key.clone(), knowing: knowing.clone(), value: value.clone(), time };
             let left = (started + timeout).saturating_since(self.world.clock().now());
@@ -84,6 +85,7 @@ impl Coordinator {
                     return Err(failure.into());
                 }
                 refused.push(format!("{node}: {}", failure.message));
+                cause = cause.max(failure.cause);
                 // Another replica may hold fewer siblings, so the others are still asked.
                 invalid = invalid.or(Some(failure).filter(|failure| failure.code.is_caller_error()));
                 continue;
@@ -94,6 +96,6 @@ impl Coordinator {
             return Ok(NewWrite { key, row, stamp, level, started, timeout, merges: true });
         }
         let reason = if refused.is_empty() { "no replica can be reached".to_string() } else { refused.join("; ") };
-        Err(invalid.unwrap_or_else(|| Error::not_applied(ErrorCode::Unavailable, reason)).into())
+        Err(invalid.unwrap_or_else(|| Error::not_applied(ErrorCode::Unavailable, reason).with_cause(cause)).into())
     }
 }

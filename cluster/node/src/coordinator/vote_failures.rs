@@ -3,18 +3,18 @@
 
 use super::write::join;
 use super::{ConsistencyReport, refusal_by};
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::versioning::Stamp;
 use crate::world::NodeId;
 
 pub(crate) fn not_its_turn() -> Error {
     let reason = "timed out competing with other proposers for this key; try again";
-    Error::not_applied(ErrorCode::Timeout, reason)
+    Error::not_applied(ErrorCode::Timeout, reason).with_cause(Cause::Contention)
 }
 
 pub(crate) fn hidden_by_other_writes() -> Error {
     let reason = "concurrent writes hide whether this write was applied; read the key to find out";
-    Error::unknown(ErrorCode::Unavailable, reason)
+    Error::unknown(ErrorCode::Unavailable, reason).with_cause(Cause::Contention)
 }
 
 pub(crate) fn outlived_by_ballots() -> Error {
@@ -24,7 +24,7 @@ pub(crate) fn outlived_by_ballots() -> Error {
 
 pub(crate) fn result_not_kept(version: Stamp) -> Error {
     let reason = format!("the write was applied as version {version}, but concurrent writes have replaced its result");
-    Error::unknown(ErrorCode::Unavailable, reason)
+    Error::unknown(ErrorCode::Unavailable, reason).with_cause(Cause::Contention)
 }
 
 /// It gives no advice to try again, which could apply an increment twice.
@@ -46,10 +46,10 @@ pub(crate) fn timed_out(report: &ConsistencyReport) -> Error {
     Error::unknown(ErrorCode::Timeout, reason)
 }
 
-pub(crate) fn refused(report: &ConsistencyReport) -> Error {
+pub(crate) fn refused(report: &ConsistencyReport, cause: Option<Cause>) -> Error {
     let refusals: Vec<String> = refusals(report).map(|(node, reason)| refusal_by(node, reason)).collect();
     let reason = format!("no quorum among {} replicas; {}", report.answers.len(), refusals.join("; "));
-    Error::not_applied(ErrorCode::Unavailable, reason)
+    Error::not_applied(ErrorCode::Unavailable, reason).with_cause(cause)
 }
 
 fn refusals(report: &ConsistencyReport) -> impl Iterator<Item = (NodeId, &str)> {
@@ -59,7 +59,22 @@ fn refusals(report: &ConsistencyReport) -> impl Iterator<Item = (NodeId, &str)> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::coordinator::{Level, Said};
+    use crate::coordinator::{Level, Said, quorum};
+    use crate::ring::Placement;
+
+    #[test]
+    fn contention_and_an_impossible_level_are_told_from_an_outage() {
+        let node = NodeId(1);
+        let placement = Placement::new(1, &[node], 1, 8).unwrap();
+        assert_eq!(not_its_turn().cause, Some(Cause::Contention));
+        assert_eq!(hidden_by_other_writes().cause, Some(Cause::Contention));
+        let impossible = quorum::wanted(&placement, &[], Level::LocalQuorum, node).unwrap_err();
+        assert_eq!(impossible.cause, Some(Cause::NoLocalReplica));
+
+        let silent = ConsistencyReport::new(node, Level::Quorum, 1, &[node]);
+        assert_eq!(timed_out(&silent).cause, None);
+        assert_eq!(refused(&silent, None).cause, None);
+    }
 
     #[test]
     fn a_timeout_never_claims_that_a_quorum_responded() {

@@ -14,7 +14,7 @@ use super::hedging::Hedge;
 use super::vote_failures::{refused, timed_out};
 use super::{ConsistencyReport, Coordinator, Said};
 use crate::message::{ReplicaReply, ReplicaRequest};
-use crate::outcome::Error;
+use crate::outcome::{Cause, Error};
 use crate::register::{Standing, Tally, Vote, Wanted};
 use crate::replica_set::Configuration;
 use crate::rpc::Exchange;
@@ -67,7 +67,7 @@ impl Coordinator {
                 Standing::InVain if report.silent().is_empty() => {
                     probe("paxos: too many acceptors refuse");
                     let is_stored_nowhere = votes.first.is_none() && !votes.may_be_stored;
-                    return Err(Round::Refused(refused(report), is_stored_nowhere));
+                    return Err(Round::Refused(refused(report, votes.cause), is_stored_nowhere));
                 }
                 // The rest may be down while the other proposer advances, so wait only as long again.
                 Standing::Open if votes.is_beaten => {
@@ -125,6 +125,7 @@ impl Coordinator {
             return Err(Round::NewerEpoch(reply.newer_epoch));
         }
         votes.may_be_stored |= reply.refused.as_ref().is_none_or(Error::is_unknown);
+        votes.cause = votes.cause.max(reply.cause());
         let (said, vote) = match read_vote(reply) {
             Answer::Given(vote, said) => (said, Some(vote)),
             Answer::Beaten(ahead) => {
@@ -161,6 +162,8 @@ pub(super) struct Votes {
     hedge: Option<(Hedge, ReplicaRequest)>,
     /// Whether any reply was not a definite refusal.
     may_be_stored: bool,
+    /// The greatest cause among the refusals.
+    pub(super) cause: Option<Cause>,
 }
 
 impl Votes {
@@ -175,7 +178,15 @@ impl Votes {
             only_reads.then(|| (coordinator.hedge(&asking.nodes, (&asking.counted, required), timeout), ask.clone()));
         let exchange = coordinator.exchanges.open();
         coordinator.ask(&exchange, hedge.as_ref().map_or(&asking.nodes, |(hedge, _)| hedge.first()), ask);
-        Self { exchange, first: None, held: BTreeMap::new(), is_beaten: false, hedge, may_be_stored: false }
+        Self {
+            exchange,
+            first: None,
+            held: BTreeMap::new(),
+            is_beaten: false,
+            hedge,
+            may_be_stored: false,
+            cause: None,
+        }
     }
 
     fn ask_the_rest(&mut self, coordinator: &Coordinator) {

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use engine::world::probe;
 
 use super::{ConsistencyReport, Counted, Said};
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::world::NodeId;
 
 /// A replica's answer to a write.
@@ -23,6 +23,8 @@ pub(super) struct WriteAnswer {
     pub(super) said: Said,
     /// For a refusal: whether the replica may have stored the row anyway.
     pub(super) may_have_applied: bool,
+    /// For a refusal.
+    pub(super) cause: Option<Cause>,
 }
 
 impl WriteAnswer {
@@ -101,6 +103,7 @@ impl WriteOperation {
                  whether it was applied"
             ),
         )
+        .with_cause(self.cause())
     }
 
     /// Aborts the attempt because a replica is in a newer epoch. The failure is reported only if this node does not learn that epoch.
@@ -133,14 +136,18 @@ impl WriteOperation {
         self.answered.iter().filter_map(refusal).collect()
     }
 
+    fn cause(&self) -> Option<Cause> {
+        self.answered.values().filter_map(|answer| answer.cause).max()
+    }
+
     fn refused(&self, stored: usize) -> Error {
         let reasons = self.refusals().join("; ");
         let reason = format!("{stored} of {} replicas stored the write; {reasons}", self.report.required);
         if !self.answered.values().any(|answer| answer.is_stored() || answer.may_have_applied) {
-            Error::not_applied(ErrorCode::Unavailable, reason)
+            Error::not_applied(ErrorCode::Unavailable, reason).with_cause(self.cause())
         } else {
             probe("coordinator: a refused write may have been applied");
-            Error::unknown(ErrorCode::Unavailable, reason)
+            Error::unknown(ErrorCode::Unavailable, reason).with_cause(self.cause())
         }
     }
 }
@@ -165,11 +172,11 @@ mod tests {
     }
 
     fn applied() -> WriteAnswer {
-        WriteAnswer { said: Said::Applied, may_have_applied: true }
+        WriteAnswer { said: Said::Applied, cause: None, may_have_applied: true }
     }
 
     fn refused(may_have_applied: bool) -> WriteAnswer {
-        WriteAnswer { said: Said::Refused("no".to_string()), may_have_applied }
+        WriteAnswer { said: Said::Refused("no".to_string()), cause: None, may_have_applied }
     }
 
     #[test]
@@ -231,7 +238,7 @@ mod tests {
     fn losing_to_a_newer_version_counts_as_stored() {
         let mut write = operation(1);
         let newer = crate::versioning::Stamp { time: 1, node: NodeId(2) };
-        let answer = WriteAnswer { said: Said::Superseded(newer), may_have_applied: false };
+        let answer = WriteAnswer { said: Said::Superseded(newer), cause: None, may_have_applied: false };
         assert_eq!(write.on_answer(NodeId(2), answer, 5), Some(Ok(())));
     }
 }

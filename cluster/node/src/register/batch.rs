@@ -15,7 +15,7 @@ use engine::world::{Limit, probe};
 use super::state::State;
 use super::{Ballot, Effect, Ended, Proposer, Rejection, Update, Upkeep, Wanted, Written};
 use crate::documents::DocumentError;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::versioning::{Applied, Holder, ReadRow, Receipts, Status};
 
 /// The most requests in one ballot.
@@ -237,7 +237,9 @@ fn earlier_step(proposer: &Proposer, ballot: Ballot, newest: Option<&ReadRow>, r
         }
         Status::Full => {
             let reason = "this key is overloaded with writes that have not been answered; try again later";
-            Some(Step::Reject(Rejection::Invalid(Error::not_applied(ErrorCode::Overloaded, reason))))
+            Some(Step::Reject(Rejection::Invalid(
+                Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog),
+            )))
         }
     }
 }

@@ -23,6 +23,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::Refusal;
 use crate::metrics::Metrics;
+use crate::outcome::Cause;
 use crate::rpc::{Slot, Slots};
 use crate::versioning::Stamp;
 
@@ -127,14 +128,14 @@ impl Load {
         Self { slots: Slots::within(REQUESTS_MAX, BYTES_MAX), metrics, share: Arc::default() }
     }
 
-    fn reject(&self, reason: &str) -> Refusal {
+    fn reject(&self, cause: Cause, reason: &str) -> Refusal {
         Metrics::add(&self.metrics.replica_overloaded, 1);
-        Refusal::definite(format!("{reason}; try again later"))
+        Refusal::definite(format!("{reason}; try again later")).with_cause(cause)
     }
 
     /// Reserves a slot and `bytes` of memory for a request, or rejects it.
     pub(crate) fn hold(&self, bytes: usize) -> Result<Slot, Refusal> {
-        let full = || self.reject("the replica is overloaded: too many requests in progress");
+        let full = || self.reject(Cause::Backlog, "the replica is overloaded: too many requests in progress");
         self.slots.take_with(bytes).ok_or_else(full)
     }
 
@@ -154,7 +155,10 @@ impl Load {
         share.asked.count(now);
         if lot(stamp) >= taken {
             let percent = taken * 100 / ALL;
-            return Err(self.reject(&format!("the replica's disk is overloaded and admits {percent}% of writes")));
+            return Err(self.reject(
+                Cause::Saturation,
+                &format!("the replica's disk is overloaded and admits {percent}% of writes"),
+            ));
         }
         let is_alone = share.began.is_empty();
         share.began.push_back(now);

@@ -50,7 +50,7 @@ use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, WallTime, World, probe}
 use crate::Feature;
 use crate::data_model::{DataModel, KeyValue};
 use crate::metrics::Metrics;
-use crate::outcome::ErrorCode;
+use crate::outcome::{Cause, ErrorCode};
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
 use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, merge};
@@ -106,6 +106,8 @@ pub(crate) struct Refusal {
     pub(crate) is_deferral: bool,
     /// Set if the request itself is at fault.
     pub(crate) code: Option<ErrorCode>,
+    /// Set if the replica works, and refuses because of other requests.
+    pub(crate) cause: Option<Cause>,
     /// A human-readable description.
     pub(crate) reason: String,
 }
@@ -133,11 +135,22 @@ impl Origin {
 
 impl Refusal {
     pub(crate) fn definite(reason: impl Into<String>) -> Self {
-        Self { may_have_applied: false, is_damage: false, is_deferral: false, code: None, reason: reason.into() }
+        Self {
+            may_have_applied: false,
+            is_damage: false,
+            is_deferral: false,
+            code: None,
+            cause: None,
+            reason: reason.into(),
+        }
     }
 
     fn invalid(code: ErrorCode, reason: impl Into<String>) -> Self {
         Self { code: Some(code), ..Self::definite(reason) }
+    }
+
+    fn with_cause(self, cause: Cause) -> Self {
+        Self { cause: Some(cause), ..self }
     }
 
     fn of_read(error: &engine::Error) -> Self {

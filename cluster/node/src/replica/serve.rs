@@ -64,8 +64,9 @@ pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest) ->
     let reply = answer.unwrap_or_else(|refusal| {
         replica.note(&refusal);
         let general = if refusal.is_damage { ErrorCode::CorruptData } else { ErrorCode::Unavailable };
-        let error =
-            Error::not_applied(refusal.code.unwrap_or(general), refusal.reason).unknown_if(refusal.may_have_applied);
+        let error = Error::not_applied(refusal.code.unwrap_or(general), refusal.reason)
+            .with_cause(refusal.cause)
+            .unknown_if(refusal.may_have_applied);
         ReplicaReply { refused: Some(error), ..Default::default() }
     });
     serving.iter().for_each(|serving| replica.check_reply(serving, &reply));

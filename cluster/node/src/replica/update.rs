@@ -9,7 +9,7 @@ use engine::world::{Clock, World};
 use engine::{Batch, Expected};
 
 use super::{Refusal, Replica, generation};
-use crate::outcome::ErrorCode;
+use crate::outcome::{Cause, ErrorCode};
 use crate::replica_set::Request;
 use crate::versioning::{Actor, ReadRow, SIBLING_BYTES_MAX, Stamp, VersionVector};
 
@@ -44,9 +44,9 @@ impl Replica {
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
             let mut siblings = held.and_then(|held| held.siblings).map(|held| *held).unwrap_or_default();
             let promised = self.watermarks.of((self.placement.keyspace(), partition)).promised;
-            siblings
-                .apply(&knowing, value.clone(), (actor, time), promised)
-                .map_err(|too_many| Refusal::invalid(ErrorCode::InvalidState, too_many.to_string()))?;
+            siblings.apply(&knowing, value.clone(), (actor, time), promised).map_err(|too_many| {
+                Refusal::invalid(ErrorCode::InvalidState, too_many.to_string()).with_cause(Cause::Contention)
+            })?;
             let row = ReadRow::of_siblings(siblings);
             let expected = entry.map_or(Expected::Absent, |entry| Expected::At(entry.sequence));
             let batch = Batch::new().put(engine_key.clone(), &row.stored).require(engine_key.clone(), expected);

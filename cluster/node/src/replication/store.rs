@@ -11,7 +11,7 @@ use super::linearizable::unexpected;
 use super::routing;
 use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply};
 use crate::context::{Access, NodeContext, Route, Target};
-use crate::outcome::{Error, ErrorCode, Level};
+use crate::outcome::{Cause, Error, ErrorCode, Level};
 use crate::register::{Condition, Upkeep};
 use crate::versioning::Stamp;
 
@@ -27,6 +27,7 @@ pub(crate) struct Store<'a> {
 
 pub(super) fn out_of_time() -> Error {
     Error::not_applied(ErrorCode::Timeout, "timed out competing with concurrent transactions; try again")
+        .with_cause(Cause::Contention)
 }
 
 impl<'a> Store<'a> {

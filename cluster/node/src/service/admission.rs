@@ -7,7 +7,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::metrics::Metrics;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::rpc::{Slot, Slots};
 
 /// Maximum concurrent requests from clients, and from other coordinators.
@@ -70,7 +70,7 @@ impl Admission {
         self.replicas.take().filter(|_| !is_forced_out).ok_or_else(|| {
             Metrics::add(&metrics.replica_overloaded, 1);
             let reason = format!("the replica is overloaded ({} requests in progress)", self.replicas.most());
-            Error::not_applied(ErrorCode::Overloaded, reason)
+            Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog)
         })
     }
 
@@ -85,7 +85,7 @@ impl Admission {
         self.clients.take().ok_or_else(|| {
             let reason =
                 format!("the node is overloaded ({} requests in progress); try again later", self.clients.most());
-            Error::not_applied(ErrorCode::Overloaded, reason)
+            Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog)
         })
     }
 }

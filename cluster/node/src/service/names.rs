@@ -44,7 +44,9 @@ pub(super) async fn release((context, group): (&NodeContext, &Group), call: &Cal
     let release = Request::Change(Command::ReleaseName { keyspace: name.to_string(), id });
     match group.execute(release, number, call.timeout / 4).await {
         // Another request has released it.
-        Err(error) if error.code != ErrorCode::KeyspaceNotFound => Err(Error::not_applied(error.code, error.message)),
+        Err(error) if error.code != ErrorCode::KeyspaceNotFound => {
+            Err(Error::not_applied(error.code, error.message).with_cause(error.cause))
+        }
         _ => Ok(()),
     }
 }

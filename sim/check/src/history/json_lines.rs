@@ -10,14 +10,14 @@
 //! `type` is `invoke`, then `ok`, `fail` (not applied) or `info` (outcome unknown). An invocation without a second line
 //! never completed. `value` is the value written or read, and null for an absent key. A completion is matched
 //! to its invocation by `process`, and must repeat `f` and `key`. Unknown fields are ignored, so
-//! other tools may add their own. `node` and `consistency` are optional.
+//! other tools may add their own. `node` and `consistency` are optional, and so is `code`, the error code beside `error`.
 //!
 //! The reader rejects histories that the checkers cannot handle, and reports the line: see [`LineFault`]. `journal` reads
 //! histories from other tools.
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BTreeMap, BinaryHeap};
 use std::io::{self, BufRead, Write};
 
 use serde::Serialize;
@@ -97,18 +97,34 @@ struct Event<'a> {
     consistency: Cow<'a, str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<Cow<'a, str>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<&'static str>,
 }
+
+/// The error codes of a history's failed operations, by operation id.
+#[doc(hidden)]
+pub type ErrorCodes = BTreeMap<u32, &'static str>;
 
 /// Writes a history's events in time order. At equal times completions come first, so that a session's next
 /// operation follows its previous one.
 pub fn write_json_lines(history: &History, output: &mut impl Write) -> io::Result<()> {
+    write_json_lines_with_codes(history, &ErrorCodes::new(), output)
+}
+
+/// Like [`write_json_lines`], with a `code` beside each error that has one.
+#[doc(hidden)]
+pub fn write_json_lines_with_codes(history: &History, codes: &ErrorCodes, output: &mut impl Write) -> io::Result<()> {
+    let completion = |id: u32, micros| Event {
+        code: codes.get(&id).copied(),
+        ..completion_event(&history.operations[id as usize], micros)
+    };
     let mut completions = BinaryHeap::new();
     for operation in &history.operations {
         while let Some(&Reverse((micros, id))) = completions.peek()
             && micros <= operation.invoked_micros
         {
             completions.pop();
-            write_event(output, &completion_event(&history.operations[id as usize], micros))?;
+            write_event(output, &completion(id, micros))?;
         }
         write_event(output, &invocation_event(operation))?;
         if let Some(micros) = operation.completed_micros {
@@ -116,7 +132,7 @@ pub fn write_json_lines(history: &History, output: &mut impl Write) -> io::Resul
         }
     }
     while let Some(Reverse((micros, id))) = completions.pop() {
-        write_event(output, &completion_event(&history.operations[id as usize], micros))?;
+        write_event(output, &completion(id, micros))?;
     }
     Ok(())
 }
@@ -137,6 +153,7 @@ fn invocation_event(operation: &Operation) -> Event<'_> {
         node: Cow::Borrowed(&operation.coordinator),
         consistency: Cow::Borrowed(&operation.consistency),
         error: None,
+        code: None,
     }
 }
 

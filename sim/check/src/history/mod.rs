@@ -20,7 +20,9 @@ pub mod specimen;
 mod tests;
 pub mod transactions;
 
-pub use json_lines::{HistoryReadError, LineFault, read_json_lines, write_json_lines};
+pub use json_lines::{
+    ErrorCodes, HistoryReadError, LineFault, read_json_lines, write_json_lines, write_json_lines_with_codes,
+};
 pub use recorder::{HistoryFault, Invocation, OperationId, Recorder};
 
 use std::fmt;

@@ -152,3 +152,14 @@ fn a_refused_completion_leaves_the_operation_in_flight() {
     let refused = recorder.try_complete(id, 9, Outcome::acknowledged());
     assert_eq!(refused, Err(HistoryFault::NotInFlight { operation: 0 }));
 }
+
+#[test]
+fn a_history_is_read_alike_with_and_without_its_error_codes() {
+    let old = r#"{"type":"invoke","process":0,"f":"read","key":"k","value":null,"time_micros":1}
+{"type":"info","process":0,"f":"read","key":"k","value":null,"time_micros":2,"error":"late"}"#;
+    let history = read_json_lines(old.as_bytes()).unwrap();
+    let mut new = Vec::new();
+    super::write_json_lines_with_codes(&history, &[(0, "timeout")].into(), &mut new).unwrap();
+    assert!(new.ends_with(b"\"error\":\"late\",\"code\":\"timeout\"}\n"));
+    assert_eq!(read_json_lines(&new[..]).unwrap(), history);
+}

@@ -15,13 +15,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use cluster::coordinator::{Level, majority};
-use cluster::outcome::ErrorCode;
+use cluster::outcome::{Cause, ErrorCode};
 use cluster::ring::{PartitionId, Placement};
 use cluster::world::NodeId;
 use reports::facts::{AnomalyFact, ExpectationFact, Held};
 
 use super::activity::{Reach, Sample, Timeline};
 use super::checks::requests::{FAILED_REQUEST, anomaly};
+use super::errors::RecordedError;
 use super::nodes::Cluster;
 use super::{Observed, workloads};
 use crate::history::{Operation, OperationKind, Outcome};
@@ -210,15 +211,14 @@ impl Judge<'_> {
 
 /// Whether a failure is the system's answer to the load, to other clients or to a level that the placement rules out. It then says
 /// nothing about its health.
-fn is_expected(reason: &str) -> bool {
-    ["overload", "condition", "competing", "concurrent", "a data centre that has a replica"]
-        .iter()
-        .any(|word| reason.contains(word))
+fn is_expected(error: &RecordedError) -> bool {
+    error.code == ErrorCode::ConditionFailed
+        || matches!(error.cause, Some(Cause::Backlog | Cause::Contention | Cause::NoLocalReplica))
 }
 
 /// Whether a disk or the metadata leader shed the request. It then works at its limit, and what it admits may time out in its queue.
-fn is_at_capacity(reason: &str) -> bool {
-    ["disk is overloaded", "metadata leader is overloaded"].iter().any(|words| reason.contains(words))
+fn is_at_capacity(error: &RecordedError) -> bool {
+    error.cause == Some(Cause::Saturation)
 }
 
 /// Runs of consecutive failures, by what they have in common.
@@ -275,11 +275,12 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed, anomalies: &mut Vec<An
     let mut witness = None;
     for operation in &observed.history.operations {
         let has_failed_condition = observed.swaps.get(&operation.id).is_some_and(|swap| swap.found.is_some());
+        let error = observed.errors.get(&operation.id);
         let failure = match &operation.outcome {
             Outcome::Ok { .. } => None,
             _ if has_failed_condition => continue,
-            Outcome::Fail { reason } | Outcome::Unknown { reason } if is_at_capacity(reason) => None,
-            Outcome::Fail { reason } | Outcome::Unknown { reason } if is_expected(reason) => continue,
+            _ if error.is_some_and(is_at_capacity) => None,
+            _ if error.is_some_and(is_expected) => continue,
             Outcome::Fail { reason } | Outcome::Unknown { reason } => Some(reason.as_str()),
         };
         let (Ok(node), Some(completed)) = (operation.coordinator.parse(), operation.completed_micros) else { continue };
@@ -337,14 +338,15 @@ mod tests {
     use crate::check::linearizable::Swap;
 
     const SECOND: u64 = 1_000_000;
+    const TIMEOUT: RecordedError = RecordedError { code: ErrorCode::Timeout, cause: None };
 
     /// The verdict on ten seconds in which writes through n1 fail from the third on, while `impaired` have faults until `until`.
-    fn verdict(impaired: &[u16], until: u64, reason: &str) -> Held {
-        verdict_of_swaps(impaired, until, reason, None)
+    fn verdict(impaired: &[u16], until: u64, error: RecordedError) -> Held {
+        verdict_of_swaps(impaired, until, error, None)
     }
 
     /// The same, where every write is the given compare-and-set.
-    fn verdict_of_swaps(impaired: &[u16], until: u64, reason: &str, swap: Option<Swap>) -> Held {
+    fn verdict_of_swaps(impaired: &[u16], until: u64, error: RecordedError, swap: Option<Swap>) -> Held {
         let plan = crate::scenario::Scenario::parse("x.yaml", "name: a\nabout: b\nexpect: { recovers_within: 3s }\n")
             .expect("a plan");
         let nodes = [1, 2, 3].map(NodeId);
@@ -360,7 +362,9 @@ mod tests {
                 leader: None,
             });
             observed.swaps.extend(swap.clone().map(|swap| (id, swap)));
-            let failed = Outcome::Fail { reason: reason.to_string() };
+            observed.errors.insert(id, error);
+            // The message has no say.
+            let failed = Outcome::Fail { reason: "the disk is overloaded by concurrent writes".to_string() };
             observed.history.operations.push(Operation {
                 id,
                 session: 0,
@@ -383,17 +387,25 @@ mod tests {
 
     #[test]
     fn an_outage_is_a_violation_only_while_enough_nodes_have_worked_for_long_enough() {
-        assert_eq!(verdict(&[3], 10, "timed out"), Held::No, "a quorum works throughout");
-        assert_eq!(verdict(&[2, 3], 4, "timed out"), Held::No, "the outage outlasts its cause");
-        assert_eq!(verdict(&[2, 3], 6, "timed out"), Held::Vacuous, "the run ends too early to tell");
-        assert_eq!(verdict(&[1], 10, "timed out"), Held::Vacuous, "no recovery was examined");
-        assert_eq!(verdict(&[3], 10, "the node is overloaded"), Held::Yes);
+        assert_eq!(verdict(&[3], 10, TIMEOUT), Held::No, "a quorum works throughout");
+        assert_eq!(verdict(&[2, 3], 4, TIMEOUT), Held::No, "the outage outlasts its cause");
+        assert_eq!(verdict(&[2, 3], 6, TIMEOUT), Held::Vacuous, "the run ends too early to tell");
+        assert_eq!(verdict(&[1], 10, TIMEOUT), Held::Vacuous, "no recovery was examined");
+    }
+
+    #[test]
+    fn a_failure_is_excused_by_its_cause_or_by_a_failed_condition() {
+        for cause in [Cause::NoLocalReplica, Cause::Contention, Cause::Backlog, Cause::Saturation] {
+            assert_eq!(verdict(&[3], 10, RecordedError { cause: Some(cause), ..TIMEOUT }), Held::Yes, "{cause:?}");
+        }
+        assert_eq!(verdict(&[3], 10, RecordedError { code: ErrorCode::ConditionFailed, cause: None }), Held::Yes);
+        assert_eq!(verdict(&[3], 10, RecordedError { code: ErrorCode::Overloaded, cause: None }), Held::No);
     }
 
     #[test]
     fn a_compare_and_set_counts_as_an_outage_only_if_it_got_no_result() {
         let swap = |found| Some(Swap { expected: None, found });
-        assert_eq!(verdict_of_swaps(&[3], 10, "the key held v1", swap(Some(Some("v1".to_string())))), Held::Yes);
-        assert_eq!(verdict_of_swaps(&[3], 10, "timed out", swap(None)), Held::No);
+        assert_eq!(verdict_of_swaps(&[3], 10, TIMEOUT, swap(Some(Some("v1".to_string())))), Held::Yes);
+        assert_eq!(verdict_of_swaps(&[3], 10, TIMEOUT, swap(None)), Held::No);
     }
 }

@@ -15,8 +15,8 @@ pub(crate) enum Membership {
     Fixed,
     /// The configured nodes bootstrap a cluster in these zones, and its metadata Raft group then manages placement.
     Bootstrap(BTreeMap<NodeId, String>),
-    /// Like `Bootstrap`, at cluster version 2, 3 or `metadata::CLUSTER_VERSION`. `Command::Rules` upgrades it, once every member has
-    /// started; until then it is rejected. It may go from 2 straight to 4.
+    /// Like `Bootstrap`, at a cluster version from 2 to `metadata::CLUSTER_VERSION`. `Command::Rules` upgrades it, once every member has
+    /// started; until then it is rejected. It may skip versions.
     BootstrapAt(BTreeMap<NodeId, String>, u32),
     /// The node is added to an existing cluster.
     Join,

@@ -26,6 +26,7 @@ mod components;
 mod credentials;
 mod detail;
 mod disasters;
+mod errors;
 #[doc(hidden)]
 pub mod external;
 mod facts;
@@ -96,7 +97,7 @@ use crate::check::ledger::Versions;
 use crate::check::linearizable::{Swap, with_what_swaps_saw};
 use crate::check::removals::Rewrites;
 use crate::check::soundness::NodeAtRest;
-use crate::history::History;
+use crate::history::{ErrorCodes, History};
 use crate::scenario::{Damage, Occurrence, Recoveries, Scenario, damage};
 use crate::world::{CauseLog, ProbeHits, Violated};
 use crate::world::{
@@ -162,6 +163,7 @@ struct Observed {
     refused_early: BTreeMap<u32, String>,
     /// The expected value of each compare-and-set.
     swaps: BTreeMap<u32, Swap>,
+    errors: errors::Errors,
     /// The cart contents that each cart update read.
     rewrites: Rewrites,
     versions: Versions,
@@ -242,14 +244,28 @@ impl Scenario {
         recording: Recording,
         choice: Choice,
     ) -> (Run, RunDetail) {
+        let (run, detail, _) = self.run_with_codes(seed, progress, recording, choice);
+        (run, detail)
+    }
+
+    /// Like [`Self::run_in_detail`], with the error codes of the history.
+    #[doc(hidden)]
+    pub fn run_with_codes(
+        &self,
+        seed: u64,
+        progress: &Progress,
+        recording: Recording,
+        choice: Choice,
+    ) -> (Run, RunDetail, ErrorCodes) {
         let watch = StopWatch::start();
         let reports = Reports::default();
         let mut sealed = sealed(self, seed, progress, recording, (Some(reports.clone()), Study::default()));
         let messages = std::mem::take(&mut sealed.value.messages);
         let zero = sealed.value.zero_micros;
+        let codes = sealed.value.errors.iter().map(|(id, error)| (*id, error.code.as_str())).collect();
         let run = judged(self, seed, watch, sealed);
         let detail = detail::detail(self, &run, &reports, &messages, zero, choice);
-        (run, detail)
+        (run, detail, codes)
     }
 
     /// Runs it with `seed` in a new simulation, without checking the result.
@@ -376,8 +392,16 @@ async fn observe(
     let mover = restarts_nodes.then(|| addresses::confirm_moves(&simulator, &cluster));
     let upgrades = upgrades::begin(&simulator, &cluster, &plan, zero);
     let injections = inject::begin(&simulator, &cluster, &plan, scheduled, (zero, branch));
-    let sessions::ClientObservations { history, replica_states, refused_early, swaps, rewrites, versions, wrong } =
-        sessions::run_workload(&simulator, &cluster, &plan, zero, &progress, reports).await;
+    let sessions::ClientObservations {
+        history,
+        errors,
+        replica_states,
+        refused_early,
+        swaps,
+        rewrites,
+        versions,
+        wrong,
+    } = sessions::run_workload(&simulator, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
     for mistake in mistakes {
         mistake.join().await.expect("these tasks are not cancelled");
@@ -414,6 +438,7 @@ async fn observe(
         replica_states,
         refused_early,
         swaps,
+        errors,
         rewrites,
         versions,
         injected,

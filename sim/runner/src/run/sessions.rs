@@ -23,6 +23,7 @@ use tokio::sync::mpsc;
 
 use super::arrivals::{ARRIVALS, Arrivals, Order};
 use super::detail::Reports;
+use super::errors::{Errors, RecordedError};
 use super::nodes::Cluster;
 use super::races::Racer;
 use super::workloads::{self, Asked, Context};
@@ -59,6 +60,7 @@ struct Shared {
     /// The cart contents that each cart update read.
     rewrites: Mutex<Rewrites>,
     versions: Mutex<Versions>,
+    errors: Mutex<Errors>,
     /// Coordinators' consistency reports, if requested.
     reports: Option<Reports>,
 }
@@ -66,6 +68,7 @@ struct Shared {
 /// The client history, and per-operation data derived from responses.
 pub(super) struct ClientObservations {
     pub(super) history: History,
+    pub(super) errors: Errors,
     /// The encoded replica states (see `replicas`).
     pub(super) replica_states: BTreeMap<u32, u32>,
     /// Premature failures, with the reason (see `check::refusals`).
@@ -100,6 +103,7 @@ pub(super) async fn run_workload(
         swaps: Mutex::default(),
         rewrites: Mutex::default(),
         versions: Mutex::default(),
+        errors: Mutex::default(),
         reports,
     });
     let mut sessions = Sessions::of(cluster.nodes().count() as u32);
@@ -128,7 +132,8 @@ pub(super) async fn run_workload(
     let swaps = std::mem::take(&mut *lock(&shared.swaps));
     let rewrites = std::mem::take(&mut *lock(&shared.rewrites));
     let versions = std::mem::take(&mut *lock(&shared.versions));
-    ClientObservations { history, replica_states, refused_early, swaps, rewrites, versions, wrong }
+    let errors = std::mem::take(&mut *lock(&shared.errors));
+    ClientObservations { history, errors, replica_states, refused_early, swaps, rewrites, versions, wrong }
 }
 
 /// Sends randomly generated operations, each to an idle session or a new one.
@@ -264,6 +269,9 @@ async fn serve_session(
         let asked = operations.perform(&mut client, &order, context).await;
         let premature = refused_early(&shared.plan, &asked, timeout);
         let Asked { outcome, report, swap, rewrite, version, .. } = asked;
+        if let Some(error) = RecordedError::of(&outcome, client.take_last_error()) {
+            lock(&shared.errors).insert(id.0, error);
+        }
         lock(&shared.versions).extend(version.map(|version| (id.0, version)));
         lock(&shared.swaps).extend(swap.map(|swap| (id.0, swap)));
         lock(&shared.rewrites).extend(rewrite.map(|rewrite| (id.0, rewrite)));

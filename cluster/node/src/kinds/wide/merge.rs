@@ -9,6 +9,7 @@ use engine::world::Limit;
 use crate::cells::{Picked, Picker, Resume, Scopes};
 use crate::coordinator::{ReadOperation, Through, wanted};
 use crate::message::ReplicaReply;
+use crate::outcome::{Error, ErrorCode};
 use crate::versioning::{Row, Stamp};
 use crate::wire::CellsCost;
 use crate::world::NodeId;
@@ -53,13 +54,14 @@ pub(super) enum Merged {
     Hides(Bytes, Stamp),
 }
 
-pub(super) fn decode_page(reply: ReplicaReply) -> Result<NodePage, String> {
+pub(super) fn decode_page(reply: ReplicaReply) -> Result<NodePage, Error> {
     if let Some(refused) = reply.refused {
-        return Err(refused.message);
+        return Err(refused);
     }
     let mut rows = BTreeMap::new();
     for row in reply.rows {
-        let read = Row::decode(row.row.clone()).map_err(|error| error.to_string())?;
+        let read = Row::decode(row.row.clone())
+            .map_err(|error| Error::not_applied(ErrorCode::CorruptData, error.to_string()))?;
         rows.insert(row.key, (read, row.row));
     }
     let complete_until = (!reply.complete_until.is_empty()).then_some(reply.complete_until);

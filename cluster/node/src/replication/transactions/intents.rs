@@ -18,7 +18,7 @@ use crate::api::{AwaitTransaction, Phase, RegisterCommand, RegisterOperation};
 use crate::context::{NodeContext, Target};
 use crate::internal_keys;
 use crate::metadata::TRANSACTIONS;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::register::{Current, Ended, Resolution, Upkeep};
 use crate::replication::store::{Store, out_of_time};
 use crate::replication::unexpected;
@@ -60,6 +60,7 @@ impl Approach {
 
 pub(crate) fn conflict() -> Error {
     Error::not_applied(ErrorCode::Conflict, "a concurrent transaction holds the key; try again")
+        .with_cause(Cause::Contention)
 }
 
 /// The result of a read, or the intent that the next ballot resolves.
@@ -98,7 +99,9 @@ pub(crate) fn pass<'a>(
                 context.sleep(BACKLOG_PAUSE).await;
                 let reason = "the key is overloaded: its change feed is behind; try again later";
                 let has_time = context.world.clock().now() + BACKLOG_PAUSE < deadline;
-                has_time.then_some(ControlFlow::Continue(None)).ok_or(Error::not_applied(ErrorCode::Overloaded, reason))
+                has_time
+                    .then_some(ControlFlow::Continue(None))
+                    .ok_or(Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog))
             }
             Ended::Covered(current, intent) => {
                 probe("transaction: a read meets an intent");
@@ -143,7 +146,7 @@ async fn phase_of(context: &NodeContext, request: AwaitTransaction, deadline: In
     tokio::select! {
         biased;
         // Whatever became of the record, the request itself has not been applied.
-        phase = finding => phase.map_err(|error: Error| Error::not_applied(error.code, error.message)),
+        phase = finding => phase.map_err(|error: Error| Error::not_applied(error.code, error.message).with_cause(error.cause)),
         () = clock.sleep_until(deadline) => Err(out_of_time()),
     }
 }
