@@ -8,6 +8,6 @@ campaign: storm fuzz swarm
 edits:
   - item: Comparison::strike_off
     replace: |-
-      self.pass.obstacle = super::refusal_by(other, &reason);
+      self.pass.obstacle = refusal_by(other, &reason);
     with: |-
       let _ = reason;

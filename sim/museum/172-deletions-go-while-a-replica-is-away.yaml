@@ -9,11 +9,11 @@ campaign: storm fuzz scenarios/tombstone-gc-waits-for-replica.yaml
 edits:
   - item: Coordinator::settle
     replace: |-
-      if !comparison.silent.is_empty() || self.replica.settle(&step).await.is_err() {
+      if !comparison.silent.is_empty() || self.replica().settle(&step).await.is_err() {
           return false;
       }
     with: |-
-      if self.replica.settle(&step).await.is_err() {
+      if self.replica().settle(&step).await.is_err() {
           return false;
       }
   - item: AntiEntropy::make_equal

@@ -52,7 +52,7 @@ fn everything(metadata: &mut Metadata, index: u64, log: Vec<LogEntry>) -> Write 
 /// Reopens a small store after `most` steps of a multi-step write.
 async fn interrupted(most: usize) -> (usize, Found) {
     let folder = tempfile::tempdir().unwrap();
-    let (mut store, _) = Store::open(RealWorld::new(), folder.path()).await.unwrap();
+    let (mut store, _) = Store::open(AnyWorld::new(RealWorld::new()), folder.path()).await.unwrap();
     let first = everything(&mut metadata(1), 2, entries(3..6, 10));
     store.write(first).await.unwrap();
     let mut large = metadata(200);
@@ -61,7 +61,7 @@ async fn interrupted(most: usize) -> (usize, Found) {
     steps.write(store.db.clone(), Default::default(), Default::default()).await.unwrap();
     store.close().await.unwrap();
     drop(store);
-    let (store, found) = Store::open(RealWorld::new(), folder.path()).await.unwrap();
+    let (store, found) = Store::open(AnyWorld::new(RealWorld::new()), folder.path()).await.unwrap();
     store.close().await.unwrap();
     (count, found)
 }

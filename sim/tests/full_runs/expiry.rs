@@ -1,6 +1,5 @@
 //! Tombstone GC frees the space of expired values, and their index entries, although nothing reads them.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 

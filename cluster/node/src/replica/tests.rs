@@ -2,16 +2,23 @@
 //! The tests that use it are beside the code that they test.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use engine::world::real::RealWorld;
 
 use super::*;
 use crate::versioning::{Agreed, Row};
+use crate::world::ClientId;
+use crate::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
 
-pub(super) async fn replica(folder: &Path) -> Replica<RealWorld> {
-    let (world, offset) = (RealWorld::new(), Duration::from_secs(1));
-    let (db, _) = Db::open(world.clone(), folder, engine::Options::default()).await.unwrap();
+pub(super) async fn replica(folder: &Path) -> Replica {
+    let real = RealWorld::new();
+    let settings = TcpSettings::new(0, real.rng("reconnect"));
+    let network = TcpNetwork::client_guarded(ClientId(1), BTreeMap::new(), settings, None);
+    let world = AnyClusterWorld::new(RealClusterWorld::new(real, network));
+    let offset = Duration::from_secs(1);
+    let (db, _) = Db::open(AnyWorld::new(world.clone()), folder, engine::Options::default()).await.unwrap();
     let placement = Arc::new(Placement::new(1, &[NodeId(1)], 1, 1).unwrap());
     let state = (Epochs::new(1, 1), GcWatermarks::default(), NodeTime::load(&world, &db, offset).await);
     Replica::new(world, db, (NodeId(1), 0), placement, state, (offset, true), Arc::default())
