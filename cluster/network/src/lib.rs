@@ -1,34 +1,14 @@
 //! The production I/O implementation of a cluster process: the engine's real world plus framed TCP.
 //!
-//! ```text
-//!   network.rs     TcpNetwork: addresses, routing of sends, statistics
-//!   link.rs        outbound link: queue, dialling, backoff              listener.rs   inbound connections
-//!   connection.rs  one established connection, both directions          inbox.rs      hands frames to the node
-//!   queue.rs       bounded send queue              handshake.rs, frame.rs   the wire format
-//!   proxy.rs       fault-injecting proxies for local clusters
-//!   close_reason.rs  why a connection closes
-//!   guard.rs       where TLS plugs in              unauthenticated.rs   bounds before authentication
-//! ```
+//! The modules are `tcp`, the transport, and [`contract`], which checks the guarantees of any network.
 //!
-//! Only this module uses sockets and tokio's timers. Sends drop frames instead of blocking, which the protocols must tolerate
+//! Of the node, only this package uses sockets and tokio's timers. Sends drop frames instead of blocking, which the protocols must tolerate
 //! anyway: `rpc` retries.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module implements the real network")]
 
-mod close_reason;
-mod compat;
-mod connection;
 pub mod contract;
-mod frame;
-mod guard;
-mod handshake;
-mod inbox;
-mod link;
-mod listener;
-mod network;
-mod proxy;
-mod queue;
-mod unauthenticated;
+mod tcp;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,14 +16,7 @@ use std::sync::Arc;
 use stormglass_real_world::{RealClock, RealDisk, RealTasks, RealWorld};
 use stormglass_world::{AnyClusterWorld, AnyWorld, Buggify, ClientId, ClusterWorld, NodeId, Rng, World};
 
-pub use close_reason::{Ending, EventHook, NetworkEvent};
-pub use guard::{Channel, Duplex, Guard, Handshake, Pending};
-pub use handshake::PROTOCOL_VERSION;
-pub use link::LinkStatistics;
-pub use network::{NetworkStatistics, TcpNetwork, TcpSettings, cluster_hash};
-pub use proxy::{Link, Proxy};
-pub use queue::{QueueLimits, QueueStatistics};
-pub use unauthenticated::{AuthenticationSlot, MeteredStream, Unauthenticated};
+pub use self::tcp::*;
 
 /// The world of a production node, or of a client of one.
 #[derive(Clone)]
@@ -115,6 +88,3 @@ impl ClusterWorld for RealClusterWorld {
         AnyClusterWorld::wrap(self)
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -26,8 +26,8 @@ use rustix::fs::{FlockOperation, OFlags};
 use rustix::process::{Resource, getrlimit};
 use tokio::runtime::Handle;
 
-use super::blocking::may_block;
 use super::file::RealFile;
+use super::io_thread::on_io_thread;
 use stormglass_world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, Space};
 
 /// How much of a file is overwritten at a time.
@@ -76,25 +76,6 @@ fn overwrite(path: &Path) -> io::Result<()> {
     }
     // A file system that finds no space may report that only now.
     file.sync_data()
-}
-
-/// Runs `call` on an I/O thread, to completion even if this future is dropped. Where blocking delays no other task, the call
-/// runs inline and saves two context switches.
-pub(super) async fn on_io_thread<T, F>(threads: &Handle, call: F) -> io::Result<T>
-where
-    T: Send + 'static,
-    F: FnOnce() -> io::Result<T> + Send + 'static,
-{
-    if may_block() {
-        return call();
-    }
-    match threads.spawn_blocking(call).await {
-        Ok(result) => result,
-        Err(end) => match end.try_into_panic() {
-            Ok(panic) => std::panic::resume_unwind(panic),
-            Err(_) => Err(io::Error::other("the process is shutting down")),
-        },
-    }
 }
 
 impl Disk for RealDisk {

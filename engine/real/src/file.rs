@@ -28,7 +28,7 @@ use bytes::Bytes;
 use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 
-use super::disk::on_io_thread;
+use super::io_thread::on_io_thread;
 use super::tasks::background;
 use stormglass_world::{Access, DiskError, DiskErrorKind, File};
 

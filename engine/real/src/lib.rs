@@ -1,4 +1,4 @@
-//! The production `World`: tokio, the file system, and the operating system's clocks and entropy.
+//! The production `World`: tokio, the file system, and the operating system's clocks and entropy. The modules:
 //!
 //! ```text
 //!   RealClock   std's monotonic clock, the system's wall clock, tokio's timer      clock.rs
@@ -23,6 +23,7 @@ mod blocking;
 mod clock;
 mod disk;
 mod file;
+mod io_thread;
 mod tasks;
 
 use std::sync::OnceLock;

@@ -3,7 +3,7 @@
 
 use stormglass_protocol::outcome::{Error, ErrorCode};
 
-use crate::close_reason::Ending;
+use super::close_reason::Ending;
 
 impl Ending {
     /// A failure of TLS or of authentication.
