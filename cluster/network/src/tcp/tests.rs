@@ -11,7 +11,8 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::{ClientId, Network, NodeId, Peer};
+use stormglass_real_world::RealWorld;
+use stormglass_world::{ClientId, Network, NodeId, Peer, Rng, World};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;

@@ -151,6 +151,9 @@ impl<W: ClusterWorld> Node<W> {
     }
 }
 
+/// The number of entries that were checked, and the faults among them.
+type IndexCheck = (usize, Vec<String>);
+
 impl Parts {
     fn local<'a>(&'a self, keyspace: &'a str, key: &'a [u8]) -> BoxFuture<'a, Result<Option<ReadRow>, String>> {
         Box::pin(async move {
@@ -159,7 +162,7 @@ impl Parts {
         })
     }
 
-    fn check_indexes<'a>(&'a self, keyspace: &'a str) -> BoxFuture<'a, Result<Option<(usize, Vec<String>)>, String>> {
+    fn check_indexes<'a>(&'a self, keyspace: &'a str) -> BoxFuture<'a, Result<Option<IndexCheck>, String>> {
         Box::pin(async move {
             let coordinator = self.context.coordinator_of_name(keyspace).map_err(|failure| failure.message)?;
             coordinator.replica().check_indexes().await.map_err(|refusal| refusal.reason)

@@ -6,7 +6,7 @@
 
 use engine::Db;
 use serde::{Deserialize, Serialize};
-use stormglass_world::{AnyWorld, World};
+use stormglass_world::AnyWorld;
 
 use crate::replica::{store_system_record, system_key};
 
