@@ -56,7 +56,7 @@ async fn every_type_of_request_is_counted() {
     let metrics = secured.curl_with(&token, "/metrics").1;
     let counted = metrics.lines().filter_map(|line| line.strip_prefix("stormglass_requests_total{operation=\""));
     let counted = BTreeSet::from_iter(counted.map(|rest| rest.split('"').next().unwrap().replace('_', "")));
-    let types = TABLE.split_once("codec::table! {").unwrap().1.lines().filter_map(|line| line.trim().split_once(": "));
+    let types = TABLE.split_once("table::table! {").unwrap().1.lines().filter_map(|line| line.trim().split_once(": "));
     let between_nodes = ["ExchangeMarks", "AwaitTransaction", "BackupHold"];
     let types = Vec::from_iter(types.map(|(name, _)| name).filter(|name| !between_nodes.contains(name)));
     assert!(types.len() > 20, "{types:?}");
