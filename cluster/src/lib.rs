@@ -7,7 +7,8 @@
 //!   bench      stormglass-bench      its commands that generate load
 //!   commands   stormglass-commands   its other commands
 //!   server     stormglass-server     the HTTP API, the dashboard and Prometheus metrics
-//!   node       stormglass-node       the node and its client; the simulator runs this package
+//!   node       stormglass-node       the node; the simulator runs this package
+//!   client     stormglass-client     the client, with the packages of the protocol below it
 //! ```
 //!
 //! Start with [`client::Client`] and [`node::Node`]. The documentation of [`stormglass_node`] follows the path of one write.

@@ -1,6 +1,6 @@
 title: a deleted value returns because tombstones were purged before every replica had them
 origin: >-
-  this design: tombstones are purged once every replica has confirmed that it is in sync (cluster/node/src/workers/anti_entropy.rs)
+  this design: tombstones are purged once every replica has confirmed that it is in sync (cluster/node/src/repair/anti_entropy.rs)
 mechanism: >-
   Purging requires only that every replica responded. A replica that rejected a page, or cannot read its rows, has
   responded but is not in sync.

@@ -1,4 +1,4 @@
-//! The requests that a Stormglass node serves, with their replies and encodings. It is not a stable API.
+//! The requests that a Stormglass node serves, with their replies and encodings. It is not a stable API. The modules:
 //!
 //! ```text
 //!   agreement     which encoding a client uses with a node        describe   names the request in a frame

@@ -9,7 +9,7 @@
 //!
 //! The rows are committed last in both backup and restore, so a crash leaves either both parts or nothing valid. The metadata is needed
 //! to interpret the rows, whose keys are prefixed with keyspace numbers. A restored directory is marked so that its node starts with its
-//! old cluster identity and a new disk id (`metadata/member/restored.rs`).
+//! old cluster identity and a new disk id (`group/src/member/restored.rs`).
 //!
 //! Backups made by earlier versions contain only rows. They can still be listed and restored.
 //!

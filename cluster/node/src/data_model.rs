@@ -101,7 +101,7 @@ pub(crate) trait DataModel: Any + Send + Sync {
         false
     }
 
-    /// Whether it is a keyspace of `metadata/internal.rs`.
+    /// Whether it is a keyspace of `metadata/src/machine/internal.rs`.
     fn is_internal(&self) -> bool {
         false
     }

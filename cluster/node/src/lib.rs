@@ -1,19 +1,18 @@
-//! A node of a Dynamo-style replicated cluster and its client, generic over the I/O abstraction (the world).
+//! A node of a Dynamo-style replicated cluster, in any world (the I/O abstraction). It re-exports the packages below it under their
+//! released paths.
 //!
 //! Modules, from the outside in. Each depends only on those in its own row or below:
 //!
 //! ```text
-//!   entry points   client, node (wiring), embedded (the engine without a cluster), restore
-//!   requests       service (admission, handlers, replies), api (typed requests)
+//!   entry points   client (the released one), node (wiring), embedded (the engine without a cluster), restore
+//!   requests       service (admission, handlers, replies)
 //!   data models    kinds (documents, wide columns, tables)
-//!   background     workers (streaming, anti-entropy, hinted handoff, failure detection, scrubbing)
+//!   background     workers (streaming, failure detection, scrubbing)
+//!   features       backup, feed, healing, hints, repair: each with its rules, and its worker or handler
 //!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
-//!                  coordinator (quorums), replica (local rows), data_model (the trait that kinds implement)
-//!   algorithms     register (CASPaxos), repair (Merkle trees), hints, transfer (streaming plans), healing, swim,
-//!                  witness (rollback detection), transaction (records), feed (shards and cursors)
-//!   metadata       metadata (members, placement, keyspaces), raft (a pure state machine)
-//!   foundations    protocol (messages, errors, features, ring, replica sets), model (versions, documents, cells),
-//!                  access (grants), telemetry, world (the network), config
+//!                  coordinator (quorums), replica (local rows), data_model and worker (the traits of kinds and jobs)
+//!   algorithms     register (CASPaxos), transfer (streaming plans), swim, witness (rollback detection)
+//!   foundations    telemetry, config, documents (schemas)
 //! ```
 //!
 //! The path of one write: `client` → `node` (drops duplicates) → `service` admits and validates it → `coordinator` timestamps it and sends
@@ -23,7 +22,7 @@
 //! The path of one read: the same route to R replicas, hedged to the others → the newest of R responses → written back until
 //! max(majority, N - R + 1) replicas hold it → the reply → read repair of other replicas that responded with a stale version.
 //!
-//! Only `world/real` uses real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
+//! Only `world::real` uses real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
 
 #![warn(missing_docs, unreachable_pub)]
 

@@ -1,5 +1,5 @@
 //! Detects a leader that was elected with the vote of a rolled-back disk, and lacks entries that this member has applied.
-//! Also maintains the hashes with which the rest of the node checks its peers (`protocol/rpc/lineage.rs`).
+//! Also maintains the hashes with which the rest of the node checks its peers (`rpc::Lineage`).
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! The data model of the internal keyspaces (`metadata/internal.rs`).
-//! Their keys are described in `model/internal_keys.rs`.
+//! The data model of the internal keyspaces (`metadata/src/machine/internal.rs`).
+//! Their keys are described in `model/src/internal_keys.rs`.
 
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   existing static data   every node derives the same bootstrap state from its file, so a majority is enough
-//!   new nodes              the first listed node bootstraps once all are up (`metadata/member/bootstrap.rs`)
+//!   new nodes              the first listed node bootstraps once all are up (`group/src/member/bootstrap.rs`)
 //! ```
 //!
 //! Files for the same cluster may list different addresses, as when a machine calls itself `localhost`. So a cluster of the first kind

@@ -202,7 +202,7 @@ impl Source {
     }
 }
 
-/// The applied index and state of a metadata store (`metadata/store.rs`); `None` if it is empty or was in the middle of a large write.
+/// The applied index and state of a metadata store (`group/src/store.rs`); `None` if it is empty or was in the middle of a large write.
 async fn applied_state(db: &Db<AnyWorld>) -> Result<Option<(u64, Metadata)>, RestoreError> {
     const STATE: &[u8] = b"state/";
     let applied = db.get(b"applied").await?.and_then(|entry| entry.value.first_chunk::<8>().copied());

@@ -1,5 +1,5 @@
 //! The work that remains after replying to a client: read repair of replicas that responded late, and hints for those that missed a write.
-//! `workers/hinted_handoff.rs` stores and replays the hints.
+//! `hints/handoff.rs` stores and replays the hints.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
 //! The payloads of messages between processes: protobuf by derive, so that fields can be added without breaking older nodes.
-//! `protocol/message` puts them into frames. [`encode`] and [`decode`] do that with the released [`Body`].
+//! `message` puts them into frames. [`encode`] and [`decode`] do that with the released [`Body`].
 
 mod cells;
 #[doc(hidden)]

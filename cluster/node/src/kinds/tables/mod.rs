@@ -1,4 +1,4 @@
-//! Tables: items that are partitioned by their partition key and ordered by their sort key (`model/tables.rs`).
+//! Tables: items that are partitioned by their partition key and ordered by their sort key (`model/src/tables.rs`).
 //!
 //! A table is linearizable, except that a read at the level `one` may be stale (`stale.rs`).
 

@@ -1,6 +1,6 @@
 //! Wide-column keyspaces: each cell is a key, the cells of a row share a partition, and one tombstone can delete a row or a column.
 //!
-//! `read.rs` and `merge.rs` coordinate reads of many cells, and `reclaim.rs` removes expired ones. The key format is in `model/cells`.
+//! `read.rs` and `merge.rs` coordinate reads of many cells, and `reclaim.rs` removes expired ones. The key format is in `model/src/cells`.
 
 mod merge;
 mod read;
