@@ -202,7 +202,8 @@ mod tests {
     #[test]
     fn a_guess_from_the_file_is_dropped_unless_the_member_responds_there() {
         for (responds, detour) in [(false, None), (true, Some("file:3"))] {
-            let (mut routes, now) = (Routes::default(), Instant::from_micros(0));
+            let mut routes = Routes::default();
+            let now = Instant::from_micros(0);
             for now in [now, now + CHALLENGE] {
                 routes.offer(N3, ("file:3", Source::File), "h:3", now);
                 routes.tick(now);
@@ -216,7 +217,8 @@ mod tests {
 
     #[test]
     fn an_announcement_replaces_an_outdated_file() {
-        let (mut routes, start) = (Routes::default(), Instant::from_micros(0));
+        let mut routes = Routes::default();
+        let start = Instant::from_micros(0);
         routes.offer(N3, ("file:3", Source::File), "h:3", start);
         run(&mut routes, 0..4, None);
         routes.offer(N3, ("file:3", Source::File), "h:3", start);

@@ -159,7 +159,8 @@ impl ChangeCursor {
     /// Finds the segment that contains the next change: the last one that starts at or before it. Returns the error of an unreadable
     /// segment that ended the search, which is harmless if that segment is still being created.
     async fn find(&mut self) -> Result<Option<Error>, Error> {
-        let (disk, directory) = (self.core.world.disk(), &self.core.directory);
+        let disk = self.core.world.disk();
+        let directory = &self.core.directory;
         let oldest_kept = self.core.counters.oldest_segment.load(Ordering::Relaxed);
         let entries = disk.list(directory).await?;
         let numbers = entries.iter().filter_map(|entry| wal::segment_number(&entry.name));
@@ -236,7 +237,8 @@ impl ChangeCursor {
                     }
                 }
                 Step::Unreadable(fault) => {
-                    let (file, offset) = (self.core.directory.join(wal::segment_name(*number)), *position);
+                    let file = self.core.directory.join(wal::segment_name(*number));
+                    let offset = *position;
                     return Err(Error::Corrupt { file, offset, length: 0, fault, advice: wal::ADVICE });
                 }
             }

@@ -153,7 +153,8 @@ async fn begin_all(core: &Arc<Core>) {
         match next(core) {
             Some((number, job)) => {
                 // Count the job as running before its task starts, so that `close` waits for it.
-                let (working, shared) = (core.working(), Arc::clone(core));
+                let working = core.working();
+                let shared = Arc::clone(core);
                 core.world.tasks().spawn_background("compact", async move {
                     let _working = working;
                     watched(&shared, "compact", run_job(&shared, number, job)).await;

@@ -187,7 +187,8 @@ pub(super) async fn remove_segments(core: &Core, first_needed: u32) {
     let Ok(entries) = core.world.disk().list(&core.directory).await else { return };
     let segments = || entries.iter().filter_map(|entry| Some((wal::segment_number(&entry.name)?, entry)));
     let obsolete: Vec<_> = segments().filter(|(number, _)| *number < first_needed).collect();
-    let (mut kept_bytes, mut kept) = (0, 0);
+    let mut kept_bytes = 0;
+    let mut kept = 0;
     for (_, entry) in obsolete.iter().rev() {
         kept_bytes += entry.length_bytes;
         if kept_bytes > core.options.change_retention_bytes {
@@ -198,7 +199,8 @@ pub(super) async fn remove_segments(core: &Core, first_needed: u32) {
     let (gone, kept) = obsolete.split_at(obsolete.len() - kept);
     let oldest_kept = kept.first().map_or(first_needed, |(number, _)| *number);
     let disk = core.world.disk();
-    let (mut removed, mut removed_bytes) = (0, 0);
+    let mut removed = 0;
+    let mut removed_bytes = 0;
     for (index, (_, entry)) in gone.iter().enumerate() {
         // Remove oldest first and sync in between. A gap could be mistaken for the end of the WAL if the last manifest edit and the
         // start of the segment after the gap were both damaged.

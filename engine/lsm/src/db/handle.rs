@@ -105,7 +105,8 @@ impl Handle {
         Box::pin(async move {
             self.core.check_open()?;
             // Run in a separate task: the caller may be cancelled, and a cancelled append makes the manifest reject further edits.
-            let (core, name) = (Arc::clone(&self.core), name.to_string());
+            let core = Arc::clone(&self.core);
+            let name = name.to_string();
             let making = self.core.world.tasks().spawn("keyspace", async move { core.keyspace(&name).await });
             let keyspace = making.join().await.unwrap_or(Err(Error::CommitLost))?;
             Ok(Self { keyspace, ..self.clone() })

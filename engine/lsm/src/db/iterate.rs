@@ -118,7 +118,8 @@ impl Iteration {
         let mut merged = MergeCursor::new(sources);
         for source in merged.sources_mut() {
             source.skip_gaps(|table, gap| {
-                let (start, end) = ((&gap.start).max(&plan.start), (&gap.end).min(&plan.end));
+                let start = (&gap.start).max(&plan.start);
+                let end = (&gap.end).min(&plan.end);
                 table.max_sequence <= plan.at && fragments.hides(start, end, table.max_sequence)
             });
         }

@@ -315,7 +315,8 @@ pub(crate) fn is_nameless(state: &VersionState, key: &[u8]) -> bool {
 /// The corruption error for a torn manifest tail, for use when other evidence shows that the tail had been synced.
 pub(crate) fn relied_on(directory: &Path, content: &ManifestContent) -> Option<Error> {
     let (offset, fault) = content.torn.clone()?;
-    let (file, length) = (directory.join(version::manifest_name(content.number)), content.length - offset);
+    let file = directory.join(version::manifest_name(content.number));
+    let length = content.length - offset;
     let advice = "other files depend on the edit at this offset, so it had been synced; restore the directory from \
                   a backup, or rebuild a new one from the other replicas";
     Some(Error::Corrupt { file, offset, length, fault, advice })
@@ -331,7 +332,8 @@ pub(crate) fn blame(directory: &Path, content: &Option<ManifestContent>, error: 
 /// A directory without `CURRENT` is either new or in format 1, which has a WAL and no tables.
 fn state_without_manifest(directory: &Path, entries: &Directory) -> Result<VersionState, Error> {
     if entries.iter().any(|entry| table_number(&entry.name).is_some()) {
-        let (file, fault) = (directory.join(CURRENT), Fault::FileMissing);
+        let file = directory.join(CURRENT);
+        let fault = Fault::FileMissing;
         let advice = version::POINTER_ADVICE;
         return Err(Error::Corrupt { file, offset: 0, length: 0, fault, advice });
     }
@@ -393,7 +395,8 @@ async fn begin_manifest(
     let named = entries.iter().filter_map(|entry| version::manifest_number(&entry.name)).max().unwrap_or(0);
     let number = named.max(content.as_ref().map_or(0, |content| content.number)) + 1;
     let rotate_bytes_min = MANIFEST_BYTES_MIN.min(options.memtable_bytes as u64);
-    let (disk, directory) = (world.disk().clone(), directory.to_path_buf());
+    let disk = world.disk().clone();
+    let directory = directory.to_path_buf();
     Ok(ManifestState::begin(disk, directory, number, state, rotate_bytes_min).await?)
 }
 

@@ -194,7 +194,8 @@ pub(super) fn value_of(version: Version, wall: impl FnOnce() -> WallTime) -> Opt
 pub(super) async fn key_state(core: &Core, key: &[u8]) -> Result<KeyState, Error> {
     let (view, published) = core.read_view();
     let view = Arc::clone(&view);
-    let (lookup, mut cost) = (Lookup { needs_value: false, ..Lookup::new(key, published) }, ReadCost::default());
+    let lookup = Lookup { needs_value: false, ..Lookup::new(key, published) };
+    let mut cost = ReadCost::default();
     let found = match core.world.buggify().fires("a precondition does not try to read without waiting") {
         true => newest_waiting(&view, lookup, &mut cost).await?,
         false => newest(&view, lookup, &mut cost).await?,

@@ -117,7 +117,8 @@ mod tests {
 
     #[test]
     fn it_stays_within_its_bytes_and_says_so() {
-        let (mut recent, key) = (Recent::new(Sequence(0)), [7; 1000]);
+        let mut recent = Recent::new(Sequence(0));
+        let key = [7; 1000];
         (1..=2_000).for_each(|sequence| recent.note(Sequence(sequence), &OperationRef::Delete { key: &key }));
         assert!(recent.bytes <= BYTES_MAX.usual() && recent.from > Sequence(0));
         assert_eq!(recent.change(&[0], &[9], Sequence(0)), None);

@@ -109,7 +109,8 @@ impl ReclaimerState {
             let view = core.view.load_full();
             let deleted = Arc::new(view.deleted_ranges(horizon));
             self.measured.tables.retain(|number, _| view.shape.table(*number).is_some());
-            let (mut chosen, mut result) = (Vec::new(), Ok(()));
+            let mut chosen = Vec::new();
+            let mut result = Ok(());
             let tables: Vec<_> = view.tables().collect();
             for table in tables {
                 match self.is_due(table, &deleted, horizon).await {
@@ -163,7 +164,8 @@ impl ReclaimerState {
     }
 
     async fn is_due(&mut self, open: &Open, deleted: &Fragments, horizon: Sequence) -> Result<bool, Error> {
-        let (facts, gaps) = (&open.facts, open.table.quarantine().gaps());
+        let facts = &open.facts;
+        let gaps = open.table.quarantine().gaps();
         if !gaps.is_empty() {
             let is_hidden = gaps.iter().all(|gap| deleted.hides(&gap.start, &gap.end, facts.max_sequence));
             return Ok(is_hidden && facts.max_sequence <= horizon);
@@ -200,7 +202,8 @@ async fn frees_enough(
     if total_bytes < FREED_BYTES_MIN.get() {
         return Ok(false);
     }
-    let (wanted, mut freed) = (FREED_BYTES_MIN.get().max(total_bytes / AMPLIFICATION_MAX), 0);
+    let wanted = FREED_BYTES_MIN.get().max(total_bytes / AMPLIFICATION_MAX);
+    let mut freed = 0;
     for tombstone in tombstones {
         cursor.seek(Seek::AtOrBehind(&tombstone.start));
         while freed < wanted {
@@ -222,9 +225,11 @@ async fn frees_enough(
 
 /// Runs in a task of its own: the caller may stop waiting, but a manifest append must not be cancelled.
 async fn spawn_job(core: &Arc<Core>, table: u64, deleted: Arc<Fragments>) -> Result<(), Error> {
-    let (working, shared) = (core.working(), Arc::clone(core));
+    let working = core.working();
+    let shared = Arc::clone(core);
     let task = core.world.tasks().spawn_background("reclaim", async move {
-        let (_working, mut result) = (working, Err(Error::CommitLost));
+        let _working = working;
+        let mut result = Err(Error::CommitLost);
         watched(&shared, "reclaim", async { result = run_job(&shared, table, &deleted).await }).await;
         result
     });

@@ -44,7 +44,8 @@ pub(super) fn take(requests: &mut VecDeque<Request>, group_bytes_max: usize) -> 
     if !matches!(requests.front()?, Request::Write(_)) {
         return requests.pop_front().map(Work::Other);
     }
-    let (mut group, mut bytes) = (Vec::with_capacity(1), 0);
+    let mut group = Vec::with_capacity(1);
+    let mut bytes = 0;
     while bytes < group_bytes_max {
         match requests.pop_front() {
             Some(Request::Write(request)) => {

@@ -123,7 +123,8 @@ impl Handle {
         let (view, published) = self.core.read_view();
         let (first, last) = self.keyspace.range(&all_keys());
         let for_user = |Range { start, end }: Range<Bytes>| (user_key(&start), (end < last).then(|| user_key(&end)));
-        let (mut blocks, mut deleted) = (Vec::new(), None);
+        let mut blocks = Vec::new();
+        let mut deleted = None;
         for open in view.tables() {
             for gap in open.table.quarantine().gaps() {
                 let deleted = deleted.get_or_insert_with(|| view.deleted_ranges(published));

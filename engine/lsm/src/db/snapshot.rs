@@ -158,7 +158,9 @@ mod tests {
     #[test]
     fn a_sequence_is_kept_while_any_snapshot_reads_at_it() {
         let registry = Arc::new(Registry::new(None));
-        let (one, other, newer) = (take(&registry, 5, 1), take(&registry, 5, 2), take(&registry, 9, 3));
+        let one = take(&registry, 5, 1);
+        let other = take(&registry, 5, 2);
+        let newer = take(&registry, 9, 3);
         let sequences = || registry.horizon(Instant::from_micros(0)).sequences;
         assert_eq!(sequences(), [Sequence(5), Sequence(9)]);
         drop(one);

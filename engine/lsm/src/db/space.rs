@@ -150,7 +150,8 @@ async fn fill_reserve(core: &Core) -> Result<(), DiskError> {
     if length >= wanted {
         return Ok(());
     }
-    let (disk, path) = (core.world.disk(), core.directory.join(RESERVE));
+    let disk = core.world.disk();
+    let path = core.directory.join(RESERVE);
     let file = match disk.open(&path, Access::Append).await {
         Err(error) if error.kind == DiskErrorKind::NotFound => disk.create(&path).await?,
         opened => opened?,
@@ -182,7 +183,8 @@ async fn fill_reserve(core: &Core) -> Result<(), DiskError> {
 
 /// Incompressible bytes.
 fn noise(seed: u64, length: u64) -> Bytes {
-    let (mut rng, mut noise) = (Rng::from_seed(seed), BytesMut::new());
+    let mut rng = Rng::from_seed(seed);
+    let mut noise = BytesMut::new();
     while (noise.len() as u64) < length {
         noise.put_u64_le(rng.next_u64());
     }

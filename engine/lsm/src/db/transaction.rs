@@ -128,7 +128,9 @@ impl<W: World> Transaction<W> {
 impl TransactionState {
     fn begin(db: Handle, isolation: Isolation) -> Self {
         let snapshot = db.snapshot();
-        let (writes, keys_read, ranges_read) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        let writes = BTreeMap::new();
+        let keys_read = BTreeSet::new();
+        let ranges_read = Vec::new();
         Self { db, snapshot, isolation, writes, keys_read, ranges_read }
     }
 

@@ -83,7 +83,8 @@ impl<W: World> Db<W> {
 
 impl Handle {
     fn stalled_for(&self) -> Duration {
-        let (watchdog, now) = (&self.core.watchdog, self.now());
+        let watchdog = &self.core.watchdog;
+        let now = self.now();
         watchdog.commit.elapsed(now).max(watchdog.probe.elapsed(now))
     }
 
@@ -110,7 +111,8 @@ impl Handle {
 
 async fn probe(core: &Core) -> Result<(), Error> {
     let _timed = core.watchdog.probe.start(core.world.clock().now());
-    let (disk, path) = (core.world.disk(), core.directory.join(PROBE));
+    let disk = core.world.disk();
+    let path = core.directory.join(PROBE);
     directory::check(disk, &core.directory).await?;
     match disk.remove(&path).await {
         Err(error) if error.kind != DiskErrorKind::NotFound => return Err(error.into()),
@@ -127,7 +129,8 @@ mod tests {
 
     #[test]
     fn only_an_operation_in_progress_counts_as_a_stall() {
-        let (stopwatch, later) = (Stopwatch::default(), Instant::from_micros(7_000_000));
+        let stopwatch = Stopwatch::default();
+        let later = Instant::from_micros(7_000_000);
         let timed = stopwatch.start(Instant::from_micros(0));
         assert_eq!(stopwatch.elapsed(later), Duration::from_secs(7));
         drop(timed);

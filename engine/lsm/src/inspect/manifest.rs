@@ -196,7 +196,8 @@ async fn newest_if_unlinked(disk: &AnyDisk, path: &Path) -> Result<Option<(u32, 
     let Some(newest) = entries.iter().filter_map(|entry| manifest_number(&entry.name)).max() else {
         return Err(Error::Corrupt { file, offset, length, fault, advice: in_dump(ADVICE) });
     };
-    let (what, verdict) = (fault.to_string(), Verdict::Corrupt);
+    let what = fault.to_string();
+    let verdict = Verdict::Corrupt;
     Ok(Some((newest, ManifestLine::Damage { file, offset, length_bytes: length, what, verdict, advice })))
 }
 

@@ -200,7 +200,9 @@ fn dump_table<'a>(
             damages.extend(contradiction(disk, path, number).await?);
         }
         for (offset, length_bytes, part, what) in &damages {
-            let (file, part, what) = (path.to_path_buf(), *part, what.clone());
+            let file = path.to_path_buf();
+            let part = *part;
+            let what = what.clone();
             sink(TableLine::Damage {
                 file,
                 offset: *offset,
@@ -211,7 +213,8 @@ fn dump_table<'a>(
             });
         }
         let Counter { entries, tombstones, old_versions, .. } = counter;
-        let (parts, damages) = (found.layout.len() as u64, damages.len() as u64);
+        let parts = found.layout.len() as u64;
+        let damages = damages.len() as u64;
         Ok(TableSummary { parts, bytes: length_bytes, entries, tombstones, old_versions, damages })
     })
 }
@@ -362,7 +365,8 @@ impl fmt::Display for TableProperties {
             "  blocks      {} of about {} bytes, {}",
             self.data_blocks, self.block_bytes, self.compression
         )?;
-        let (bits, thousandths) = (self.filter_millibits_per_key / 1000, self.filter_millibits_per_key % 1000);
+        let bits = self.filter_millibits_per_key / 1000;
+        let thousandths = self.filter_millibits_per_key % 1000;
         writeln!(formatter, "  filter      {bits}.{thousandths:03} bits per key, {} bytes", self.filter_bytes)?;
         writeln!(formatter, "  set-hash    {}", self.set_hash)?;
         write!(formatter, "  {:<20}{:>8}{:>14}", "part", "count", "bytes")

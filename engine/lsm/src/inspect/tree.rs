@@ -230,7 +230,8 @@ async fn living(disk: &AnyDisk, directory: &Path, shape: &Shape<TableRecord>) ->
     let cache = Arc::new(BlockCache::new(CachePolicy::Lru, 0));
     let settings = CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES };
     let files = OpenFiles::new(disk, None);
-    let (mut sources, mut tombstones) = (Vec::new(), Vec::new());
+    let mut sources = Vec::new();
+    let mut tombstones = Vec::new();
     for (_, run) in shape.newest_first() {
         let mut tables = Vec::new();
         for record in run.iter() {
@@ -244,7 +245,8 @@ async fn living(disk: &AnyDisk, directory: &Path, shape: &Shape<TableRecord>) ->
     }
     let fragments = Fragments::new(tombstones);
     let mut merged = MergeCursor::new(sources);
-    let (mut found, mut last) = (Living::default(), Vec::new());
+    let mut found = Living::default();
+    let mut last = Vec::new();
     merged.seek(Seek::First);
     loop {
         match merged.at() {
@@ -303,7 +305,8 @@ impl fmt::Display for TreeReport {
             writeln!(formatter, "      {keys}")?;
         }
         let Self { table_bytes, log_segments, log_bytes, debt, .. } = self;
-        let (tables, log) = (format_bytes(*table_bytes), format_bytes(*log_bytes));
+        let tables = format_bytes(*table_bytes);
+        let log = format_bytes(*log_bytes);
         writeln!(formatter, "{tables} in tables; log: {log_segments} segments, {log}")?;
         let name = match self.strategy {
             Strategy::Leveled(_) => "leveled",

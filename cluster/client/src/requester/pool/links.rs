@@ -105,7 +105,8 @@ mod tests {
     fn a_silent_node_is_probed_and_then_down_which_ends_its_reads_but_not_its_writes() {
         let mut link = Link::of_seed();
         assert!((0..5).all(|_| !link.check()), "an idle node is left alone");
-        let (mut read, mut written) = (link.begin(1, true, false), link.begin(2, false, false));
+        let mut read = link.begin(1, true, false);
+        let mut written = link.begin(2, false, false);
         assert_eq!([0; 3].map(|_| (link.check(), link.is_up)), [(false, true), (true, true), (true, false)]);
         assert_eq!(read.try_recv(), Err(oneshot::error::TryRecvError::Closed));
         assert_eq!(written.try_recv(), Err(oneshot::error::TryRecvError::Empty));

@@ -202,7 +202,8 @@ async fn give_way() {
 
 impl Committer {
     pub(super) fn new(writer: Writer, memtable: Arc<Memtable>, published: Sequence) -> Self {
-        let (reported, recent) = (writer.counters(), Recent::new(published));
+        let reported = writer.counters();
+        let recent = Recent::new(published);
         Self { writer, memtable, is_sync_due: false, closed: false, reported, recent }
     }
 
@@ -362,7 +363,8 @@ impl Committer {
         }
         let rest = self.writer.rotate_early(next_sequence).await?;
         probe("wal: a segment is synced in the background");
-        let (working, owner) = (core.working(), Arc::clone(core));
+        let working = core.working();
+        let owner = Arc::clone(core);
         core.world.tasks().spawn("seal", async move {
             let _working = working;
             let sealing = async {
@@ -389,7 +391,8 @@ impl Committer {
             .zip(admissions)
             .filter_map(|(request, admission)| match admission {
                 Admission::Admitted(first_sequence) if !request.batch.is_empty() => {
-                    let (count, encoded) = (request.batch.count(), request.batch.encoded());
+                    let count = request.batch.count();
+                    let encoded = request.batch.encoded();
                     Some(Append { first_sequence: *first_sequence, count, encoded })
                 }
                 _ => None,
@@ -424,7 +427,9 @@ impl Committer {
     /// Inserts and publishes logged batches, each with its first sequence. Returns the last sequence.
     fn publish<'b>(&mut self, core: &Core, admitted: impl Iterator<Item = (&'b Batch, Sequence)>) -> Sequence {
         let before = core.published();
-        let (mut published, mut user_bytes, mut committed) = (before, 0, 0);
+        let mut published = before;
+        let mut user_bytes = 0;
+        let mut committed = 0;
         let is_watched = core.range_watchers.load(Ordering::Acquire) > 0;
         for (batch, first_sequence) in admitted {
             committed += u64::from(!batch.is_empty());

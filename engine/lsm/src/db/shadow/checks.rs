@@ -206,11 +206,14 @@ fn compare_recovered(world: AnyWorld, directory: &Path, shadow: Arc<Shadow>) -> 
         let core = open::open_read_only(world, directory, options)
             .await
             .map_err(|error| format!("it does not open: {error}"))?;
-        let (view, at) = (core.view.load_full(), core.published());
+        let view = core.view.load_full();
+        let at = core.published();
         shadow.lock().check_recovered(at)?;
         let generation = shadow.lock().generation;
-        let (start, end) = (Bytes::from_static(&[0]), Bytes::from_static(&[u8::MAX; 3]));
-        let (wall, settings) = (WallTime { micros: 0 }, CursorSettings::default());
+        let start = Bytes::from_static(&[0]);
+        let end = Bytes::from_static(&[u8::MAX; 3]);
+        let wall = WallTime { micros: 0 };
+        let settings = CursorSettings::default();
         let plan = Plan { start, end, direction: Direction::Forward, at, wall, settings };
         let mut check = Shadowed { shadow, generation }.scan(&plan);
         let mut iteration = Iteration::new(&view, plan, None);
