@@ -6,6 +6,7 @@ use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
 use stormglass_client::{Client, ErrorCode, NodeId, Outcome};
+use tokio::task::JoinSet;
 
 use super::{Nodes, refusal};
 use crate::support::{PATIENCE, free_ports};
@@ -126,4 +127,15 @@ async fn a_seed_that_answers_late_is_used() {
     nodes.servers.push(nodes.files.serve(3));
     wait_for_coordinators(&client, 2).await;
     assert!(!coordinators(&client).await.contains(&NodeId(2)));
+}
+
+/// This runtime has one thread, so all requests are made before the first frame leaves.
+#[tokio::test]
+async fn more_concurrent_bytes_than_a_send_queue_holds_are_all_answered() {
+    let nodes = Nodes::start(1);
+    let client = nodes.client().await;
+    let value = vec![7; 1 << 20];
+    let puts: JoinSet<_> = (0..48).map(|number| client.put(format!("k{number}"), &value).into_future()).collect();
+    let failures: Vec<_> = puts.join_all().await.into_iter().filter_map(Result::err).collect();
+    assert!(failures.len() < 48 && failures.iter().all(|error| error.code == ErrorCode::Overloaded), "{failures:?}");
 }

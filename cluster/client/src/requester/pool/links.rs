@@ -4,12 +4,15 @@
 //!   up ─▶ requests wait, and nothing arrives for one check ─▶ probed ─▶ nothing for another ─▶ down ─▶ probed at every check ─▶ up
 //! ```
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use stormglass_api::Agreement;
 use stormglass_protocol::message::EncodedReply;
 use stormglass_protocol::rpc::DUPLICATES_WINDOW;
 use tokio::sync::oneshot;
+
+use super::window::{SMALL_BYTES_MAX, Window};
 
 /// A node that has been down for this many checks is probed only at every that many.
 const SLOW_PROBING: u32 = 10;
@@ -18,8 +21,9 @@ const SLOW_PROBING: u32 = 10;
 #[derive(Debug, Default)]
 pub(super) struct Link {
     in_flight: BTreeMap<u64, InFlight>,
-    /// The large requests among them.
-    large: BTreeSet<u64>,
+    /// The large requests among them, with their sizes.
+    large: BTreeMap<u64, usize>,
+    pub(super) window: Arc<Window>,
     /// Checks since the last frame, not counting those at which nothing was expected.
     silent_checks: u32,
     /// False until a node that was not a seed has answered: its address may be private to the cluster.
@@ -42,25 +46,27 @@ impl Link {
     /// Whether a request with this number may be sent. Small frames overtake large ones, and a node takes a request that is too far
     /// behind for a duplicate.
     pub(super) fn has_space(&self, number: u64) -> bool {
-        self.large.first().is_none_or(|oldest| number - oldest < DUPLICATES_WINDOW)
+        self.large.keys().next().is_none_or(|oldest| number - oldest < DUPLICATES_WINDOW)
     }
 
     pub(super) fn begin(
         &mut self,
         number: u64,
         is_repeatable: bool,
-        is_large: bool,
+        bytes: usize,
     ) -> oneshot::Receiver<(Agreement, EncodedReply)> {
         let (reply, replied) = oneshot::channel();
         self.in_flight.insert(number, InFlight { reply, is_repeatable });
-        self.large.extend(is_large.then_some(number));
+        if bytes > SMALL_BYTES_MAX {
+            self.large.insert(number, bytes);
+        }
         replied
     }
 
     /// The caller no longer waits. Returns whether that may have made space.
     pub(super) fn end(&mut self, number: u64) -> bool {
         self.in_flight.remove(&number);
-        self.large.remove(&number)
+        self.large.remove(&number).is_some()
     }
 
     /// A reply has arrived. Returns where it goes, if anyone still waits.
@@ -105,8 +111,8 @@ mod tests {
     fn a_silent_node_is_probed_and_then_down_which_ends_its_reads_but_not_its_writes() {
         let mut link = Link::of_seed();
         assert!((0..5).all(|_| !link.check()), "an idle node is left alone");
-        let mut read = link.begin(1, true, false);
-        let mut written = link.begin(2, false, false);
+        let mut read = link.begin(1, true, 100);
+        let mut written = link.begin(2, false, 100);
         assert_eq!([0; 3].map(|_| (link.check(), link.is_up)), [(false, true), (true, true), (true, false)]);
         assert_eq!(read.try_recv(), Err(oneshot::error::TryRecvError::Closed));
         assert_eq!(written.try_recv(), Err(oneshot::error::TryRecvError::Empty));
@@ -116,7 +122,7 @@ mod tests {
     #[test]
     fn small_requests_stay_within_the_window_of_an_unanswered_large_one() {
         let mut link = Link::of_seed();
-        let _reply = link.begin(7, false, true);
+        let _reply = link.begin(7, false, 1 << 20);
         assert!(link.has_space(6 + DUPLICATES_WINDOW) && !link.has_space(7 + DUPLICATES_WINDOW));
         assert!(link.end(7) && link.has_space(7 + DUPLICATES_WINDOW));
     }

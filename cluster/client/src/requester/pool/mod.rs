@@ -12,6 +12,7 @@
 mod links;
 mod retries;
 mod routes;
+mod window;
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -44,9 +45,6 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The most nodes that a request is sent to.
 const ATTEMPTS_MAX: usize = 3;
-
-/// No frame up to this size is overtaken by a later one.
-const SMALL_BYTES_MAX: usize = 8 << 10;
 
 /// Connections to the nodes of a cluster. Clones share them.
 ///
@@ -309,13 +307,19 @@ impl Shared {
         may_leave: bool,
         is_read: bool,
     ) -> Option<(Agreement, EncodedReply)> {
-        let is_large = request.encoded_len() > SMALL_BYTES_MAX;
+        let bytes = request.encoded_len();
+        let window = self.links().entry(node).or_default().window.clone();
+        let _reserved = tokio::select! {
+            biased;
+            reserved = window.reserve(bytes) => reserved,
+            () = self.until_down(node), if may_leave => return None,
+        };
         let (_sent, reply) = loop {
             let space = pin!(self.space.notified());
             // Frames must leave in the order of their numbers, so the lock is held.
             if let Some(link) = self.links().get_mut(&node) {
                 if let Some(number) = self.next_number(link) {
-                    let reply = link.begin(number, may_leave && is_read, is_large);
+                    let reply = link.begin(number, may_leave && is_read, bytes);
                     self.send(node, number, request);
                     break (Sent(self, node, number), reply);
                 }
@@ -326,6 +330,17 @@ impl Shared {
             space.await;
         };
         reply.await.ok()
+    }
+
+    /// Returns at the first check that finds the node down.
+    async fn until_down(&self, node: NodeId) {
+        let clock = self.world.clock();
+        loop {
+            clock.sleep_until(clock.now() + CHECK_INTERVAL).await;
+            if self.links().get(&node).is_none_or(|link| !link.is_up) {
+                return;
+            }
+        }
     }
 
     fn next_number(&self, link: &Link) -> Option<u64> {
