@@ -116,6 +116,12 @@ pub trait Network: Clone + Send + Sync + 'static {
     fn send(&self, to: Peer, frame: Bytes);
     /// Like `send`, to the node of this name at `address`, whatever its current address is. A network without addresses drops the frame.
     fn send_at(&self, _node: NodeId, _address: &str, _frame: Bytes) {}
+
+    /// A count that rises while parts of a large frame arrive from `node`. It tells a slow link from a silent node.
+    #[doc(hidden)]
+    fn partial_reads(&self, _node: NodeId) -> u64 {
+        0
+    }
     /// The next frame that arrives. One task at a time receives; dropping the future loses no frame.
     fn recv(&self) -> impl Future<Output = (Peer, Bytes)> + Send;
     /// Passes every frame to `receiver` until the future is dropped; it never completes. It takes the place of `recv`. Frames of

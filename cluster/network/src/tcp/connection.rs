@@ -114,6 +114,11 @@ async fn read_frames(
                 decoder.expect(bytes);
             }
         }
+        if let Peer::Node(node) = peer
+            && decoder.awaits_much().is_some()
+        {
+            inbox.count_partial_read(node);
+        }
         let read = reader.read_buf(decoder.room());
         let read = match &arriving {
             None => read.await,

@@ -12,14 +12,17 @@
 //! Clients and nodes have separate byte budgets, so that requests waiting on other nodes cannot block those nodes' replies. Slow
 //! processing applies backpressure to the sender.
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use stormglass_world::network::Reservation;
-use stormglass_world::{MAX_FRAME_BYTES, Peer};
+use stormglass_world::{MAX_FRAME_BYTES, NodeId, Peer};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
+
+use super::queue::locked;
 
 /// The size up to which a frame is passed to a receiver without a reservation.
 const SMALL_BYTES_MAX: usize = 2 << 10;
@@ -50,6 +53,8 @@ pub(super) struct InboxSender {
     of_clients: Arc<Semaphore>,
     /// Budget for large client frames that are still being received.
     arriving: Arc<Semaphore>,
+    /// The reads that ended within a large frame, by sender.
+    partial_reads: Arc<std::sync::Mutex<BTreeMap<NodeId, u64>>>,
 }
 
 /// The receiving half.
@@ -70,6 +75,7 @@ pub(super) fn inbox(frames_max: usize, bytes_max: usize) -> (InboxSender, Inbox)
             of_nodes: room(),
             of_clients: room(),
             arriving: room(),
+            partial_reads: Arc::default(),
         },
         Inbox { frames: Mutex::new(queued), receiver },
     )
@@ -86,6 +92,14 @@ impl InboxSender {
             Peer::Client(_) => Arc::clone(&self.arriving).acquire_many_owned(bytes as u32).await.ok(),
             Peer::Node(_) => None,
         }
+    }
+
+    pub(super) fn count_partial_read(&self, node: NodeId) {
+        *locked(&self.partial_reads).entry(node).or_default() += 1;
+    }
+
+    pub(super) fn partial_reads(&self, node: NodeId) -> u64 {
+        locked(&self.partial_reads).get(&node).copied().unwrap_or(0)
     }
 
     /// Adds a frame, waiting for space. Drops it if the receiver is gone.
@@ -145,8 +159,6 @@ mod tests {
     use std::future::poll_fn;
     use std::pin::pin;
     use std::task::Poll;
-
-    use stormglass_world::NodeId;
 
     use super::*;
 

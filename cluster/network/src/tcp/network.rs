@@ -342,6 +342,10 @@ impl Network for TcpNetwork {
         }
     }
 
+    fn partial_reads(&self, node: NodeId) -> u64 {
+        self.end.shared.inbox.partial_reads(node)
+    }
+
     fn send_at(&self, node: NodeId, address: &str, frame: Bytes) {
         let shared = &self.end.shared;
         if frame.len() > MAX_FRAME_BYTES {

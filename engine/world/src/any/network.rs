@@ -45,6 +45,10 @@ impl Network for AnyNetwork {
         self.0.send_at(node, address, frame)
     }
 
+    fn partial_reads(&self, node: NodeId) -> u64 {
+        self.0.partial_reads(node)
+    }
+
     #[inline]
     fn recv(&self) -> impl Future<Output = (Peer, Bytes)> + Send {
         self.0.recv()
@@ -68,6 +72,7 @@ trait DynNetwork: Send + Sync {
     fn know(&self, node: NodeId, address: &str);
     fn send(&self, to: Peer, frame: Bytes);
     fn send_at(&self, node: NodeId, address: &str, frame: Bytes);
+    fn partial_reads(&self, node: NodeId) -> u64;
     fn recv(&self) -> BoxFuture<'_, (Peer, Bytes)>;
     fn deliver_to(&self, receiver: Box<dyn Fn(Peer, Bytes) + Send + Sync>) -> BoxFuture<'_, ()>;
     fn deliver_reserved(&self, receiver: Box<dyn Fn(Peer, Bytes, Reservation) + Send + Sync>) -> BoxFuture<'_, ()>;
@@ -88,6 +93,10 @@ impl<N: Network> DynNetwork for N {
 
     fn send_at(&self, node: NodeId, address: &str, frame: Bytes) {
         Network::send_at(self, node, address, frame)
+    }
+
+    fn partial_reads(&self, node: NodeId) -> u64 {
+        Network::partial_reads(self, node)
     }
 
     fn recv(&self) -> BoxFuture<'_, (Peer, Bytes)> {

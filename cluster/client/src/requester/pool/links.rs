@@ -17,6 +17,9 @@ use super::window::{SMALL_BYTES_MAX, Window};
 /// A node that has been down for this many checks is probed only at every that many.
 const SLOW_PROBING: u32 = 10;
 
+/// A probe cannot overtake a frame that is being written. The node gets one more check for this much of its largest request.
+const BYTES_PER_CHECK: usize = 64 << 10;
+
 /// One node.
 #[derive(Debug, Default)]
 pub(super) struct Link {
@@ -26,6 +29,8 @@ pub(super) struct Link {
     pub(super) window: Arc<Window>,
     /// Checks since the last frame, not counting those at which nothing was expected.
     silent_checks: u32,
+    /// As the network counted them at the last check.
+    partial_reads: u64,
     /// False until a node that was not a seed has answered: its address may be private to the cluster.
     pub(super) is_up: bool,
     pub(super) agreement: Agreement,
@@ -87,6 +92,14 @@ impl Link {
         self.in_flight.retain(|_, request| !request.is_repeatable);
     }
 
+    /// A node whose reply is still arriving is not silent.
+    pub(super) fn note_partial_reads(&mut self, count: u64) {
+        if count != self.partial_reads {
+            self.partial_reads = count;
+            self.silent_checks = 0;
+        }
+    }
+
     /// Called at regular intervals. Returns whether to probe the node.
     pub(super) fn check(&mut self) -> bool {
         if self.is_up && self.in_flight.is_empty() && self.silent_checks < 2 {
@@ -94,8 +107,9 @@ impl Link {
             return false;
         }
         self.silent_checks += 1;
+        let upload_checks = self.large.values().max().map_or(0, |bytes| bytes / BYTES_PER_CHECK) as u32;
         // The first check may come right after a request was sent.
-        if self.silent_checks >= 3 {
+        if self.silent_checks >= 3 + upload_checks {
             self.mark_down();
         }
         let is_long_down = self.silent_checks > SLOW_PROBING && !self.silent_checks.is_multiple_of(SLOW_PROBING);
@@ -117,6 +131,21 @@ mod tests {
         assert_eq!(read.try_recv(), Err(oneshot::error::TryRecvError::Closed));
         assert_eq!(written.try_recv(), Err(oneshot::error::TryRecvError::Empty));
         assert!(link.hear(2, Agreement::Typed).is_some() && link.is_up);
+    }
+
+    #[test]
+    fn a_node_is_not_down_while_a_large_frame_is_in_transit() {
+        let mut uploading = Link::of_seed();
+        let _write = uploading.begin(1, true, 10 * BYTES_PER_CHECK);
+        let mut downloading = Link::of_seed();
+        let _read = downloading.begin(1, true, 100);
+        for check in 1..=13 {
+            assert!(uploading.is_up && downloading.is_up, "at check {check}");
+            uploading.check();
+            downloading.note_partial_reads(check.min(11));
+            downloading.check();
+        }
+        assert!(!uploading.is_up && !downloading.is_up);
     }
 
     #[test]

@@ -370,6 +370,7 @@ impl Shared {
     fn check_links(&self) {
         let routes = self.routes.load();
         for (node, link) in self.links().iter_mut() {
+            link.note_partial_reads(self.world.network().partial_reads(*node));
             if (link.is_up || routes.nodes.contains(node))
                 && link.check()
                 && let Some(number) = self.next_number(link)
