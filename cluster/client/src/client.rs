@@ -7,7 +7,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use stormglass_protocol::outcome::{Error, Outcome};
+use stormglass_metadata::Conflict;
+use stormglass_protocol::outcome::{Error, ErrorCode, Outcome};
+use stormglass_protocol::ring::has_partitioner;
 
 use crate::requester::{Pool, Requester, Session};
 
@@ -35,12 +37,19 @@ struct Keyspace {
     name: String,
     session: Option<Session>,
     may_keep_siblings: AtomicBool,
+    /// Whether nodes are known to validate its keys, as they do in every keyspace with a partitioner.
+    validates_keys: AtomicBool,
 }
 
 impl Keyspace {
     fn new(name: &str, has_session: bool) -> Arc<Self> {
         let session = has_session.then(Session::default);
-        Arc::new(Self { name: name.to_string(), session, may_keep_siblings: AtomicBool::new(!name.is_empty()) })
+        Arc::new(Self {
+            name: name.to_string(),
+            session,
+            may_keep_siblings: AtomicBool::new(!name.is_empty()),
+            validates_keys: AtomicBool::new(false),
+        })
     }
 }
 
@@ -78,14 +87,34 @@ impl Client {
         if !self.keyspace.may_keep_siblings.load(Ordering::Relaxed) {
             return Ok(());
         }
-        match self.requester().keeps_siblings(timeout).await {
-            Ok(Some(true)) => {
+        match self.requester().keyspace_settings(timeout).await {
+            Ok(Some(settings)) if settings.conflict == Conflict::Siblings => {
                 let reason = "a delete in a keyspace with siblings needs a causal context; read the key's entry, and pass its context";
                 return Err(Error::invalid_request(reason));
             }
-            Ok(Some(false)) => self.keyspace.may_keep_siblings.store(false, Ordering::Relaxed),
+            Ok(Some(_)) => self.keyspace.may_keep_siblings.store(false, Ordering::Relaxed),
             Err(error) if !error.code.is_caller_error() => return Err(error.with_outcome(Outcome::NotApplied)),
             // The delete itself reports a missing keyspace or grant.
+            Ok(None) | Err(_) => {}
+        }
+        Ok(())
+    }
+
+    /// A cell is written as a key, which a keyspace of plain values would accept.
+    pub(crate) async fn check_write_of_cells(&self, timeout: Duration) -> Result<(), Error> {
+        if self.keyspace.validates_keys.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        let not_wide =
+            || Error::invalid(ErrorCode::UnsupportedOperation, "cells need a keyspace created with `--kind wide`");
+        if self.keyspace.name.is_empty() {
+            return Err(not_wide());
+        }
+        match self.requester().keyspace_settings(timeout).await {
+            Ok(Some(settings)) if !has_partitioner(settings.id) => return Err(not_wide()),
+            Ok(Some(_)) => self.keyspace.validates_keys.store(true, Ordering::Relaxed),
+            Err(error) if !error.code.is_caller_error() => return Err(error.with_outcome(Outcome::NotApplied)),
+            // The write itself reports a missing keyspace or grant.
             Ok(None) | Err(_) => {}
         }
         Ok(())

@@ -57,6 +57,12 @@ async fn cells_cross_pages_newest_first() {
     assert_eq!(timestamps, [5, 4, 3, 2, 1]);
     client.delete_cells(&Deleted::Row("r".into())).await.unwrap();
     assert_eq!(row.await, Ok(Vec::new()));
+
+    nodes.run("keyspace create plain --replication 1");
+    for name in ["", "plain"] {
+        let deleted = client.keyspace(name).delete_cells(&Deleted::Row("r".into())).await;
+        assert_eq!(refusal(deleted), ErrorCode::UnsupportedOperation);
+    }
 }
 
 /// Skips errors and other events. It often stops waiting, which must lose nothing.

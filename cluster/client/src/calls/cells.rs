@@ -68,8 +68,11 @@ pub struct WriteCells {
 impl WriteCells {
     options!(level, timeout);
 
-    fn run(self) -> impl Future<Output = Detailed<Written>> {
-        self.write.run(self.call)
+    async fn run(self) -> Detailed<Written> {
+        if let Err(error) = self.call.client.check_write_of_cells(self.call.timeout).await {
+            return Detailed::new(Err(error), None);
+        }
+        self.write.run(self.call).await
     }
 }
 

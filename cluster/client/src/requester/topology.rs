@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_metadata::command::Request;
-use stormglass_metadata::{Answer, Conflict, Keyspace, Metadata, PLACEMENT_PREFIX, TARGETS};
+use stormglass_metadata::{Answer, Keyspace, Metadata, PLACEMENT_PREFIX, TARGETS};
 use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_world::any::BoxFuture;
 
@@ -16,8 +16,8 @@ const PREFIXES: [&str; 8] =
     ["cluster", "rules", "member/", TARGETS, PLACEMENT_PREFIX, "keyspace/", "balance", "weight/"];
 
 impl Requester {
-    /// Whether this requester's keyspace keeps siblings; `None` if it does not exist.
-    pub(crate) async fn keeps_siblings(&mut self, timeout: Duration) -> Result<Option<bool>, Error> {
+    /// The settings of this requester's keyspace; `None` if it does not exist.
+    pub(crate) async fn keyspace_settings(&mut self, timeout: Duration) -> Result<Option<Keyspace>, Error> {
         let name = format!("keyspace/{}", self.keyspace);
         // The node may not have learned of a new keyspace yet.
         for stale in [true, false] {
@@ -25,8 +25,7 @@ impl Requester {
             if let Answer::Documents { mut documents, .. } = self.administer(read, timeout).await?
                 && let Some(document) = documents.remove(&name)
             {
-                let keyspace = serde_json::from_value::<Keyspace>(document);
-                return Ok(Some(keyspace.is_ok_and(|keyspace| keyspace.conflict == Conflict::Siblings)));
+                return serde_json::from_value(document).map(Some).map_err(|_| malformed());
             }
         }
         Ok(None)
