@@ -228,9 +228,15 @@ pub fn encode_response(response: Response) -> Bytes {
         Response::Done(answer) => Reply::Done(answer),
         Response::Rejected(error) => Reply::Refused(error.code.attach(&error.message)),
         Response::Unknown(why) => Reply::Again(why),
-        Response::NotStarted(error) => Reply::Unable(error.to_reason()),
+        Response::NotStarted(error) => Reply::Unable(reason_with_code(&error)),
         Response::NotLeader { leader } => Reply::AskAnother { leader },
     })
+}
+
+/// A reason leaves out the code that its kind of failure implies, but this reply has no kind.
+fn reason_with_code(error: &Error) -> String {
+    let reason = error.to_reason();
+    if Error::of_reason(&reason).code == error.code { reason } else { error.code.attach(&reason) }
 }
 
 pub fn decode_response(json: &[u8]) -> serde_json::Result<Response> {
@@ -337,6 +343,14 @@ mod tests {
         assert_eq!(decode_response(br#"{"refused":"why [not_found]"}"#).unwrap(), rejected);
         let older = Response::NotStarted(Error::not_applied(ErrorCode::Unavailable, "why"));
         assert_eq!(decode_response(br#"{"unable":"why"}"#).unwrap(), older);
+    }
+
+    #[test]
+    fn a_forwarded_refusal_keeps_its_code() {
+        for code in [ErrorCode::Overloaded, ErrorCode::Unavailable, ErrorCode::NoCluster] {
+            let decoded = decode_response(&encode_response(Response::not_started(code, "why"))).unwrap();
+            assert!(matches!(decoded, Response::NotStarted(error) if error.code == code), "{code}");
+        }
     }
 
     #[test]
