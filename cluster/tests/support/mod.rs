@@ -190,6 +190,17 @@ impl Drop for Server {
 /// Sends a signal by its name to a process of this test.
 pub(crate) fn signal(process: u32, name: &str) {
     assert!(Command::new("kill").args([&format!("-{name}"), &process.to_string()]).status().unwrap().success());
+    if name == "STOP" {
+        // The other threads go on serving until the one that takes the signal is scheduled.
+        wait_until("the process has stopped", || is_stopped(process));
+    }
+}
+
+/// True without `/proc`, where it cannot tell.
+fn is_stopped(process: u32) -> bool {
+    let threads = std::fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten();
+    let mut states = threads.filter_map(|thread| std::fs::read_to_string(thread.path().join("status")).ok());
+    states.all(|status| status.contains("State:\tT"))
 }
 
 /// Polls until `look` returns true; panics with `what` on timeout. Most polls start a process, so a long wait polls less often and
