@@ -96,7 +96,7 @@ impl Builder {
     #[inline(never)]
     fn connect_to(self, addresses: Vec<String>) -> BoxFuture<'static, Result<Client, Error>> {
         Box::pin(async move {
-            let pool = Dialler::new(self.guard, self.connect_timeout).connect(addresses, self.routing).await?;
+            let pool = Dialler::new(self.guard, self.connect_timeout, self.routing).connect(addresses).await?;
             Ok(Client::new(pool, self.timeout, self.has_session))
         })
     }

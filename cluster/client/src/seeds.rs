@@ -26,6 +26,9 @@ use crate::requester::{Pool, Requester, Routing, WeakPool};
 /// The pause before an address that has never answered is tried again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
+/// The pause before a node that is starting is asked for its cluster again.
+const BOOTSTRAP_POLL: Duration = Duration::from_millis(20);
+
 /// One or more addresses of nodes, each `HOST:PORT`. A string may have several, separated by commas.
 pub trait Addresses {
     /// The single addresses.
@@ -77,7 +80,7 @@ impl<A: Addresses + ?Sized> Addresses for &A {
 /// The node that answers at an address.
 struct Identity {
     node: NodeId,
-    /// `None` if it has not joined a cluster, or has no metadata group.
+    /// `None` if it has no metadata group, or if that does not matter.
     cluster: Option<u64>,
 }
 
@@ -89,18 +92,19 @@ type Attempts = JoinSet<(String, Result<Identity, Error>)>;
 pub(crate) struct Dialler {
     guard: Option<Arc<dyn Guard>>,
     timeout: Duration,
+    routing: Routing,
 }
 
 impl Dialler {
-    pub(crate) fn new(guard: Option<Arc<dyn Guard>>, timeout: Duration) -> Self {
+    pub(crate) fn new(guard: Option<Arc<dyn Guard>>, timeout: Duration, routing: Routing) -> Self {
         // The network adds timeouts up, which must not overflow.
-        Self { guard, timeout: timeout.min(Duration::MAX / 4) }
+        Self { guard, timeout: timeout.min(Duration::MAX / 4), routing }
     }
 
-    pub(crate) async fn connect(self, addresses: Vec<String>, routing: Routing) -> Result<Pool, Error> {
+    pub(crate) async fn connect(self, addresses: Vec<String>) -> Result<Pool, Error> {
         check(&addresses)?;
         if let [only] = &addresses[..] {
-            return self.start_pool(only, routing).await;
+            return self.start_pool(only).await;
         }
         let mut attempts = Attempts::new();
         for address in addresses {
@@ -109,11 +113,11 @@ impl Dialler {
         let mut failed = BTreeMap::new();
         while let Some(Ok((address, identity))) = attempts.join_next().await {
             let started = match identity {
-                Ok(identity) => self.start_pool(&address, routing).await.map(|pool| (pool, identity.cluster)),
+                Ok(identity) => self.start_pool(&address).await.map(|pool| (pool, identity.cluster)),
                 Err(error) => Err(error),
             };
             match started {
-                Ok((pool, _)) if routing == Routing::Pinned => return Ok(pool),
+                Ok((pool, _)) if self.routing == Routing::Pinned => return Ok(pool),
                 Ok((pool, cluster)) => {
                     failed.into_keys().for_each(|address| self.attempt(&mut attempts, address, RETRY_PAUSE));
                     tokio::spawn(self.add_seeds(attempts, pool.downgrade(), cluster));
@@ -128,14 +132,11 @@ impl Dialler {
     }
 
     /// Runs until every address has answered, or the pool is dropped.
-    async fn add_seeds(self, mut attempts: Attempts, pool: WeakPool, mut cluster: Option<u64>) {
+    async fn add_seeds(self, mut attempts: Attempts, pool: WeakPool, cluster: Option<u64>) {
         while let Some(Ok((address, identity))) = attempts.join_next().await {
             let Some(pool) = pool.upgrade() else { return };
             match identity {
-                Ok(identity) if cluster.is_none() || identity.cluster == cluster => {
-                    cluster = identity.cluster;
-                    pool.add_seed(identity.node, &address);
-                }
+                Ok(identity) if identity.cluster == cluster => pool.add_seed(identity.node, &address),
                 _ => self.attempt(&mut attempts, address, RETRY_PAUSE),
             }
         }
@@ -150,20 +151,29 @@ impl Dialler {
         });
     }
 
+    /// A node that has no cluster yet could join any, so a routed client waits until it has one.
     async fn identify(&self, address: &str) -> Result<Identity, Error> {
         let (world, node) = self.dial(address, None).await?;
-        let cluster = match Requester::new(world, node).administer(Request::Status, self.timeout).await {
-            Ok(Answer::Status(status)) if status.cluster != 0 => Some(status.cluster),
-            Err(error) if !error.code.is_caller_error() => {
-                return Err(not_connected(address, error.code, &error.message));
+        let mut requester = Requester::new(world, node);
+        let mut time_left = self.timeout;
+        let cluster = loop {
+            match requester.administer(Request::Status, self.timeout).await {
+                Ok(Answer::Status(status)) if status.cluster != 0 => break Some(status.cluster),
+                Ok(Answer::Status(_)) if self.routing != Routing::Pinned => {}
+                Err(error) if !error.code.is_caller_error() => {
+                    return Err(not_connected(address, error.code, &error.message));
+                }
+                _ => break None,
             }
-            _ => None,
+            let no_cluster = || not_connected(address, ErrorCode::NoCluster, "it is not a member of a cluster yet");
+            time_left = time_left.checked_sub(BOOTSTRAP_POLL).ok_or_else(no_cluster)?;
+            tokio::time::sleep(BOOTSTRAP_POLL).await;
         };
         Ok(Identity { node, cluster })
     }
 
     /// The pool learns of every lost connection, and so avoids a dead node before a write is sent to it.
-    async fn start_pool(&self, address: &str, routing: Routing) -> Result<Pool, Error> {
+    async fn start_pool(&self, address: &str) -> Result<Pool, Error> {
         let started = Arc::new(OnceLock::<WeakPool>::new());
         let listener = started.clone();
         let on_event = move |event: &NetworkEvent| {
@@ -174,7 +184,7 @@ impl Dialler {
             }
         };
         let (world, node) = self.dial(address, Some(Arc::new(on_event))).await?;
-        let pool = Pool::new(world, node, &[], routing);
+        let pool = Pool::new(world, node, &[], self.routing);
         started.get_or_init(|| pool.downgrade());
         Ok(pool)
     }

@@ -9,7 +9,7 @@ use stormglass_client::{Client, ErrorCode, NodeId, Outcome};
 use tokio::task::JoinSet;
 
 use super::{Nodes, refusal};
-use crate::support::{PATIENCE, free_ports};
+use crate::support::{ClusterFiles, PATIENCE, free_ports};
 
 async fn coordinators(client: &Client) -> BTreeSet<NodeId> {
     let mut nodes = BTreeSet::new();
@@ -66,6 +66,17 @@ async fn a_seed_of_another_cluster_gets_no_request() {
         other.client().await.put("foreign", "v").await.unwrap();
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+}
+
+#[tokio::test]
+async fn a_seed_without_a_cluster_does_not_start_a_routed_client() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = ClusterFiles::new(folder.path(), 3, "");
+    let _waiting_for_the_others = files.serve(1);
+    let addresses = [files.address(1), files.address(1)];
+    Client::builder().connect_timeout(PATIENCE).pinned().connect(&addresses).await.unwrap();
+    let routed = Client::builder().connect_timeout(Duration::from_millis(200)).connect(&addresses).await;
+    assert_eq!(refusal(routed), ErrorCode::Unavailable);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
