@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use stormglass_api::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
 use stormglass_protocol::outcome::{Error, ErrorCode, FailureKind};
+use stormglass_protocol::rpc::new_origin;
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{Clock, World};
 
@@ -22,7 +23,8 @@ impl Requester {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<MaintenanceReport, Error>> {
         Box::pin(async move {
-            let id = self.world.rng(&format!("maintenance {}", self.last_request)).next_u64();
+            // Clients share their world and its random streams, and a node answers a known id with the earlier report.
+            let id = new_origin(&self.world).wrapping_add(self.last_request << 2 | task as u64);
             loop {
                 match self.execute(MaintenanceRequest { maintenance: task, id }, timeout).await.result {
                     Ok(MaintenanceReply::Working) => {

@@ -88,7 +88,8 @@ async fn back_up(
 ) -> Result<ClusterBackup, Error> {
     let first = clients.values().next().ok_or_else(|| Error::invalid_request("no nodes to back up"))?;
     let world = first.world().clone();
-    let mut ids = world.rng(&format!("backup after request {}", first.last_request()));
+    let mut ids =
+        world.rng(&format!("backup {} after request {}", crate::rpc::new_origin(&world), first.last_request()));
     let mut parts = Vec::new();
     for (node, client) in clients {
         let part = Part::identify(cluster, node, client, timeout).await;
