@@ -20,7 +20,7 @@ use self::job::{Job, Stage};
 use super::{BackupReply, BackupRequest, Manifest, NodeCheckpoint};
 use crate::backup;
 use crate::context::{Call, Handler, NodeContext, Outcome};
-use crate::outcome::Error;
+use crate::outcome::{Error, ErrorCode};
 use crate::wire::{BackupState, ClientBackup};
 
 /// How often a job checks whether it may enter its next stage.
@@ -67,9 +67,9 @@ struct Inner {
 impl Handler<ClientBackup> for Arc<Backups> {
     async fn handle(&self, _: Call, ClientBackup { number }: ClientBackup) -> Result<Outcome<BackupState>, Error> {
         if number == 0 {
-            return Ok(Outcome::of(self.backup_state().await.map_err(Error::invalid_request)));
+            return Ok(Outcome::of(self.backup_state().await.map_err(unreadable_folder)));
         }
-        let state = self.begin_backup(number).await.map_err(Error::invalid_request)?;
+        let state = self.begin_backup(number).await?;
         let backups = self.clone();
         drop(self.context.world.tasks().spawn("a backup", async move {
             let made = backups.back_up_alone(number).await;
@@ -84,6 +84,10 @@ impl Handler<Box<BackupRequest>> for Arc<Backups> {
         let request = *request;
         Ok(Outcome::of(Ok(self.serve_backup(request)?)))
     }
+}
+
+fn unreadable_folder(error: engine::Error) -> Error {
+    Error::not_applied(ErrorCode::Unavailable, error.to_string())
 }
 
 impl Backups {
@@ -185,7 +189,7 @@ impl Backups {
         self.require_placement(&manifest)?;
         self.finish_stage(id, Stage::Checkpoint).await?;
 
-        self.begin_backup(number).await.map_err(BackupReply::Failed)?;
+        self.begin_backup(number).await.map_err(|error| BackupReply::Failed(error.message))?;
         let pending = Manifest { is_committed: false, ..manifest };
         let made = self.copy(checkpoint, number, Some(&pending)).await.map_err(|error| error.to_string());
         self.end_backup(made.clone());
@@ -235,20 +239,23 @@ impl Backups {
     }
 
     /// Fails if another backup is running or `number` is not above the last backup's.
-    async fn begin_backup(&self, number: u32) -> Result<BackupState, String> {
+    async fn begin_backup(&self, number: u32) -> Result<BackupState, Error> {
         let before = {
             let state = &mut self.backups().state;
             if state.making != 0 {
-                return Err(format!("backup {} is running; wait for it to finish", state.making));
+                return Err(Error::invalid_request(format!(
+                    "backup {} is running; wait for it to finish",
+                    state.making
+                )));
             }
             std::mem::replace(state, BackupState { making: number, ..state.clone() })
         };
         let begun = match self.list_backups().await {
             Ok(listed) if listed.last < number => Ok(BackupState { making: number, failure: String::new(), ..listed }),
-            Ok(BackupState { last, .. }) => {
-                Err(format!("invalid backup number {number}: it must be greater than {last}, the last one"))
-            }
-            Err(error) => Err(error.to_string()),
+            Ok(BackupState { last, .. }) => Err(Error::invalid_request(format!(
+                "invalid backup number {number}: it must be greater than {last}, the last one"
+            ))),
+            Err(error) => Err(unreadable_folder(error)),
         };
         self.backups().state = begun.clone().unwrap_or(before);
         begun

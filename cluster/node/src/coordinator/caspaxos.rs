@@ -328,7 +328,8 @@ impl Coordinator {
         let Agreement { key, level, .. } = agreement;
         // Validate the level before raising it.
         let replication = self.placement.replication();
-        let asked = level.required(replication).map_err(Error::invalid_request)?;
+        let asked =
+            level.required(replication).map_err(|error| Error::invalid(ErrorCode::InvalidConsistencyLevel, error))?;
         if *level == Level::LocalQuorum || asked < majority(replication) {
             *level = Level::Quorum;
         }

@@ -160,7 +160,8 @@ impl Refusal {
 
     fn of_write(error: &engine::Error) -> Self {
         let may_have_applied = error.outcome() == engine::Outcome::Unknown;
-        Self { may_have_applied, ..Self::definite(error.to_string()) }
+        let cause = matches!(error, engine::Error::Overloaded { .. }).then_some(Cause::Saturation);
+        Self { may_have_applied, cause, ..Self::definite(error.to_string()) }
     }
 }
 
