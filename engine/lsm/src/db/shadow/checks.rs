@@ -183,7 +183,11 @@ impl ScanCheck {
             (Some((key, _)), Direction::Forward) => (left.0, Bound::Excluded(key)),
             (Some((key, _)), Direction::Backward) => (Bound::Excluded(key), left.1),
         };
-        content.within(passed).try_for_each(|(key, _)| content.check_read(key, self.at, None))?;
+        for (key, versions) in content.within(passed) {
+            if let Known::Present(..) = content.known_among(Some(versions), self.at) {
+                content.check_read(key, self.at, None)?;
+            }
+        }
         let Some((key, entry)) = yielded else { return Ok(()) };
         match self.direction {
             Direction::Forward => self.left.0 = Bound::Excluded(Bytes::copy_from_slice(key)),

@@ -198,7 +198,8 @@ impl Shadow {
     pub fn first_write(&self, key: &[u8], after: Sequence, wanted: impl Fn(&Bytes) -> bool) -> Option<Sequence> {
         let content = self.lock();
         let versions = &content.keys.get(&internal_key(Keyspace::DEFAULT, key))?.oldest_first;
-        let is_wanted = |version: &&Version| Known::of(version).bytes().flatten().is_some_and(|value| wanted(&value));
+        let is_wanted =
+            |version: &&Version| version.value.as_ref().and_then(|value| value.bytes.as_ref()).is_some_and(&wanted);
         versions.iter().find(is_wanted).map(|version| version.sequence).filter(|sequence| *sequence > after)
     }
 
