@@ -42,6 +42,12 @@ impl<W: ClusterWorld> Group<W> {
         Ok(self.group.execute(request.into(), number, timeout).await?)
     }
 
+    /// The member itself, which takes the current commands.
+    #[doc(hidden)]
+    pub fn member(&self) -> &group::Group {
+        &self.group
+    }
+
     /// The latest published state.
     pub fn view(&self) -> Arc<View> {
         self.group.view()

@@ -37,6 +37,8 @@ pub mod embedded;
 mod feed;
 mod healing;
 mod hints;
+#[doc(hidden)]
+pub mod interceptor;
 mod kinds;
 pub mod metadata;
 pub mod node;

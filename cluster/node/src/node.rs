@@ -34,6 +34,7 @@ use crate::access::Origin;
 pub use crate::backup::usual_folder as usual_backups_folder;
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
+use crate::interceptor::Interceptor;
 use crate::kinds::documents::Migrations;
 pub use crate::kinds::registered_models;
 use crate::metadata::{CLUSTER_VERSION, Founding};
@@ -169,6 +170,12 @@ impl<W: ClusterWorld> Node<W> {
     /// Sets the hint quota per target node (default: 128 MiB). Beyond it, only the affected partitions are recorded.
     pub fn keep_hints_within(&self, bytes: u64) {
         self.parts.workers.hints.keep_within(bytes);
+    }
+
+    /// Shows every request and worker to a simulator. Call before [`Node::serve`].
+    #[doc(hidden)]
+    pub fn intercept(&self, interceptor: Box<dyn Interceptor>) {
+        self.context().interceptor.get_or_init(|| interceptor);
     }
 
     /// Serves until the task that runs it is cancelled, or the process ends.

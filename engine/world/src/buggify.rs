@@ -15,6 +15,7 @@
 //! A Clippy rule prevents the engine and the cluster from constructing an enabled [`Buggify`]; only the simulator can.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -40,6 +41,7 @@ struct Sites {
     active: Active,
     /// Forked by site name to decide which visits fire.
     process: Rng,
+    is_stopped: AtomicBool,
     seen: Mutex<BTreeMap<&'static str, Site>>,
 }
 
@@ -66,12 +68,34 @@ impl Buggify {
 
     /// `run` selects the active sites, the same for all processes of a run; `process` selects the visits that fire. For the simulator.
     pub fn drawn(run: Rng, process: Rng) -> Self {
-        Self { sites: Some(Arc::new(Sites { active: Active::Drawn(Box::new(run)), process, seen: Mutex::default() })) }
+        Self {
+            sites: Some(Arc::new(Sites {
+                active: Active::Drawn(Box::new(run)),
+                process,
+                is_stopped: AtomicBool::new(false),
+                seen: Mutex::default(),
+            })),
+        }
     }
 
     /// Activates exactly `sites`; `process` selects the visits that fire. For the simulator.
     pub fn listed(sites: BTreeSet<String>, process: Rng) -> Self {
-        Self { sites: Some(Arc::new(Sites { active: Active::Listed(sites), process, seen: Mutex::default() })) }
+        Self {
+            sites: Some(Arc::new(Sites {
+                active: Active::Listed(sites),
+                process,
+                is_stopped: AtomicBool::new(false),
+                seen: Mutex::default(),
+            })),
+        }
+    }
+
+    /// Lets no site fire from now on. For the simulator.
+    #[doc(hidden)]
+    pub fn stop(&self) {
+        if let Some(sites) = &self.sites {
+            sites.is_stopped.store(true, Ordering::Relaxed);
+        }
     }
 
     /// Whether `site` fires on this visit.
@@ -108,6 +132,9 @@ impl Buggify {
 impl Sites {
     #[cold]
     fn draw(&self, name: &'static str, draw: impl FnOnce(&mut Rng) -> bool) -> bool {
+        if self.is_stopped.load(Ordering::Relaxed) {
+            return false;
+        }
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         let site = seen.entry(name).or_insert_with(|| {
             let is_active = match &self.active {

@@ -300,6 +300,11 @@ impl Simulator {
         self.shared.lock().buggify_sites = Some(sites);
     }
 
+    /// Lets no buggify site fire in the processes that run now. Reduced limits stay.
+    pub fn stop_buggify(&self) {
+        self.shared.lock().buggified.iter().for_each(Buggify::stop);
+    }
+
     /// Whether the seed picks `name` as it picks buggify sites: in one run of four.
     #[doc(hidden)]
     pub fn draws_as_site(&self, name: &'static str) -> bool {

@@ -16,7 +16,7 @@ macro_rules! table {
         }
 
         /// The type of a request.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Kind {
             $($name,)*
         }
@@ -50,6 +50,12 @@ macro_rules! table {
 
         #[deny(unreachable_patterns, reason = "two requests with one tag")]
         impl Request {
+            pub fn kind(&self) -> Kind {
+                match self {
+                    $(Self::$name(_) => Kind::$name,)*
+                }
+            }
+
             /// Its name in the table.
             pub(crate) fn type_name(&self) -> &'static str {
                 match self {

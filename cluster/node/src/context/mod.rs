@@ -26,6 +26,7 @@ pub(crate) use self::peers::Sent;
 pub(crate) use self::transactions::{Running, Transactions};
 use crate::config::NodeConfig;
 use crate::coordinator::Coordinator;
+use crate::interceptor::Interceptor;
 use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::message::{EncodedReply, SenderState};
 use crate::metadata::Keyspaces;
@@ -51,6 +52,7 @@ pub(crate) struct NodeContext {
     pub(crate) transactions: Arc<Transactions>,
     /// For the tasks that a request leaves behind.
     this: Weak<Self>,
+    pub(crate) interceptor: OnceLock<Box<dyn Interceptor>>,
     /// Set by the service.
     pub(crate) follow_ups: OnceLock<Weak<dyn FollowUpRunner>>,
     /// The coordinator of the default keyspace.
@@ -70,6 +72,7 @@ impl NodeContext {
             world: coordinator.world().clone(),
             transactions: Arc::new(Transactions::new(config.node, origin)),
             this: this.clone(),
+            interceptor: OnceLock::new(),
             follow_ups: OnceLock::new(),
             config,
             group,

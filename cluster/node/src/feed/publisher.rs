@@ -9,6 +9,7 @@ use tokio::sync::Semaphore;
 
 use super::publish::publish;
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::worker::{Next, Worker};
 
 const PAUSE_MILLIS: Limit<u64> = Limit::new("milliseconds between appends to a feed", 100, 2);
@@ -28,7 +29,7 @@ impl Publisher {
 }
 
 impl Worker for Publisher {
-    const NAME: &str = "feed publisher";
+    const KIND: WorkerKind = WorkerKind::Publisher;
 
     async fn step(&mut self) -> Next {
         let coordinator = self.context.coordinator();

@@ -18,6 +18,7 @@ use stormglass_world::{Clock, World, probe};
 use super::{Hint, Hints, Of, Page};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::interceptor::WorkerKind;
 use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 use crate::wire::{ReplicaHints, ReplicaRow};
@@ -44,7 +45,7 @@ pub(crate) struct HintWriter {
 }
 
 impl Worker for HintWriter {
-    const NAME: &str = "storing hints";
+    const KIND: WorkerKind = WorkerKind::HintWriter;
 
     async fn start(&mut self) -> Next {
         if self.context.world.buggify().fires_one_in(2, "a node remembers little of what others miss") {
@@ -73,7 +74,7 @@ pub(crate) struct HintReplay {
 }
 
 impl Worker for HintReplay {
-    const NAME: &str = "replaying hints";
+    const KIND: WorkerKind = WorkerKind::HintReplay;
 
     async fn step(&mut self) -> Next {
         // Until then the disk may be an old copy, or have rows of a diverged epoch.

@@ -18,6 +18,7 @@ use stormglass_world::World;
 
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, ConfiguredNodes, Founding, Member};
 use crate::ring::Token;
@@ -71,7 +72,7 @@ impl AddressReporter {
 }
 
 impl Worker for AddressReporter {
-    const NAME: &str = "addresses";
+    const KIND: WorkerKind = WorkerKind::AddressReporter;
 
     async fn step(&mut self) -> Next {
         let config = &self.context.config;

@@ -35,6 +35,12 @@ impl<W: ClusterWorld> Node<W> {
         self.context().coordinator().replica().db().statistics()
     }
 
+    /// The engine that holds its rows, for a simulator's checks.
+    #[doc(hidden)]
+    pub fn engine(&self) -> engine::Db<stormglass_world::AnyWorld> {
+        self.context().db()
+    }
+
     /// Memory in use: memtables, cached blocks, and the rows of requests in progress.
     pub fn memory_bytes(&self) -> u64 {
         let coordinator = self.context().coordinator();

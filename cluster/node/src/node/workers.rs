@@ -19,37 +19,37 @@ impl Parts {
         let Self {
             workers: WorkerStatus { streaming, hints, repairs, maintenance, builds }, migrations, inbox, ..
         } = self;
-        let world = &self.context.world;
+        let node = &self.context;
         let context = || self.context.clone();
         if let Some(group) = &self.context.group {
-            spawn(world, IndexBuilder { context: context(), group: group.clone() });
-            spawn(world, Backfill { context: context(), group: group.clone(), migrations: migrations.clone() });
-            spawn(world, Agenda::new(context(), group.clone()));
-            spawn(world, Publisher::new(context()));
-            spawn(world, Builder { context: context(), group: group.clone(), builds: builds.clone() });
+            spawn(node, IndexBuilder { context: context(), group: group.clone() });
+            spawn(node, Backfill { context: context(), group: group.clone(), migrations: migrations.clone() });
+            spawn(node, Agenda::new(context(), group.clone()));
+            spawn(node, Publisher::new(context()));
+            spawn(node, Builder { context: context(), group: group.clone(), builds: builds.clone() });
             spawn(
-                world,
+                node,
                 DroppedKeyspaces::new(context().db(), group.clone(), context().coordinator().replica().dropped.clone()),
             );
-            spawn(world, EpochKeeper::new(context(), group.clone()));
-            spawn(world, DiskCheck::new(context(), group.clone()));
-            spawn(world, MarkExchange::new(context(), group.clone()));
-            spawn(world, MarkWriter { context: context() });
+            spawn(node, EpochKeeper::new(context(), group.clone()));
+            spawn(node, DiskCheck::new(context(), group.clone()));
+            spawn(node, MarkExchange::new(context(), group.clone()));
+            spawn(node, MarkWriter { context: context() });
             if !self.context.config.nodes.is_empty() {
-                spawn(world, AddressReporter::new(context(), group.clone()));
+                spawn(node, AddressReporter::new(context(), group.clone()));
             }
-            spawn(world, Streaming::new(context(), group.clone(), streaming.clone()));
-            spawn(world, CellReclaimer { context: context(), repairs: repairs.clone() });
+            spawn(node, Streaming::new(context(), group.clone(), streaming.clone()));
+            spawn(node, CellReclaimer { context: context(), repairs: repairs.clone() });
             if self.context.access.security.get().is_some() {
-                spawn(world, PrincipalCheck { context: context(), group: group.clone() });
+                spawn(node, PrincipalCheck { context: context(), group: group.clone() });
             }
             maintenance.start_workers();
         }
-        spawn(world, AntiEntropy { context: context(), repairs: repairs.clone() });
-        spawn(world, FailureDetector::new(context(), inbox.gossip.clone()));
-        spawn(world, ClockComparison::new(context()));
-        spawn(world, TimeWriter::new(context()));
-        spawn(world, HintWriter { context: context(), hints: hints.clone() });
-        spawn(world, HintReplay { context: context(), hints: hints.clone() });
+        spawn(node, AntiEntropy { context: context(), repairs: repairs.clone() });
+        spawn(node, FailureDetector::new(context(), inbox.gossip.clone()));
+        spawn(node, ClockComparison::new(context()));
+        spawn(node, TimeWriter::new(context()));
+        spawn(node, HintWriter { context: context(), hints: hints.clone() });
+        spawn(node, HintReplay { context: context(), hints: hints.clone() });
     }
 }

@@ -22,6 +22,7 @@ use super::Pass;
 use super::comparison::{Comparison, Stopped};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::interceptor::WorkerKind;
 use crate::message::ReplicaRequest;
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::versioning::Stamp;
@@ -65,7 +66,7 @@ pub(crate) struct AntiEntropy {
 }
 
 impl Worker for AntiEntropy {
-    const NAME: &str = "anti-entropy";
+    const KIND: WorkerKind = WorkerKind::AntiEntropy;
 
     async fn start(&mut self) -> Next {
         self.repairs.load(&self.context.world, &self.context.db()).await;

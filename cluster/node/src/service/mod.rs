@@ -104,24 +104,31 @@ impl Service {
     ) {
         let is_forwarded = matches!(reply_to, ReplyTo::Node(..));
         let mut started = None;
+        let mut intercepted = None;
         let admitted = self.decode(origin, incoming).and_then(|(caller, decoded, timeout_micros)| {
             if matches!(reply_to, ReplyTo::Client(Encoding::Released, _)) {
                 self.handlers.monitor.statistics.count_released_encoding();
             }
             // The node that the client called counts a forwarded request.
             started = (!is_forwarded).then(|| self.handlers.monitor.statistics.begin(&self.context, &decoded));
+            let timeout = self.context.timeout(timeout_micros);
+            if let Some(interceptor) = self.context.interceptor.get() {
+                intercepted = Some(interceptor.begin(&decoded, (!is_forwarded).then_some(client), timeout));
+            }
             self.authorize(&caller, &decoded)?;
             if !is_forwarded {
                 rules::check_no_internal_keyspace(&decoded)?;
             }
             let slot = self.admission.admit(rules::class(&decoded), &self.context.metrics)?;
-            let timeout = self.context.timeout(timeout_micros);
             Ok((decoded, Call { caller, client, request, timeout, is_forwarded }, slot))
         });
         let (decoded, call, slot) = match admitted {
             Ok(admitted) => admitted,
             Err(error) => {
                 started.into_iter().for_each(|started| started.refuse(&error));
+                if let Some(intercepted) = intercepted {
+                    intercepted.end(Err(&error));
+                }
                 return self.reply((client, request), Reported::new(Err(error), None), reply_to);
             }
         };
@@ -131,7 +138,15 @@ impl Service {
         // A read that the local replica can answer never waits.
         let is_brief = matches!(decoded, Request::Get(_));
         let serving = async move {
-            let Outcome { completed: reply, follow_up } = service.handlers.call(call, decoded).await;
+            let Outcome { completed: reply, follow_up } = 'handled: {
+                if let Some(substitute) = intercepted.as_mut().and_then(|request| request.substitute()) {
+                    break 'handled Outcome::of(substitute);
+                }
+                service.handlers.call(call, decoded).await
+            };
+            if let Some(intercepted) = intercepted {
+                intercepted.end(reply.result.as_ref());
+            }
             if let Some(event) =
                 audited.and_then(|audited| service.auditor.event(&audited.0, audited.1, reply.result.as_ref().err()))
             {

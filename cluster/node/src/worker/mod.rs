@@ -5,7 +5,10 @@ pub(crate) mod recheck;
 
 use std::time::Duration;
 
-use stormglass_world::{AnyClusterWorld, Clock, Tasks, World};
+use stormglass_world::{Clock, Tasks, World};
+
+use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 
 /// When a worker's next step runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,8 +21,7 @@ pub(crate) enum Next {
 
 /// A background job.
 pub(crate) trait Worker: Send + 'static {
-    /// The name of its task.
-    const NAME: &str;
+    const KIND: WorkerKind;
 
     /// Runs once before the first step, for example to load saved progress.
     fn start(&mut self) -> impl Future<Output = Next> + Send {
@@ -31,9 +33,13 @@ pub(crate) trait Worker: Send + 'static {
 }
 
 /// Runs a worker in a new task.
-pub(crate) fn spawn<K: Worker>(world: &AnyClusterWorld, mut worker: K) {
+pub(crate) fn spawn<K: Worker>(context: &NodeContext, mut worker: K) {
+    if context.interceptor.get().is_some_and(|interceptor| !interceptor.starts(K::KIND)) {
+        return;
+    }
+    let world = &context.world;
     let own = world.clone();
-    drop(world.tasks().spawn(K::NAME, async move {
+    drop(world.tasks().spawn(K::KIND.name(), async move {
         let mut next = worker.start().await;
         loop {
             match next {

@@ -18,6 +18,7 @@ use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::interceptor::WorkerKind;
 use crate::internal_keys;
 use crate::metadata::{Feed, TRANSACTIONS};
 use crate::outcome::Error;
@@ -126,7 +127,7 @@ impl Agenda {
 }
 
 impl Worker for Agenda {
-    const NAME: &str = "agenda";
+    const KIND: WorkerKind = WorkerKind::Agenda;
 
     async fn step(&mut self) -> Next {
         let catalog = self.group.keyspaces();

@@ -18,6 +18,7 @@ use stormglass_world::{Clock, Instant, Limit, World, probe};
 use crate::api::{BuildReport, DuplicateKeys, GetReply};
 use crate::context::NodeContext;
 use crate::coordinator::{Listed, Listing};
+use crate::interceptor::WorkerKind;
 use crate::metadata::command::{Command, Request};
 use crate::outcome::{Error, Level};
 use crate::replication::transactions::claims::Claims;
@@ -87,7 +88,7 @@ pub(crate) struct Builder {
 }
 
 impl Worker for Builder {
-    const NAME: &str = "builds";
+    const KIND: WorkerKind = WorkerKind::Builder;
 
     async fn step(&mut self) -> Next {
         let (catalog, clock) = (self.group.keyspaces(), self.context.world.clock());

@@ -24,6 +24,7 @@ use stormglass_world::{Clock, Instant, Rng, World, probe};
 use super::incarnation::Incarnation;
 use crate::Feature;
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::metadata::command::{Command, Request};
 use crate::metadata::{Answer, Clearance, Member, Started};
 use crate::outcome::{Error, ErrorCode};
@@ -210,7 +211,7 @@ impl DiskCheck {
 }
 
 impl Worker for DiskCheck {
-    const NAME: &str = "disk check";
+    const KIND: WorkerKind = WorkerKind::DiskCheck;
 
     async fn step(&mut self) -> Next {
         tokio::select! {

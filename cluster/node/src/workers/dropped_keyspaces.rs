@@ -9,6 +9,7 @@ use engine::{Batch, Db, ScanLimits};
 use stormglass_group::Group;
 use stormglass_world::{AnyWorld, probe};
 
+use crate::interceptor::WorkerKind;
 use crate::replica::{
     DroppedIds, GcWatermarks, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace,
 };
@@ -33,7 +34,7 @@ impl DroppedKeyspaces {
 }
 
 impl Worker for DroppedKeyspaces {
-    const NAME: &str = "dropped keyspaces";
+    const KIND: WorkerKind = WorkerKind::DroppedKeyspaces;
 
     async fn step(&mut self) -> Next {
         let keyspaces = self.group.keyspaces();

@@ -15,6 +15,7 @@ use tokio::sync::Mutex;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::message::{Header, Message};
 use crate::swim::Swim;
 use crate::worker::{Next, Worker};
@@ -64,7 +65,7 @@ impl FailureDetector {
 }
 
 impl Worker for FailureDetector {
-    const NAME: &str = "failure detector";
+    const KIND: WorkerKind = WorkerKind::FailureDetector;
 
     async fn step(&mut self) -> Next {
         let Self { context, inbox, swim, announces_at, logged_down } = self;

@@ -18,6 +18,7 @@ use stormglass_world::{AnyWorld, Clock, Limit, Rng, Tasks, World};
 use crate::context::NodeContext;
 use crate::healing::Healer;
 use crate::hints::Hints;
+use crate::interceptor::WorkerKind;
 use crate::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
 use crate::replica::Refusal;
 use crate::worker::{Next, Status, Worker, spawn, unless_zero};
@@ -61,10 +62,10 @@ impl Maintenance {
     pub(crate) fn start_workers(self: &Arc<Self>) {
         let context = &self.context;
         let world = &self.context.world;
-        spawn(world, SpaceReclaimer(context.db().reclaimer()));
-        spawn(world, Scrubber { maintenance: self.clone(), rng: world.rng("scrubbing") });
-        spawn(world, SelfHealing(self.clone()));
-        spawn(world, GcClockWriter(context.clone()));
+        spawn(context, SpaceReclaimer(context.db().reclaimer()));
+        spawn(context, Scrubber { maintenance: self.clone(), rng: world.rng("scrubbing") });
+        spawn(context, SelfHealing(self.clone()));
+        spawn(context, GcClockWriter(context.clone()));
     }
 
     /// Corrupt blocks that were removed since the node started.
@@ -192,7 +193,7 @@ impl Status for Maintenance {
 struct SpaceReclaimer(engine::Reclaimer<AnyWorld>);
 
 impl Worker for SpaceReclaimer {
-    const NAME: &str = "reclaiming space";
+    const KIND: WorkerKind = WorkerKind::SpaceReclaimer;
 
     async fn start(&mut self) -> Next {
         Next::Sleep(Duration::from_millis(RECLAIM_INTERVAL_MILLIS.get()))
@@ -211,7 +212,7 @@ struct Scrubber {
 }
 
 impl Worker for Scrubber {
-    const NAME: &str = "scrubbing";
+    const KIND: WorkerKind = WorkerKind::Scrubber;
 
     async fn start(&mut self) -> Next {
         Next::Sleep(SCRUB_PAUSE)
@@ -234,7 +235,7 @@ impl Worker for Scrubber {
 struct SelfHealing(Arc<Maintenance>);
 
 impl Worker for SelfHealing {
-    const NAME: &str = "healing";
+    const KIND: WorkerKind = WorkerKind::SelfHealing;
 
     async fn start(&mut self) -> Next {
         Next::Sleep(HEAL_INTERVAL)
@@ -252,7 +253,7 @@ impl Worker for SelfHealing {
 struct GcClockWriter(Arc<NodeContext>);
 
 impl Worker for GcClockWriter {
-    const NAME: &str = "GC clock";
+    const KIND: WorkerKind = WorkerKind::GcClockWriter;
 
     async fn step(&mut self) -> Next {
         let context = &self.0;

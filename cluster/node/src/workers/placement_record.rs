@@ -17,6 +17,7 @@ use stormglass_world::{AnyWorld, probe};
 use super::release::Release;
 use super::streaming;
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::metadata::{Plan, placement};
 use crate::replica::{store_system_record, system_key};
 use crate::replica_set::NewDisk;
@@ -87,7 +88,7 @@ impl EpochKeeper {
 }
 
 impl Worker for EpochKeeper {
-    const NAME: &str = "stored epochs";
+    const KIND: WorkerKind = WorkerKind::EpochKeeper;
 
     async fn step(&mut self) -> Next {
         let Self { context, group, release, epoch } = self;

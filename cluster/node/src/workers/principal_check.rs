@@ -11,6 +11,7 @@ use stormglass_group::Group;
 use stormglass_world::{Clock, World};
 
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::metadata::Answer;
 use crate::metadata::command::Request;
 use crate::worker::{Next, Worker};
@@ -25,7 +26,7 @@ pub(crate) struct PrincipalCheck {
 }
 
 impl Worker for PrincipalCheck {
-    const NAME: &str = "principal check";
+    const KIND: WorkerKind = WorkerKind::PrincipalCheck;
 
     async fn step(&mut self) -> Next {
         let context = &self.context;

@@ -20,6 +20,7 @@ use tokio::sync::Notify;
 use self::stream::{Stream, Timeouts};
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::interceptor::WorkerKind;
 use crate::metadata::Keyspaces;
 use crate::metadata::command::{Command, Request};
 use crate::replica::system_key;
@@ -66,7 +67,7 @@ impl Streaming {
 }
 
 impl Worker for Streaming {
-    const NAME: &str = "streaming";
+    const KIND: WorkerKind = WorkerKind::Streaming;
 
     async fn start(&mut self) -> Next {
         // Without a readable record the transfers start again.

@@ -13,6 +13,7 @@ use engine::Sequence;
 use stormglass_world::{Clock, WallTime, World};
 
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::worker::{Next, Worker};
 
 const COMPARISON_INTERVAL: Duration = Duration::from_millis(500);
@@ -43,7 +44,7 @@ impl ClockComparison {
 }
 
 impl Worker for ClockComparison {
-    const NAME: &str = "clock comparison";
+    const KIND: WorkerKind = WorkerKind::ClockComparison;
 
     async fn step(&mut self) -> Next {
         let coordinator = self.context.coordinator();
@@ -87,7 +88,7 @@ impl TimeWriter {
 }
 
 impl Worker for TimeWriter {
-    const NAME: &str = "time record";
+    const KIND: WorkerKind = WorkerKind::TimeWriter;
 
     async fn step(&mut self) -> Next {
         let coordinator = self.context.coordinator();

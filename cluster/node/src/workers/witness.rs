@@ -17,6 +17,7 @@ use stormglass_world::{AnyWorld, Tasks, World, probe};
 use crate::Feature;
 use crate::api::ExchangeMarks;
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::replica::{store_system_record, system_key};
 use crate::witness::{Runs, keepers};
 use crate::worker::{Next, Worker};
@@ -112,7 +113,7 @@ async fn exchange(context: Arc<NodeContext>, group: Group, node: NodeId) {
 }
 
 impl Worker for MarkExchange {
-    const NAME: &str = "mark exchange";
+    const KIND: WorkerKind = WorkerKind::MarkExchange;
 
     async fn step(&mut self) -> Next {
         let placement = self.group.placement();
@@ -135,7 +136,7 @@ pub(crate) struct MarkWriter {
 }
 
 impl Worker for MarkWriter {
-    const NAME: &str = "stored marks";
+    const KIND: WorkerKind = WorkerKind::MarkWriter;
 
     async fn step(&mut self) -> Next {
         let unsaved = self.context.witness.marks().take_unsaved();

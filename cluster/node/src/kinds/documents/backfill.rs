@@ -22,6 +22,7 @@ use crate::api::{MigrationReport, Unconverted};
 use crate::context::{Access, NodeContext, Route};
 use crate::coordinator::{Level, Listed, Listing};
 use crate::data_model::{Definition, Rules};
+use crate::interceptor::WorkerKind;
 use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::metadata::Keyspaces;
 use crate::outcome::Error;
@@ -171,7 +172,7 @@ pub(crate) struct Backfill {
 }
 
 impl Worker for Backfill {
-    const NAME: &str = "backfill";
+    const KIND: WorkerKind = WorkerKind::Backfill;
 
     async fn step(&mut self) -> Next {
         let clock = self.context.world.clock();

@@ -17,6 +17,7 @@ use crate::context::NodeContext;
 use crate::coordinator::{Listed, ScanOrder};
 use crate::data_model::{DataModel, Definition};
 use crate::documents::{Query, key_of};
+use crate::interceptor::WorkerKind;
 use crate::message::IndexRange;
 use crate::metadata::Index;
 use crate::outcome::{Error, ErrorCode};
@@ -130,7 +131,7 @@ pub(crate) struct IndexBuilder {
 }
 
 impl Worker for IndexBuilder {
-    const NAME: &str = "indexes";
+    const KIND: WorkerKind = WorkerKind::IndexBuilder;
 
     async fn step(&mut self) -> Next {
         let clock = self.context.world.clock();

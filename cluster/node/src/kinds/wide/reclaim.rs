@@ -11,6 +11,7 @@ use bytes::Bytes;
 use stormglass_world::{Clock, World, probe};
 
 use crate::context::NodeContext;
+use crate::interceptor::WorkerKind;
 use crate::repair::Repairs;
 use crate::worker::{Next, Worker};
 
@@ -27,7 +28,7 @@ pub(crate) struct CellReclaimer {
 }
 
 impl Worker for CellReclaimer {
-    const NAME: &str = "reclaiming cells";
+    const KIND: WorkerKind = WorkerKind::CellReclaimer;
 
     async fn step(&mut self) -> Next {
         let begun = self.repairs.begun();
