@@ -33,7 +33,7 @@ fn a_patch_is_a_put_to_a_fault_and_has_its_name_in_a_diagram() {
         "cluster: { metadata: true }\nworkload: { duration: 2s, target: documents }\n\
          faults: [{ at: 0s, drop: { message: client_metadata, from: [c0, c1, c2, c3] } }]\nexpect: { converged: true }",
     );
-    let studied = plan.study(1, Study { keeps_causes: true, branch: None });
+    let studied = plan.study(1, Study { keeps_causes: true, ..Study::default() });
     assert_eq!(studied.run.facts.faults[0].met, 0);
     let replies = studied.run.history.operations.iter().filter_map(|operation| operation.completed_micros);
     let steps = replies.flat_map(|micros| studied.causes.before_reply(studied.zero_micros + micros, 100));

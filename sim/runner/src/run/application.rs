@@ -44,7 +44,7 @@ impl Stage {
 
     /// The members that serve now.
     pub fn serving(&self) -> Vec<(NodeId, Arc<Node<NodeWorld>>)> {
-        self.cluster.nodes().filter_map(|node| Some((node, self.cluster.member(node).serving()?))).collect()
+        self.cluster.serving()
     }
 }
 
@@ -92,7 +92,7 @@ fn host_boxed(
     let plan = Arc::new(plan.clone());
     let hosted = run_sealed_recording(Recording::default(), seed, move |simulator| async move {
         simulator.limit_time(u64::MAX);
-        let (cluster, failures) = Cluster::start(&simulator, &plan).await;
+        let (cluster, failures) = Cluster::start(&simulator, &plan, None).await;
         if !failures.is_empty() {
             return Err(failures.join("; "));
         }

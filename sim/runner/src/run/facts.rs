@@ -187,9 +187,17 @@ fn counters(sealed: &Sealed<Observed>) -> Vec<CounterFact> {
         ("recoveries with a torn tail", sealed.value.recoveries.torn_tails),
         ("recoveries interrupted", sealed.value.recoveries.interrupted),
     ];
-    let nodes = sealed.value.node_counters.iter().copied();
+    let observed = &sealed.value;
+    let mut nodes = observed.node_counters.clone();
+    if let Some(ruling) = &observed.ruling {
+        nodes.push((
+            "replies compared",
+            observed.models.replies + observed.calm.as_ref().map_or(0, |calm| calm.replies),
+        ));
+        nodes.extend(ruling.excused.clone());
+    }
     let named = |(name, value): (&str, u64)| CounterFact { name: name.replace('_', " "), value };
     let unusual = sealed.value.buggified.iter();
     let unusual = unusual.map(|(site, fired)| CounterFact { name: format!("{BUGGIFY}{site}"), value: *fired });
-    world.into_iter().map(named).chain(nodes.map(named)).chain(unusual).collect()
+    world.into_iter().map(named).chain(nodes.into_iter().map(named)).chain(unusual).collect()
 }

@@ -120,6 +120,14 @@ pub(super) fn reach(injection: &ResolvedFault) -> Reach {
     }
 }
 
+/// Whether the network and a node's disk leave room for a request with this timeout.
+pub(super) fn is_fast_enough(plan: &Scenario, node: NodeId, timeout_micros: u64) -> bool {
+    let Scenario { cluster, network, disk, .. } = plan;
+    let own = disk.nodes.iter().find(|(slow, _)| *slow == node).map_or(disk.latency, |(_, latency)| *latency);
+    let syncs = if cluster.wal_segment_bytes < SEGMENT_BYTES_SMALL { SYNCS_OF_A_NEW_SEGMENT } else { 1 };
+    (network.latency.p99_micros + syncs * own.p99_micros) * SLACK <= timeout_micros
+}
+
 /// Decides which requests were due.
 struct Judge<'r> {
     plan: &'r Scenario,
@@ -136,19 +144,12 @@ impl Judge<'_> {
         all.get(first.saturating_sub(1)..=last).unwrap_or_default()
     }
 
-    fn is_fast_enough(&self, node: NodeId) -> bool {
-        let Scenario { cluster, network, disk, .. } = self.plan;
-        let own = disk.nodes.iter().find(|(slow, _)| *slow == node).map_or(disk.latency, |(_, latency)| *latency);
-        let syncs = if cluster.wal_segment_bytes < SEGMENT_BYTES_SMALL { SYNCS_OF_A_NEW_SEGMENT } else { 1 };
-        (network.latency.p99_micros + syncs * own.p99_micros) * SLACK <= cluster.coordinator_timeout_micros
-    }
-
     fn working(&self, samples: &[Sample], during: &Range<u64>) -> BTreeSet<NodeId> {
         let Some(first) = samples.first() else { return BTreeSet::new() };
         let is_steady =
             |(node, process): &(&NodeId, &u64)| samples.iter().all(|it| it.running.get(node) == Some(process));
         let mut working: BTreeSet<NodeId> = first.running.iter().filter(is_steady).map(|(node, _)| *node).collect();
-        working.retain(|node| self.is_fast_enough(*node));
+        working.retain(|node| is_fast_enough(self.plan, *node, self.plan.cluster.coordinator_timeout_micros));
         for fault in self.timeline.disturbances.iter().filter(|fault| fault.during.start <= during.end) {
             if fault.damages || fault.during.end >= first.at_micros {
                 working.retain(|node| matches!(&fault.reach, Reach::Nodes(nodes) if !nodes.contains(node)));
@@ -313,7 +314,10 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed, anomalies: &mut Vec<An
         }
     }
     let unfinished = streaks.unfinished().or(unjudged.unfinished());
-    let (held, result, note) = match (streaks.violation, unjudged.violation.or(unfinished)) {
+    // Every request of the calm phase is due, and shows that an outage at the end of the workload is over.
+    streaks.examined += observed.calm_successes;
+    let open_outage = unjudged.violation.or(unfinished).filter(|_| observed.calm_successes == 0);
+    let (held, result, note) = match (streaks.violation, open_outage) {
         (Some(violation), _) => (Held::No, "no", violation),
         (None, Some(outage)) => {
             (Held::Vacuous, "unknown", format!("the workload ended before a recovery could be judged: {outage}"))

@@ -13,6 +13,7 @@ use cluster::metadata::{GroupStatus, OpenError};
 use cluster::node::{Node, StartError};
 use cluster::world::NodeId;
 
+use super::judge::{Episode, Judge};
 use super::membership::Membership;
 use super::{credentials, reopening};
 use crate::scenario::Recoveries;
@@ -61,6 +62,7 @@ pub(super) struct Slot {
     pub(super) reopens: bool,
     /// Whether it enforces access control (`access.rs`).
     pub(super) is_secured: bool,
+    pub(super) judge: Option<Judge>,
     /// Whether it has released its data for that.
     is_released: bool,
     /// The current process, and what each process runs beside the node.
@@ -106,6 +108,11 @@ impl Machine {
         Self { machine, slot: Arc::new(Mutex::new(slot)), ..self.clone() }
     }
 
+    /// This machine, if its static member list is to become a metadata group.
+    pub(super) fn in_new_group(&self) -> Self {
+        Self { membership: Membership::Bootstrap(BTreeMap::new()), ..self.clone() }
+    }
+
     /// Where its next process listens.
     pub(super) fn address(&self) -> String {
         let slot = self.lock();
@@ -119,6 +126,8 @@ impl Machine {
         (own.failure, own.is_corrupt, own.is_released) = (None, false, false);
         own.faults_before = self.machine.counters().disk.faults_injected;
         let is_secured = own.is_secured;
+        let judge = own.judge.clone();
+        let id = config.node;
         own.address.iter().for_each(|address| self.machine.listen_at(address.clone()));
         if own.lists_only_itself {
             config.nodes.clear();
@@ -138,6 +147,10 @@ impl Machine {
             match membership.start(world, config).await {
                 Ok(node) => {
                     node.keep_deletions_for(gc_grace);
+                    if let Some(judge) = judge {
+                        node.intercept(judge.at(id));
+                        judge.end(Episode::Restart(id));
+                    }
                     if is_secured {
                         credentials::secure(&node);
                     }
@@ -181,6 +194,9 @@ impl Machine {
         let recovers = |slot: &Slot| slot.serving.is_none() && slot.failure.is_none();
         let interrupted = self.machine.is_running() && recovers(&self.lock());
         self.lock().recoveries.interrupted += u64::from(interrupted);
+        if let Some(judge) = &self.lock().judge {
+            judge.begin(Episode::Restart(self.config.node));
+        }
         self.forget();
     }
 

@@ -19,6 +19,7 @@ pub mod arrivals;
 mod audit;
 mod backups;
 mod budget;
+mod calm;
 mod checks;
 mod cold;
 mod compat;
@@ -32,10 +33,10 @@ pub mod external;
 mod facts;
 mod handover;
 mod inject;
+mod judge;
 mod ledger;
 mod liveness;
 mod machine;
-mod maintenance;
 mod measured;
 mod members;
 mod membership;
@@ -84,6 +85,9 @@ pub use self::compat::{
 };
 use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
+#[doc(hidden)]
+pub use self::judge::KnockOut;
+pub(crate) use self::judge::is_disruptive;
 #[doc(hidden)]
 pub use self::measured::Measured;
 use self::memory::Memory;
@@ -194,6 +198,10 @@ struct Observed {
     cold: Vec<cold::Written>,
     /// What the comparisons with reference models found.
     models: models::Findings,
+    /// Only a generated run has a judge. It also has a calm phase, unless a disk stays corrupt.
+    ruling: Option<judge::Ruling>,
+    calm: Option<models::Findings>,
+    calm_successes: u64,
     /// What the tests of single components found.
     components: components::Outcome,
     /// Disk snapshots and clock errors, for the durability ledger.
@@ -311,7 +319,7 @@ fn sealed(
                 simulator.keep_causes();
             }
             async move {
-                let observed = observe(simulator.clone(), inside, watched, (reports, study.branch)).await;
+                let observed = observe(simulator.clone(), inside, watched, (reports, study)).await;
                 Observed { probe_hits: simulator.probe_hits(), causes: simulator.take_causes(), ..observed }
             }
         })
@@ -357,7 +365,7 @@ async fn observe(
     simulator: Simulator,
     plan: Scenario,
     progress: Progress,
-    (reports, branch): (Option<Reports>, Option<Branch>),
+    (reports, Study { branch, knock_out, .. }): (Option<Reports>, Study),
 ) -> Observed {
     audit::begin(&simulator, &plan);
     expect_durable_votes(plan.faults.iter().all(|fault| damage(&plan, &fault.action).is_none()));
@@ -365,7 +373,7 @@ async fn observe(
     if reports.is_some() {
         simulator.keep_messages(detail::MESSAGES_KEPT_MAX);
     }
-    let (cluster, failures) = nodes::Cluster::start(&simulator, &plan).await;
+    let (cluster, failures) = nodes::Cluster::start(&simulator, &plan, knock_out).await;
     let zero = simulator.now_micros();
     if !failures.is_empty() {
         return Observed { unsettled: failures, ..Observed::default() };
@@ -382,7 +390,6 @@ async fn observe(
     let keeping = backups::begin(&simulator, &cluster, &plan, zero);
     let writers = cold::begin(&simulator, &cluster, &plan, zero);
     let drivers = models::begin(&simulator, &cluster, &plan, zero);
-    maintenance::begin(&simulator, &cluster, &plan);
     let components = components::begin(&simulator, &cluster, &plan, zero);
     activity::begin(&simulator, &cluster, &plan, zero);
     let probes = liveness::begin(&simulator, &cluster, &plan, zero);
@@ -453,12 +460,10 @@ async fn observe(
         evidence: cluster.ledger.finish(&cluster, zero),
         stores: stores.finish(),
         counters: simulator.counters(),
-        node_counters: cluster.take_counters(),
         buggified: simulator.buggified(),
         agreement: watch.take(),
         memory: memory.take(),
         recoveries: cluster.recoveries(),
-        writes: cluster.writes(),
         disks: cluster.disks(),
         answers,
         cluster_version,
@@ -468,6 +473,18 @@ async fn observe(
         zero_micros: zero,
         ..Observed::default()
     };
+    let is_corrupt = observed.injected.iter().any(|fault| fault.damaged.values().any(|damage| *damage != Damage::Gone));
+    if plan.is_generated && rests && !observed.at_rest.is_empty() && !(is_corrupt && cluster.may_lose_disks) {
+        let has_drills = keeping.is_none() && !plan.operator.disasters;
+        observed.calm = Some(Box::pin(calm::run(&simulator, &cluster, &plan, zero, has_drills)).await);
+    }
+    observed.node_counters = cluster.take_counters();
+    observed.writes = cluster.writes();
+    if plan.is_generated {
+        let log = cluster.judge.take();
+        observed.calm_successes = log.calm_successes;
+        observed.ruling = Some(judge::rule(&log, &plan, &observed.timeline, zero));
+    }
     // These must come last, because they stop all nodes. A scenario has only one of them.
     expect_durable_votes(false);
     observed.disasters = disasters::run(&simulator, &cluster, &plan, is_whole).await;

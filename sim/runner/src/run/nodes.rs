@@ -13,11 +13,16 @@ use bytes::Bytes;
 use cluster::cells::Layout;
 use cluster::config::NodeConfig;
 use cluster::coordinator::Failure;
-use cluster::metadata::{Answer, Command, Kind, Request};
+use cluster::metadata::command::{self, Command};
+use cluster::metadata::{Answer, Kind, Request};
+use cluster::node::Node;
+use cluster::outcome::Error;
 use cluster::ring::{KeyPlacement, Placement};
 use cluster::versioning::{MalformedRow, Row};
-use cluster::world::NodeId;
+use cluster::world::{ClientId, NodeId};
+use stormglass_api::Reply;
 
+use super::judge::{Judge, KnockOut};
 pub(super) use super::machine::EngineWrites;
 use super::machine::{Machine, address};
 use super::membership::Membership;
@@ -27,7 +32,7 @@ use super::{cold, models, operators};
 use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
 use crate::scenario::{self, GC_GRACE_MICROS, Recoveries, Scenario};
-use crate::world::{Simulator, Survival};
+use crate::world::{NodeWorld, Simulator, Survival};
 
 /// How long the nodes of a new cluster may take to start.
 const START_MICROS: u64 = 30_000_000;
@@ -72,11 +77,17 @@ pub struct Cluster {
     /// Takes the snapshots for the durability ledger.
     pub(super) ledger: super::ledger::Recorder,
     pub(super) activity: super::activity::Activity,
+    pub(super) judge: Judge,
 }
 
 impl Cluster {
     /// Sets up the network and machines and waits until every node serves. Also returns any startup failures.
-    pub(super) async fn start(simulator: &Simulator, plan: &Scenario) -> (Self, Vec<String>) {
+    pub(super) async fn start(
+        simulator: &Simulator,
+        plan: &Scenario,
+        knock_out: Option<KnockOut>,
+    ) -> (Self, Vec<String>) {
+        let judge = Judge::new(simulator, knock_out);
         set_up_network(simulator, plan);
         plan.buggify_sites.clone().into_iter().for_each(|sites| simulator.list_buggify_sites(sites));
         let (mut members, gc_grace) = (BTreeMap::new(), gc_grace(simulator, plan));
@@ -93,6 +104,7 @@ impl Cluster {
             member.lock().address = operator.uses_addresses().then(|| address(node, 0));
             member.lock().reopens = operator.reopens;
             member.lock().is_secured = operator.access;
+            member.lock().judge = plan.is_generated.then(|| judge.clone());
             members.insert(node, member);
         }
         let placement = config(plan, NodeId(1)).placement();
@@ -104,8 +116,9 @@ impl Cluster {
             scenario::Survival::Everything => Survival::Everything,
         };
         let synced = Circumstances { is_volatile: false, loses_power: true, fills_disks: false };
-        let others = [cold::create_keyspaces(plan), models::create_keyspaces(simulator, plan)].concat();
-        let keyspaces: Vec<Command> = workloads::of(plan).create_keyspace(plan).into_iter().chain(others).collect();
+        let released = workloads::of(plan).create_keyspace(plan).into_iter().chain(cold::create_keyspaces(plan));
+        let keyspaces: Vec<Command> =
+            released.map(Command::from).chain(models::create_keyspaces(simulator, plan)).collect();
         let cluster = Self {
             simulator: simulator.clone(),
             members: Arc::new(members),
@@ -122,6 +135,7 @@ impl Cluster {
             away: Arc::default(),
             ledger: super::ledger::Recorder::new(simulator, plan),
             activity: Default::default(),
+            judge,
         };
         cluster.nodes().for_each(|node| cluster.member(node).start());
         let deadline = simulator.now_micros() + START_MICROS;
@@ -131,7 +145,8 @@ impl Cluster {
         }
         for create in keyspaces {
             while simulator.now_micros() < deadline {
-                if let Some(Ok(_)) = cluster.operate(Request::Change(create.clone()), Duration::from_secs(1)).await {
+                let request = command::Request::Change(create.clone());
+                if let Some(Ok(_)) = cluster.submit(request, cluster.next_operator(), Duration::from_secs(1)).await {
                     break;
                 }
             }
@@ -231,17 +246,43 @@ impl Cluster {
 
     /// Sends a request to the metadata group through a serving node; `None` if there is none or it does not respond.
     pub(super) async fn operate(&self, request: Request, patience: Duration) -> Option<Result<Answer, Failure>> {
-        let asked = self.metadata_leader().into_iter().chain(self.nodes());
-        let node = asked.filter_map(|node| self.member(node).serving()).find(|node| node.poisoned().is_none())?;
-        let sequence = {
-            let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
-            *requests += 1;
-            *requests
+        self.operator_node()?;
+        let asked = async {
+            Some(self.submit(request.clone().into(), self.next_operator(), patience).await?.map_err(Failure::from))
         };
-        // Each request uses a new client id, because two faults may send requests concurrently.
-        let group = node.group()?.clone();
-        let asked = async { group.request(request.clone(), (OPERATOR + sequence, 1), patience).await };
-        self.ledger.operate(self, &request, self.unless_it_dies(asked, patience)).await
+        self.ledger.operate(self, &request, asked).await
+    }
+
+    /// Like [`Self::operate`], as the first request of `client`. The group applies a repeat at most once.
+    pub(super) async fn submit(
+        &self,
+        request: command::Request,
+        client: u64,
+        patience: Duration,
+    ) -> Option<Result<Answer, Error>> {
+        let (node, serving) = self.operator_node()?;
+        let judged = self.judge.at(node).begin(&Box::new(request.clone()).into(), Some(ClientId(client)), patience);
+        let answer =
+            self.unless_it_dies(serving.group()?.member().execute(request, (client, 1), patience), patience).await?;
+        judged.end(answer.clone().map(Reply::Metadata).as_ref());
+        Some(answer)
+    }
+
+    fn operator_node(&self) -> Option<(NodeId, Arc<Node<NodeWorld>>)> {
+        let asked = self.metadata_leader().into_iter().chain(self.nodes());
+        asked.filter_map(|node| Some((node, self.member(node).serving()?))).find(|(_, node)| node.poisoned().is_none())
+    }
+
+    /// Each request uses a new client id, because two faults may send requests concurrently.
+    fn next_operator(&self) -> u64 {
+        let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
+        *requests += 1;
+        OPERATOR + *requests
+    }
+
+    /// The members that serve now.
+    pub(super) fn serving(&self) -> Vec<(NodeId, Arc<Node<NodeWorld>>)> {
+        self.nodes().filter_map(|node| Some((node, self.member(node).serving()?))).collect()
     }
 
     /// Awaits a node's own future for twice `patience`; `None` on timeout. A dead or paused node's own timeouts never fire.

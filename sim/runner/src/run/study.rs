@@ -1,6 +1,6 @@
 //! Runs for the search and for explanations: with the probes that were hit, the causes of a violation, or other choices from a moment on.
 //!
-//! Apart from a branch, none of this changes the trace.
+//! Apart from a branch and a knock-out, none of this changes the trace.
 
 use std::collections::BTreeMap;
 
@@ -19,6 +19,7 @@ pub struct Study {
     /// Whether to log which event caused which.
     pub keeps_causes: bool,
     pub branch: Option<Branch>,
+    pub knock_out: Option<super::KnockOut>,
 }
 
 /// Other random choices from a moment of the workload on: other latencies, losses and orders, and each later fault may not happen.

@@ -9,6 +9,8 @@
 //!   refused only if need be         no operation fails while enough replicas can still answer in time
 //!   comes to rest                   after healing, every node serves, every key is readable at `all`, and replicas converge;
 //!                                   a node with damaged data may return errors
+//!   errors have a reason            in a generated run, no request fails without one (`judge`)
+//!   calm phase                      in a generated run, every request and worker works after the faults (`calm`)
 //!   answers to operators            monitoring output was correct (`monitoring`), if it was queried
 //!   disaster recovery               no unannounced loss in the disasters after the workload (`disasters`), if there are any
 //!   backup                          a restored cluster has the expected data (`backups`), if a backup was taken
@@ -102,6 +104,8 @@ fn judge_findings(plan: &Scenario, observed: &Observed, index: &Index<'_>, found
     expectations.extend(plan.version.iter().map(|plan| upgrades::judge(plan, observed.cluster_version, is_damaged)));
     expectations.push(rest(observed));
     expectations.extend(super::models::judge(plan, &observed.models));
+    expectations.extend(observed.ruling.as_ref().map(super::judge::Ruling::fact));
+    expectations.extend(observed.calm.as_ref().map(|calm| super::calm::judge(calm, observed.calm_successes)));
     expectations.extend(super::components::judge(plan, &observed.components));
     expectations.extend(monitoring::judge(&observed.answers));
     expectations.extend(observed.access.as_ref().map(super::access::judge));

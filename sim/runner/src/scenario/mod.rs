@@ -53,7 +53,6 @@ pub use library::{LibraryEntry, library, library_at_hand};
 pub use parts::{Part, Parts};
 #[doc(hidden)]
 pub use plan::Scenario;
-pub(crate) use plan::data_centre;
 pub use plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Recoveries, Survival};
 pub use stormglass_harness::errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
 #[doc(hidden)]

@@ -230,6 +230,13 @@ impl Scenario {
         self.cluster.node_count.min(3)
     }
 
+    /// Whether a keyspace with one replica loses nothing: no disk is damaged, and no node is removed or left out of a backup.
+    pub(crate) fn keeps_single_replicas(&self) -> bool {
+        let has_chores = self.cluster.buggify && !self.operator.skips_chores;
+        let is_undamaged = self.faults.iter().all(|fault| super::damage(self, &fault.action).is_none());
+        is_undamaged && !has_chores && self.operator.backups == Some(false) && !self.operator.disasters
+    }
+
     /// Removes everything that happens beside the workload and the faults, or leaves it to the seed.
     pub fn clear_background(&mut self) {
         self.version = None;

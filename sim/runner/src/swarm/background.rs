@@ -29,13 +29,11 @@ pub(super) fn draw(plan: &mut Scenario, rng: &Rng) {
     let keyspaces = cold_keyspaces(plan, &mut rng.fork("keyspaces"));
     let mut backups = rng.fork("backups");
     let has_group = plan.cluster.metadata;
-    // Time during which a machine is suspended does not count towards the revocation timeout.
-    let freezes = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Freeze { .. }));
     plan.gc_grace_micros.get_or_insert(if purges { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS });
     plan.keyspaces.extend(keyspaces);
     plan.models.extend(DataModel::ALL.iter().filter(|(name, _)| rng.fork(name).chance(1, 2)).map(|(_, model)| model));
     plan.operator.reopens = true;
-    plan.operator.access = has_group && !freezes && rng.fork("access").chance(1, 6);
+    plan.operator.access = has_group && rng.fork("access").chance(1, 6);
     let backs_up = *plan.operator.backups.get_or_insert(backups.chance(1, 3));
     plan.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
     let of_theme = plan.buggify_sites.take().unwrap_or_default();

@@ -58,9 +58,7 @@ pub(super) fn keeps_models(plan: &Scenario) -> bool {
 /// A plan's checks, in reporting order.
 pub(super) fn of(plan: &Scenario) -> Vec<Check> {
     let mut checks = guarantees(plan);
-    if plan.workload.duration_micros > RECOVERY_MICROS {
-        checks.push(Check::RecoversWithin { micros: RECOVERY_MICROS });
-    }
+    checks.push(Check::RecoversWithin { micros: RECOVERY_MICROS });
     checks
 }
 

@@ -45,7 +45,7 @@ fn draw_faults(plan: &mut Scenario, rng: &mut Rng) {
 }
 
 /// A fault that the cluster answers with an election, a transfer or hints.
-fn lasting_fault(dice: &mut Dice<'_>) -> Fault {
+pub(super) fn lasting_fault(dice: &mut Dice<'_>) -> Fault {
     match dice.rng.below(10) {
         0..=2 => Fault::Metadata(dice.one_of(&MetadataFault::ALL).1),
         3 | 4 => Fault::Metadata(dice.one_of(&[MetadataFault::Rebalance, MetadataFault::Drain])),

@@ -1,7 +1,7 @@
 //! Generates a complete scenario from a seed: cluster, settings, workload, faults and expectations.
 //!
 //! ```text
-//!   most seeds (`size`): one part alone (`components`), or a dense world that is `small` or `medium`. A large world:
+//!   most seeds (`size`): one part alone (`components`), a dense world that is `small` or `medium`, or a `long` one. A large world:
 //!   seed ─▶ setting   nodes, consistency levels, durability, network, disks, clocks, keys, operation mix
 //!        ─▶ faults    a random subset of fault kinds, then some faults of those kinds
 //!        ─▶ agreement the metadata Raft group, keyspace kind and metadata faults
@@ -28,6 +28,7 @@ mod components;
 mod corpus;
 mod expectations;
 mod faults;
+mod long;
 mod medium;
 mod proposers;
 mod setting;
@@ -37,14 +38,14 @@ mod themes;
 mod transactions;
 mod versions;
 
-pub use compat::{draw, is_generated};
-pub use corpus::{Corpus, GROWN};
 use engine::world::Rng;
 
 use self::size::Size;
 use crate::fault::dice::one_of;
 use crate::run::Feature;
-use crate::scenario::{FaultEntry, PerKind, Recoveries, Scenario};
+use crate::scenario::{Fault, FaultEntry, PerKind, Recoveries, Scenario};
+pub use compat::{draw, is_generated};
+pub use corpus::{Corpus, GROWN};
 
 /// The name of generated scenarios in results and, together with a seed, on the command line.
 pub const NAME: &str = "swarm";
@@ -60,10 +61,11 @@ impl Scenario {
     pub fn generate(seed: u64) -> Self {
         let rng = Rng::from_seed(seed).fork("small");
         match Size::of(seed) {
-            _ if seed >= transactions::FIRST_SEED => transactions::generate(seed),
+            _ if seed >= compat::FIRST_SEED_OF_TRANSACTIONS => compat::of_seed_range(seed),
             Size::Component(component) => complete(components::draw(seed, component, &rng)),
             Size::Small => complete(small::draw(seed, &rng)),
             Size::Medium => complete(medium::draw(seed, &rng)),
+            Size::Long => complete(long::draw(seed, &rng)),
             Size::Large => large(seed),
         }
     }
@@ -112,6 +114,9 @@ pub fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
 fn complete(mut plan: Scenario) -> Scenario {
     agreement::keep_to_what_a_group_bears(&mut plan);
     versions::raise_to_safe(&mut plan);
+    // Time during which a machine is suspended does not count towards the revocation timeout.
+    let freezes = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Freeze { .. }));
+    plan.operator.access &= !freezes;
     plan.operator.disasters &= background::bears_disasters(&plan);
     if !expectations::keeps_models(&plan) {
         plan.models.clear();

@@ -31,10 +31,7 @@ const TARGETS: [WorkloadKind; 13] = {
 
 /// A plan without expectations.
 pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
-    draw_with_nodes(seed, one_of(&mut rng.fork("nodes"), &[1, 2, 3, 3, 3, 3, 3, 4]), rng)
-}
-
-pub(super) fn draw_with_nodes(seed: u64, node_count: u16, rng: &Rng) -> Scenario {
+    let node_count = one_of(&mut rng.fork("nodes"), &[1, 2, 3, 3, 3, 3, 3, 4]);
     let mut plan = setting::draw(seed, &mut rng.fork("setting"));
     shrink_cluster(&mut plan, node_count, &mut rng.fork("cluster"));
     shrink_workload(&mut plan, &mut rng.fork("workload"));

@@ -2,20 +2,12 @@
 //!
 //! Otherwise a coordinator must be silent for longer than most faults of a small world last.
 
-use cluster::Feature;
 use cluster::world::NodeId;
 use engine::world::Rng;
 
-use super::{complete, small};
 use crate::scenario::{
     Condition, Cue, DataModel, Fault, FaultEntry, NodeChoice, Power, Scenario, Start, TimeRange, Victims,
 };
-
-/// Every seed from this one on generates a scenario with transactions.
-pub(super) const FIRST_SEED: u64 = 1_000_000_000_000_000;
-
-/// From this one on, the DynamoDB endpoint is used too.
-const FIRST_SEED_OF_TABLES: u64 = 2 * FIRST_SEED;
 
 const LATE_CHECKPOINT: &str = "a backup stalls before its checkpoint";
 
@@ -41,44 +33,6 @@ const SITES: [&str; 19] = [
     "milliseconds between passes over the agenda",
 ];
 
-/// The scenario of some lower seed that has transactions, or a wide one, under the name of this seed.
-pub(super) fn generate(seed: u64) -> Scenario {
-    let mut rng = Rng::from_seed(seed).fork("transactions");
-    let reaches_them = |plan: &Scenario| {
-        let last = plan.version.as_ref().map(|it| it.upgrades.last().map_or(it.start, |upgrade| upgrade.to));
-        plan.models.contains(&DataModel::Transactions) && last.is_none_or(|last| Feature::Transactions.is_in(last))
-    };
-    let candidate = if rng.fork("width").chance(1, 6) { wide } else { Scenario::generate };
-    let plans = std::iter::repeat_with(|| candidate(rng.below(FIRST_SEED)));
-    let mut plan = { plans }.find(reaches_them).expect("the sequence has no end");
-    if seed >= FIRST_SEED_OF_TABLES {
-        plan.models.insert(DataModel::Tables);
-    }
-    Scenario { name: super::named(seed).0, seed, ..plan }
-}
-
-/// A small world with enough nodes for the keys of a transaction to share no replica, so that no node's checkpoint has all of it.
-fn wide(seed: u64) -> Scenario {
-    let mut rng = Rng::from_seed(seed).fork("wide");
-    let mut plan = small::draw_with_nodes(seed, 6, &rng);
-    plan.operator.backups = Some(true);
-    if rng.chance(2, 3) {
-        // Amid other faults few backups succeed, and few transactions commit during one.
-        plan.faults.clear();
-        plan.buggify_sites.iter_mut().for_each(|sites| sites.clear());
-        plan.cluster.partition_count = 16;
-        // A backup that outlasts half of the grace period is not restored.
-        plan.gc_grace_micros = Some(1_000_000_000);
-    }
-    if rng.chance(1, 3) {
-        plan.faults.push(restart_during_backup(&mut rng));
-    }
-    if let Some(sites) = &mut plan.buggify_sites {
-        sites.extend([LATE_CHECKPOINT, "a backup without a hold stalls"].map(String::from));
-    }
-    complete(plan)
-}
-
 /// The node is back before the client of the backup gives up on it.
 fn restart_during_backup(rng: &mut Rng) -> FaultEntry {
     let node = NodeId(rng.within(1..7) as u16);
@@ -103,5 +57,15 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     // A restore needs the nodes as the workload left them.
     if !plan.operator.disasters && rng.chance(1, 4) {
         plan.operator.backups = Some(true);
+    }
+    if plan.cluster.node_count == 6 {
+        // A backup that outlasts half of the grace period is not restored.
+        plan.gc_grace_micros = Some(1_000_000_000);
+        if rng.chance(1, 3) {
+            plan.faults.push(restart_during_backup(rng));
+        }
+        if let Some(sites) = &mut plan.buggify_sites {
+            sites.extend([LATE_CHECKPOINT, "a backup without a hold stalls"].map(String::from));
+        }
     }
 }

@@ -83,7 +83,7 @@ pub fn describe(scenario: &Scenario, seed: u64) -> Result<Explanation, Verdict> 
 
 /// The run, and its first check that failed.
 fn study(scenario: &Scenario, seed: u64) -> Result<(Studied, ExpectationFact), Verdict> {
-    let studied = scenario.study(seed, Study { keeps_causes: true, branch: None });
+    let studied = scenario.study(seed, Study { keeps_causes: true, ..Study::default() });
     let facts = &studied.run.facts;
     let unmet = facts.expectations.iter().find(|check| check.held == Held::No).ok_or(facts.verdict)?.clone();
     Ok((studied, unmet))

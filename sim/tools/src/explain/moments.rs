@@ -33,7 +33,7 @@ pub(super) fn replay(
         let Some(at_micros) = even.or_else(|| middle_of_steepest_rise(&failing)) else { break };
         progress(format!("replaying from moment {} of {MOMENTS}", turn + 1));
         let run = |number| {
-            let study = Study { keeps_causes: false, branch: Some(Branch { at_micros, number }) };
+            let study = Study { branch: Some(Branch { at_micros, number }), ..Study::default() };
             same_failure(scenario.study(scenario.seed, study).run.facts, unmet)
         };
         failing.entry(at_micros).or_insert_with(|| effort.run_all(effort.branches, run).len() as u64);

@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use cluster::client::Client;
 use cluster::coordinator::Level;
-use cluster::outcome::ErrorCode;
 use cluster::restore::{Existing, Options, RestoreError, Source, restore};
 use cluster::world::{ClientId, NodeId};
 use engine::world::{Disk, DiskError, File, World};
 
 use super::restore::BACKUPS;
 use super::{Keeper, TIMEOUT};
+use crate::fault::dice::one_of;
 use crate::run::nodes::LOOK_MICROS;
 use crate::run::workloads::values::key_name;
 use crate::run::{models, workloads};
@@ -28,6 +28,7 @@ pub(super) const KEYSPACE: &str = "reloaded";
 /// The copies of the transaction model's keyspaces.
 pub(super) const BANKS: [&str; 2] = ["reloaded-bank", "reloaded-bank-2"];
 const FIRST_CLIENT: u64 = 9 << 44;
+const FIRST_AUDITOR: u64 = FIRST_CLIENT + (1 << 40);
 
 /// A restore that fails is repeated, as its error message asks, for this long.
 const PATIENCE_MICROS: u64 = 60_000_000;
@@ -69,7 +70,7 @@ impl Keeper {
             copies.push((models::keyspace_name(DataModel::Documents), "reloaded-model"));
         }
         if self.plan.models.contains(&DataModel::Transactions) {
-            copies.extend(models::transactions::keyspaces().into_iter().zip(BANKS));
+            copies.extend(models::BANKS.map(String::from).into_iter().zip(BANKS));
         }
         for (keyspace, copy) in copies {
             let mut options = options(&keyspace);
@@ -111,15 +112,19 @@ impl Keeper {
     }
 
     /// No transfer may be in a backup in part.
-    pub(super) async fn check_sum(&mut self, keyspaces: [String; 2]) -> Result<(), String> {
+    pub(super) async fn check_sum(&mut self, keyspaces: [&str; 2]) -> Result<(), String> {
         let deadline = self.simulator.now_micros() + PATIENCE_MICROS;
         loop {
-            let place = self.rng.below(self.clients.len() as u64) as usize;
-            let client = self.clients.values_mut().nth(place).expect("there is a client for each node");
-            match models::transactions::check_sum(client, &keyspaces).await {
-                Ok(result) => return result,
-                // The backup is from before the upgrade.
-                Err(error) if error.code == ErrorCode::UpgradeRequired => return Ok(()),
+            let node = one_of(&mut self.rng, &self.clients.keys().copied().collect::<Vec<_>>());
+            let world = self.simulator.client(ClientId(FIRST_AUDITOR + self.simulator.now_micros()), Some(node));
+            match models::sum_of_accounts(
+                &stormglass_client::Client::builder().pinned().in_world(world, node, &[]),
+                keyspaces,
+            )
+            .await
+            {
+                Ok(0) => return Ok(()),
+                Ok(sum) => return Err(format!("the accounts of {} add up to {sum}, not 0", keyspaces[0])),
                 Err(error) => self.pause_before_retry(deadline, &error).await?,
             }
         }

@@ -195,10 +195,10 @@ impl Keeper {
             self.write_through_each(deadline).await?;
         }
         if has_bank && self.plan.clocks_in_step() {
-            Box::pin(self.check_sum(models::transactions::keyspaces())).await?;
+            Box::pin(self.check_sum(models::BANKS)).await?;
         }
         if has_bank && workstation.is_some() {
-            Box::pin(self.check_sum(super::reload::BANKS.map(str::to_string))).await?;
+            Box::pin(self.check_sum(super::reload::BANKS)).await?;
         }
         if let Some(workstation) = &mut workstation {
             Box::pin(self.restore_in_place(workstation, deadline)).await?;

@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use cluster::cells::{self, Address, Deleted, Family, Layout, Rows, Selection};
-use cluster::coordinator::Failure;
-use cluster::metadata::{Command, Conflict, Keyspaces, Kind};
+use cluster::metadata::command::Command;
+use cluster::metadata::{Keyspace, Kind};
 use engine::world::Rng;
+use stormglass_client::Error;
 
 use super::columns::{Column, Filter};
-use super::session::{LEVEL, Session, TIMEOUT};
+use super::session::Session;
 use crate::fault::dice::one_of;
 use crate::scenario::Scenario;
 
@@ -24,12 +25,12 @@ const ROWS: [&str; 4] = ["m", "m\0", "m1", "n"];
 type Name = (&'static str, &'static str, &'static [u8]);
 
 pub(super) struct Cells {
+    name: String,
+    replication: usize,
     layout: Layout,
     rows: Vec<&'static str>,
     qualifiers: Vec<&'static [u8]>,
     columns: BTreeMap<Name, Column>,
-    /// The number of changes so far. Each adds a family of that name, by which the catalog shows it.
-    changes: u32,
     serial: u64,
     rng: Rng,
 }
@@ -48,7 +49,7 @@ fn some<T: Clone>(rng: &mut Rng, items: &[T]) -> Vec<T> {
 }
 
 impl Cells {
-    pub(super) fn draw(mut rng: Rng, plan: &Scenario) -> Self {
+    pub(super) fn draw(name: String, replication: usize, mut rng: Rng, plan: &Scenario) -> Self {
         let family = |name: &str| (name.to_string(), limits(&mut rng, plan.keeps_true_time()));
         let families = FAMILIES.map(family);
         let splits = one_of(&mut rng, &[&[][..], &["m1"]]).iter().take(plan.cluster.partition_count as usize - 1);
@@ -57,24 +58,24 @@ impl Cells {
             splits: splits.map(ToString::to_string).collect(),
         };
         let (rows, qualifiers) = (some(&mut rng, &ROWS), some(&mut rng, &QUALIFIERS));
-        Self { layout, rows, qualifiers, columns: BTreeMap::new(), changes: 0, serial: 0, rng }
+        Self { name, replication, layout, rows, qualifiers, columns: BTreeMap::new(), serial: 0, rng }
     }
 
-    pub(super) fn keyspace(&self) -> (Kind, Conflict) {
-        (Kind::Wide(self.layout.clone()), Conflict::Lww)
+    pub(super) fn create(&self) -> Command {
+        let keyspace = Keyspace { replication: self.replication, ..Keyspace::default() };
+        Command::CreateKeyspaceOfKind { name: self.name.clone(), keyspace, kind: Kind::Wide(self.layout.clone()) }
     }
 
     pub(super) async fn step(&mut self, session: &mut Session) {
         match self.rng.below(100) {
             0..3 if session.has_true_clocks => self.alter(session).await,
-            0..40 => _ = self.read(session, false).await,
+            0..40 => {
+                let result = self.read(session, false).await;
+                session.accept("a read of cells", result);
+            }
             40..45 => self.delete(session).await,
             _ => self.write(session).await,
         }
-    }
-
-    pub(super) async fn finish(&mut self, session: &mut Session) {
-        session.insist(async |session| self.read(session, true).await).await;
     }
 
     fn name(&mut self) -> Name {
@@ -107,14 +108,14 @@ impl Cells {
         let address = Address { row: row.into(), family: family.to_string(), qualifier: qualifier.into(), timestamp };
         let is_deletion = self.rng.chance(1, if known.contains(&timestamp) { 2 } else { 30 });
         let value = (!is_deletion).then(|| format!("v{}", self.serial));
-        let reply = match value.clone() {
-            Some(value) => session.client().put_cell(&address, value.into(), LEVEL, TIMEOUT).await,
-            None => session.client().delete_cells(&Deleted::Cell(address), LEVEL, TIMEOUT).await,
+        let call = match &value {
+            Some(value) => session.client(&self.name).put_cell(&address, value),
+            None => session.client(&self.name).delete_cells(&Deleted::Cell(address)),
         };
-        match reply.result {
-            Ok(version) => self.column(session, name).write(timestamp, value, version),
-            Err(failure) if failure.unknown => self.column(session, name).is_unknown = true,
-            Err(failure) => session.failed(format_args!("a write of {name:?}"), &failure),
+        let reply = call.timeout(session.timeout).await;
+        self.column(session, name).is_unknown |= reply.as_ref().is_err_and(Error::is_unknown);
+        if let Some(written) = session.accept(format_args!("a write of {name:?}"), reply) {
+            self.column(session, name).write(timestamp, value, written.version);
         }
     }
 
@@ -126,31 +127,26 @@ impl Cells {
             1 => Deleted::Family(row.into(), family.to_string()),
             _ => Deleted::Column(row.into(), family.to_string(), qualifier.into()),
         };
-        let reply = session.client().delete_cells(&deleted, LEVEL, TIMEOUT).await.result;
+        let reply = session.client(&self.name).delete_cells(&deleted).timeout(session.timeout).await;
         let is_covered =
             |name: &Name| name.0 == row && (scope == 0 || (name.1 == family && (scope == 1 || name.2 == qualifier)));
         for name in self.names().into_iter().filter(is_covered) {
             match &reply {
-                Ok(version) => self.column(session, name).delete(*version),
-                Err(failure) if failure.unknown => self.column(session, name).is_unknown = true,
-                Err(failure) => return session.failed(format_args!("{deleted:?}"), failure),
+                Ok(written) => self.column(session, name).delete(written.version),
+                Err(error) => self.column(session, name).is_unknown |= error.is_unknown(),
             }
         }
+        session.accept(format_args!("{deleted:?}"), reply);
     }
 
     /// Changes the limits of a family, or adds it.
     async fn alter(&mut self, session: &mut Session) {
-        self.changes += 1;
-        let (family, marker, from) =
-            (one_of(&mut self.rng, &FAMILIES), format!("change{}", self.changes), session.now());
-        let families =
-            BTreeMap::from([(family.to_string(), limits(&mut self.rng, true)), (marker.clone(), Family::default())]);
-        let keyspace = session.keyspace.clone();
-        let command = Command::AlterFamilies { keyspace: keyspace.clone(), families: families.clone() };
-        let is_applied = Box::new(
-            move |catalog: &Keyspaces| matches!(catalog.kind(&keyspace), Kind::Wide(layout) if layout.families.contains_key(&marker)),
-        );
-        if session.change(command, is_applied).await {
+        let family = one_of(&mut self.rng, &FAMILIES);
+        let from = session.now();
+        let families = BTreeMap::from([(family.to_string(), limits(&mut self.rng, true))]);
+        let command =
+            Command::AlterFamilies { keyspace: self.name.clone(), families: families.clone(), at_micros: None };
+        if session.change(command).await {
             let former = self.layout.families.get(family).copied().unwrap_or_default();
             let columns = self.columns.iter_mut().filter(|(name, _)| name.1 == family);
             columns.for_each(|(_, column)| column.end_limits(former, session.since(from)));
@@ -188,16 +184,10 @@ impl Cells {
         (Selection { latest, since, before, limit, backwards, ..Selection::of(&rows, &columns) }, covered)
     }
 
-    async fn read(&mut self, session: &mut Session, is_whole: bool) -> Result<(), Failure> {
-        let (from, mut found) = (session.now(), Vec::new());
+    pub(super) async fn read(&mut self, session: &mut Session, is_whole: bool) -> Result<(), Error> {
+        let from = session.now();
         let (selection, covered) = self.selection(from, is_whole);
-        let mut next = Some(selection.clone());
-        while let Some(current) = next {
-            let page = session.client().cells(&current, LEVEL, TIMEOUT).await.result;
-            let page = page.inspect_err(|failure| session.failed(format_args!("{current:?}"), failure))?;
-            found.extend(page.cells);
-            next = page.next.map(|resume| current.after(resume));
-        }
+        let mut found = session.client(&self.name).cells(selection.clone()).timeout(session.timeout).await?;
         let in_order = |one: &Address, next: &Address| match one.row == next.row {
             true => (&one.family, &one.qualifier) <= (&next.family, &next.qualifier),
             false => (one.row < next.row) != selection.backwards,

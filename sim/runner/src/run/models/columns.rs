@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use cluster::cells::Family;
 use cluster::versioning::Stamp;
 
-use super::session::Interval;
+use super::reference::Interval;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fate {

@@ -1,37 +1,42 @@
-//! Data-model workloads: each draws its shapes from the seed, and compares every reply with a small reference model.
+//! One driver for the whole public interface, whose replies are compared with one reference model.
 //!
-//! | `models` | driver | reference |
-//! |---|---|---|
-//! | `keys`, `documents` | `documents.rs`, `lifecycle.rs`, `migrations.rs`, `queries.rs` | `records.rs` (states and TTLs), `structure.rs` (JSON) |
-//! | `cells` | `cells.rs` | `columns.rs` (versions, deletes and retention) |
-//! | `counters` | `counters.rs` | each client's own count |
-//! | `transactions` | `transactions/` | invariants, and the transaction checker |
-//! | `tables` | the package `stormglass-sim-dynamodb`, through `application.rs` | invariants |
+//! ```text
+//!   grammar ─▶ driver ─┬─ keys: items ─▶ request ─┬─▶ possible ─▶ reference, structure
+//!                      ├─ listing ────────────────╯
+//!                      ├─ cells ─▶ columns
+//!                      ╰─ keyspace, follower, administration, invalid
+//! ```
 //!
-//! Except for the last three, one client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
-//! with the database.
+//! The scenario key `models` chooses its keyspaces. It runs beside the workload and its faults, at quorum. The DynamoDB endpoint has its
+//! own driver, in the package `stormglass-sim-dynamodb` (see `application.rs`).
 
+mod administration;
 mod cells;
 mod columns;
-mod counters;
-mod documents;
-mod lifecycle;
-mod migrations;
-mod queries;
-mod records;
+mod driver;
+mod follower;
+mod grammar;
+mod invalid;
+mod items;
+mod keyspace;
+mod listing;
+mod possible;
+mod reference;
+mod request;
 mod session;
 mod structure;
-pub(super) mod transactions;
 
-use cluster::metadata::{Command, Conflict, Keyspace, Kind};
-use engine::world::{Rng, TaskHandle as _};
+use cluster::metadata::Kind;
+use cluster::metadata::command::Command;
+use engine::world::TaskHandle as _;
 use reports::facts::{ExpectationFact, Held};
+use stormglass_client::{Client, Error};
 
 use self::cells::Cells;
-use self::counters::Counters;
-use self::documents::Documents;
-use self::session::Session;
-use self::transactions::Transactions;
+use self::driver::Driver;
+use self::grammar::Grammar;
+use self::keyspace::Keyspace;
+pub(super) use self::session::{Session, TIMEOUT};
 use super::application::{self, Application, Stage};
 use super::nodes::Cluster;
 use crate::scenario::{DataModel, Scenario};
@@ -40,131 +45,144 @@ use crate::world::{SimulatedTask, Simulator};
 /// The longest pause between two requests.
 const PAUSE_MICROS: u64 = 60_000;
 
+/// The keyspaces of `models: [transactions]`, which have the accounts.
+pub(super) const BANKS: [&str; 2] = ["model-transactions", "model-transactions-2"];
+
 /// What the comparisons of a run found.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Findings {
-    /// Keys and columns that were compared.
-    compared: u64,
-    wrong: Vec<String>,
+    /// The replies that were compared, and the keys, columns and changes in them.
+    pub(super) replies: u64,
+    pub(super) compared: u64,
+    pub(super) wrong: Vec<String>,
     pub(super) has_closed_migration: bool,
-}
-
-enum Driver {
-    Documents(Box<Documents>),
-    Cells(Box<Cells>),
-    Counters(Box<Counters>),
-    Transactions(Box<Transactions>),
 }
 
 pub(super) fn keyspace_name(model: DataModel) -> String {
     format!("model-{}", model.name())
 }
 
-impl Driver {
-    /// The same for every call in a run.
-    fn draw(simulator: &Simulator, plan: &Scenario, model: DataModel) -> Self {
-        let rng: Rng = simulator.rng(&keyspace_name(model));
+/// The same for every call in a run.
+fn draw(simulator: &Simulator, plan: &Scenario) -> Driver {
+    let rng = &mut simulator.rng("models");
+    let mut driver = Driver::default();
+    driver.grammar = Grammar::draw(plan, rng);
+    driver.closes_migrations = rng.chance(1, if plan.operator.backups == Some(true) { 2 } else { 6 });
+    let mixes_factors = plan.keeps_single_replicas() && rng.chance(1, 2);
+    for model in plan.models.iter().copied() {
+        let most = plan.model_replication();
+        let replication = if mixes_factors { 1 + rng.below(most.into()) as usize } else { most.into() };
+        let name = keyspace_name(model);
+        let keyspaces = &mut driver.keyspaces;
         match model {
-            DataModel::Cells => Self::Cells(Box::new(Cells::draw(rng, plan))),
-            DataModel::Counters => Self::Counters(Box::new(Counters::draw(rng, plan))),
-            DataModel::Transactions => Self::Transactions(Box::new(Transactions::draw(rng, plan))),
-            _ => Self::Documents(Box::new(Documents::draw(rng, model == DataModel::Documents))),
+            DataModel::Keys => keyspaces.push(Keyspace::new(name, &Kind::Kv, rng.chance(2, 5), replication, rng)),
+            DataModel::Documents => {
+                keyspaces.push(Keyspace::new(name, &Kind::Document, rng.chance(3, 4), replication, rng))
+            }
+            DataModel::Counters => keyspaces.push(Keyspace::new(name, &Kind::Kv, true, replication, rng)),
+            DataModel::Transactions => {
+                driver.banks = Some([keyspaces.len(), keyspaces.len() + 1]);
+                for (name, replication) in BANKS.into_iter().zip([replication, most.into()]) {
+                    keyspaces.push(Keyspace::new(name.to_string(), &Kind::Document, true, replication, rng));
+                }
+            }
+            DataModel::Cells => driver.cells = Some(Cells::draw(name, replication, rng.fork("cells"), plan)),
+            DataModel::Tables => {}
         }
     }
+    driver
 }
 
 pub(super) fn create_keyspaces(simulator: &Simulator, plan: &Scenario) -> Vec<Command> {
-    let create = |model| {
-        let (kind, conflict) = match Driver::draw(simulator, plan, model) {
-            Driver::Documents(documents) => documents.keyspace(),
-            Driver::Cells(cells) => cells.keyspace(),
-            Driver::Counters(_) | Driver::Transactions(_) => (Kind::Document, Conflict::Linearizable),
-        };
-        let keyspace = Keyspace { replication: plan.model_replication().into(), conflict, ..Keyspace::default() };
-        let names = if model == DataModel::Transactions {
-            transactions::keyspaces().into()
-        } else {
-            vec![keyspace_name(model)]
-        };
-        names.into_iter().map(move |name| Command::CreateKeyspaceOfKind {
-            name,
-            keyspace: keyspace.clone(),
-            kind: kind.clone(),
-        })
-    };
-    own_models(plan).flat_map(create).collect()
+    draw(simulator, plan).create_keyspaces()
 }
 
-/// The models whose drivers are in this package.
-fn own_models(plan: &Scenario) -> impl Iterator<Item = DataModel> {
-    plan.models.iter().copied().filter(|model| *model != DataModel::Tables)
-}
-
-/// One task for each model.
+/// The running drivers.
 pub(super) struct Drivers {
-    own: Vec<SimulatedTask<(Driver, Session)>>,
-    /// It returns `None` in a program that lacks the workload.
-    tables: Option<SimulatedTask<Option<Box<dyn Application>>>>,
+    own: Option<SimulatedTask<(Driver, Session)>>,
+    tables: Option<SimulatedTask<Box<dyn Application>>>,
+    /// Whether a scenario that was not generated asks for tables, in a program that lacks their driver.
+    lacks_tables: bool,
 }
 
 /// Sends requests until the workload ends.
 pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Drivers {
-    let head_start = super::backups::head_start_micros(simulator, plan);
-    let spawn = |model| {
-        let mut driver = Driver::draw(simulator, plan, model);
-        let mut session = Session::new(simulator, cluster, plan, model, zero);
+    let own = plan.models.iter().any(|model| *model != DataModel::Tables).then(|| {
+        let head_start = super::backups::head_start_micros(simulator, plan).unwrap_or(0);
+        let mut driver = draw(simulator, plan);
+        let mut session = Session::new(simulator, cluster, plan, zero, 0);
         simulator.spawn(async move {
-            if let Some(micros) = head_start {
-                session.simulator.sleep_micros(micros).await;
-            }
-            while session.pause(PAUSE_MICROS).await {
-                match &mut driver {
-                    Driver::Documents(documents) => Box::pin(documents.step(&mut session)).await,
-                    Driver::Cells(cells) => Box::pin(cells.step(&mut session)).await,
-                    Driver::Counters(counters) => Box::pin(counters.step(&mut session)).await,
-                    Driver::Transactions(transactions) => Box::pin(transactions.step(&mut session)).await,
-                }
-            }
+            session.simulator.sleep_micros(head_start).await;
+            driver.run(&mut session).await;
             (driver, session)
         })
-    };
-    let own = own_models(plan).map(spawn).collect();
-    let tables = plan.models.contains(&DataModel::Tables).then(|| {
-        let tables = application::tables(Stage::new(simulator, cluster, plan, zero));
+    });
+    let wants_tables = plan.models.contains(&DataModel::Tables);
+    let tables = wants_tables.then(|| application::tables(Stage::new(simulator, cluster, plan, zero))).flatten();
+    let tables = tables.map(|mut tables| {
         simulator.spawn(async move {
-            let mut tables = tables?;
             tables.run().await;
-            Some(tables)
+            tables
         })
     });
-    Drivers { own, tables }
+    Drivers { own, lacks_tables: wants_tables && tables.is_none() && !plan.is_generated, tables }
 }
 
 impl Drivers {
-    /// Waits for the last requests. If the cluster is healthy, also finishes open migrations and compares all data.
+    /// Waits for the last requests. If the cluster is healthy, also compares all data.
     pub(super) async fn finish(self, is_healthy: bool) -> Findings {
-        let mut all = Findings::default();
-        if let Some(task) = self.tables {
-            (all.compared, all.wrong) = match task.join().await.expect("drivers are not cancelled") {
-                Some(mut tables) => tables.finish(is_healthy).await,
-                None => (0, vec!["this program lacks the model `tables`; run the scenario with `storm`".to_string()]),
-            };
-        }
-        for task in self.own {
-            let (driver, mut session) = task.join().await.expect("drivers are not cancelled");
-            match driver {
-                Driver::Transactions(mut transactions) => Box::pin(transactions.finish(&mut session, is_healthy)).await,
-                _ if !is_healthy => {}
-                Driver::Documents(mut documents) => Box::pin(documents.finish(&mut session)).await,
-                Driver::Cells(mut cells) => Box::pin(cells.finish(&mut session)).await,
-                Driver::Counters(mut counters) => Box::pin(counters.finish(&mut session)).await,
+        let mut findings = Findings::default();
+        if let Some(task) = self.own {
+            let (mut driver, mut session) = task.join().await.expect("drivers are not cancelled");
+            if is_healthy {
+                Box::pin(driver.finish(&mut session)).await;
             }
-            all.compared += session.findings.compared;
-            all.has_closed_migration |= session.findings.has_closed_migration;
-            all.wrong.append(&mut session.findings.wrong);
+            findings = session.findings;
         }
-        all
+        if let Some(task) = self.tables {
+            let (compared, wrong) = task.join().await.expect("drivers are not cancelled").finish(is_healthy).await;
+            findings.compared += compared;
+            findings.wrong.extend(wrong);
+        }
+        if self.lacks_tables {
+            findings.wrong.push("this program lacks the model `tables`; run the scenario with `storm`".to_string());
+        }
+        findings
     }
+}
+
+/// Sends every type of request that the grammar has, to new keyspaces, until the judge has seen it succeed.
+pub(super) async fn send_every_request(session: &mut Session, plan: &Scenario) {
+    let replication = session.cluster.placement().members().len().min(3);
+    let mut driver = Driver::default();
+    driver.keyspaces.push(Keyspace::new("calm".to_string(), &Kind::Document, true, replication, &mut session.rng));
+    driver.cells = Some(Cells::draw("calm-cells".to_string(), replication, session.rng.fork("cells"), plan));
+    let judge = session.cluster.judge.clone();
+    for command in driver.create_keyspaces() {
+        session.change(command).await;
+    }
+    driver.keyspaces[0].change_feed(session).await;
+    let mut kinds = stormglass_api::Kind::ALL.to_vec();
+    session.rng.shuffle(&mut kinds);
+    for kind in kinds.into_iter().filter(|kind| grammar::weight(*kind) > 0) {
+        while !judge.has_succeeded_in_calm(kind) {
+            if !session.pause(1_000).await {
+                return session.wrong(format_args!("no request of the type {kind:?} succeeds"));
+            }
+            Box::pin(driver.step(session, kind)).await;
+        }
+    }
+}
+
+/// The sum of all accounts in copies of [`BANKS`], which must be 0.
+pub(super) async fn sum_of_accounts(client: &Client, keyspaces: [&str; 2]) -> Result<i64, Error> {
+    let mut sum = 0;
+    for keyspace in keyspaces {
+        for row in client.keyspace(keyspace).scan().await?.iter().filter(|row| items::is_account(&row.key)) {
+            sum += items::parse(Some(&row.value))["n"].as_i64().unwrap_or(0);
+        }
+    }
+    Ok(sum)
 }
 
 /// The verdict row; `None` if the plan has no models.

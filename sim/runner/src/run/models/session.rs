@@ -1,179 +1,178 @@
-//! A model's connection to the cluster: its clients, its changes to the keyspace's definition, and its findings.
+//! A driver's connection to the cluster: its clients, its changes to the metadata, and its findings.
 //!
-//! A node that has not applied a change may serve the former definition, so requests go only to nodes whose catalog has it.
+//! A node that has not applied a change may serve the former definition, so requests go only to nodes that have applied the last one.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::Feature;
-use cluster::client::{Client, Pool};
-use cluster::coordinator::{Failure, Level};
-use cluster::metadata::Keyspaces;
 use cluster::metadata::command::{Command, Request};
-use cluster::outcome::ErrorCode;
+use cluster::metadata::{Answer, Keyspaces};
 use cluster::world::{ClientId, NodeId};
 use engine::world::Rng;
+use stormglass_client::{Client, Error, ErrorCode};
 
+use super::super::judge::MODEL_CLIENTS;
 use super::super::nodes::{Cluster, LOOK_MICROS};
-use super::{Findings, keyspace_name};
-use crate::scenario::{DataModel, Scenario, data_centre};
+use super::Findings;
+use super::reference::Interval;
+use crate::scenario::{Fault, Scenario, WorkloadKind};
 use crate::world::{ClientWorld, Simulator};
 
-pub(super) const LEVEL: Level = Level::Quorum;
-pub(super) const TIMEOUT: Duration = Duration::from_millis(500);
+pub(in crate::run) const TIMEOUT: Duration = Duration::from_millis(500);
 
-/// How long a healed cluster may take for the last comparison.
-const FINISH_MICROS: u64 = 30_000_000;
+/// The last comparisons must succeed on any network.
+const FINAL_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(super) const FIRST_CLIENT: u64 = 5 << 45;
+/// How long a healed cluster may take for one of them, or to decide a change.
+const FINISH_MICROS: u64 = 60_000_000;
 
-/// The true times between which something happened, in microseconds since 1970.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Interval {
-    pub(super) from: u64,
-    pub(super) until: u64,
-}
-
-/// Whether a catalog has the definition that the model expects.
-pub(super) type IsCurrent = Box<dyn Fn(&Keyspaces) -> bool + Send + Sync>;
-
-pub(super) struct Session {
-    pub(super) simulator: Simulator,
-    pub(super) cluster: Cluster,
-    pub(super) keyspace: String,
-    pub(super) findings: Findings,
-    /// Whether the nodes keep the true time.
-    pub(super) has_true_clocks: bool,
-    /// Whether the run may take the minute that a migration needs to finish.
-    pub(super) awaits_backfills: bool,
-    pub(super) is_backed_up: bool,
-    clients: BTreeMap<NodeId, Client<ClientWorld>>,
+pub(in crate::run) struct Session {
+    pub(in crate::run) simulator: Simulator,
+    pub(in crate::run) cluster: Cluster,
+    pub(in crate::run) findings: Findings,
+    pub(in crate::run) rng: Rng,
     /// The node of the current request.
-    pub(super) node: NodeId,
-    /// A node of each data centre. A pool uses only those of its seeds, and the operator may remove one as a whole.
-    seeds: Vec<NodeId>,
-    is_current: IsCurrent,
-    /// Whether a change of the definition may or may not have been applied. Nothing more can be compared then.
+    pub(in crate::run) node: NodeId,
+    pub(super) timeout: Duration,
+    pub(super) has_true_clocks: bool,
+    pub(super) may_drain_nodes: bool,
+    clients: BTreeMap<NodeId, Client>,
+    routed: Option<Client>,
+    last_client: u64,
+    /// The log index of the last change, and how far each node was last seen to have applied the log.
+    changed: u64,
+    applied: BTreeMap<NodeId, u64>,
+    /// Whether a change may or may not have been applied. Nothing more can be compared then.
     is_uncertain: bool,
-    rng: Rng,
     zero: u64,
     end: u64,
 }
 
 impl Session {
-    pub(super) fn new(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, model: DataModel, zero: u64) -> Self {
-        let keyspace = keyspace_name(model);
-        let client = |node: NodeId| {
-            let world =
-                simulator.client(ClientId(FIRST_CLIENT + ((model as u64) << 16) + u64::from(node.0)), Some(node));
-            (node, Client::new(world, node).in_keyspace(&keyspace).without_session())
-        };
-        let name = keyspace.clone();
-        let centres = BTreeMap::from_iter(cluster.nodes().map(|node| (data_centre(&plan.zones, node), node)));
-        Self {
+    /// Each session of a run has its own `number`.
+    pub(in crate::run) fn new(
+        simulator: &Simulator,
+        cluster: &Cluster,
+        plan: &Scenario,
+        zero: u64,
+        number: u64,
+    ) -> Self {
+        let mut session = Self {
             simulator: simulator.clone(),
             cluster: cluster.clone(),
             findings: Findings::default(),
-            has_true_clocks: plan.keeps_true_time(),
-            awaits_backfills: !plan.operator.skips_chores,
-            is_backed_up: plan.operator.backups == Some(true),
-            clients: cluster.machines().keys().copied().map(client).collect(),
+            rng: simulator.rng(&format!("session {number}")),
             node: NodeId(1),
-            seeds: if centres.len() > 1 { centres.into_values().collect() } else { Vec::new() },
-            is_current: Box::new(move |catalog| catalog.get(&name).is_some()),
+            timeout: TIMEOUT.min(Duration::from_micros(plan.cluster.coordinator_timeout_micros)),
+            has_true_clocks: plan.keeps_true_time(),
+            may_drain_nodes: plan.workload.target == WorkloadKind::Defaults
+                || plan.faults.iter().any(|fault| matches!(fault.action, Fault::Metadata(_))),
+            clients: BTreeMap::new(),
+            routed: None,
+            last_client: MODEL_CLIENTS.start + (number << 32),
+            changed: 0,
+            applied: BTreeMap::new(),
             is_uncertain: false,
-            rng: simulator.rng(&keyspace).fork("session"),
             zero,
             end: zero + plan.workload.duration_micros,
-            keyspace,
+        };
+        for node in cluster.machines().keys() {
+            let client = session.connect(*node);
+            session.clients.insert(*node, client);
         }
+        session.choose_node();
+        session.changed = session.applied.values().copied().max().unwrap_or(0);
+        session
     }
 
-    /// Waits, and chooses the node for the next request. Returns false when the time is up or a reply was wrong.
-    pub(super) async fn pause(&mut self, most_micros: u64) -> bool {
-        loop {
-            self.simulator.sleep_micros(1 + self.rng.below(most_micros)).await;
-            if self.simulator.now_micros() >= self.end || self.is_uncertain || !self.findings.wrong.is_empty() {
-                return false;
+    pub(in crate::run) fn new_world(&mut self, near: NodeId) -> ClientWorld {
+        self.last_client += 1;
+        self.simulator.client(ClientId(self.last_client), Some(near))
+    }
+
+    fn connect(&mut self, node: NodeId) -> Client {
+        Client::builder().pinned().without_session().timeout(TIMEOUT).in_world(self.new_world(node), node, &[])
+    }
+
+    /// Chooses the node for the next request. Returns false if none has the last change.
+    pub(super) fn choose_node(&mut self) -> bool {
+        let mut current = Vec::new();
+        for node in self.cluster.nodes() {
+            let Some(serving) = self.cluster.member(node).serving() else { continue };
+            let applied = serving.group().map_or(0, |group| group.view().status.applied);
+            self.applied.insert(node, applied);
+            if applied >= self.changed {
+                current.push(node);
             }
-            let current: Vec<NodeId> = self.cluster.nodes().filter(|node| self.has(*node, &self.is_current)).collect();
-            if let Some(node) = self.rng.pick(&current) {
-                self.node = *node;
+        }
+        self.node = self.rng.pick(&current).copied().unwrap_or(self.node);
+        !current.is_empty()
+    }
+
+    /// Waits, and chooses a node. Returns false when the time is up or a reply was wrong.
+    pub(super) async fn pause(&mut self, most_micros: u64) -> bool {
+        self.simulator.sleep_micros(1 + self.rng.below(most_micros)).await;
+        while self.simulator.now_micros() < self.end && !self.is_uncertain && self.findings.wrong.is_empty() {
+            if self.choose_node() {
                 return true;
             }
+            self.simulator.sleep_micros(LOOK_MICROS).await;
         }
+        false
     }
 
-    /// A pool that starts at the current node.
-    pub(super) fn pool(&self, world: ClientWorld) -> Pool<ClientWorld> {
-        Pool::new(world, self.node, &Vec::from_iter(self.seeds.iter().copied().filter(|seed| *seed != self.node)))
+    /// Whether every node has applied the last change.
+    pub(in crate::run) fn is_change_everywhere(&mut self) -> bool {
+        self.choose_node() && self.cluster.nodes().all(|node| self.applied.get(&node) >= Some(&self.changed))
     }
 
     /// Allows more requests from now on.
-    pub(super) fn prolong(&mut self, micros: u64) {
+    pub(in crate::run) fn prolong(&mut self, micros: u64) {
         self.end = self.simulator.now_micros() + micros;
+        self.timeout = FINAL_TIMEOUT;
     }
 
-    /// Repeats a read of all data until it succeeds.
-    pub(super) async fn insist(&mut self, mut read: impl AsyncFnMut(&mut Self) -> Result<(), Failure>) {
+    /// Repeats something that a healed cluster must be able to do.
+    pub(super) async fn insist(&mut self, what: &str, mut attempt: impl AsyncFnMut(&mut Self) -> Result<(), Error>) {
         self.prolong(FINISH_MICROS);
         let mut last = None;
-        while self.pause(10 * LOOK_MICROS).await {
-            match read(self).await {
+        while self.pause(if last.is_some() { 50 * LOOK_MICROS } else { 1 }).await {
+            match attempt(self).await {
                 Ok(()) => return,
-                Err(failure) => last = Some(failure.reason),
+                Err(error) => last = Some(error),
             }
         }
-        last.into_iter().for_each(|reason| self.wrong(format_args!("the final scan failed: {reason}")));
+        if let Some(error) = last {
+            self.wrong(format_args!("{what} does not succeed after the faults: {}", error.message));
+        }
     }
 
-    fn has(&self, node: NodeId, is_current: &IsCurrent) -> bool {
-        self.cluster.member(node).serving().is_some_and(|serving| is_current(&serving.keyspaces()))
-    }
-
-    /// The catalog of the current request's node.
-    pub(super) fn catalog(&self) -> Option<Arc<Keyspaces>> {
+    /// The catalog of the current node.
+    pub(in crate::run) fn catalog(&self) -> Option<Arc<Keyspaces>> {
         Some(self.cluster.member(self.node).serving()?.keyspaces())
     }
 
-    /// Sends further requests only to nodes with such a catalog.
-    pub(super) fn expect(&mut self, is_current: IsCurrent) {
-        self.is_current = is_current;
+    /// A client of the current node.
+    pub(in crate::run) fn client(&self, keyspace: &str) -> Client {
+        self.client_of(self.node, keyspace)
     }
 
-    /// Ends the comparisons, because the definition is not the one that the model expects.
-    pub(super) fn give_up(&mut self) {
-        self.is_uncertain = true;
+    pub(in crate::run) fn client_of(&self, node: NodeId, keyspace: &str) -> Client {
+        self.clients[&node].keyspace(keyspace)
     }
 
-    pub(super) fn may_descend(&self) -> bool {
-        self.cluster.placement().supports(Feature::DescendingScans)
+    /// A client that chooses its nodes, fails over and retries.
+    pub(super) fn routed_client(&mut self) -> Client {
+        let client = self.routed.take().unwrap_or_else(|| {
+            let others: Vec<NodeId> = self.cluster.nodes().filter(|node| *node != self.node).collect();
+            Client::builder().without_session().in_world(self.new_world(self.node), self.node, &others)
+        });
+        self.routed.insert(client).clone()
     }
 
-    pub(super) fn client(&mut self) -> &mut Client<ClientWorld> {
-        self.clients.get_mut(&self.node).expect("every node has a client")
-    }
-
-    /// Sends requests to another keyspace.
-    pub(super) async fn in_keyspace<T>(
-        &mut self,
-        keyspace: &str,
-        requests: impl AsyncFnOnce(&mut Client<ClientWorld>) -> T,
-    ) -> T {
-        let mut client = self.clients.remove(&self.node).expect("every node has a client").in_keyspace(keyspace);
-        let result = requests(&mut client).await;
-        self.clients.insert(self.node, client.in_keyspace(&self.keyspace));
-        result
-    }
-
-    /// When the workload ends.
-    pub(super) fn end(&self) -> u64 {
-        self.end
-    }
-
-    pub(super) fn now(&self) -> u64 {
+    pub(in crate::run) fn now(&self) -> u64 {
         self.clients[&self.node].timestamp()
     }
 
@@ -181,48 +180,72 @@ impl Session {
         Interval { from, until: self.now() }
     }
 
-    /// Submits a change that does not affect the model, whatever its outcome.
-    pub(super) async fn submit(&mut self, command: impl Into<Command>) {
-        _ = self.client().administer(Request::Change(command.into()), TIMEOUT).await;
-    }
-
-    /// Changes the definition, and returns whether that was applied. It is never retried, because a second undo would redo.
-    pub(super) async fn change(&mut self, command: impl Into<Command>, is_applied: IsCurrent) -> bool {
-        match self.client().administer(Request::Change(command.into()), TIMEOUT).await {
-            Ok(_) => {}
-            Err(failure) if !failure.unknown => return false,
-            Err(_) => {
-                while !self.cluster.nodes().any(|node| self.has(node, &is_applied)) {
-                    if self.simulator.now_micros() >= self.end {
-                        self.is_uncertain = true;
-                        return false;
-                    }
-                    self.simulator.sleep_micros(LOOK_MICROS).await;
-                }
+    /// Changes the metadata. While the outcome is unknown it repeats the request under the same number, which applies it at most once.
+    pub(in crate::run) async fn try_change(&mut self, command: Command) -> Result<(), Error> {
+        let mut request = Request::Change(command);
+        let mut result = self.connect(self.node).requester().administer(request.clone(), self.timeout).await;
+        self.is_uncertain = result.as_ref().is_err_and(Error::is_unknown);
+        // A repeat bypasses the service, which would set this time.
+        if let Request::Change(Command::AlterFamilies { at_micros, .. }) = &mut request {
+            *at_micros = Some(self.now());
+        }
+        while self.is_uncertain && self.simulator.now_micros() < self.end + FINISH_MICROS {
+            self.simulator.sleep_micros(LOOK_MICROS).await;
+            if let Some(repeated) = self.cluster.submit(request.clone(), self.last_client, TIMEOUT).await {
+                let is_final = |error: &Error| error.code.is_caller_error() || error.code == ErrorCode::UpgradeRequired;
+                self.is_uncertain = repeated.as_ref().is_err_and(|error| error.is_unknown() || !is_final(error));
+                result = repeated;
             }
         }
-        self.is_current = is_applied;
-        true
+        if let Answer::Changed { index } = result? {
+            self.changed = index;
+        }
+        Ok(())
     }
 
-    /// Records the result of one comparison.
+    /// Makes a change that the model takes for valid. Returns whether it was applied.
+    pub(super) async fn change(&mut self, command: Command) -> bool {
+        let result = self.try_change(command.clone()).await;
+        self.accept(format_args!("{command:?}"), result).is_some()
+    }
+
+    /// Ends the comparisons, because the definitions are not those that the model expects.
+    pub(super) fn give_up(&mut self) {
+        self.is_uncertain = true;
+    }
+
+    /// Records the comparison of one key, column or change.
     pub(super) fn compared(&mut self, what: impl Display, result: Result<(), String>) {
         self.findings.compared += 1;
-        result.err().into_iter().for_each(|reason| self.wrong(format_args!("{what} {reason}")));
-    }
-
-    /// Records a valid request that was refused as invalid.
-    pub(super) fn failed(&mut self, what: impl Display, failure: &Failure) {
-        use ErrorCode::{AmbiguousSchemaVersion, InvalidDocument, InvalidRequest, SchemaVersionMismatch};
-        if matches!(failure.code(), AmbiguousSchemaVersion | InvalidDocument | InvalidRequest | SchemaVersionMismatch)
-            || failure.code() == ErrorCode::UnsupportedOperation
-        {
-            self.wrong(format_args!("{what} is valid, but was refused: {}", failure.reason));
+        if let Err(reason) = result {
+            self.wrong(format_args!("{what}: {reason}"));
         }
     }
 
-    pub(super) fn wrong(&mut self, what: impl Display) {
-        let seconds = (self.simulator.now_micros() - self.zero) as f64 / 1e6;
-        self.findings.wrong.push(format!("{} through {} at {seconds:.3} s: {what}", self.keyspace, self.node));
+    /// Takes the reply to a valid request. The judge decides about the errors that do not blame the caller.
+    pub(super) fn accept<T>(&mut self, what: impl Display, result: Result<T, Error>) -> Option<T> {
+        match &result {
+            Ok(_) => self.findings.replies += 1,
+            Err(error) if blames_caller(error) => {
+                self.wrong(format_args!("{what} is valid, but was refused as {}: {}", error.code, error.message));
+            }
+            Err(_) => {}
+        }
+        result.ok()
     }
+
+    pub(in crate::run) fn wrong(&mut self, what: impl Display) {
+        let seconds = (self.simulator.now_micros() - self.zero) as f64 / 1e6;
+        self.findings.wrong.push(format!("through {} at {seconds:.3} s: {what}", self.node));
+    }
+}
+
+/// A node that lags behind the metadata may not know a keyspace yet, or a principal.
+pub(super) fn blames_caller(error: &Error) -> bool {
+    error.code.is_caller_error() && error.code != ErrorCode::KeyspaceNotFound && !error.code.is_denial()
+}
+
+/// The error of an attempt whose replies were right, but not yet the awaited ones.
+pub(super) fn not_yet(reason: impl Into<String>) -> Error {
+    Error::not_applied(ErrorCode::Timeout, reason)
 }

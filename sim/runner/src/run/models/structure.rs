@@ -19,11 +19,17 @@ pub(super) const RANK: usize = 0;
 pub(super) const WORD: usize = 1;
 pub(super) const TAGS: usize = 2;
 
+/// Fixed fields at the top: a text that no other write has, a number under the schema, and a number under the unique index.
+pub(super) const SERIAL: usize = 3;
+pub(super) const BALANCE: usize = 4;
+pub(super) const EMAIL: usize = 5;
+
 /// A number that can move. All later fields are text.
-pub(super) const COUNTER: usize = 3;
+pub(super) const COUNTER: usize = 6;
 
 /// The number of values that indexed fields take.
 pub(super) const VALUES: u64 = 5;
+const EMAILS: u64 = 7;
 
 const ITEMS: &str = "items";
 
@@ -76,6 +82,7 @@ impl Structure {
         let parents: [&[&str]; 3] = [&[], &["s"], &["s", "t"]];
         let indexed = |name| Place { path: [one_of(rng, &parents), &[name]].concat(), form: Form::Plain };
         let (mut fields, mut items) = (["rank", "word", "tags"].map(indexed).to_vec(), Vec::new());
+        fields.extend(["id", "n", "email"].map(|name| Place { path: vec![name], form: Form::Plain }));
         fields.push(Place { path: vacant(&fields, rng), form: Form::Plain });
         for (places, count) in [(&mut fields, rng.within(1..5)), (&mut items, rng.within(1..3))] {
             for _ in 0..count {
@@ -90,13 +97,15 @@ impl Structure {
         self.fields[field].path.join(".")
     }
 
-    /// A record whose text is unique to `serial`.
-    pub(super) fn record(&self, serial: u64, rng: &mut Rng) -> Record {
+    /// A record whose `EMAIL` no other group of keys has.
+    pub(super) fn record(&self, group: u64, rng: &mut Rng) -> Record {
         let value = |field: usize, rng: &mut Rng| match field {
             RANK | COUNTER => json!(rng.below(VALUES)),
+            BALANCE => json!(rng.below(VALUES) as i64 - 1),
+            EMAIL => json!(group * EMAILS + rng.below(EMAILS)),
             WORD => json!(format!("w{}", rng.below(VALUES))),
             TAGS => (0..rng.below(4)).map(|_| rng.below(VALUES)).collect(),
-            _ => json!(format!("v{serial} f{field}")),
+            _ => json!(format!("v{} f{field}", rng.below(100))),
         };
         let fields = |range: std::ops::Range<usize>, first: usize, rng: &mut Rng| -> Fields {
             let present: Vec<usize> = range.filter(|_| rng.chance(4, 5)).collect();

@@ -1,0 +1,226 @@
+//! The judge of a generated run. It sees every request that a node serves: those of clients, of the operator and of other nodes.
+//!
+//! ```text
+//!   an error, or no reply in time ─▶ does a row of reasons.rs explain it? ─▶ counted under that reason │ the run fails
+//! ```
+//!
+//! It is also where a knock-out (`knock_outs.rs`) takes effect.
+
+mod knock_outs;
+mod reasons;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use cluster::interceptor::{InterceptedRequest, Interceptor, WorkerKind};
+use cluster::metadata::command::{self, Command};
+use cluster::outcome::{Error, ErrorCode};
+use cluster::world::{ClientId, NodeId};
+use stormglass_api::{Kind, Reply, Request};
+
+pub use self::knock_outs::KnockOut;
+pub(crate) use self::reasons::is_disruptive;
+pub(super) use self::reasons::{Ruling, rule};
+use crate::world::Simulator;
+
+/// The clients whose replies a reference model predicts, and the keyspace that they use to be refused.
+pub(super) const MODEL_CLIENTS: Range<u64> = 5 << 45..6 << 45;
+pub(super) const MISSING_KEYSPACE: &str = "missing";
+
+/// A request that outlasts its timeout by this much has timed out, whatever its reply.
+const LATE_MICROS: u64 = 1_000_000;
+
+/// What the judge keeps of a request. Times count from the start of the run.
+#[derive(Debug, Clone, Copy)]
+struct Arrival {
+    node: NodeId,
+    kind: Kind,
+    at_micros: u64,
+    timeout_micros: u64,
+    /// `None` for a node.
+    client: Option<ClientId>,
+    names_missing_keyspace: bool,
+    is_query: bool,
+    explains_a_key: bool,
+}
+
+#[derive(Debug, Clone)]
+struct FailedRequest {
+    arrival: Arrival,
+    ended_micros: u64,
+    error: Error,
+}
+
+/// Something that the harness did, other than a fault, and that may make requests fail for a while.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Episode {
+    Restart(NodeId),
+    Reconfiguration,
+    CatalogChange,
+    Drill,
+}
+
+/// What the judge has seen.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Log {
+    requests: u64,
+    open: BTreeMap<u64, Arrival>,
+    failed: Vec<FailedRequest>,
+    episodes: Vec<(Episode, Range<u64>)>,
+    calm_micros: Option<u64>,
+    calm_kinds: BTreeSet<Kind>,
+    /// The requests that succeeded in the calm phase.
+    pub(super) calm_successes: u64,
+}
+
+impl Log {
+    fn fail_if_late(&mut self, arrival: Arrival, ended_micros: u64) {
+        if ended_micros > arrival.at_micros + arrival.timeout_micros + LATE_MICROS {
+            let error = Error::unknown(ErrorCode::Timeout, "no reply within the timeout");
+            self.failed.push(FailedRequest { arrival, ended_micros, error });
+        }
+    }
+}
+
+/// Clones share their log.
+#[derive(Clone)]
+pub(super) struct Judge {
+    simulator: Simulator,
+    knock_out: Option<KnockOut>,
+    log: Arc<Mutex<Log>>,
+}
+
+impl Judge {
+    pub(super) fn new(simulator: &Simulator, knock_out: Option<KnockOut>) -> Self {
+        Self { simulator: simulator.clone(), knock_out, log: Arc::default() }
+    }
+
+    fn log(&self) -> MutexGuard<'_, Log> {
+        self.log.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn at(&self, node: NodeId) -> Box<dyn Interceptor> {
+        Box::new(AtNode { judge: self.clone(), node })
+    }
+
+    pub(super) fn begin(&self, episode: Episode) {
+        self.log().episodes.push((episode, self.simulator.now_micros()..u64::MAX));
+    }
+
+    pub(super) fn end(&self, ended: Episode) {
+        let now = self.simulator.now_micros();
+        for (_, during) in self.log().episodes.iter_mut().filter(|(episode, _)| *episode == ended) {
+            during.end = during.end.min(now);
+        }
+    }
+
+    /// From now on, nothing that happened earlier explains an error.
+    pub(super) fn begin_calm(&self) {
+        self.log().calm_micros = Some(self.simulator.now_micros());
+    }
+
+    pub(super) fn has_succeeded_in_calm(&self, kind: Kind) -> bool {
+        self.log().calm_kinds.contains(&kind)
+    }
+
+    pub(super) fn take(&self) -> Log {
+        let mut log = std::mem::take(&mut *self.log());
+        for arrival in std::mem::take(&mut log.open).into_values() {
+            log.fail_if_late(arrival, self.simulator.now_micros());
+        }
+        log
+    }
+}
+
+struct AtNode {
+    judge: Judge,
+    node: NodeId,
+}
+
+impl Interceptor for AtNode {
+    fn begin(&self, request: &Request, client: Option<ClientId>, timeout: Duration) -> Box<dyn InterceptedRequest> {
+        let operation = request.operation();
+        let arrival = Arrival {
+            node: self.node,
+            kind: request.kind(),
+            at_micros: self.judge.simulator.now_micros(),
+            timeout_micros: timeout.as_micros() as u64,
+            client,
+            names_missing_keyspace: operation.keyspace == MISSING_KEYSPACE || operation.keyspace.starts_with('/'),
+            is_query: operation.name == "query",
+            explains_a_key: matches!(request, Request::SystemTable(table) if table.table == "explain"),
+        };
+        let mut log = self.judge.log();
+        log.episodes.extend(episode_of(request).map(|episode| (episode, arrival.at_micros..arrival.at_micros)));
+        log.requests += 1;
+        let number = log.requests;
+        log.open.insert(number, arrival);
+        let substitute = self.judge.knock_out.and_then(|knock_out| knock_out.substitute(request, self.node));
+        Box::new(Open { judge: self.judge.clone(), number, substitute })
+    }
+
+    fn starts(&self, worker: WorkerKind) -> bool {
+        self.judge.knock_out != Some(KnockOut::Worker(worker))
+    }
+}
+
+fn episode_of(request: &Request) -> Option<Episode> {
+    let Request::Metadata(request) = request else { return None };
+    match &**request {
+        command::Request::Change(Command::SetReplication { .. }) => Some(Episode::Reconfiguration),
+        command::Request::Change(Command::Set { .. } | Command::SetPrincipal { .. }) => None,
+        command::Request::Change(command) if command.keyspace().is_some() => Some(Episode::CatalogChange),
+        command::Request::Change(_) | command::Request::Transfer { .. } => Some(Episode::Reconfiguration),
+        _ => None,
+    }
+}
+
+/// A request in progress.
+struct Open {
+    judge: Judge,
+    number: u64,
+    substitute: Option<Result<Reply, Error>>,
+}
+
+impl InterceptedRequest for Open {
+    fn substitute(&mut self) -> Option<Result<Reply, Error>> {
+        self.substitute.take()
+    }
+
+    fn end(self: Box<Self>, reply: Result<&Reply, &Error>) {
+        let ended_micros = self.judge.simulator.now_micros();
+        let mut log = self.judge.log();
+        let Some(arrival) = log.open.remove(&self.number) else { return };
+        let errors = reply.map_or_else(|error| vec![error.clone()], errors_of_items);
+        if errors.is_empty() && log.calm_micros.is_some() {
+            log.calm_kinds.insert(arrival.kind);
+            log.calm_successes += 1;
+        }
+        log.fail_if_late(arrival, ended_micros);
+        log.failed.extend(errors.into_iter().map(|error| FailedRequest { arrival, ended_micros, error }));
+    }
+}
+
+impl Drop for Open {
+    fn drop(&mut self) {
+        self.judge.log().open.remove(&self.number);
+    }
+}
+
+fn errors_of_items(reply: &Reply) -> Vec<Error> {
+    use stormglass_api::maintenance::MaintenanceReply;
+    use stormglass_api::{ItemReply, WriteOutcomes};
+    match reply {
+        Reply::GetBatch(items) => items.iter().flatten().filter_map(|item| item.as_ref().err()).cloned().collect(),
+        Reply::PutBatch(items) | Reply::WriteBatch(WriteOutcomes(items)) => {
+            items.iter().filter_map(|item| item.as_ref().err()).cloned().collect()
+        }
+        Reply::Transact(reply) => reply.items.iter().filter_map(ItemReply::reason).collect(),
+        Reply::Maintenance(MaintenanceReply::Failed(reason)) => {
+            vec![Error::not_applied(ErrorCode::Unavailable, reason)]
+        }
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,255 @@
+//! The reasons for which a request may fail: one table over error codes.
+//! A code that no row lists, such as `internal`, is always a violation. A campaign counts the use of each row.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use cluster::outcome::Cause;
+use cluster::outcome::ErrorCode::{self, *};
+use reports::facts::{ExpectationFact, Held};
+use stormglass_api::Kind;
+
+use super::super::activity::Timeline;
+use super::super::liveness::is_fast_enough;
+use super::{Episode, FailedRequest, Log, MODEL_CLIENTS};
+use crate::scenario::Scenario;
+
+/// How long a fault or an episode may have effects: two elections, or the detection of a dead node.
+const RECOVERY_MICROS: u64 = 4_000_000;
+
+/// The codes of a cluster that cannot serve a valid request now.
+const OUTAGE: &[ErrorCode] = &[Timeout, Unavailable, Overloaded, Conflict, NoCluster, KeyspaceNotFound, ClockSkew];
+
+struct Reason {
+    /// The name of its counter.
+    name: &'static str,
+    codes: &'static [ErrorCode],
+    applies: fn(&Case<'_>) -> bool,
+}
+
+/// The first row that applies counts.
+const REASONS: &[Reason] = &[
+    Reason {
+        name: "excused: checked against the data",
+        codes: &[ConditionFailed, SchemaViolation, UniqueViolation],
+        applies: |_| true,
+    },
+    Reason {
+        name: "excused: checked by the model",
+        codes: &[
+            InvalidRequest,
+            InvalidConsistencyLevel,
+            InvalidDocument,
+            SchemaVersionMismatch,
+            UnsupportedOperation,
+            IndexNotFound,
+            CursorExpired,
+        ],
+        // A node passes the error of a forwarded request on to its client.
+        applies: |case| case.request.arrival.client.is_none_or(|client| MODEL_CLIENTS.contains(&client.0)),
+    },
+    Reason {
+        name: "excused: no such keyspace",
+        codes: &[KeyspaceNotFound],
+        applies: |case| case.request.arrival.names_missing_keyspace,
+    },
+    Reason {
+        name: "excused: not a replica of the key",
+        codes: &[InvalidRequest],
+        applies: |case| case.request.arrival.explains_a_key,
+    },
+    Reason {
+        name: "excused: command refused",
+        codes: &[AlreadyExists, NotFound, IndexNotFound, InvalidState, Conflict],
+        applies: |case| case.request.arrival.kind == Kind::Metadata,
+    },
+    Reason {
+        name: "excused: access control",
+        codes: &[Unauthenticated, PermissionDenied],
+        applies: |case| case.plan.operator.access && !case.is_calm(),
+    },
+    Reason {
+        name: "excused: older cluster version",
+        codes: &[UpgradeRequired],
+        applies: |case| case.plan.version.is_some(),
+    },
+    Reason {
+        name: "excused: no local replica",
+        codes: &[Unavailable, InvalidConsistencyLevel],
+        applies: |case| case.request.error.cause == Some(Cause::NoLocalReplica),
+    },
+    Reason {
+        name: "excused: forwarded attempt superseded",
+        codes: &[ClockSkew],
+        applies: |case| case.request.arrival.client.is_none(),
+    },
+    Reason {
+        name: "excused: write stall",
+        codes: &[Unavailable, Overloaded, Timeout],
+        applies: |case| case.request.error.cause == Some(Cause::Saturation),
+    },
+    Reason {
+        name: "excused: contention",
+        codes: &[Conflict, Timeout],
+        applies: |case| {
+            let FailedRequest { arrival, error, .. } = case.request;
+            error.cause == Some(Cause::Contention)
+                || (error.code == Conflict && matches!(arrival.kind, Kind::Transact | Kind::Register))
+        },
+    },
+    Reason {
+        name: "excused: index missing or being built",
+        codes: &[Unavailable, IndexNotFound],
+        applies: |case| {
+            case.request.arrival.is_query
+                && (case.request.error.code == IndexNotFound || case.meets(Episode::CatalogChange))
+        },
+    },
+    Reason {
+        name: "excused: catalog changing",
+        codes: &[KeyspaceNotFound],
+        applies: |case| case.meets(Episode::CatalogChange),
+    },
+    Reason {
+        name: "excused: fault",
+        codes: OUTAGE,
+        applies: |case| {
+            case.timeline.disturbances.iter().any(|fault| case.overlaps(&fault.during)) || case.meets(Episode::Drill)
+        },
+    },
+    Reason {
+        name: "excused: node restarting",
+        codes: OUTAGE,
+        applies: |case| {
+            case.log
+                .episodes
+                .iter()
+                .any(|(episode, during)| matches!(episode, Episode::Restart(_)) && case.overlaps(during))
+        },
+    },
+    Reason { name: "excused: reconfiguration", codes: OUTAGE, applies: |case| case.meets(Episode::Reconfiguration) },
+    Reason {
+        name: "excused: damaged disk",
+        codes: &[Timeout, Unavailable, NoCluster, KeyspaceNotFound, CorruptData],
+        applies: |case| {
+            case.timeline
+                .disturbances
+                .iter()
+                .any(|fault| fault.damages && case.overlaps(&(fault.during.start..u64::MAX)))
+        },
+    },
+    Reason {
+        name: "excused: wrong clock",
+        codes: &[ClockSkew, Timeout, Unavailable],
+        applies: |case| !case.plan.clocks_in_step(),
+    },
+    Reason {
+        name: "excused: lossy network",
+        codes: OUTAGE,
+        applies: |case| !case.is_calm() && case.plan.network.loss_ppm > 0,
+    },
+    Reason {
+        name: "excused: buggify refuses or stalls",
+        codes: &[Timeout, Unavailable, Overloaded],
+        applies: |case| {
+            let sites = case.plan.buggify_sites.as_ref();
+            !case.is_calm()
+                && sites.map_or(case.plan.cluster.buggify, |sites| sites.iter().any(|site| is_disruptive(site)))
+        },
+    },
+    Reason {
+        name: "excused: hardware too slow for the timeout",
+        codes: &[Timeout, Unavailable, Overloaded],
+        applies: |case| {
+            let timeout_micros = case.request.arrival.timeout_micros;
+            !case.is_calm() && case.plan.cluster.nodes().any(|node| !is_fast_enough(case.plan, node, timeout_micros))
+        },
+    },
+];
+
+/// Whether a buggify site makes a healthy node refuse a request, or holds one for a good part of a timeout.
+pub(crate) fn is_disruptive(site: &str) -> bool {
+    let refusing =
+        ["a node has room for few requests", "a replica refuses although it has room", "changes in an outbox"];
+    site.contains(" stalls") || refusing.contains(&site)
+}
+
+/// A failed request in its run.
+struct Case<'r> {
+    request: &'r FailedRequest,
+    plan: &'r Scenario,
+    timeline: &'r Timeline,
+    log: &'r Log,
+}
+
+impl Case<'_> {
+    fn is_calm(&self) -> bool {
+        self.log.calm_micros.is_some_and(|calm| self.request.arrival.at_micros >= calm)
+    }
+
+    fn overlaps(&self, during: &Range<u64>) -> bool {
+        let is_over = self.is_calm() && Some(during.start) < self.log.calm_micros;
+        !is_over
+            && during.start <= self.request.ended_micros
+            && self.request.arrival.at_micros <= during.end.saturating_add(RECOVERY_MICROS)
+    }
+
+    fn meets(&self, wanted: Episode) -> bool {
+        self.log.episodes.iter().any(|(episode, during)| *episode == wanted && self.overlaps(during))
+    }
+
+    /// A node answers these from its memory, so nothing makes one time out before its time.
+    fn times_out_without_waiting(&self) -> bool {
+        use Kind::{AwaitTransaction, BackupHold, ExchangeMarks, Hot, IndexStatus, MigrationReport, Repair};
+        let FailedRequest { arrival, ended_micros, error } = self.request;
+        let is_local = matches!(
+            arrival.kind,
+            AwaitTransaction | BackupHold | ExchangeMarks | Hot | IndexStatus | MigrationReport | Repair
+        );
+        is_local && error.code == Timeout && *ended_micros < arrival.at_micros + arrival.timeout_micros
+    }
+}
+
+/// The judge's result.
+#[derive(Debug, Clone, Default)]
+pub(in crate::run) struct Ruling {
+    requests: u64,
+    /// How often each reason was used.
+    pub(in crate::run) excused: BTreeMap<&'static str, u64>,
+    unexplained: Vec<String>,
+}
+
+pub(in crate::run) fn rule(log: &Log, plan: &Scenario, timeline: &Timeline, zero_micros: u64) -> Ruling {
+    let mut ruling = Ruling { requests: log.requests, ..Ruling::default() };
+    for request @ FailedRequest { arrival, error, ended_micros } in &log.failed {
+        let case = Case { request, plan, timeline, log };
+        let reason = REASONS.iter().find(|reason| reason.codes.contains(&error.code) && (reason.applies)(&case));
+        match reason.filter(|_| !case.times_out_without_waiting()) {
+            Some(reason) => *ruling.excused.entry(reason.name).or_default() += 1,
+            None => ruling.unexplained.push(format!(
+                "{:?} on {} at {:.3} s{} failed after {} ms as {}: {}",
+                arrival.kind,
+                arrival.node,
+                (arrival.at_micros as f64 - zero_micros as f64) / 1e6,
+                if case.is_calm() { ", in the calm phase," } else { "" },
+                (ended_micros - arrival.at_micros) / 1_000,
+                error.code,
+                error.message
+            )),
+        }
+    }
+    ruling
+}
+
+impl Ruling {
+    pub(in crate::run) fn fact(&self) -> ExpectationFact {
+        ExpectationFact {
+            name: "errors have a reason".to_string(),
+            demanded: "0 without".to_string(),
+            observed: format!("{} without", self.unexplained.len()),
+            examined: self.requests,
+            held: if self.unexplained.is_empty() { Held::Yes } else { Held::No },
+            note: self.unexplained.first().cloned().unwrap_or_default(),
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Reads all rows of a keyspace and then its feed, as an application would, and keeps a replica.
+//!
+//! ```text
+//!   each change    follows the last one of its key: a higher version, and that one's value as its old value
+//!   at the end     the replica equals the keyspace, and every acknowledged write has come
+//! ```
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use cluster::metadata::Feed;
+use engine::world::Rng;
+use stormglass_client::requester::Watch;
+use stormglass_client::{Bytes, Change, Error, ErrorCode, Stamp, Start, TransactionId};
+
+use super::session::{Session, not_yet};
+use crate::fault::dice::one_of;
+
+/// Writes by key and version, each with its transaction.
+type Writes = BTreeMap<(Bytes, Option<Stamp>), Option<TransactionId>>;
+
+pub(super) struct Follower {
+    keyspace: String,
+    retention: Duration,
+    page_size: usize,
+    watch: Watch,
+    replica: Replica,
+}
+
+#[derive(Default)]
+struct Replica {
+    rows: BTreeMap<Bytes, (Option<Stamp>, Option<Bytes>)>,
+    changes: Writes,
+    /// Those that were acknowledged since it has had a cursor.
+    awaited: Writes,
+    sequences: BTreeMap<u16, u64>,
+}
+
+impl Replica {
+    fn apply(&mut self, change: &Change, was_migrated: bool) -> Result<(), String> {
+        let version = Some(change.version);
+        if self.sequences.insert(change.shard, change.sequence) >= Some(change.sequence) {
+            return Err("its sequence number does not rise".to_string());
+        }
+        let later = self.changes.range((change.key.clone(), version)..).next();
+        if let Some(((_, later), _)) = later.filter(|((key, _), _)| *key == change.key) {
+            return Err(format!("it comes after the version {later:?}"));
+        }
+        self.changes.insert((change.key.clone(), version), change.transaction);
+        // A feed has values as they are stored, and a scan as they are served.
+        let is_as_stored = |known| !was_migrated || self.changes.contains_key(&(change.key.clone(), known));
+        match self.rows.get(&change.key) {
+            Some((known, _)) if *known >= version => return Ok(()),
+            Some((known, value)) if is_as_stored(*known) && *value != change.old_value => {
+                return Err(format!("it does not follow {value:?} of version {known:?}"));
+            }
+            _ => {}
+        }
+        self.rows.insert(change.key.clone(), (version, change.value.clone()));
+        Ok(())
+    }
+}
+
+impl Follower {
+    pub(super) fn draw(keyspace: &str, rng: &mut Rng) -> Self {
+        Self {
+            keyspace: keyspace.to_string(),
+            retention: if rng.chance(1, 4) { Feed::RETENTION_MIN } else { Feed::RETENTION_DEFAULT },
+            page_size: one_of(rng, &[3, 100, 100]),
+            watch: Watch::new(Start::AllRows),
+            replica: Replica::default(),
+        }
+    }
+
+    pub(super) fn retention_micros(&self) -> u64 {
+        self.retention.as_micros() as u64
+    }
+
+    pub(super) fn restart(&mut self) {
+        self.watch = Watch::new(Start::AllRows);
+        self.replica = Replica::default();
+    }
+
+    /// Notes an acknowledged write of a value.
+    pub(super) fn expect(&mut self, key: Bytes, version: Option<Stamp>, transaction: Option<TransactionId>) {
+        if self.watch.cursor().is_some() {
+            self.replica.awaited.insert((key, version), transaction);
+        }
+    }
+
+    /// Reads a page. Returns whether that was the last.
+    pub(super) async fn read(&mut self, session: &mut Session, was_migrated: bool) -> Result<bool, Error> {
+        // A cursor is good on any node, and as text.
+        if let Some(cursor) = self.watch.cursor().filter(|_| session.rng.chance(1, 4)) {
+            self.watch = Watch::new(Start::After(cursor.to_string().parse().expect("it is a cursor")));
+        }
+        let may_expire = self.retention == Feed::RETENTION_MIN || !session.has_true_clocks;
+        let mut requester = session.client(&self.keyspace).requester();
+        let page = match requester.watch(&mut self.watch, self.page_size, session.timeout).await {
+            Err(error) if error.code == ErrorCode::CursorExpired && may_expire => {
+                self.restart();
+                return Err(not_yet(error.message));
+            }
+            page => page?,
+        };
+        self.replica.rows.extend(page.rows.into_iter().map(|row| (row.key, (row.version, Some(row.value)))));
+        for change in page.changes {
+            session.compared(format_args!("{change:?}"), self.replica.apply(&change, was_migrated));
+        }
+        Ok(page.is_at_end)
+    }
+
+    /// Fails while the feed lags.
+    pub(super) async fn catch_up(&mut self, session: &mut Session, was_migrated: bool) -> Result<(), Error> {
+        while !self.read(session, was_migrated).await? {}
+        let Replica { rows, changes, awaited, .. } = &self.replica;
+        // A single write may have run as a transaction.
+        let has_come = |write, id: &Option<_>| changes.get(write).is_some_and(|own| id.is_none() || own == id);
+        if let Some(missing) = awaited.iter().find(|(write, id)| !has_come(*write, id)) {
+            return Err(not_yet(format!("the feed lacks {missing:?}")));
+        }
+        let comparable =
+            |key: &Bytes, version, value: &Bytes| (key.clone(), version, (!was_migrated).then(|| value.clone()));
+        let own: Vec<_> = rows
+            .iter()
+            .filter_map(|(key, (version, value))| Some(comparable(key, *version, value.as_ref()?)))
+            .collect();
+        let scanned = session.client(&self.keyspace).scan().timeout(session.timeout).await?;
+        let scanned: Vec<_> = scanned.iter().map(|row| comparable(&row.key, row.version, &row.value)).collect();
+        if own != scanned {
+            return Err(not_yet(format!("the replica from the feed has {own:?}, and the keyspace {scanned:?}")));
+        }
+        Ok(())
+    }
+}
