@@ -8,6 +8,7 @@
 //! ```
 //!
 //! A task that keeps yielding without blocking slows the run but does not stop time, which advances anyway after ten million polls.
+//! With `Simulator::limit_polls`, the run panics instead.
 //!
 //! madsim's executor is not used because its tasks and timers cost three times as much.
 
@@ -23,6 +24,7 @@ use stormglass_world::Rng;
 use super::causes;
 use super::confined::Confined;
 use super::current;
+use super::heartbeat::Heartbeat;
 use super::state::{ProcessIndex, Shared};
 
 /// Polls after which time advances even if tasks are ready.
@@ -288,8 +290,19 @@ fn run_until_ready(shared: &Arc<Shared>, mut order: Rng, poll_main: &mut dyn FnM
     let main_waker = Waker::from(Arc::clone(&main_wake));
     main_waker.wake_by_ref();
     let mut wakers = Vec::new();
+    let heartbeat = Heartbeat::start();
+    // Since time last advanced. An event may be due at once, so a moment can take many rounds.
+    let mut polls = 0;
+    let mut moment_micros = 0;
+    let polls_max = shared.lock().limit_polls;
     loop {
         for _ in 0..POLLS_OF_A_MOMENT_MOST {
+            heartbeat.beat();
+            polls += 1;
+            assert!(
+                polls <= polls_max,
+                "the run spins: {polls_max} polls without time advancing, at {moment_micros} us"
+            );
             match shared.tasks.next(&mut order) {
                 None => break,
                 Some(Next::Drop(task)) => drop(entered(task)),
@@ -309,6 +322,10 @@ fn run_until_ready(shared: &Arc<Shared>, mut order: Rng, poll_main: &mut dyn FnM
             let mut state = shared.lock();
             let went_on = state.fire_next_moment(&mut wakers);
             state.take_branch(&mut order);
+            if state.now_micros() > moment_micros {
+                moment_micros = state.now_micros();
+                polls = 0;
+            }
             drop(state);
             assert!(went_on, "deadlock: every task is blocked and no event is pending");
         }

@@ -117,6 +117,12 @@ impl Simulator {
         self.shared.lock().limit_micros = micros;
     }
 
+    /// Makes the run panic after this many polls at one instant. Call it before the body returns its future.
+    #[doc(hidden)]
+    pub fn limit_polls(&self, polls: u64) {
+        self.shared.lock().limit_polls = polls;
+    }
+
     /// Says how frames are interpreted. Call it before any process starts.
     pub fn set_protocol(&self, protocol: Protocol) {
         self.shared.lock().protocol = protocol;

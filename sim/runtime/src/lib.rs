@@ -29,6 +29,8 @@ mod events;
 mod executor;
 mod frames;
 mod harness;
+#[doc(hidden)]
+pub mod heartbeat;
 mod latency;
 mod messages;
 mod network;

@@ -94,6 +94,8 @@ pub(super) struct State {
     pub(super) schedule: Schedule,
     /// The run panics if it is still going at this time.
     pub(super) limit_micros: u64,
+    /// The most polls at one instant.
+    pub(super) limit_polls: u64,
     pub(super) trace: Trace,
     pub(super) counters: Counters,
     pub(super) network: NetworkState,
@@ -123,6 +125,7 @@ impl State {
         Self {
             schedule: Schedule::default(),
             limit_micros: u64::MAX,
+            limit_polls: u64::MAX,
             trace: Trace::new(recording),
             counters: Counters::default(),
             network: NetworkState::new(rng.fork("network")),

@@ -314,6 +314,7 @@ fn sealed(
         run_sealed_recording(recording, seed, move |simulator| {
             slot.watch();
             simulator.limit_time(inside.workload.duration_micros + OVERTIME_MICROS);
+            simulator.limit_polls(if inside.is_generated { 1_000_000 } else { 10_000_000 });
             simulator.report_violation_to(violation_slot);
             if study.keeps_causes {
                 simulator.keep_causes();
