@@ -68,4 +68,7 @@ pub(crate) enum Command {
     Museum(crate::museum::Museum),
     /// List the engine and cluster functions that no simulated run reaches, largest first.
     Coverage(crate::coverage::Coverage),
+    /// Execute the runs of a parent process.
+    #[command(hide = true)]
+    Worker,
 }

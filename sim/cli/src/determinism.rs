@@ -1,20 +1,20 @@
 //! `storm determinism`: checks that each seed always gives the same trace. It runs twice in this process, and once in another with
 //! different environment variables, memory addresses and parallelism.
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Instant;
 
 use clap::Args;
-use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
-use stormglass_tools::campaign::{Judgement, Outcome, ScenarioCampaign, Scenarios, Shard, run_scenario};
+use stormglass_tools::campaign::{Judgement, Outcome, ScenarioCampaign, Shard};
 use xxhash_rust::xxh3::Xxh3;
 
 use crate::arguments::parse_seeds;
 use crate::campaign::{self, failed, jobs};
 use crate::fuzz::source;
+use crate::watchdog::cannot_start;
+use crate::workers::Workers;
 use crate::{Failed, print};
 
 /// The most differences printed.
@@ -40,11 +40,10 @@ pub(crate) struct Determinism {
 
 pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCode, Failed> {
     let started = Instant::now();
-    let source = source(&arguments.scenarios)?;
     let jobs = jobs(arguments.jobs);
     let folder = tempfile::tempdir()
         .map_err(|error| Failed::environment(format!("cannot create a temporary directory: {error}")))?;
-    let here = here(arguments, source, jobs, &folder.path().join("here"), !json && std::io::stderr().is_terminal())?;
+    let here = here(arguments, jobs, &folder.path().join("here"), json)?;
     let there = there(arguments, jobs + 1, &folder.path().join("there"))?;
     let mut hash = Xxh3::new();
     here.iter().for_each(|outcome| hash.update(outcome.trace.as_bytes()));
@@ -76,21 +75,20 @@ pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCod
     Ok(ExitCode::from(u8::from(!same)))
 }
 
-/// Runs everything twice in this process.
-fn here(
-    arguments: &Determinism,
-    scenarios: Scenarios<'_>,
-    jobs: usize,
-    folder: &Path,
-    show: bool,
-) -> Result<Vec<Outcome>, Failed> {
+/// Runs everything twice in this process's workers.
+fn here(arguments: &Determinism, jobs: usize, folder: &Path, json: bool) -> Result<Vec<Outcome>, Failed> {
     let (first, last) = arguments.seeds;
     let driver = campaign::driver(first..=last, Shard::WHOLE, Some(jobs), None);
-    let runner = &|scenario: &_, seed| run_scenario(scenario, seed).compared_with(&run_scenario(scenario, seed));
+    let workers = Workers::new()?;
+    let runner = &|scenario: &_, seed| workers.run(scenario, seed).compared_with(&workers.run(scenario, seed));
+    let search = |scenario: &_| {
+        let (result, failing) = workers.search(scenario);
+        (result.compared_with(&workers.search(scenario).0), failing)
+    };
+    let scenarios = source(&arguments.scenarios, &search)?;
     let campaign = ScenarioCampaign { scenarios, runner };
-    let style = ProgressStyle::with_template("{bar:30} {human_pos} of {human_len} runs, {elapsed}");
-    let bar = if show { ProgressBar::new(driver.work(&campaign).count()) } else { ProgressBar::hidden() };
-    let bar = bar.with_style(style.expect("the template is well-formed"));
+    let runs = driver.work(&campaign).count();
+    let bar = crate::progress::bar(json, Some(runs), "{bar:30} {human_pos} of {human_len} runs, {elapsed}");
     let (_, folder) = campaign::run(&driver, &campaign, Some(folder), &mut |summary| bar.set_position(summary.runs))?;
     bar.finish_and_clear();
     let outcomes = folder.expect("a directory was given").outcomes().map_err(failed)?;
@@ -99,9 +97,8 @@ fn here(
 
 /// Runs everything once in a child process with a deliberately different environment.
 fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outcome>, Failed> {
-    let told = |error: std::io::Error| Failed::environment(format!("cannot start a second storm process: {error}"));
     let (first, last) = arguments.seeds;
-    let ended = Command::new(std::env::current_exe().map_err(told)?)
+    let ended = Command::new(std::env::current_exe().map_err(cannot_start)?)
         .arg("fuzz")
         .args(&arguments.scenarios)
         .args(["--no-shrink", "--seeds", &format!("{first}..{last}"), "--jobs", &jobs.to_string(), "--out"])
@@ -112,7 +109,7 @@ fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outc
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .output()
-        .map_err(told)?;
+        .map_err(cannot_start)?;
     match ended.status.code() {
         Some(0 | 1 | 4) => {}
         code => {
@@ -120,6 +117,6 @@ fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outc
             return Err(Failed::environment(format!("the second process exited with {code}: {errors}")));
         }
     }
-    let text = std::fs::read_to_string(folder.join("results.jsonl")).map_err(told)?;
+    let text = std::fs::read_to_string(folder.join("results.jsonl")).map_err(cannot_start)?;
     text.lines().map(|line| serde_json::from_str(line).map_err(Failed::environment)).collect()
 }

@@ -3,7 +3,7 @@
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use clap::Args;
@@ -12,6 +12,7 @@ use stormglass_runner::scenario::Scenario;
 use stormglass_tools::explain::{self, Effort};
 
 use crate::campaign::jobs;
+use crate::watchdog::{self, Watch};
 use crate::{Failed, named, print, results, shrink};
 
 const BRANCHES: u64 = 16;
@@ -50,7 +51,7 @@ pub(crate) fn explain(arguments: &Explain, json: bool) -> Result<ExitCode, Faile
     arguments.out.iter().try_for_each(|out| results::file(out))?;
     let deadline = Instant::now().checked_add(arguments.time);
     let effort = Effort { branches: arguments.replays, jobs: jobs(arguments.jobs), deadline };
-    let explanation = with_progress(&scenario, seed, &effort, !json)?;
+    let explanation = Watch::default().during(|| with_progress(&scenario, seed, &effort, !json))?;
     if deadline.is_some_and(|deadline| Instant::now() >= deadline) {
         eprintln!("storm: stopped at the time limit; a longer --time narrows the cause and the moment");
     }
@@ -59,10 +60,15 @@ pub(crate) fn explain(arguments: &Explain, json: bool) -> Result<ExitCode, Faile
     Ok(ExitCode::SUCCESS)
 }
 
-/// Explains a campaign's failure in a page beside its file.
-pub(crate) fn write_beside(file: &Path, scenario: &Scenario, jobs: usize, show: bool) -> Result<(), Failed> {
-    let effort = Effort { branches: BRANCHES, jobs, deadline: Instant::now().checked_add(Duration::from_secs(15)) };
-    write_page(&with_progress(scenario, scenario.seed, &effort, show)?, &file.with_extension("html"))
+/// Explains a campaign's failure in a page beside its file. There is no page if one of the runs ends its process.
+pub(crate) fn write_beside(file: &Path, jobs: usize) -> Result<(), Failed> {
+    let mut command = watchdog::child();
+    command.args(["explain", "--time", "15s", "--jobs", &jobs.to_string(), "--out"]).arg(file.with_extension("html"));
+    let ended = command.arg(file).stdout(Stdio::null()).output().map_err(watchdog::cannot_start)?;
+    if ended.status.code() == Some(3) {
+        return Err(Failed::environment(String::from_utf8_lossy(&ended.stderr).trim().trim_start_matches("storm: ")));
+    }
+    Ok(())
 }
 
 /// What led to the violation of a failing run, as text; `None` if that is not known.

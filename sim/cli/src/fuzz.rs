@@ -11,14 +11,14 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use stormglass_runner::scenario::{self, Scenario};
 use stormglass_runner::swarm::{self, Corpus};
-use stormglass_tools::campaign::shrink::Trial;
 use stormglass_tools::campaign::{
-    Cause, Folder, Reproducer, ScenarioCampaign, ScenarioSummary, Scenarios, ShrinkSettings, Signature, Summary,
-    run_scenario, write_reproducers,
+    Cause, Folder, Reproducer, ScenarioCampaign, ScenarioSummary, Scenarios, Search, ShrinkSettings, Signature,
+    Summary, write_reproducers,
 };
 
 use crate::arguments::parse_seeds;
 use crate::campaign::{self, Storage, failed};
+use crate::workers::Workers;
 use crate::{Failed, explain, named, print, shrink};
 
 /// The default seeds of a campaign without a time limit.
@@ -63,21 +63,23 @@ pub(crate) struct Fuzz {
 
 pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
     let corpus = Corpus::default();
-    let mut scenarios = source(&arguments.scenarios)?;
+    let workers = Workers::new()?;
+    let search = |scenario: &_| workers.search(scenario);
+    let mut scenarios = source(&arguments.scenarios, &search)?;
     if arguments.grow {
         scenarios = growing(&scenarios, arguments, &corpus)?;
     }
     let started = Instant::now();
     let (first, last) = arguments.seeds.unwrap_or(if arguments.time.is_some() { (1, u64::MAX) } else { SEEDS_DEFAULT });
     let driver = campaign::driver(first..=last, arguments.storage.shard, arguments.jobs, arguments.time);
-    let campaign = ScenarioCampaign { scenarios, runner: &run_scenario };
+    let campaign = ScenarioCampaign { scenarios, runner: &|scenario, seed| workers.run(scenario, seed) };
     let out = arguments.storage.out.as_deref();
     let show = !json && std::io::stderr().is_terminal();
     let mut progress = Progress::new(show, driver.work(&campaign).count(), arguments.time, started);
     let (summary, folder) = campaign::run(&driver, &campaign, out, &mut |summary| progress.show(summary))?;
     progress.bar.finish_and_clear();
     let found = match &folder {
-        Some(folder) => write_causes(arguments, &campaign, &summary, folder, show)?,
+        Some(folder) => write_causes(arguments, &workers, &campaign, &summary, folder, show)?,
         None => Vec::new(),
     };
     let pace = progress.pace(&summary);
@@ -89,12 +91,12 @@ pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
 }
 
 /// Resolves the arguments to scenario files or the swarm generator.
-pub(crate) fn source<'s>(scenarios: &[PathBuf]) -> Result<Scenarios<'s>, Failed> {
+pub(crate) fn source<'s>(scenarios: &[PathBuf], search: &'s Search<'s>) -> Result<Scenarios<'s>, Failed> {
     if scenarios.iter().any(|scenario| named::is_swarm(scenario)) {
         if scenarios.len() > 1 {
             return Err(Failed::usage("swarm generates its own scenarios and cannot be combined with scenario files"));
         }
-        return Ok(Scenarios::Swarm);
+        return Ok(Scenarios::Swarm { search });
     }
     let files = if scenarios.is_empty() { library()? } else { scenarios.to_vec() };
     let loaded: Result<Vec<Scenario>, _> = files.iter().map(|file| Scenario::find(file)).collect();
@@ -104,10 +106,10 @@ pub(crate) fn source<'s>(scenarios: &[PathBuf]) -> Result<Scenarios<'s>, Failed>
 /// Turns the swarm generator into a coverage-guided one.
 fn growing<'s>(source: &Scenarios<'_>, arguments: &Fuzz, corpus: &'s Corpus) -> Result<Scenarios<'s>, Failed> {
     match source {
-        Scenarios::Swarm if arguments.storage.out.is_some() => {
+        Scenarios::Swarm { .. } if arguments.storage.out.is_some() => {
             Ok(Scenarios::Grown { name: swarm::GROWN.to_string(), corpus })
         }
-        Scenarios::Swarm => {
+        Scenarios::Swarm { .. } => {
             let why =
                 "--grow requires --out to save failures: a mutated scenario cannot be reproduced from a seed alone";
             Err(Failed::usage(why))
@@ -125,33 +127,32 @@ fn library() -> Result<Vec<PathBuf>, Failed> {
 /// Shrinks the failures, and checks that they reproduce in another process.
 fn write_causes(
     arguments: &Fuzz,
+    workers: &Workers,
     campaign: &ScenarioCampaign<'_>,
     summary: &Summary,
     folder: &Folder,
     show: bool,
 ) -> Result<Vec<Reproducer>, Failed> {
     let jobs = campaign::jobs(arguments.jobs);
-    let shrinking =
-        ShrinkSettings { runner: &Trial::by_running, time: arguments.shrink_time, runs: shrink::RUNS_MAX, jobs };
+    let runner = &|candidate: &_| workers.trial(candidate);
+    let shrinking = ShrinkSettings { runner, time: arguments.shrink_time, runs: shrink::RUNS_MAX, jobs };
     let shrinking = (!arguments.no_shrink).then_some(&shrinking);
     let bar = shrink::bar(show && !summary.causes.is_empty());
     let watch = &mut |signature: &Signature, standing: &_| {
         bar.set_message(format!("{signature}: {}", shrink::message(standing)));
     };
     let found = write_reproducers(campaign, summary, folder, shrinking, watch).map_err(failed)?;
-    bar.finish_and_clear();
     for found in &found {
         let Some(shrunk) = &found.shrunk else { continue };
+        bar.set_message(format!("{}: explaining", found.signature));
         let file = folder.file(&found.file);
-        if !shrink::fails_in_another_process(&file, &shrunk.signature)? {
-            let file = file.display();
-            return Err(Failed {
-                code: 1,
-                message: format!("{file}: the failure does not reproduce in another process; this is a bug in storm"),
-            });
+        if shrink::fails_in_another_process(&file, &shrunk.signature)? {
+            explain::write_beside(&file, jobs)?;
+        } else {
+            bar.suspend(|| eprintln!("storm: {}: the failure does not reproduce in another process", file.display()));
         }
-        explain::write_beside(&file, &shrunk.scenario, jobs, show)?;
     }
+    bar.finish_and_clear();
     Ok(found)
 }
 

@@ -37,6 +37,8 @@ mod syscalls;
 mod threads;
 mod transactions;
 mod transactions_check;
+mod watchdog;
+mod workers;
 
 use std::process::ExitCode;
 
@@ -55,10 +57,12 @@ pub fn main() -> ExitCode {
     let done = match &arguments.command {
         Command::Syscalls(_) if !IS_LINUX => Err(Failed::needs_linux("syscalls", "trace system calls")),
         Command::Threads(_) if !IS_LINUX => Err(Failed::needs_linux("threads", "evict files from the page cache")),
-        Command::Run(run) => run::run(run, json),
+        Command::Run(run) if run.real || run.print => run::run(run, json),
+        Command::Run(run) => watchdog::supervise(|| run::run(run, json)),
+        Command::Worker => workers::serve(),
         Command::Fuzz(fuzz) => fuzz::fuzz(fuzz, json),
         Command::Shrink(shrink) => shrink::shrink(shrink, json),
-        Command::Explain(explain) => explain::explain(explain, json),
+        Command::Explain(explain) => watchdog::supervise(|| explain::explain(explain, json)),
         Command::Determinism(determinism) => determinism::determinism(determinism, json),
         Command::Diff(diff) => diff::diff(diff, json),
         Command::Dynamodb(dynamodb) => dynamodb::dynamodb(dynamodb, json),

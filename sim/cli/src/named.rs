@@ -7,6 +7,8 @@ use stormglass_runner::scenario::Scenario;
 use stormglass_runner::swarm;
 
 use crate::Failed;
+use crate::watchdog::Watch;
+use crate::workers::Workers;
 
 /// Whether the argument is `swarm`.
 pub(crate) fn is_swarm(scenario: &Path) -> bool {
@@ -17,7 +19,9 @@ pub(crate) fn is_swarm(scenario: &Path) -> bool {
 pub(crate) fn plan(scenario: &Path, seed: Option<u64>) -> Result<(Scenario, u64), Failed> {
     let (plan, seed) = load(scenario, seed)?;
     if is_swarm(scenario) {
-        return Ok((stormglass_tools::campaign::search_from(&plan).scenario, seed));
+        let workers = Workers::new()?;
+        // A supervised command must notice the end of its parent while it waits.
+        return Ok((Watch { may_block: true, ..Watch::default() }.during(|| workers.search(&plan).1), seed));
     }
     Ok((plan, seed))
 }

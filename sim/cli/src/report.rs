@@ -84,7 +84,7 @@ struct CampaignReport {
 
 pub(crate) fn report(report: &Report, json: bool) -> Result<ExitCode, Failed> {
     match &report.kind {
-        Kind::Run(arguments) => run(arguments, json),
+        Kind::Run(arguments) => crate::watchdog::supervise(|| run(arguments, json)),
         Kind::Campaign(arguments) => campaign(arguments, json),
         Kind::Cap(arguments) => cap::cap(arguments, json),
         Kind::Amplification(arguments) => amplification::amplification(arguments, json),

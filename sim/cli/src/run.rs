@@ -22,6 +22,7 @@ use stormglass_tools::campaign::INVARIANT;
 use stormglass_tools::real::{self, RealScenario};
 
 use crate::arguments;
+use crate::watchdog::Watch;
 use crate::{Failed, exit_code, named, print, results};
 
 /// The progress bar appears only after this delay.
@@ -90,9 +91,12 @@ pub(crate) fn with_progress(
     let printed = Arc::new(Mutex::new(BufWriter::new(std::io::stdout())));
     let each = shown.each.then(|| printing(printed.clone(), shown.json));
     let recording = Recording { last: shown.last, each };
-    let run = thread::spawn(move || match choice {
-        Some(choice) => inside.run_with_codes(seed, &watched, recording, choice),
-        None => (inside.run_recording(seed, &watched, recording), RunDetail::default(), ErrorCodes::new()),
+    let watch = Watch { is_generated: plan.is_generated && !shown.each, may_block: shown.each };
+    let run = thread::spawn(move || {
+        watch.during(|| match choice {
+            Some(choice) => inside.run_with_codes(seed, &watched, recording, choice),
+            None => (inside.run_recording(seed, &watched, recording), RunDetail::default(), ErrorCodes::new()),
+        })
     });
     if !shown.json && !shown.each {
         show_progress(plan, &progress, "virtual", || run.is_finished());

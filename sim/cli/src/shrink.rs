@@ -3,18 +3,18 @@
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
-use reports::RunFacts;
 use serde_json::json;
-use stormglass_runner::scenario::time_text;
-use stormglass_tools::campaign::shrink::{Bounds, Minimized, Size, Standing, Trial, Unshrinkable, minimize};
+use stormglass_runner::scenario::{Scenario, time_text};
+use stormglass_tools::campaign::shrink::{Bounds, Minimized, Size, Standing, Unshrinkable, minimize};
 use stormglass_tools::campaign::{Judgement, Signature};
 
 use crate::campaign::jobs;
+use crate::workers::Workers;
 use crate::{Failed, named, print, results};
 
 /// The default run limit. The time limit normally ends a search first.
@@ -58,7 +58,10 @@ pub(crate) fn shrink(arguments: &Shrink, json: bool) -> Result<ExitCode, Failed>
     let deadline = started.checked_add(arguments.time);
     let bounds = Bounds { runs: arguments.runs, deadline, jobs: jobs(arguments.jobs) };
     let bar = bar(!json && std::io::stderr().is_terminal());
-    let shrunk = minimize(&plan, seed, &bounds, &Trial::by_running, &mut |standing| bar.set_message(message(standing)));
+    let workers = Workers::new()?;
+    let shrunk = minimize(&plan, seed, &bounds, &|candidate| workers.trial(candidate), &mut |standing| {
+        bar.set_message(message(standing))
+    });
     bar.finish_and_clear();
     let shrunk = shrunk.map_err(|error| failed(&arguments.failure, &error))?;
     let told = comments(&arguments.failure, seed, &shrunk);
@@ -106,12 +109,8 @@ pub(crate) fn message(standing: &Standing) -> String {
 
 /// Runs a scenario file in a process of its own, and says whether it fails with this signature.
 pub(crate) fn fails_in_another_process(file: &Path, signature: &Signature) -> Result<bool, Failed> {
-    let program =
-        std::env::current_exe().map_err(|error| Failed::environment(format!("cannot run storm itself: {error}")))?;
-    let output = Command::new(&program).arg("run").arg(file).arg("--json").output();
-    let output = output.map_err(|error| Failed::environment(format!("{}: {error}", program.display())))?;
-    let facts: Option<RunFacts> = serde_json::from_slice(&output.stdout).ok();
-    Ok(facts.and_then(|facts| Signature::of(&facts)).as_ref() == Some(signature))
+    let scenario = Scenario::find(file).map_err(Failed::environment)?;
+    Ok(Workers::enabled().trial(&scenario).signature.as_ref() == Some(signature))
 }
 
 /// The reduction factor, such as ` (14.0 times fewer)`.

@@ -65,7 +65,7 @@ impl From<Verdict> for Judgement {
 }
 
 /// The result of running one case.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CaseResult {
     /// The verdict.

@@ -68,7 +68,7 @@ impl WorkloadSettings {
 }
 
 /// An explicitly listed operation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct ListedOperation {
     /// When the client receives it; before the end of the workload. A busy client sends it after its current operation, and a closed
     /// client never sends it.

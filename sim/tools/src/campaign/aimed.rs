@@ -31,17 +31,20 @@ struct Details {
     probes: Option<String>,
 }
 
-#[derive(Default)]
-struct Family {
+struct Family<'f> {
+    on_replay: &'f dyn Fn(&Scenario),
     results: Vec<CaseResult>,
     disturbed: u64,
     probes: BTreeSet<&'static str>,
 }
 
-impl Target for Family {
+impl Target for Family<'_> {
     type Scenario = Scenario;
 
     fn run(&mut self, scenario: &Scenario) -> Tried {
+        if !self.results.is_empty() {
+            (self.on_replay)(scenario);
+        }
         let studied = scenario.study(scenario.seed, Study::default());
         let result = result_of_study(&studied);
         let has_failed = result.verdict == Judgement::Fails;
@@ -89,9 +92,15 @@ pub struct Searched {
 /// Runs a generated scenario and its replays.
 #[doc(hidden)]
 pub fn search_from(scenario: &Scenario) -> Searched {
-    let mut family = Family::default();
+    search_watched(scenario, &|_| ())
+}
+
+/// Like [`search_from`], and calls `on_replay` before each replay.
+#[doc(hidden)]
+pub fn search_watched(scenario: &Scenario, on_replay: &dyn Fn(&Scenario)) -> Searched {
+    let mut family = Family { on_replay, results: Vec::new(), disturbed: 0, probes: BTreeSet::new() };
     let failing = aim::search(&mut family, scenario, &mut Rng::from_seed(scenario.seed).fork("aim"));
-    let Family { results, disturbed, probes } = family;
+    let Family { results, disturbed, probes, .. } = family;
     let mut result = results[if failing.is_some() { results.len() - 1 } else { 0 }].clone();
     result.cpu_micros = results.iter().map(|result| result.cpu_micros).sum();
     result.virtual_micros = results.iter().map(|result| result.virtual_micros).sum();

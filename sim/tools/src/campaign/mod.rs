@@ -25,14 +25,13 @@ pub mod shrink;
 mod tests;
 
 #[doc(hidden)]
-pub use aimed::{ProbeCounts, Searched, search_from};
+pub use aimed::{ProbeCounts, Searched, search_from, search_watched};
 pub use compat::{Campaign, Found, Ran, Runner, Shrinking, Source, write_failures};
 #[doc(hidden)]
 pub use failures::{Reproducer, ShrinkSettings, write_reproducers};
 pub use matrix::read_matrix;
-use scenarios::harness_panic;
 #[doc(hidden)]
-pub use scenarios::{ScenarioCampaign, Scenarios, run_scenario};
+pub use scenarios::{ScenarioCampaign, Scenarios, Search, catch_harness_panic, run_scenario};
 #[doc(hidden)]
 pub use stormglass_harness::campaign::INVARIANT;
 pub use stormglass_harness::campaign::{

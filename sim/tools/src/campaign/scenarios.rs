@@ -8,11 +8,14 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use stormglass_harness::campaign::{Campaign, CaseResult, Record};
 
-use super::aimed::search_from;
 use super::{Item, Judgement, Signature, coverage, matrix, unmet};
 use crate::run::{Run, Studied, Study};
 use crate::scenario::Scenario;
 use crate::swarm::{self, Corpus};
+
+/// Runs a generated scenario and its replays. Returns the result, and the scenario that it belongs to.
+#[doc(hidden)]
+pub type Search<'s> = dyn Fn(&Scenario) -> (CaseResult, Scenario) + Sync + 's;
 
 /// Where the scenarios of a campaign come from.
 #[doc(hidden)]
@@ -22,7 +25,7 @@ pub enum Scenarios<'s> {
     /// Each seed generates its cluster, workload and faults. `name` stands for them in results.
     Generated { name: String, generate: Box<dyn Fn(u64) -> Scenario + Sync + 's> },
     /// The generator's scenarios, each followed by replays that aim more faults at its rare probes.
-    Swarm,
+    Swarm { search: &'s Search<'s> },
     /// Coverage-guided scenarios, derived from those that reached new states.
     Grown { name: String, corpus: &'s Corpus },
 }
@@ -33,7 +36,7 @@ impl Scenarios<'_> {
         match self {
             Self::Files(scenarios) => &scenarios[place].file,
             Self::Generated { name, .. } | Self::Grown { name, .. } => name,
-            Self::Swarm => swarm::NAME,
+            Self::Swarm { .. } => swarm::NAME,
         }
     }
 }
@@ -50,8 +53,10 @@ impl ScenarioCampaign<'_> {
     pub(super) fn failing(&self, item: Item) -> Scenario {
         let (scenario, seed) = self.generate(item);
         let scenario = Scenario { seed, ..scenario };
-        let replay = || catch_unwind(AssertUnwindSafe(|| search_from(&scenario).scenario)).ok();
-        matches!(self.scenarios, Scenarios::Swarm).then(replay).flatten().unwrap_or(scenario)
+        match &self.scenarios {
+            Scenarios::Swarm { search, .. } => search(&scenario).1,
+            _ => scenario,
+        }
     }
 }
 
@@ -74,7 +79,7 @@ impl Campaign for ScenarioCampaign<'_> {
         match &self.scenarios {
             Scenarios::Files(scenarios) => scenarios.iter().map(|scenario| scenario.to_yaml(&[])).collect(),
             Scenarios::Generated { name, .. } => name.clone(),
-            Scenarios::Swarm => swarm::NAME.to_string(),
+            Scenarios::Swarm { .. } => swarm::NAME.to_string(),
             Scenarios::Grown { name, .. } => format!("{name}, grown"),
         }
     }
@@ -83,22 +88,18 @@ impl Campaign for ScenarioCampaign<'_> {
         let scenario = match &self.scenarios {
             Scenarios::Files(scenarios) => scenarios[place].clone(),
             Scenarios::Generated { generate, .. } => generate(seed),
-            Scenarios::Swarm => Scenario::generate(seed),
+            Scenarios::Swarm { .. } => Scenario::generate(seed),
             Scenarios::Grown { corpus, .. } => corpus.scenario(seed),
         };
         (scenario, seed)
     }
 
-    /// A panic in the checkers is a failure too. The simulator itself catches those in the code under test.
     fn run(&self, (scenario, seed): &Self::Case) -> CaseResult {
         let run = || match self.scenarios {
-            Scenarios::Swarm => search_from(scenario).result,
+            Scenarios::Swarm { search, .. } => search(scenario).0,
             _ => (self.runner)(scenario, *seed),
         };
-        let mut result = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
-            let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-            harness_panic(text.unwrap_or("no panic message"))
-        });
+        let mut result = catch_harness_panic(run).unwrap_or_else(|failure| *failure);
         // A generated scenario has no specific purpose, so a fault without hits is not a failure.
         let is_generated = scenario.is_generated || !matches!(self.scenarios, Scenarios::Files(_));
         if is_generated && result.verdict == Judgement::Vacuous {
@@ -124,7 +125,7 @@ impl Campaign for ScenarioCampaign<'_> {
 
     fn lookahead(&self) -> u64 {
         match &self.scenarios {
-            Scenarios::Files(_) | Scenarios::Generated { .. } | Scenarios::Swarm => u64::MAX,
+            Scenarios::Files(_) | Scenarios::Generated { .. } | Scenarios::Swarm { .. } => u64::MAX,
             Scenarios::Grown { corpus, .. } => corpus.left_of_generation(),
         }
     }
@@ -152,6 +153,15 @@ pub(super) fn result_of(run: &Run) -> CaseResult {
     result.cpu_micros = run.cpu_micros;
     result.states = coverage::states(run);
     result
+}
+
+/// A panic in the checkers is a failure too. The simulator itself catches those in the code under test.
+#[doc(hidden)]
+pub fn catch_harness_panic<T>(run: impl FnOnce() -> T) -> Result<T, Box<CaseResult>> {
+    catch_unwind(AssertUnwindSafe(run)).map_err(|panic| {
+        let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
+        Box::new(harness_panic(text.unwrap_or("no panic message")))
+    })
 }
 
 /// The result of a run in which the test harness panicked.

@@ -23,7 +23,7 @@ use crate::scenario::{ListedOperation, Scenario};
 const BEFORE_MICROS: [u64; 3] = [5_000, 100_000, u64::MAX];
 
 /// The operations and keys that a violation refers to.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
 pub struct Evidence {
     /// The operations involved, in time order; empty if only the final state shows the violation.
     pub operations: Vec<ListedOperation>,

@@ -25,11 +25,12 @@ mod search;
 mod tests;
 mod triggers;
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Instant;
 
 pub use stormglass_harness::campaign::Bounds;
+use stormglass_harness::campaign::CaseResult;
 
-use super::{Judgement, Signature, harness_panic};
+use super::{Judgement, Signature, catch_harness_panic};
 use crate::run::Run;
 use crate::scenario::{Check, ListedOperation, Metric, PerKind, Recoveries, Scenario};
 pub(crate) use compat::keys_in;
@@ -38,7 +39,7 @@ pub use evidence::Evidence;
 use search::{Candidates, Search};
 
 /// The result of one run.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Trial {
     /// The verdict.
     pub judgement: Judgement,
@@ -66,9 +67,9 @@ impl Trial {
         }
     }
 
-    /// The result of a run in which the test harness panicked.
-    fn broken_off() -> Self {
-        let result = harness_panic("");
+    /// A run that ended without a history.
+    #[doc(hidden)]
+    pub fn broken_off(result: CaseResult) -> Self {
         Self {
             judgement: result.verdict,
             signature: result.signature,
@@ -84,7 +85,7 @@ pub type TrialRunner<'r> = &'r (dyn Fn(&Scenario) -> Trial + Sync);
 
 /// Executes a run, treating a panic in the checkers as a failure.
 fn guarded(tried: TrialRunner<'_>, plan: &Scenario) -> Trial {
-    catch_unwind(AssertUnwindSafe(|| tried(plan))).unwrap_or_else(|_| Trial::broken_off())
+    catch_harness_panic(|| tried(plan)).unwrap_or_else(|failure| Trial::broken_off(*failure))
 }
 
 /// How large a failing scenario is.
@@ -227,7 +228,7 @@ pub fn minimize(
         }
     };
     let before = Size::of(&original, first.operations.len());
-    let (plan, first, target, target_runs) = target(&original, first, &signature_before, tried);
+    let (plan, first, target, target_runs) = target(&original, first, &signature_before, bounds.deadline, tried);
     let candidates = Candidates(tried);
     let smallest =
         stormglass_harness::campaign::Search::new(&candidates, bounds, (plan, first), target, target_runs + 1);
@@ -266,6 +267,7 @@ fn target(
     plan: &Scenario,
     first: Trial,
     signature: &Signature,
+    deadline: Option<Instant>,
     tried: TrialRunner<'_>,
 ) -> (Scenario, Trial, Signature, u64) {
     // Drop the minimum activity counts, which a smaller run would not reach.
@@ -278,7 +280,7 @@ fn target(
     let mut runs = 0;
     for expectation in expectations {
         let candidate = Scenario { expect: [&[expectation], &probes[..]].concat(), ..plain.clone() };
-        if !candidate.is_valid() {
+        if deadline.is_some_and(|deadline| Instant::now() >= deadline) || !candidate.is_valid() {
             continue;
         }
         runs += 1;
