@@ -38,6 +38,8 @@ pub(super) struct Ended {
 /// Runs a program until it exits, or kills it when `may_go_on` returns false for its CPU time so far.
 pub(super) fn run(command: &mut Command, niceness: i32, may_go_on: impl Fn(Duration) -> bool) -> io::Result<Ended> {
     let started = Instant::now();
+    // Runs must stay in the process whose CPU time is read.
+    command.env(crate::watchdog::LIMIT, "0s");
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
     // Errors are ignored: the priority does not affect what the child finds.
     let _ = rustix::process::setpriority_process(Some(Pid::from_child(&child)), niceness);
