@@ -58,6 +58,17 @@ pub trait Target {
 
     /// The share of a campaign's runs that hit a probe, of [`ALL_RUNS`].
     fn share(&self, probe: &str) -> u64;
+
+    /// How many chains of replays a run starts, in thousandths. `weight` is what its probes ask for, and `events` its cost.
+    fn chains(&self, weight: u64, events: u64) -> u64 {
+        weight.min(CHAINS_MAX * REPLAY) * CHEAP_EVENTS / events.max(CHEAP_EVENTS)
+    }
+}
+
+/// A rule for [`Target::chains`] that gives replays up to a tenth of the time, whatever the runs cost. A chain averages 1.75
+/// replays, each as costly as its run, so one run in sixteen may start one.
+pub fn chains_for_a_tenth(weight: u64) -> u64 {
+    (weight / 4).min(REPLAY / 16)
 }
 
 /// Runs `scenario` and then its replays, until one fails. Returns that one, if it is not `scenario` itself.
@@ -67,8 +78,7 @@ pub fn search<T: Target>(target: &mut T, scenario: &T::Scenario, rng: &mut Rng) 
         return None;
     }
     let weight: u64 = aims(target, &first, 0).iter().map(|(weight, _)| weight).sum();
-    let affordable = weight.min(CHAINS_MAX * REPLAY) * CHEAP_EVENTS / first.events.max(CHEAP_EVENTS);
-    let chains = (affordable + rng.below(REPLAY)) / REPLAY;
+    let chains = (target.chains(weight, first.events) + rng.below(REPLAY)) / REPLAY;
     (0..chains).find_map(|_| deepen(target, (scenario, &first), (0, 1), rng))
 }
 
@@ -195,6 +205,35 @@ mod tests {
             found.iter().map(|fault| FaultEntry::from_yaml(&fault.to_yaml()).unwrap()).collect::<Vec<_>>(),
             found
         );
+    }
+
+    struct Rationed(Ladder);
+
+    impl Target for Rationed {
+        type Scenario = Vec<FaultEntry>;
+
+        fn run(&mut self, faults: &Vec<FaultEntry>) -> Tried {
+            self.0.run(faults)
+        }
+
+        fn with_fault(&self, faults: &Vec<FaultEntry>, fault: FaultEntry) -> Option<Vec<FaultEntry>> {
+            self.0.with_fault(faults, fault)
+        }
+
+        fn share(&self, _: &str) -> u64 {
+            self.0.share
+        }
+
+        fn chains(&self, weight: u64, _: u64) -> u64 {
+            chains_for_a_tenth(weight)
+        }
+    }
+
+    #[test]
+    fn rationed_replays_are_a_tenth_of_the_runs_however_rare_the_probes() {
+        let mut target = Rationed(Ladder { share: 1, runs: 0 });
+        (0..9_000).for_each(|seed| _ = search(&mut target, &Vec::new(), &mut Rng::from_seed(seed)));
+        assert!((9_850..10_150).contains(&target.0.runs), "{} runs for 9,000 seeds", target.0.runs);
     }
 
     #[test]

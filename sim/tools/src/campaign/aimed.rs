@@ -59,6 +59,10 @@ impl Target for Family<'_> {
         scenario.with_fault(fault)
     }
 
+    fn chains(&self, weight: u64, _: u64) -> u64 {
+        aim::chains_for_a_tenth(weight)
+    }
+
     fn share(&self, probe: &str) -> u64 {
         match PROBES.get(probe) {
             Some(Reach::Share(share)) => *share,
