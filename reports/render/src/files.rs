@@ -75,7 +75,7 @@ pub fn write_campaign_with_matrix(
     facts: &CampaignFacts,
     matrix: Option<&campaign::OverlapMatrix>,
 ) -> Result<PathBuf, ReportError> {
-    write_campaign_with(directory, facts, &campaign::Extras { matrix: matrix.cloned(), probes: None })
+    write_campaign_with(directory, facts, &campaign::Extras { matrix: matrix.cloned(), ..Default::default() })
 }
 
 /// Like [`write_campaign`], with a section for each of the extras.

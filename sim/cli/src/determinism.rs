@@ -86,7 +86,7 @@ fn here(arguments: &Determinism, jobs: usize, folder: &Path, json: bool) -> Resu
         (result.compared_with(&workers.search(scenario).0), failing)
     };
     let scenarios = source(&arguments.scenarios, &search)?;
-    let campaign = ScenarioCampaign { scenarios, runner };
+    let campaign = ScenarioCampaign::new(scenarios, runner);
     let runs = driver.work(&campaign).count();
     let bar = crate::progress::bar(json, Some(runs), "{bar:30} {human_pos} of {human_len} runs, {elapsed}");
     let (_, folder) = campaign::run(&driver, &campaign, Some(folder), &mut |summary| bar.set_position(summary.runs))?;

@@ -72,7 +72,8 @@ pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
     let started = Instant::now();
     let (first, last) = arguments.seeds.unwrap_or(if arguments.time.is_some() { (1, u64::MAX) } else { SEEDS_DEFAULT });
     let driver = campaign::driver(first..=last, arguments.storage.shard, arguments.jobs, arguments.time);
-    let campaign = ScenarioCampaign { scenarios, runner: &|scenario, seed| workers.run(scenario, seed) };
+    let runner = |scenario: &_, seed| workers.run(scenario, seed);
+    let campaign = ScenarioCampaign::new(scenarios, &runner);
     let out = arguments.storage.out.as_deref();
     let show = !json && std::io::stderr().is_terminal();
     let mut progress = Progress::new(show, driver.work(&campaign).count(), arguments.time, started);
@@ -83,8 +84,11 @@ pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
         None => Vec::new(),
     };
     let pace = progress.pace(&summary);
-    print_results(&campaign.scenarios, &summary, &found, out, &pace, json);
-    if !json {
+    print_results(&campaign.scenarios, &summary, &found, out, json);
+    if json {
+        print(&summary_as_json(&campaign, &summary, &found, &pace));
+    } else {
+        campaign.tally().lines(summary.cpu_micros).iter().for_each(|line| print(line));
         print(&totals(&summary, &pace, driver.jobs));
     }
     Ok(ExitCode::from(summary.exit_code()))
@@ -210,14 +214,7 @@ impl Progress {
     }
 }
 
-fn print_results(
-    scenarios: &Scenarios<'_>,
-    summary: &Summary,
-    found: &[Reproducer],
-    out: Option<&Path>,
-    pace: &Pace,
-    json: bool,
-) {
+fn print_results(scenarios: &Scenarios<'_>, summary: &Summary, found: &[Reproducer], out: Option<&Path>, json: bool) {
     for (place, scenario) in &summary.scenarios {
         let name = scenarios.name(*place);
         if json {
@@ -234,7 +231,7 @@ fn print_results(
         }
     }
     if json {
-        return print(&summary_as_json(scenarios, summary, found, pace));
+        return;
     }
     for (signature, cause) in summary.causes_by_count() {
         print(&cause_as_text(scenarios, signature, cause));
@@ -275,7 +272,8 @@ fn scenario_as_json(name: &str, scenario: &ScenarioSummary) -> String {
     json!({ "file": name, "runs": runs, "held": held, "broken": broken }).to_string()
 }
 
-fn summary_as_json(scenarios: &Scenarios<'_>, summary: &Summary, found: &[Reproducer], pace: &Pace) -> String {
+fn summary_as_json(campaign: &ScenarioCampaign<'_>, summary: &Summary, found: &[Reproducer], pace: &Pace) -> String {
+    let tally = campaign.tally();
     let causes: Vec<_> = summary
         .causes_by_count()
         .into_iter()
@@ -283,7 +281,7 @@ fn summary_as_json(scenarios: &Scenarios<'_>, summary: &Summary, found: &[Reprod
             let first: Vec<_> = cause
                 .first
                 .iter()
-                .map(|item| json!({ "scenario": scenarios.name(item.place), "seed": item.seed }))
+                .map(|item| json!({ "scenario": campaign.scenarios.name(item.place), "seed": item.seed }))
                 .collect();
             let file = found.iter().find(|found| found.signature == *signature).map(|found| found.file.clone());
             json!({
@@ -297,6 +295,8 @@ fn summary_as_json(scenarios: &Scenarios<'_>, summary: &Summary, found: &[Reprod
         "vacuous": summary.vacuous, "coverage": summary.states,
         "causes": causes, "seconds": pace.seconds, "runs_per_second": pace.runs_per_second,
         "speed_ratio": pace.speed_ratio, "cpu_seconds": summary.cpu_micros as f64 / 1e6,
+        "replies_compared": tally.replies_compared, "replies_per_cpu_second": tally.rate(summary.cpu_micros),
+        "excused": tally.excused, "replay_cpu_seconds": tally.replay_cpu_micros as f64 / 1e6,
     })
     .to_string()
 }

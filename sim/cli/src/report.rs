@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use reports::campaign::{Extras, OverlapMatrix, ProbeTable, ResultLine};
+use reports::campaign::{Extras, OverlapMatrix, ProbeTable, ResultLine, Tally};
 use reports::facts::Verdict;
 use serde_json::json;
 use stormglass_runner::run::Choice;
@@ -128,6 +128,7 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
         )));
     }
     let mut extras = Extras::default();
+    extras.tally = merged.scan(|lines| Tally::read(lines))?;
     extras.matrix = matrix;
     extras.probes = counts.as_ref().map(probe_table);
     let page = reports::write_campaign_with(out, facts, &extras).map_err(Failed::environment)?;
@@ -141,6 +142,8 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
         let totals = json!({
             "page": page, "runs": facts.runs.len(), "not_held": failed, "gaps": gaps, "probes_never_hit": unhit,
             "coverage": facts.runs.last().map_or(0, |run| run.coverage), "incomplete": merged.incomplete,
+            "replies_compared": extras.tally.replies_compared, "excused": extras.tally.excused,
+            "replies_per_cpu_second": extras.tally.rate(facts.cpu_micros()),
         });
         print(&totals.to_string());
     } else {
@@ -152,6 +155,7 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
         for (cause, runs) in causes {
             print(&format!("    {} x {cause}; first: {} seed {}", runs.len(), runs[0].scenario, runs[0].seed));
         }
+        extras.tally.lines(facts.cpu_micros()).iter().for_each(|line| print(line));
         for reason in &merged.incomplete {
             print(&format!("incomplete: {reason}"));
         }

@@ -102,7 +102,7 @@ pub(super) fn growth(facts: &CampaignFacts) -> Vec<(f64, f64)> {
 
 /// Points of (cumulative CPU seconds, runs per CPU second); empty if no result has timing data.
 pub(super) fn speed(facts: &CampaignFacts) -> Vec<(f64, f64)> {
-    let total: u64 = facts.runs.iter().map(cost).fold(0, u64::saturating_add);
+    let total = facts.cpu_micros();
     let part = total.div_ceil(PARTS as u64);
     if part == 0 {
         return Vec::new();

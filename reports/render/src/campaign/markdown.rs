@@ -19,8 +19,9 @@ pub fn campaign_markdown(facts: &CampaignFacts) -> String {
     markdown_with(facts, &Extras::default())
 }
 
-pub(crate) fn markdown_with(facts: &CampaignFacts, Extras { matrix, probes }: &Extras) -> String {
+pub(crate) fn markdown_with(facts: &CampaignFacts, Extras { matrix, probes, tally }: &Extras) -> String {
     let mut page = format!("# Campaign\n\n{}: {}\n", escape(&facts.source), summary(facts));
+    page.extend(tally.notes(facts.cpu_micros()).iter().map(|note| format!("\n{note}.\n")));
     let all = causes(facts);
     if !all.is_empty() {
         let columns =
@@ -33,6 +34,9 @@ pub(crate) fn markdown_with(facts: &CampaignFacts, Extras { matrix, probes }: &E
         if all.len() > CAUSES_MOST {
             page.push_str(&format!("\nAnd {} more.\n", all.len() - CAUSES_MOST));
         }
+    }
+    if !tally.excused.is_empty() {
+        page.push_str(&format!("\n## Excused errors\n\n{}", tally.rows().markdown()));
     }
     if let Some(matrix) = matrix {
         let notes = matrix.notes().join("\n\n");

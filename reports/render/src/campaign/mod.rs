@@ -14,6 +14,7 @@ mod markdown;
 mod matrix;
 mod page;
 mod probes;
+mod tally;
 
 use std::io::{self, BufRead, Read};
 
@@ -27,6 +28,7 @@ pub use matrix::OverlapMatrix;
 pub use page::campaign_page;
 pub(crate) use page::page_with;
 pub use probes::ProbeTable;
+pub use tally::Tally;
 
 /// Maximum length of a result line.
 const LINE_BYTES_MOST: u64 = 1 << 20;
@@ -108,6 +110,13 @@ pub struct CampaignFacts {
     pub torn: bool,
 }
 
+impl CampaignFacts {
+    /// The CPU time of all runs.
+    pub fn cpu_micros(&self) -> u64 {
+        self.runs.iter().map(figures::cost).fold(0, u64::saturating_add)
+    }
+}
+
 /// An error in reading a campaign's results.
 #[derive(Debug, thiserror::Error)]
 pub enum ResultsError {
@@ -172,6 +181,8 @@ pub struct Extras {
     pub matrix: Option<OverlapMatrix>,
     /// The probes that were hit.
     pub probes: Option<ProbeTable>,
+    /// The replies compared, and the errors excused.
+    pub tally: Tally,
 }
 
 #[cfg(test)]
@@ -180,6 +191,21 @@ mod tests {
 
     fn read(text: &str) -> Result<CampaignFacts, ResultsError> {
         read_results("results.jsonl", text.as_bytes())
+    }
+
+    #[test]
+    fn the_counters_of_all_runs_are_summed_in_every_format() {
+        let counters = [("replies compared", 900), ("excused: no quorum", 617), ("kills", 1)];
+        let counters = counters.map(|(name, value)| crate::facts::CounterFact { name: name.to_string(), value });
+        let line = serde_json::to_string(&Tally::of(&counters)).unwrap();
+        let text = format!("{line}\n{line}\n{{\"cpu_micros\":3000000}}\n");
+        let facts = read(&text).unwrap();
+        let extras = Extras { tally: Tally::read(text.as_bytes()).unwrap(), ..Extras::default() };
+        let lines = extras.tally.lines(facts.cpu_micros());
+        assert_eq!(lines, ["1,800 replies compared, 600 per CPU second", "1,234 x excused: no quorum"]);
+        for page in [page_with(&facts, &extras).unwrap(), markdown_with(&facts, &extras)] {
+            assert!([&lines[0], "no quorum", "1,234"].iter().all(|part| page.contains(part)), "{page}");
+        }
     }
 
     #[test]

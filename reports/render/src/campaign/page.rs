@@ -25,7 +25,10 @@ pub fn campaign_page(facts: &CampaignFacts) -> Result<String, ReportError> {
     page_with(facts, &Extras::default())
 }
 
-pub(crate) fn page_with(facts: &CampaignFacts, Extras { matrix, probes }: &Extras) -> Result<String, ReportError> {
+pub(crate) fn page_with(
+    facts: &CampaignFacts,
+    Extras { matrix, probes, tally }: &Extras,
+) -> Result<String, ReportError> {
     let causes_shown = causes(facts);
     let (coverage, speed) = (coverage_svg(facts).transpose()?, speed_svg(facts).transpose()?);
     let body = html! {
@@ -33,6 +36,7 @@ pub(crate) fn page_with(facts: &CampaignFacts, Extras { matrix, probes }: &Extra
         p.lead { (plain(&facts.source)) ": " (summary(facts)) }
         @if facts.torn { p.note { "The last line is truncated, possibly by an interruption, and was ignored." } }
         (figures(facts))
+        @for note in tally.notes(facts.cpu_micros()) { p.note { (note) } }
         (section("Failures by cause", true, &html! {
             @if causes_shown.is_empty() { p { "Every run passed." } }
             @for cause in causes_shown.iter().take(CAUSES_MOST) {
@@ -49,6 +53,7 @@ pub(crate) fn page_with(facts: &CampaignFacts, Extras { matrix, probes }: &Extra
             }
             @if causes_shown.len() > CAUSES_MOST { p.note { "And " (causes_shown.len() - CAUSES_MOST) " more causes." } }
         }))
+        @if !tally.excused.is_empty() { (section("Excused errors", true, &table(&tally.rows()))) }
         @if let Some(matrix) = matrix {
             (section("Faults and features", true, &html! {
                 @for note in matrix.notes() { p.note { (note) } }
@@ -90,7 +95,7 @@ pub(super) fn summary(facts: &CampaignFacts) -> String {
 
 fn figures(facts: &CampaignFacts) -> Markup {
     let (runs, held) = (facts.runs.len() as u64, facts.runs.iter().filter(|run| run.holds()).count() as u64);
-    let spent: u64 = facts.runs.iter().map(cost).fold(0, u64::saturating_add);
+    let spent = facts.cpu_micros();
     let states = facts.runs.iter().map(|run| run.coverage).max().unwrap_or(0);
     let per_second = (u128::from(runs) * 10_000_000).checked_div(u128::from(spent)).unwrap_or(0);
     html! {

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
 
 use engine::world::Rng;
+use reports::campaign::Tally;
 use serde::{Deserialize, Serialize};
 use stormglass_harness::aim::{self, ALL_RUNS, Target, Tried};
 use stormglass_harness::campaign::CaseResult;
@@ -34,6 +35,7 @@ struct Details {
 struct Family<'f> {
     on_replay: &'f dyn Fn(&Scenario),
     results: Vec<CaseResult>,
+    tally: Tally,
     disturbed: u64,
     probes: BTreeSet<&'static str>,
 }
@@ -49,6 +51,7 @@ impl Target for Family<'_> {
         let result = result_of_study(&studied);
         let has_failed = result.verdict == Judgement::Fails;
         self.results.push(result);
+        self.tally.add(Tally::of(&studied.run.facts.counters));
         self.disturbed += u64::from(is_disturbed(&studied.run));
         self.probes.extend(studied.probes.keys());
         let workload = studied.zero_micros..studied.zero_micros + scenario.workload.duration_micros;
@@ -102,16 +105,19 @@ pub fn search_from(scenario: &Scenario) -> Searched {
 /// Like [`search_from`], and calls `on_replay` before each replay.
 #[doc(hidden)]
 pub fn search_watched(scenario: &Scenario, on_replay: &dyn Fn(&Scenario)) -> Searched {
-    let mut family = Family { on_replay, results: Vec::new(), disturbed: 0, probes: BTreeSet::new() };
+    let mut family =
+        Family { on_replay, results: Vec::new(), tally: Tally::default(), disturbed: 0, probes: BTreeSet::new() };
     let failing = aim::search(&mut family, scenario, &mut Rng::from_seed(scenario.seed).fork("aim"));
-    let Family { results, disturbed, probes, .. } = family;
+    let Family { results, disturbed, probes, mut tally, .. } = family;
     let mut result = results[if failing.is_some() { results.len() - 1 } else { 0 }].clone();
     result.cpu_micros = results.iter().map(|result| result.cpu_micros).sum();
+    tally.replay_cpu_micros = result.cpu_micros - results[0].cpu_micros;
     result.virtual_micros = results.iter().map(|result| result.virtual_micros).sum();
     result.digest = xxh3_64(results.iter().map(|result| result.trace.as_str()).collect::<String>().as_bytes());
     result.states = Vec::from_iter(results.iter().flat_map(|result| &result.states).copied().collect::<BTreeSet<_>>());
     let names = Some(probes.iter().map(|name| short_name(name)).collect::<Vec<_>>().join(" "));
-    let result = result.with_details(&Details { runs: results.len() as u64, disturbed, probes: names });
+    let result =
+        result.with_details(&tally).with_details(&Details { runs: results.len() as u64, disturbed, probes: names });
     Searched { scenario: failing.unwrap_or_else(|| scenario.clone()), result, probes }
 }
 

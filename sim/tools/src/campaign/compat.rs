@@ -117,7 +117,7 @@ impl Campaign<'_> {
         driver.jobs = self.jobs;
         driver.stop = Stop::at(self.deadline);
         let runner = |scenario: &Scenario, seed| (self.runner)(&scenario.to_plan(), seed).working();
-        work(&driver, &ScenarioCampaign { scenarios: self.source.working(), runner: &runner })
+        work(&driver, &ScenarioCampaign::new(self.source.working(), &runner))
     }
 }
 

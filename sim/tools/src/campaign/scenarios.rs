@@ -5,7 +5,9 @@
 //! ```
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Mutex, PoisonError};
 
+use reports::campaign::Tally;
 use stormglass_harness::campaign::{Campaign, CaseResult, Record};
 
 use super::{Item, Judgement, Signature, coverage, matrix, unmet};
@@ -46,9 +48,19 @@ impl Scenarios<'_> {
 pub struct ScenarioCampaign<'c> {
     pub scenarios: Scenarios<'c>,
     pub runner: &'c (dyn Fn(&Scenario, u64) -> CaseResult + Sync),
+    tally: Mutex<Tally>,
 }
 
-impl ScenarioCampaign<'_> {
+impl<'c> ScenarioCampaign<'c> {
+    pub fn new(scenarios: Scenarios<'c>, runner: &'c (dyn Fn(&Scenario, u64) -> CaseResult + Sync)) -> Self {
+        Self { scenarios, runner, tally: Mutex::default() }
+    }
+
+    /// The sums over all results so far, stored ones included.
+    pub fn tally(&self) -> Tally {
+        self.tally.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
     /// The scenario that makes an item fail: its own, or one of its replays.
     pub(super) fn failing(&self, item: Item) -> Scenario {
         let (scenario, seed) = self.generate(item);
@@ -116,7 +128,9 @@ impl Campaign for ScenarioCampaign<'_> {
         is_repeated(item)
     }
 
-    fn learn(&self, item: Item, Record { outcome, .. }: &Record) -> Result<(), String> {
+    fn learn(&self, item: Item, record: &Record) -> Result<(), String> {
+        let outcome = &record.outcome;
+        self.tally.lock().unwrap_or_else(PoisonError::into_inner).add(record.details()?);
         if let Scenarios::Grown { corpus, .. } = &self.scenarios {
             corpus.learn(item.seed, outcome.new_states.len() as u64, outcome.signature.is_some());
         }
@@ -140,7 +154,7 @@ pub fn run_scenario(scenario: &Scenario, seed: u64) -> CaseResult {
 pub(super) fn result_of_study(Studied { run, overlaps, .. }: &Studied) -> CaseResult {
     let mut result = result_of(run);
     result.states.extend(matrix::states(overlaps));
-    result.with_details(&matrix::Details::of(overlaps))
+    result.with_details(&matrix::Details::of(overlaps)).with_details(&Tally::of(&run.facts.counters))
 }
 
 pub(super) fn result_of(run: &Run) -> CaseResult {
