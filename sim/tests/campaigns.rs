@@ -250,3 +250,26 @@ fn printing_a_generated_scenario_does_not_run_it() {
         assert_eq!(text(&output.stdout).trim_end(), sim::scenario::Scenario::generate(seed).to_yaml(&[]).trim_end());
     }
 }
+
+#[test]
+fn with_runs_only_the_seeds_that_have_the_features_and_resumes() {
+    let has_raft = |seed: &u64| sim::scenario::Scenario::generate(*seed).features().contains("raft");
+    let seeds: Vec<u64> = (1..1_000).filter(has_raft).take(2).collect();
+    let scratch = tempfile::tempdir().unwrap();
+    let range = format!("1..{}", seeds[1]);
+    let arguments = ["fuzz", "swarm", "--seeds", &range, "--out", scratch.path().to_str().unwrap(), "--with", "raft"];
+    for _ in 0..2 {
+        assert_eq!(totals(&arguments)["skipped"], seeds[1] - 2);
+        assert_eq!(results(scratch.path()).iter().map(|outcome| outcome.seed).collect::<Vec<_>>(), seeds);
+    }
+    assert_eq!(totals(&["run", "swarm", "--with", "raft"])["trace"], results(scratch.path())[0].trace);
+    for (arguments, message) in [
+        (&arguments[..6], "another campaign"),
+        (&["fuzz", "swarm", "--with", "rafts"], "possible values"),
+        (&["fuzz", "swarm", "--with", "raft,disasters"], "no seed in 1..20"),
+        (&["run", "standard", "--with", "raft"], "only to generated"),
+    ] {
+        let refused = storm(arguments);
+        assert!(refused.status.code() == Some(2) && text(&refused.stderr).contains(message), "{refused:?}");
+    }
+}

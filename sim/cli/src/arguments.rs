@@ -26,6 +26,8 @@ pub(crate) struct Run {
     /// The seed [default: the scenario's own].
     #[arg(long, value_name = "N")]
     pub(crate) seed: Option<u64>,
+    #[command(flatten)]
+    pub(crate) selection: crate::selection::Selection,
     /// Write report.html, report.md, report.json, charts and the history to this directory.
     #[arg(long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,

@@ -13,6 +13,7 @@ use xxhash_rust::xxh3::Xxh3;
 use crate::arguments::parse_seeds;
 use crate::campaign::{self, failed, jobs};
 use crate::fuzz::source;
+use crate::selection::Selection;
 use crate::watchdog::cannot_start;
 use crate::workers::Workers;
 use crate::{Failed, print};
@@ -33,6 +34,8 @@ pub(crate) struct Determinism {
     /// The seed range, inclusive.
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "1..20")]
     seeds: (u64, u64),
+    #[command(flatten)]
+    selection: Selection,
     /// Parallel runs in this process; the second process uses one more.
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
@@ -78,6 +81,7 @@ pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCod
 /// Runs everything twice in this process's workers.
 fn here(arguments: &Determinism, jobs: usize, folder: &Path, json: bool) -> Result<Vec<Outcome>, Failed> {
     let (first, last) = arguments.seeds;
+    arguments.selection.first(&arguments.scenarios, (first, last))?;
     let driver = campaign::driver(first..=last, Shard::WHOLE, Some(jobs), None);
     let workers = Workers::new()?;
     let runner = &|scenario: &_, seed| workers.run(scenario, seed).compared_with(&workers.run(scenario, seed));
@@ -85,11 +89,13 @@ fn here(arguments: &Determinism, jobs: usize, folder: &Path, json: bool) -> Resu
         let (result, failing) = workers.search(scenario);
         (result.compared_with(&workers.search(scenario).0), failing)
     };
-    let scenarios = source(&arguments.scenarios, &search)?;
+    let scenarios = source(&arguments.scenarios, &arguments.selection, &search)?;
     let campaign = ScenarioCampaign::new(scenarios, runner);
     let runs = driver.work(&campaign).count();
     let bar = crate::progress::bar(json, Some(runs), "{bar:30} {human_pos} of {human_len} runs, {elapsed}");
-    let (_, folder) = campaign::run(&driver, &campaign, Some(folder), &mut |summary| bar.set_position(summary.runs))?;
+    let (_, folder) = campaign::run(&driver, &campaign, Some(folder), &mut |summary| {
+        bar.set_position(summary.runs + campaign.skipped())
+    })?;
     bar.finish_and_clear();
     let outcomes = folder.expect("a directory was given").outcomes().map_err(failed)?;
     outcomes.collect::<Result<_, _>>().map_err(Failed::environment)
@@ -101,6 +107,7 @@ fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outc
     let ended = Command::new(std::env::current_exe().map_err(cannot_start)?)
         .arg("fuzz")
         .args(&arguments.scenarios)
+        .args(arguments.selection.with.iter().flat_map(|feature| ["--with", feature]))
         .args(["--no-shrink", "--seeds", &format!("{first}..{last}"), "--jobs", &jobs.to_string(), "--out"])
         .arg(folder)
         .envs([("TZ", "Pacific/Chatham"), ("LC_ALL", "tr_TR.UTF-8"), ("LANG", "tr_TR.UTF-8"), ("HOME", "/")])

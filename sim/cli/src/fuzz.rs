@@ -18,6 +18,7 @@ use stormglass_tools::campaign::{
 
 use crate::arguments::parse_seeds;
 use crate::campaign::{self, Storage, failed};
+use crate::selection::Selection;
 use crate::workers::Workers;
 use crate::{Failed, explain, named, print, shrink};
 
@@ -29,6 +30,7 @@ const SEEDS_DEFAULT: (u64, u64) = (1, 20);
     storm fuzz scenarios/*.yaml --seeds 1..50\n  \
     storm fuzz --time 10m --out out/night\n  \
     storm fuzz swarm --seeds 1..10000\n  \
+    storm fuzz swarm --with transactions,crash --time 10m\n  \
     storm fuzz --seeds 1..100000 --shard 3/16 --out out/3\n\n\
     With --out, the directory gets results.jsonl (one line per run), junit.xml, and failures/ with one shrunk scenario \
     per cause. Repeat the command to resume an interrupted campaign. Failures with the same signature count as one cause. \
@@ -45,13 +47,15 @@ pub(crate) struct Fuzz {
     /// Start no new runs after this time [default: run all seeds].
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     time: Option<Duration>,
+    #[command(flatten)]
+    selection: Selection,
     /// Parallel runs [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
     #[command(flatten)]
     storage: Storage,
     /// With `swarm`: derive new scenarios from those that reached new coverage.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "with")]
     grow: bool,
     /// Do not shrink failures.
     #[arg(long)]
@@ -65,19 +69,22 @@ pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
     let corpus = Corpus::default();
     let workers = Workers::new()?;
     let search = |scenario: &_| workers.search(scenario);
-    let mut scenarios = source(&arguments.scenarios, &search)?;
+    let mut scenarios = source(&arguments.scenarios, &arguments.selection, &search)?;
     if arguments.grow {
         scenarios = growing(&scenarios, arguments, &corpus)?;
     }
     let started = Instant::now();
     let (first, last) = arguments.seeds.unwrap_or(if arguments.time.is_some() { (1, u64::MAX) } else { SEEDS_DEFAULT });
+    arguments.selection.first(&arguments.scenarios, (first, last))?;
     let driver = campaign::driver(first..=last, arguments.storage.shard, arguments.jobs, arguments.time);
     let runner = |scenario: &_, seed| workers.run(scenario, seed);
     let campaign = ScenarioCampaign::new(scenarios, &runner);
     let out = arguments.storage.out.as_deref();
     let show = !json && std::io::stderr().is_terminal();
-    let mut progress = Progress::new(show, driver.work(&campaign).count(), arguments.time, started);
-    let (summary, folder) = campaign::run(&driver, &campaign, out, &mut |summary| progress.show(summary))?;
+    let runs = driver.work(&campaign).count();
+    let mut progress = Progress::new(show, runs, arguments.time, started);
+    let watch = &mut |summary: &_| progress.show(summary, runs - campaign.skipped());
+    let (summary, folder) = campaign::run(&driver, &campaign, out, watch)?;
     progress.bar.finish_and_clear();
     let found = match &folder {
         Some(folder) => write_causes(arguments, &workers, &campaign, &summary, folder, show)?,
@@ -88,6 +95,9 @@ pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
     if json {
         print(&summary_as_json(&campaign, &summary, &found, &pace));
     } else {
+        if !arguments.selection.with.is_empty() {
+            print(&format!("{} seeds skipped by --with", campaign.skipped()));
+        }
         campaign.tally().lines(summary.cpu_micros).iter().for_each(|line| print(line));
         print(&totals(&summary, &pace, driver.jobs));
     }
@@ -95,12 +105,16 @@ pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
 }
 
 /// Resolves the arguments to scenario files or the swarm generator.
-pub(crate) fn source<'s>(scenarios: &[PathBuf], search: &'s Search<'s>) -> Result<Scenarios<'s>, Failed> {
+pub(crate) fn source<'s>(
+    scenarios: &[PathBuf],
+    selection: &'s Selection,
+    search: &'s Search<'s>,
+) -> Result<Scenarios<'s>, Failed> {
     if scenarios.iter().any(|scenario| named::is_swarm(scenario)) {
         if scenarios.len() > 1 {
             return Err(Failed::usage("swarm generates its own scenarios and cannot be combined with scenario files"));
         }
-        return Ok(Scenarios::Swarm { search });
+        return Ok(Scenarios::Swarm { search, features: selection.features() });
     }
     let files = if scenarios.is_empty() { library()? } else { scenarios.to_vec() };
     let loaded: Result<Vec<Scenario>, _> = files.iter().map(|file| Scenario::find(file)).collect();
@@ -191,7 +205,7 @@ impl Progress {
         Self { bar: bar.with_style(style).with_prefix(length), started, before: None }
     }
 
-    fn show(&mut self, summary: &Summary) {
+    fn show(&mut self, summary: &Summary, runs: u64) {
         self.before.get_or_insert((summary.runs, summary.virtual_micros));
         if self.bar.is_hidden() {
             return;
@@ -201,6 +215,7 @@ impl Progress {
         let (failures, causes) = (summary.failures(), summary.causes.len());
         let failures =
             if failures == 0 { "no failures".to_string() } else { format!("{failures} failures, {causes} causes") };
+        self.bar.set_length(runs);
         self.bar.set_position(summary.runs);
         self.bar.set_message(format!("{runs_per_second:.1}/s, {speed_ratio:.0} x real time, {coverage}{failures}"));
     }
@@ -292,7 +307,7 @@ fn summary_as_json(campaign: &ScenarioCampaign<'_>, summary: &Summary, found: &[
         .collect();
     json!({
         "runs": summary.runs, "failures": summary.failures(), "twice": summary.twice,
-        "vacuous": summary.vacuous, "coverage": summary.states,
+        "vacuous": summary.vacuous, "coverage": summary.states, "skipped": campaign.skipped(),
         "causes": causes, "seconds": pace.seconds, "runs_per_second": pace.runs_per_second,
         "speed_ratio": pace.speed_ratio, "cpu_seconds": summary.cpu_micros as f64 / 1e6,
         "replies_compared": tally.replies_compared, "replies_per_cpu_second": tally.rate(summary.cpu_micros),

@@ -29,6 +29,7 @@ mod replica_sets;
 mod report;
 mod results;
 mod run;
+mod selection;
 mod shrink;
 mod signals;
 #[doc(hidden)]

@@ -29,12 +29,14 @@ use crate::{Failed, exit_code, named, print, results};
 const PATIENCE: Duration = Duration::from_millis(1_000);
 
 pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Failed> {
+    let seeds = (arguments.seed.unwrap_or(1), u64::MAX);
+    let seed = arguments.selection.first(std::slice::from_ref(&arguments.scenario), seeds)?.or(arguments.seed);
     if arguments.print {
-        let (plan, _) = named::load(&arguments.scenario, arguments.seed)?;
+        let (plan, _) = named::load(&arguments.scenario, seed)?;
         print(plan.to_yaml(&[]).trim_end());
         return Ok(ExitCode::SUCCESS);
     }
-    let (plan, seed) = named::plan(&arguments.scenario, arguments.seed)?;
+    let (plan, seed) = named::plan(&arguments.scenario, seed)?;
     arguments.out.as_deref().map_or(Ok(()), results::folder)?;
     let choice = arguments.out.is_some().then(Choice::default);
     let shown = Shown { last: arguments.events, each: arguments.trace, json };

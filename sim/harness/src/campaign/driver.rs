@@ -120,10 +120,10 @@ impl Driver {
         let scenarios = campaign.scenario_names();
         let mut summary = Summary::default();
         let mut reached = BTreeSet::new();
-        let mut items = work.items().peekable();
+        let mut items = work.items();
         if let Some(folder) = &mut folder {
             folder.resume_records(&mut |_, record| {
-                let item = items.next().ok_or("the campaign has no more runs")?;
+                let item = items.find(|item| campaign.is_selected(*item)).ok_or("the campaign has no more runs")?;
                 let scenario = &scenarios[item.place];
                 if (scenario, item.seed) != (&record.outcome.scenario, record.outcome.seed) {
                     return Err(format!("expected the run of {scenario} seed {} here", item.seed));
@@ -136,10 +136,13 @@ impl Driver {
         watch(&summary);
         let has_enough = |summary: &Summary| self.failures_max.is_some_and(|most| summary.failures() >= most);
         let mut stored = Ok(());
+        let mut items = items.peekable();
         while stored.is_ok() && !has_enough(&summary) && !self.stop.is_due() && items.peek().is_some() {
             let batch = items.by_ref().take(campaign.batch_length());
-            let execute = |item: Item| campaign.execute(item, &scenarios[item.place]);
-            for_each_in_order(batch, self.jobs, &|| !self.stop.is_due(), &execute, |item, mut record| {
+            let execute =
+                |item: Item| campaign.is_selected(item).then(|| campaign.execute(item, &scenarios[item.place]));
+            for_each_in_order(batch, self.jobs, &|| !self.stop.is_due(), &execute, |item, record| {
+                let Some(mut record) = record else { return ControlFlow::Continue(()) };
                 record.outcome.new_states.retain(|state| reached.insert(*state));
                 stored = folder.as_mut().map_or(Ok(()), |folder| folder.add_record(&record));
                 if stored.is_err() {
@@ -163,6 +166,7 @@ impl Driver {
 trait AnyCampaign: Sync {
     fn scenario_names(&self) -> Vec<String>;
     fn batch_length(&self) -> usize;
+    fn is_selected(&self, item: Item) -> bool;
     fn execute(&self, item: Item, scenario: &str) -> Record;
     fn consume(&self, item: Item, record: &Record) -> Result<(), String>;
     fn write_junit(&self, folder: &Folder, summary: &Summary) -> Result<(), FolderError>;
@@ -171,6 +175,10 @@ trait AnyCampaign: Sync {
 impl<C: Campaign> AnyCampaign for C {
     fn scenario_names(&self) -> Vec<String> {
         self.scenarios()
+    }
+
+    fn is_selected(&self, item: Item) -> bool {
+        self.selects(item)
     }
 
     fn batch_length(&self) -> usize {

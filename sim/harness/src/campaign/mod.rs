@@ -106,6 +106,11 @@ pub trait Campaign: Sync {
         format!("{scenario}, seed {seed}")
     }
 
+    /// Whether an item is run or skipped. The answer must depend only on the item and [`Self::settings`]. By default all are run.
+    fn selects(&self, _item: Item) -> bool {
+        true
+    }
+
     /// Whether a run is repeated, to check that it is deterministic. By default none is.
     fn repeats(&self, _item: Item, _result: &CaseResult) -> bool {
         false

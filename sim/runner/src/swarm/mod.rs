@@ -28,6 +28,7 @@ mod components;
 mod corpus;
 mod expectations;
 mod faults;
+mod features;
 mod long;
 mod medium;
 mod proposers;
@@ -39,6 +40,8 @@ mod transactions;
 mod versions;
 
 use engine::world::Rng;
+#[doc(hidden)]
+pub use features::feature_names;
 
 use self::size::Size;
 use crate::fault::dice::one_of;

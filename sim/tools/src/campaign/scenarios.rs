@@ -4,7 +4,9 @@
 //!   Scenarios: files │ the generator │ a corpus ─▶ scenario and seed ─▶ run ─▶ verdict, signature, states, overlaps
 //! ```
 
+use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use reports::campaign::Tally;
@@ -27,7 +29,8 @@ pub enum Scenarios<'s> {
     /// Each seed generates its cluster, workload and faults. `name` stands for them in results.
     Generated { name: String, generate: Box<dyn Fn(u64) -> Scenario + Sync + 's> },
     /// The generator's scenarios, each followed by replays that aim more faults at its rare probes.
-    Swarm { search: &'s Search<'s> },
+    /// Seeds that lack one of the `features` are skipped.
+    Swarm { search: &'s Search<'s>, features: BTreeSet<&'s str> },
     /// Coverage-guided scenarios, derived from those that reached new states.
     Grown { name: String, corpus: &'s Corpus },
 }
@@ -49,11 +52,17 @@ pub struct ScenarioCampaign<'c> {
     pub scenarios: Scenarios<'c>,
     pub runner: &'c (dyn Fn(&Scenario, u64) -> CaseResult + Sync),
     tally: Mutex<Tally>,
+    skipped: AtomicU64,
 }
 
 impl<'c> ScenarioCampaign<'c> {
     pub fn new(scenarios: Scenarios<'c>, runner: &'c (dyn Fn(&Scenario, u64) -> CaseResult + Sync)) -> Self {
-        Self { scenarios, runner, tally: Mutex::default() }
+        Self { scenarios, runner, tally: Mutex::default(), skipped: AtomicU64::new(0) }
+    }
+
+    /// How many seeds lacked a feature.
+    pub fn skipped(&self) -> u64 {
+        self.skipped.load(Ordering::Relaxed)
     }
 
     /// The sums over all results so far, stored ones included.
@@ -91,7 +100,9 @@ impl Campaign for ScenarioCampaign<'_> {
         match &self.scenarios {
             Scenarios::Files(scenarios) => scenarios.iter().map(|scenario| scenario.to_yaml(&[])).collect(),
             Scenarios::Generated { name, .. } => name.clone(),
-            Scenarios::Swarm { .. } => swarm::NAME.to_string(),
+            Scenarios::Swarm { features, .. } => {
+                features.iter().fold(swarm::NAME.to_string(), |text, name| text + " " + name)
+            }
             Scenarios::Grown { name, .. } => format!("{name}, grown"),
         }
     }
@@ -122,6 +133,13 @@ impl Campaign for ScenarioCampaign<'_> {
 
     fn replay(&self, scenario: &str, seed: u64) -> String {
         format!("storm run {scenario} --seed {seed}")
+    }
+
+    fn selects(&self, item: Item) -> bool {
+        let Scenarios::Swarm { features, .. } = &self.scenarios else { return true };
+        let is_selected = features.is_empty() || features.is_subset(&Scenario::generate(item.seed).features());
+        self.skipped.fetch_add(u64::from(!is_selected), Ordering::Relaxed);
+        is_selected
     }
 
     fn repeats(&self, item: Item, _: &CaseResult) -> bool {
