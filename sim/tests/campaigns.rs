@@ -273,3 +273,21 @@ fn with_runs_only_the_seeds_that_have_the_features_and_resumes() {
         assert!(refused.status.code() == Some(2) && text(&refused.stderr).contains(message), "{refused:?}");
     }
 }
+
+#[test]
+fn a_generated_run_is_vacuous_only_if_it_judged_nothing() {
+    let scratch = tempfile::tempdir().unwrap();
+    let file = scratch.path().join("idle.yaml");
+    for (fault, verdict) in
+        [("for: 1us, slow_disk: { node: n1, by: 2 }", "holds"), ("for: 1s, drop: { share: 100% }", "vacuous")]
+    {
+        let scenario = format!(
+            "name: idle\nabout: One fault.\ngenerated: true\nworkload: {{ duration: 1s, rate: 200/s }}\n\
+             expect: {{ stale_reads: 0 }}\nfaults: [{{ at: 0s, {fault} }}]\n"
+        );
+        std::fs::write(&file, scenario).unwrap();
+        let facts = totals(&["run", file.to_str().unwrap()]);
+        assert!(facts["expectations"].as_array().unwrap().iter().any(|row| row["held"] == "vacuous"), "{fault}");
+        assert_eq!(facts["verdict"], verdict, "{fault}");
+    }
+}

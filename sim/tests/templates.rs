@@ -218,7 +218,7 @@ fn shards_on_a_shared_volume_stop_at_their_time_limit_and_the_last_one_reports()
 fn the_documented_search_lists_only_failures() {
     let checkout = Checkout::with_real_storm();
     let short = fs::read_to_string(checkout.path("scenarios/short.yaml")).unwrap();
-    let idle = format!("{short}generated: true\nfaults: [{{ at: 1s, for: 1us, slow_disk: {{ node: n1, by: 2 }} }}]\n");
+    let idle = format!("{short}generated: true\nfaults: [{{ at: 0s, for: 2s, drop: {{ share: 100% }} }}]\n");
     fs::write(checkout.path("scenarios/idle.yaml"), idle).unwrap();
     fs::write(checkout.path("scenarios/failing.yaml"), short.replace("stale_reads: 0", "availability: <= 0%")).unwrap();
     stdout(&mut checkout.shell("storm fuzz --seeds 1 --no-shrink --out out/shard-1/library"), 1);

@@ -262,7 +262,7 @@ fn totals(summary: &Summary, pace: &Pace, jobs: usize) -> String {
     let resumed = campaign::earlier(summary.runs - runs);
     let coverage = if summary.states == 0 { String::new() } else { format!(", coverage {}", summary.states) };
     let idle = summary.vacuous;
-    let idle = if idle == 0 { String::new() } else { format!(", {idle} with a fault that had no hits") };
+    let idle = if idle == 0 { String::new() } else { format!(", {idle} judged nothing") };
     format!(
         "{runs} runs in {seconds:.1} s{resumed}, {jobs} jobs: {runs_per_second:.1} runs/s, {speed_ratio:.0} x real \
          time{coverage}{idle}"

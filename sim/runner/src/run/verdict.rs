@@ -115,11 +115,22 @@ fn judge_findings(plan: &Scenario, observed: &Observed, index: &Index<'_>, found
     expectations.push(budget::keep(plan, observed, (lost, &found.stale, &found.replaced)));
     expectations.push(enough(plan, observed));
     expectations.splice(0..0, observed.violated.iter().map(|violated| violation(violated, observed.zero_micros)));
-    let verdict = verdict(expectations.iter().map(|expectation| expectation.held));
+    let verdict = match verdict(expectations.iter().map(|expectation| expectation.held)) {
+        // A generated scenario does not depend on any one fault or check.
+        Verdict::Vacuous if plan.is_generated && has_judged(observed, &expectations) => Verdict::Holds,
+        verdict => verdict,
+    };
     let failure = (!observed.unsettled.is_empty()).then(|| observed.unsettled.join("; "));
     let mut anomalies: Vec<AnomalyFact> = found.anomalies().iter().map(anomaly_fact).chain(requested).collect();
     anomalies.sort_by_key(|anomaly| anomaly.at_micros);
     Judged { verdict, expectations, anomalies, failure }
+}
+
+/// Whether any answer was checked. The checks of files and metadata do not count, because an idle cluster passes them.
+fn has_judged(observed: &Observed, expectations: &[ExpectationFact]) -> bool {
+    observed.history.operations.iter().any(|operation| operation.outcome.is_ok())
+        || observed.node_counters.iter().any(|(name, count)| *name == "replies compared" && *count > 0)
+        || expectations.iter().any(|row| ["reference models", "components"].contains(&&*row.name) && row.examined > 0)
 }
 
 /// The overall verdict: the worst of the individual results.

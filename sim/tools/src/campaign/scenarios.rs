@@ -123,7 +123,7 @@ impl Campaign for ScenarioCampaign<'_> {
             _ => (self.runner)(scenario, *seed),
         };
         let mut result = catch_harness_panic(run).unwrap_or_else(|failure| *failure);
-        // A generated scenario has no specific purpose, so a fault without hits is not a failure.
+        // A generated scenario has no specific purpose, so judging nothing is not a failure.
         let is_generated = scenario.is_generated || !matches!(self.scenarios, Scenarios::Files(_));
         if is_generated && result.verdict == Judgement::Vacuous {
             result.signature = None;
