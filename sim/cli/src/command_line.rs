@@ -66,6 +66,8 @@ pub(crate) enum Command {
     Report(crate::report::Report),
     /// Mutation testing: build known bugs into a copy of the source tree, and measure which of them are found.
     Museum(crate::museum::Museum),
+    /// Disable each request and worker, and see whether the campaign notices.
+    KnockOuts(crate::knock_outs::KnockOuts),
     /// List the engine and cluster functions that no simulated run reaches, largest first.
     Coverage(crate::coverage::Coverage),
     /// Execute the runs of a parent process.

@@ -21,6 +21,7 @@ mod dynamodb;
 mod explain;
 mod fuzz;
 mod generate;
+mod knock_outs;
 mod list;
 mod museum;
 mod named;
@@ -77,6 +78,7 @@ pub fn main() -> ExitCode {
         Command::ReplicaSets(arguments) => Ok(replica_sets::replica_sets(arguments, json)),
         Command::Amplify(amplify) => amplify::amplify(amplify, json),
         Command::List(list) => list::list(list, json),
+        Command::KnockOuts(arguments) => watchdog::supervise(|| knock_outs::knock_outs(arguments, json)),
         Command::Museum(museum) => museum::museum(museum, json),
         Command::Coverage(coverage) => coverage::coverage(coverage, json),
         Command::Report(report) => report::report(report, json),
