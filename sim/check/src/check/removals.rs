@@ -127,6 +127,19 @@ impl<'h> Removals<'h> {
     }
 }
 
+/// Whether an operation removed an item that another update, unknown to it, wrote back. If reads can miss acknowledged writes, the two
+/// are causally concurrent whatever their times, and the item stays although nothing was lost.
+#[doc(hidden)]
+pub fn may_be_undone_by_stale_read(history: &History, rewrites: &Rewrites, id: u32) -> bool {
+    let Some(removal) = rewrites.get(&id) else { return false };
+    history.operations.iter().any(|other| {
+        let Some(rewrite) = rewrites.get(&other.id) else { return false };
+        let kept = &things(&rewrite.found) - &things(&rewrite.taken);
+        let is_known = other.written.as_deref().is_some_and(|written| things(&removal.found).contains(written));
+        !matches!(other.outcome, Outcome::Fail { .. }) && !is_known && !kept.is_disjoint(&things(&removal.taken))
+    })
+}
+
 /// Whether an update may be causally concurrent with a removal that read `found`.
 fn may_be_beside(other: &Operation, removal: &Operation, found: &BTreeSet<&str>) -> bool {
     let is_before = |one: &Operation, other: &Operation| {

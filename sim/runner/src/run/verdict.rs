@@ -36,8 +36,8 @@ use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;
 use crate::check::lost_writes::FinalValues;
 use crate::check::soundness::NodeAtRest;
 use crate::check::{
-    Anomaly, AnomalyKind, Findings, Index, convergence, linearizable, lost_writes, refusals, replaced, resurrection,
-    sessions, soundness, stale_reads,
+    Anomaly, AnomalyKind, Findings, Index, convergence, linearizable, lost_writes, refusals, removals, replaced,
+    resurrection, sessions, soundness, stale_reads,
 };
 use crate::history::{History, Operation, OperationKind};
 use crate::scenario::{Check, KeyspaceKind, ReadBy, Scenario, time_text};
@@ -185,7 +185,13 @@ fn examine(
         losses.observe_reads(&resurrections, |read| ledger::is_conclusive(plan, read));
         at_the_end.extend(resurrections.anomalies.iter().filter(|anomaly| anomaly.operations.len() == 1));
     }
-    let (ever_lost_writes, writes_in_doubt) = losses.close(&of_all_kinds, &at_the_end);
+    let (mut ever_lost_writes, writes_in_doubt) = losses.close(&of_all_kinds, &at_the_end);
+    let budget = plan.budget();
+    if budget.read + budget.write <= budget.copies {
+        ever_lost_writes
+            .anomalies
+            .retain(|loss| !removals::may_be_undone_by_stale_read(history, &observed.rewrites, loss.operations[0]));
+    }
     Found {
         ever_lost_writes,
         writes_in_doubt,
