@@ -112,6 +112,7 @@ use stormglass_harness::panics::PanicSlot;
 
 /// A run that outlasts its workload by this much never ends, and fails.
 const OVERTIME_MICROS: u64 = 24 * 3_600_000_000;
+const GENERATED_OVERTIME_MICROS: u64 = 2 * 3_600_000_000;
 
 /// A received frame that is held for this long is suspect. It is watched for the longest timeout of a node's own requests.
 const FRAME_MICROS: u64 = 3_000_000;
@@ -313,7 +314,8 @@ fn sealed(
     let run = move || {
         run_sealed_recording(recording, seed, move |simulator| {
             slot.watch();
-            simulator.limit_time(inside.workload.duration_micros + OVERTIME_MICROS);
+            let overtime_micros = if inside.is_generated { GENERATED_OVERTIME_MICROS } else { OVERTIME_MICROS };
+            simulator.limit_time(inside.workload.duration_micros + overtime_micros);
             simulator.limit_polls(if inside.is_generated { 1_000_000 } else { 10_000_000 });
             simulator.report_violation_to(violation_slot);
             if study.keeps_causes {
