@@ -7,6 +7,7 @@ use std::num::NonZeroU64;
 
 use bytes::Bytes;
 use prost::Message;
+use prost::encoding::decode_varint;
 use stormglass_world::NodeId;
 
 use super::register::{Agreed, Attachments, StoredAgreed, Tagged};
@@ -54,6 +55,19 @@ struct StoredCell {
     value: Bytes,
 }
 
+// The protobuf keys in a plain row: a field's tag, and its wire type.
+const TIME_KEY: u8 = (1 << 3) | 1;
+const NODE_KEY: u8 = 2 << 3;
+const CELL_KEY: u8 = (3 << 3) | 2;
+const VALUE_KEY: u8 = (2 << 3) | 2;
+
+/// The content of a length-delimited field with this key, if `bytes` hold that field and nothing else.
+fn only_field(bytes: &[u8], key: u8) -> Option<&[u8]> {
+    let mut content = bytes.strip_prefix(&[key])?;
+    let length = decode_varint(&mut content).ok()?;
+    (length == content.len() as u64).then_some(content)
+}
+
 impl Row {
     /// The bytes that the engine stores and messages carry.
     pub fn encode(&self) -> Bytes {
@@ -82,6 +96,16 @@ impl Row {
     pub fn decode(bytes: Bytes) -> Result<Self, MalformedRow> {
         let stored = StoredRow::decode(bytes).map_err(|error| MalformedRow(error.to_string()))?;
         Self::read(stored).map(|(row, _)| row)
+    }
+
+    /// Decodes a stamp and a value without building a [`StoredRow`], because a request decodes its row several times.
+    /// `None` for any other bytes, which the general decoder judges.
+    fn decode_plain(stored: &Bytes) -> Option<Self> {
+        let (time, rest) = stored.strip_prefix(&[TIME_KEY])?.split_first_chunk()?;
+        let mut rest = rest.strip_prefix(&[NODE_KEY])?;
+        let node = NodeId(u16::try_from(decode_varint(&mut rest).ok()?).ok()?);
+        let value = only_field(only_field(rest, CELL_KEY)?, VALUE_KEY)?;
+        Some(Self { stamp: Stamp { time: u64::from_le_bytes(*time), node }, value: Some(stored.slice_ref(value)) })
     }
 
     fn read(stored: StoredRow) -> Result<(Self, Option<Box<Siblings>>), MalformedRow> {
@@ -118,6 +142,13 @@ pub struct ReadRow {
 #[doc(hidden)]
 impl ReadRow {
     pub fn decode(stored: Bytes) -> Result<Self, MalformedRow> {
+        match Row::decode_plain(&stored) {
+            Some(row) => Ok(Self { row, stored, siblings: None, agreed: None, expires: None }),
+            None => Self::decode_general(stored),
+        }
+    }
+
+    fn decode_general(stored: Bytes) -> Result<Self, MalformedRow> {
         let read = StoredRow::decode(stored.clone()).map_err(|error| MalformedRow(error.to_string()))?;
         let agreed = read.agreed.as_ref().map(Agreed::read).transpose()?.map(Box::new);
         let expires = NonZeroU64::new(read.expires_micros);
@@ -252,5 +283,24 @@ mod tests {
     fn garbage_is_refused() {
         assert!(Row::decode(Bytes::from_static(b"\xff\xff\xff")).is_err());
         assert!(Row::decode(Bytes::from_static(&[0x10, 0xff, 0xff, 0xff, 0x0f])).is_err());
+    }
+
+    #[test]
+    fn the_plain_decoder_agrees_with_the_general_one() {
+        let agrees = |bytes: Bytes| assert_eq!(ReadRow::decode(bytes.clone()), ReadRow::decode_general(bytes));
+        for (node, length) in [(1, 1), (128, 126), (u16::MAX, 200)] {
+            let row = Row { stamp: Stamp { time: 7 << 40, node: NodeId(node) }, value: Some(vec![9; length].into()) };
+            let stored = row.encode();
+            agrees(row.encode_expiring(NonZeroU64::new(5)));
+            assert_eq!(Row::decode_plain(&stored), Some(row));
+            for place in 0..stored.len().min(24) {
+                agrees(stored.slice(..place));
+                for byte in 0..=u8::MAX {
+                    let mut changed = stored.to_vec();
+                    changed[place] = byte;
+                    agrees(changed.into());
+                }
+            }
+        }
     }
 }
