@@ -36,10 +36,10 @@ pub(super) struct Inbox {
 impl Inbox {
     /// `held` is the frame's share of the receive budget. A client's request or a replica request keeps it until it is answered.
     pub(super) fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
-        match (from, Message::decode(frame)) {
-            (Peer::Client(client), Ok((header, message))) => self.receive_from_client(client, header, message, held),
-            (Peer::Node(node), Ok((header, message))) => self.receive_from_node(node, header, message, held),
-            (_, Err(_)) => self.count_malformed(),
+        let Ok((header, message)) = Message::decode(frame) else { return self.count_malformed() };
+        match from {
+            Peer::Client(client) => self.receive_from_client(client, header, message, held),
+            Peer::Node(node) => self.receive_from_node(node, header, message, held),
         }
     }
 

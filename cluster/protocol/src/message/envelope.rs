@@ -151,7 +151,9 @@ impl Message {
     /// Decodes a frame. Byte fields share the frame's memory.
     #[doc(hidden)]
     pub fn decode(frame: Bytes) -> Result<(Header, Self), MalformedMessage> {
-        let envelope = Envelope::decode(frame).map_err(|error| MalformedMessage::NotAMessage(error.to_string()))?;
+        // In place, because an envelope is large and `Envelope::decode` would move it twice.
+        let mut envelope = Envelope::default();
+        envelope.merge(frame).map_err(|error| MalformedMessage::NotAMessage(error.to_string()))?;
         if envelope.needs > SPEAK_VERSION {
             return Err(MalformedMessage::OtherVersion(envelope.needs));
         }
@@ -164,10 +166,14 @@ impl Message {
             sender: envelope.sender_state.map(|state| SenderState { state, is_detached: envelope.is_sender_detached }),
             mark: envelope.mark,
         };
-        let mut message = match (envelope.call.or(envelope.offered_call), envelope.returned, envelope.released) {
-            (Some(call), ..) => Self::Request(EncodedRequest::Typed(call)),
-            (_, Some(returned), _) => Self::Reply(EncodedReply::Typed(returned)),
-            (.., Some(body)) => compat::from_body(body),
+        if let Some(call) = envelope.call.or(envelope.offered_call) {
+            return Ok((header, Self::Request(EncodedRequest::Typed(call))));
+        }
+        if let Some(returned) = envelope.returned {
+            return Ok((header, Self::Reply(EncodedReply::Typed(returned))));
+        }
+        let mut message = match envelope.released {
+            Some(body) => compat::from_body(body),
             _ if envelope.membership_notice.is_some() => Self::MembershipNotice,
             _ if !envelope.writes.is_empty() => Self::ReplicaBatch(batch::decode_writes(envelope.writes)?),
             _ if !envelope.replies.is_empty() => Self::ReplicaReplies(batch::decode_replies(envelope.replies)),
