@@ -38,12 +38,15 @@ struct Versions {
 
 impl Versions {
     fn note(&mut self, key: &Bytes, version: Option<Stamp>) {
-        let Some(version) = version.max(self.token(key)) else { return };
+        let Some(mut version) = version.or_else(|| self.token(key)) else { return };
+        version = self.before.get(key).map_or(version, |seen| version.max(*seen));
         if self.now.len() >= KEYS {
+            version = self.now.get(key).map_or(version, |seen| version.max(*seen));
             self.before = std::mem::take(&mut self.now);
         }
         // The key may be a slice of a large reply.
-        self.now.insert(Bytes::copy_from_slice(key), version);
+        let newest = self.now.entry(Bytes::copy_from_slice(key)).or_insert(version);
+        *newest = version.max(*newest);
     }
 
     fn token(&self, key: &Bytes) -> Option<Stamp> {
