@@ -20,6 +20,7 @@ use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use stormglass_world::network::Reservation;
 use stormglass_world::{MAX_FRAME_BYTES, NodeId, Peer};
+use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::queue::locked;
@@ -109,11 +110,18 @@ impl InboxSender {
         {
             return pass(receiver, from, frame, Reservation::default());
         }
-        let Ok(room) = self.room(from).acquire_many_owned(frame.len() as u32).await else { return };
+        // Trying costs less than waiting. It overtakes no connection, because freed space goes to those that wait.
+        let room = match self.room(from).try_acquire_many_owned(frame.len() as u32) {
+            Ok(room) => Ok(room),
+            Err(_) => self.room(from).acquire_many_owned(frame.len() as u32).await,
+        };
+        let Ok(room) = room else { return };
         if let Some(receiver) = &*self.receiver.load() {
             return pass(receiver, from, frame, Reservation::new(room));
         }
-        let _ = self.frames.send((from, Held { frame, room })).await;
+        if let Err(TrySendError::Full(arrived)) = self.frames.try_send((from, Held { frame, room })) {
+            let _ = self.frames.send(arrived).await;
+        }
     }
 
     /// Adds a frame if there is space now, and returns whether it did.
