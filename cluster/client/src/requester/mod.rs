@@ -26,6 +26,7 @@ mod system;
 mod topology;
 mod transactions;
 
+use std::pin::pin;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -325,23 +326,27 @@ impl Requester {
         tokio::pin!(deadline);
         let mut asked = self.node;
         let timeout_micros = micros(timeout);
-        let replying = async {
-            if let Some(pool) = &self.pool {
-                pool.execute(kind, request, timeout_micros, &mut asked).await
-            } else if let Some(node) = &self.local {
-                node.execute(self.last_request, request, timeout_micros).await
-            } else {
-                let request = request.encode(Encoding::Typed, timeout_micros);
-                self.direct.execute(&self.world, self.node, kind, &request).await
+        let reply = {
+            // Pinned here, because `select!` would copy the future and store it twice.
+            let replying = pin!(async {
+                if let Some(pool) = &self.pool {
+                    pool.execute(kind, request, timeout_micros, &mut asked).await
+                } else if let Some(node) = &self.local {
+                    node.execute(self.last_request, request, timeout_micros).await
+                } else {
+                    let request = request.encode(Encoding::Typed, timeout_micros);
+                    self.direct.execute(&self.world, self.node, kind, &request).await
+                }
+            });
+            tokio::select! {
+                biased;
+                reply = replying => Some(reply),
+                () = &mut deadline => None,
             }
         };
-        let reply = tokio::select! {
-            biased;
-            reply = replying => reply,
-            () = &mut deadline => {
-                Reported::new(Err(Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {asked}"))), None)
-            }
-        };
+        let reply = reply.unwrap_or_else(|| {
+            Reported::new(Err(Error::unknown(ErrorCode::Timeout, format!("timed out waiting for {asked}"))), None)
+        });
         if let Err(error) = &reply.result {
             self.last_error = Some((error.code, error.cause));
         }

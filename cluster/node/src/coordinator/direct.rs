@@ -4,6 +4,7 @@
 //! knows what to make of it.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World};
@@ -74,16 +75,20 @@ impl Coordinator {
     }
 
     pub(super) async fn serve_until(&self, request: ReplicaRequest, deadline: Instant) -> Option<ReplicaReply> {
+        // The timer is allocated only if the replica waits. `select!` would copy a future that is not pinned.
+        let timer = pin!(async { self.world.clock().sleep_until(deadline).await });
+        let serving = pin!(serve_replica(&self.replica, request));
         tokio::select! {
             biased;
-            reply = serve_replica(&self.replica, request) => Some(reply),
-            () = self.world.clock().sleep_until(deadline) => None,
+            reply = serving => Some(reply),
+            () = timer => None,
         }
     }
 
     fn answered_alone<T>(&self, result: T, said: Said, level: Level, started: Instant) -> Tried<T> {
         let took_micros = self.micros_since(started);
-        let answers = BTreeMap::from([(self.node, Answer { said, after_micros: Some(took_micros), repaired: false })]);
+        let mut answers = BTreeMap::new();
+        answers.insert(self.node, Answer { said, after_micros: Some(took_micros), repaired: false });
         let report = ConsistencyReport { level, required: 1, coordinator: self.node, answers, took_micros };
         Tried { completed: Reported::new(Ok(result), Some(report)), newer_epoch: None }
     }

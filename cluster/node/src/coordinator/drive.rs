@@ -197,11 +197,13 @@ impl Coordinator {
         let mut late = LateAnswers { operation, exchange, hedge, key, deadline: started + timeout };
         let result = self.drive_read(&mut late, started).await;
         result.iter().flatten().for_each(|row| self.replica.check_returned(&late.key, row, level));
-        let mut report = late.operation.report.clone();
+        let unfinished = result.is_ok() && (late.awaits_answers() || !late.operation.stale().is_empty());
+        let kept = &mut late.operation.report;
+        let answers = if unfinished { kept.answers.clone() } else { std::mem::take(&mut kept.answers) };
+        let mut report = ConsistencyReport { answers, ..*kept };
         report.took_micros = self.micros_since(started);
         late.hedge.trim(&mut report);
         let completed = Reported::new(result, Some(report));
-        let unfinished = completed.result.is_ok() && (late.awaits_answers() || !late.operation.stale().is_empty());
         let tried = Tried { completed, newer_epoch: late.operation.newer_epoch };
         (tried, unfinished.then_some(late))
     }

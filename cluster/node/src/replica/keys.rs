@@ -9,7 +9,7 @@
 
 use std::ops::Bound;
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::{BufMut, Bytes};
 
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 
@@ -24,11 +24,11 @@ pub(crate) const SYSTEM_KEYSPACE: u32 = 0;
 
 /// The engine key of a user key.
 pub(crate) fn engine_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> Bytes {
-    let mut bytes = BytesMut::with_capacity(PREFIX_BYTES + key.len());
+    let mut bytes = Vec::with_capacity(PREFIX_BYTES + key.len());
     bytes.put_u32(keyspace);
     bytes.put_u16(partition.0);
     bytes.put_slice(key);
-    bytes.freeze()
+    bytes.into()
 }
 
 /// The engine key range of a partition's user keys from `from` (inclusive) to `until` (exclusive; empty for no end).

@@ -72,7 +72,9 @@ impl ConsistencyReport {
     /// Creates a report with no responses from `replicas` yet.
     pub fn new(coordinator: NodeId, level: Level, required: usize, replicas: &[NodeId]) -> Self {
         let silent = Answer { said: Said::Nothing, after_micros: None, repaired: false };
-        let answers = replicas.iter().map(|replica| (*replica, silent.clone())).collect();
+        // `collect` would first sort the entries in a vector.
+        let mut answers = BTreeMap::new();
+        answers.extend(replicas.iter().map(|replica| (*replica, silent.clone())));
         Self { level, required, coordinator, answers, took_micros: 0 }
     }
 

@@ -173,6 +173,7 @@ impl Configuration {
     }
 
     /// Whether a disk answers reads.
+    #[inline]
     pub fn serves(&self, disk: Disk) -> bool {
         self.serving.binary_search(&disk).is_ok()
     }
@@ -210,6 +211,7 @@ impl Configuration {
     }
 
     /// The disk that represents a node. During a disk replacement, this is the new one.
+    #[inline]
     pub fn disk_of(&self, node: NodeId) -> Option<Disk> {
         self.next().iter().chain(&self.serving).copied().find(|disk| disk.node == node)
     }
@@ -230,6 +232,7 @@ impl Configuration {
     }
 
     /// The members after the change, or the current ones if there is none.
+    #[inline]
     fn next(&self) -> &[Disk] {
         self.next.as_ref().unwrap_or(&self.serving)
     }
