@@ -13,13 +13,13 @@
 //! Cluster scenarios get larger shares because they have more failure modes and take longer to expose them. The library's share
 //! of the default time must cover one run of every scenario, or a search misses mutants that a scenario detects with every seed.
 //!
-//! Each finder is an ordinary `storm` command. Exit code 1, a panic, a signal and a hang all count as findings. Finders whose command the
-//! executable lacks are skipped, and so are those that never execute the mutated files.
+//! Each finder is an ordinary `storm` command. Exit code 1, a panic, a signal and a hang all count as findings. Finders that never
+//! execute the mutated files are skipped.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -64,18 +64,6 @@ pub(super) enum Finder {
 impl Finder {
     const ALL: [Self; 7] =
         [Self::Crashes, Self::Faults, Self::Library, Self::Swarm, Self::Transactions, Self::Consensus, Self::Threads];
-
-    /// The `storm` subcommand that it runs.
-    fn command(self) -> &'static str {
-        match self {
-            Self::Crashes | Self::Faults => "crashes",
-            Self::Library => "run",
-            Self::Swarm => "fuzz",
-            Self::Transactions => "transactions",
-            Self::Consensus => "consensus",
-            Self::Threads => "threads",
-        }
-    }
 
     /// Whether it executes code from this source file.
     fn reaches(self, file: &str) -> bool {
@@ -165,8 +153,8 @@ pub(super) struct Search {
     pub(super) processor_seconds: f64,
 }
 
-/// The executable under test, and the finders that it supports.
-#[derive(Clone)]
+/// The executable under test, and the finders that search it.
+#[derive(Clone, Default)]
 pub(super) struct Finders {
     storm: PathBuf,
     /// The number of the mutant that is switched on.
@@ -175,31 +163,6 @@ pub(super) struct Finders {
     folder: PathBuf,
     scenarios: Vec<String>,
     there: Vec<Finder>,
-    /// Whether it has the `shrink` command.
-    pub(super) shrinks: bool,
-}
-
-/// The CPU time limit shared by all searches for a mutant. One search's result can lower it for the others.
-pub(super) struct Patience {
-    millis: AtomicU64,
-}
-
-impl Patience {
-    pub(super) fn of(most: Duration) -> Self {
-        Self { millis: AtomicU64::new(in_millis(most)) }
-    }
-
-    pub(super) fn shorten_to(&self, most: Duration) {
-        self.millis.fetch_min(in_millis(most), Ordering::Relaxed);
-    }
-
-    pub(super) fn most(&self) -> Duration {
-        Duration::from_millis(self.millis.load(Ordering::Relaxed))
-    }
-}
-
-fn in_millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// What one finder has done.
@@ -218,24 +181,11 @@ struct Slice {
 }
 
 impl Finders {
-    /// The finders of a program, with the library of the tree that it was built from.
-    pub(super) fn of(storm: PathBuf, mutant: u32, folder: &Path) -> Result<Self, Failed> {
-        let scenarios = named::files_of_library(folder)?;
-        let mut finders =
-            Self { storm, mutant, folder: folder.to_path_buf(), scenarios, there: Vec::new(), shrinks: false };
-        let help = Command::new(&finders.storm).arg("--help").output();
-        let help = help.map_err(|error| Failed::environment(format!("{}: {error}", finders.storm.display())))?;
-        let help = String::from_utf8_lossy(&help.stdout).into_owned();
-        let knows = |command: &str| help.lines().any(|line| line.split_whitespace().next() == Some(command));
-        finders.there = Finder::ALL.into_iter().filter(|finder| knows(finder.command())).collect();
-        finders.shrinks = knows("shrink");
-        Ok(finders)
-    }
-
-    /// Leaves out the finders that execute none of the mutated files.
-    pub(super) fn reaching<'a>(mut self, files: impl Iterator<Item = &'a str> + Clone) -> Self {
-        self.there.retain(|finder| files.clone().any(|file| finder.reaches(file)));
-        self
+    /// The finders that execute one of the mutated `files`, or all for the control, with the library of the program's source tree.
+    pub(super) fn of(storm: PathBuf, mutant: u32, folder: &Path, files: &[&str]) -> Result<Self, Failed> {
+        let mut there = Finder::ALL.to_vec();
+        there.retain(|finder| files.is_empty() || files.iter().any(|file| finder.reaches(file)));
+        Ok(Self { storm, mutant, folder: folder.to_path_buf(), scenarios: named::files_of_library(folder)?, there })
     }
 
     pub(super) fn scenarios(&self) -> &[String] {
@@ -248,7 +198,7 @@ impl Finders {
 
     /// Gives these finders all of `time`.
     pub(super) fn look_with(&self, finders: Vec<Finder>, time: Duration) -> Result<Option<Finding>, Failed> {
-        Ok(Self { there: finders, ..self.clone() }.search(1, &Patience::of(time))?.found)
+        Ok(Self { there: finders, ..self.clone() }.search(1, time)?.found)
     }
 
     /// A command that runs the executable in its source tree, with the mutant switched on.
@@ -262,18 +212,17 @@ impl Finders {
     pub(super) fn fails_again(&self, earlier: &Finding) -> Result<bool, Failed> {
         let arguments: Vec<String> = earlier.replay.split_whitespace().skip(1).map(str::to_string).collect();
         let ended =
-            child::run(self.storm().args(&arguments), child::NICENESS, |time| time < earlier.finder.slice_most());
-        let ended = ended.map_err(|error| Failed::environment(format!("{}: {error}", self.storm.display())))?;
+            child::run(self.storm().args(&arguments), child::NICENESS, |time, _| time < earlier.finder.slice_most())?;
         // A usage error means that the case is gone, such as a renamed scenario.
         Ok(ended.code != Some(2) && finding(earlier.finder, &arguments, &ended)?.is_some())
     }
 
     /// Searches until a finder succeeds or the time limit is reached.
-    pub(super) fn search(&self, first_seed: u64, patience: &Patience) -> Result<Search, Failed> {
+    pub(super) fn search(&self, first_seed: u64, limit: Duration) -> Result<Search, Failed> {
         let is_over = AtomicBool::new(false);
         let done: Vec<Result<Done, Failed>> = thread::scope(|scope| {
             let look = |finder: Finder| {
-                let done = self.look(finder, first_seed, patience, &is_over);
+                let done = self.look(finder, first_seed, limit, &is_over);
                 if done.as_ref().map_or(true, |done| done.found.is_some()) {
                     is_over.store(true, Ordering::Relaxed);
                 }
@@ -291,19 +240,17 @@ impl Finders {
     }
 
     /// Runs one finder until any finder succeeds or this one has used its share of the time.
-    fn look(&self, finder: Finder, first_seed: u64, patience: &Patience, is_over: &AtomicBool) -> Result<Done, Failed> {
+    fn look(&self, finder: Finder, first_seed: u64, limit: Duration, is_over: &AtomicBool) -> Result<Done, Failed> {
         let (mut done, most) = (Done::default(), finder.slice_most());
         let shares: u32 = self.there.iter().map(|finder| finder.share()).sum();
-        let may_go_on =
-            |time: Duration| !is_over.load(Ordering::Relaxed) && time / finder.share() * shares < patience.most();
+        let may_go_on = |time: Duration| !is_over.load(Ordering::Relaxed) && time / finder.share() * shares < limit;
         for number in 0.. {
             if !may_go_on(done.time) {
                 break;
             }
             let slice = self.slice(finder, first_seed, number);
-            let may_go_on = |time: Duration| time < most && may_go_on(done.time + time);
-            let ended = child::run(self.storm().args(&slice.arguments), finder.niceness(), may_go_on);
-            let ended = ended.map_err(|error| Failed::environment(format!("{}: {error}", self.storm.display())))?;
+            let may_go_on = |time: Duration, _: &str| time < most && may_go_on(done.time + time);
+            let ended = child::run(self.storm().args(&slice.arguments), finder.niceness(), may_go_on)?;
             // Charge at least a millisecond, so that the time limit is always reached.
             done.time += ended.processor_time.max(Duration::from_millis(1));
             if ended.is_killed && ended.processor_time < most {
@@ -361,50 +308,30 @@ impl Finders {
 /// Interprets the exit status and output of a slice.
 fn finding(finder: Finder, arguments: &[String], ended: &Ended) -> Result<Option<Finding>, Failed> {
     let command = format!("storm {}", arguments.join(" "));
-    let found = |check: String, words: String, replay: Option<String>| {
-        let words = words.chars().take(WORDS_MOST).collect();
-        Ok(Some(Finding {
-            finder,
-            check,
-            words,
-            replay: replay.unwrap_or_else(|| command.clone()),
-            failing: None,
-            seeds: 0,
-        }))
-    };
-    match ended.code {
+    let last_line = |text: &str| text.lines().rfind(|line| !line.trim().is_empty()).map(str::to_string);
+    let (check, words, replay) = match ended.code {
         _ if ended.is_killed => {
-            let most = finder.slice_most().as_secs();
-            found("ends".to_string(), format!("did not finish within {most} s of CPU time"), None)
+            ("ends".into(), format!("did not finish within {} s of CPU time", finder.slice_most().as_secs()), None)
         }
-        Some(0 | 4) => Ok(None),
+        Some(0 | 4) => return Ok(None),
         Some(1) => {
-            let told =
-                ended.output.lines().filter_map(|line| serde_json::from_str(line).ok()).find_map(|line| told(&line));
-            let (check, words, replay) = told.unwrap_or_else(|| {
-                let last = ended.output.lines().rfind(|line| !line.trim().is_empty());
-                ("a check".to_string(), last.unwrap_or("exit code 1").to_string(), None)
-            });
-            let of_seed = |seed: &str| match finder {
-                Finder::Swarm => format!("storm run {SWARM} --seed {seed}"),
-                _ => format!("storm {} --seeds {seed}..{seed}", finder.command()),
-            };
-            let seed = replay.as_deref().and_then(|replay| replay.strip_prefix("seed "));
-            let drawn = seed.filter(|_| finder == Finder::Swarm).and_then(|seed| seed.parse().ok());
-            let failing = drawn.map(|seed| Failing { scenario: SWARM.to_string(), seed });
-            let finding = found(check, words, seed.map(of_seed).or(replay.clone()))?;
-            Ok(finding.map(|finding| Finding { failing, ..finding }))
+            let reported = ended.output.lines().find_map(|line| told(&serde_json::from_str(line).ok()?));
+            reported.unwrap_or(("a check".into(), last_line(&ended.output).unwrap_or("exit code 1".into()), None))
         }
-        Some(101) | None => {
-            let last = ended.errors.lines().rfind(|line| line.contains("panicked") || !line.trim().is_empty());
-            found("no panic".to_string(), last.unwrap_or("killed by a signal").to_string(), None)
+        Some(101) | None => ("no panic".into(), last_line(&ended.errors).unwrap_or("killed by a signal".into()), None),
+        Some(code) => {
+            let Ended { errors, output, .. } = ended;
+            return Err(Failed::environment(format!("`{command}` exited with {code}: {errors}{output}")));
         }
-        Some(code) => Err(Failed::environment(format!(
-            "`{command}` exited with {code}: {}{}",
-            ended.errors.trim_end(),
-            ended.output
-        ))),
-    }
+    };
+    let seed = replay.as_deref().and_then(|replay| replay.strip_prefix("seed ")?.parse().ok());
+    let failing = seed.filter(|_| finder == Finder::Swarm).map(|seed| Failing { scenario: SWARM.to_string(), seed });
+    let replay = match seed {
+        Some(seed) if finder == Finder::Swarm => format!("storm run {SWARM} --seed {seed}"),
+        Some(seed) => format!("storm {} --seeds {seed}..{seed}", arguments[0]),
+        None => replay.unwrap_or(command),
+    };
+    Ok(Some(Finding { finder, check, words: words.chars().take(WORDS_MOST).collect(), replay, failing, seeds: 0 }))
 }
 
 /// The check, message and replay command of the failure in one line of JSON, if it reports one.
@@ -506,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_finds_something_ends_the_search_and_so_does_the_end_of_patience() {
+    fn whoever_finds_something_ends_the_search_and_so_does_the_time_limit() {
         let folder = tempfile::tempdir().expect("create a temporary directory");
         // `sh` takes a finder's command for the script to run.
         for (command, script) in [("crashes", "while :; do :; done"), ("consensus", "exit 1"), ("fuzz", "exit 0")] {
@@ -514,8 +441,8 @@ mod tests {
         }
         let search = |there: &[Finder], most| {
             let (storm, folder, there) = (PathBuf::from("sh"), folder.path().to_path_buf(), there.to_vec());
-            let finders = Finders { storm, mutant: 0, folder, scenarios: Vec::new(), there, shrinks: false };
-            finders.search(1, &Patience::of(Duration::from_millis(most))).expect("sh runs")
+            let finders = Finders { storm, mutant: 0, folder, scenarios: Vec::new(), there };
+            finders.search(1, Duration::from_millis(most)).expect("sh runs")
         };
         let found = search(&[Finder::Crashes, Finder::Consensus], 60_000);
         assert_eq!(found.found.map(|found| (found.finder, found.seeds)), Some((Finder::Consensus, LIVES_A_SLICE)));
@@ -526,14 +453,7 @@ mod tests {
     #[test]
     fn no_two_slices_of_a_search_are_the_same_and_every_scenario_has_its_turn() {
         let scenarios = ["a", "b", "c"].map(|name| format!("scenarios/{name}.yaml")).to_vec();
-        let finders = Finders {
-            storm: PathBuf::new(),
-            mutant: 0,
-            folder: PathBuf::new(),
-            scenarios,
-            there: Vec::new(),
-            shrinks: false,
-        };
+        let finders = Finders { scenarios, ..Finders::default() };
         for finder in Finder::ALL {
             let slices: Vec<String> =
                 (0..6).map(|number| finders.slice(finder, 1_001, number).arguments.join(" ")).collect();

@@ -1,8 +1,9 @@
-//! `storm museum`: mutation testing. Builds known bugs into a scratch copy of the source tree and measures which of them the simulator finds.
+//! `storm museum`: mutation testing. Builds bugs into a scratch copy of the source tree and measures which of them the simulator finds.
 //!
 //! ```text
 //!   mutant     NNN-name.yaml: notes and edits
 //!   anchor     where the edits are, by `items` and `tokens`
+//!   draw       mechanical mutants, from the `sites` of the database
 //!   switch     the mutated sources, behind a run-time switch
 //!   programs   one build for most mutants, made in `scratch`
 //!   score      searches with every `finder`, and keeps a `record`
@@ -15,9 +16,13 @@ mod anchor;
 mod child;
 mod compat;
 mod directed;
+mod draw;
 mod finder;
 mod generated;
+#[expect(dead_code, unreachable_pub, reason = "only the scratch copy calls it")]
+mod injected;
 mod items;
+mod journal;
 mod mutant;
 mod programs;
 mod readme;
@@ -26,26 +31,30 @@ mod replay;
 mod score;
 mod scratch;
 mod shrink;
+mod sites;
 mod switch;
 mod tokens;
 mod trial;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use clap::Args;
+use clap::builder::ArgPredicate::IsPresent;
+use clap::{ArgGroup, Args};
 use indicatif::ProgressBar;
 use serde_json::json;
 use xxhash_rust::xxh3::xxh3_64;
 
+use self::draw::Draw;
 use self::mutant::Mutant;
 pub(crate) use self::mutant::matches;
 use self::programs::{Mutations, Programs};
 use self::record::Results;
 use self::score::Scoring;
 use self::scratch::Scratch;
-use crate::{Failed, print, progress};
+use crate::{Failed, campaign, print, progress};
 
 /// The folder of the mutants.
 const MUSEUM: &str = "sim/museum";
@@ -54,13 +63,17 @@ const MUSEUM: &str = "sim/museum";
 const RESULTS: &str = "results.jsonl";
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm museum --check             does every mutant still apply?\n  storm museum --only 'canary*'    one \
-    that must be found\n  storm museum --runs 1 --time 1m  a short search for each\n  storm museum                     the full \
-    score; resumes if interrupted\n  storm museum --generated --time 30s --sample 40\n  storm museum --replay            only the recorded failing cases\n  storm museum --readme            \
-    writes sim/museum/README.md\n\nA mutant counts as found when most searches find it. Exit code 1: fewer were found than --at-least \
-    demands, a canary was missed, the control failed, or a recorded case no longer fails; 2: a mutant no longer applies or compiles."
-)]
+#[command(group = ArgGroup::new("swarm").args(["generated", "draw"]).multiple(true))]
+#[command(after_help = "Examples:
+  storm museum --draw 7:100 --list  100 mechanical mutants, with their code
+  storm museum --draw 7:100         the share of them that `storm fuzz swarm` finds
+  storm museum --check              does every hand-written mutant still apply?
+  storm museum --only 'canary*'     one that must be found
+  storm museum --runs 1 --time 1m   a short search for each
+  storm museum --generated --time 30s --sample 40
+
+Repeat a command to resume it. A mutant counts as found when most searches find it. Exit code 1: fewer were found than --at-least \
+demands, a canary was missed, the control failed, or a recorded case no longer fails; 2: a mutant no longer applies or compiles.")]
 pub(crate) struct Museum {
     /// Only mutants whose names match one of these comma-separated patterns, with or without their numbers; `control` is the unchanged program.
     #[arg(long, value_name = "GLOB", default_value = "*")]
@@ -68,7 +81,8 @@ pub(crate) struct Museum {
     /// Only every Nth mutant, starting with the Ith (1 to N), for a CI matrix.
     #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = parse_shard)]
     shard: (usize, usize),
-    /// The CPU time limit of one search.
+    /// The CPU time limit of one search; 100s with --draw.
+    #[arg(default_value_if("draw", IsPresent, "100s"))]
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = humantime::parse_duration)]
     time: Duration,
     /// Searches for each mutant, from different first seeds.
@@ -80,7 +94,8 @@ pub(crate) struct Museum {
     /// The folder for the scratch copy, its build and results.jsonl; the default is museum/ in the target folder.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// The percentage of mutants that must be found.
+    /// The percentage of mutants that must be found; 0 with --draw.
+    #[arg(default_value_if("draw", IsPresent, "0"))]
     #[arg(long, value_name = "PERCENT", default_value_t = 95, value_parser = clap::value_parser!(u64).range(0..=100))]
     at_least: u64,
     /// Do not shrink the failing scenarios.
@@ -89,7 +104,7 @@ pub(crate) struct Museum {
     /// Only check that every mutant still applies.
     #[arg(long, conflicts_with = "readme")]
     check: bool,
-    /// Only write sim/museum/README.md from the existing results.
+    /// Only write the tables of sim/museum/README.md from the existing results.
     #[arg(long)]
     readme: bool,
     /// Run each mutant's recorded failing case instead of searching.
@@ -98,20 +113,62 @@ pub(crate) struct Museum {
     /// Search with `storm fuzz swarm` alone, once, and show whether each mutant was reached, behaved differently and was detected.
     #[arg(long, conflicts_with_all = ["check", "readme", "replay", "runs", "no_shrink"])]
     generated: bool,
-    /// The first seed of `--generated`. From 1000000000000000 on, every scenario has transactions.
-    #[arg(long, value_name = "SEED", default_value_t = 1, requires = "generated")]
+    /// The first seed of the campaign, with --generated or --draw.
+    #[arg(long, value_name = "SEED", default_value_t = 1, requires = "swarm")]
     first_seed: u64,
     /// Only this many of the mutants: always the same, chosen by a hash of their numbers.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     sample: Option<u16>,
+    /// Like --generated, for N mechanical mutants: dropped statements, forced guards and off-by-ones. Commas separate several draws.
+    #[arg(long, value_name = "SEED:N", value_delimiter = ',', value_parser = Draw::parse)]
+    #[arg(conflicts_with_all = ["check", "readme", "replay", "runs", "no_shrink"])]
+    draw: Vec<Draw>,
+    /// Leave out the mutants of these draws, such as those that the checks were adapted to.
+    #[arg(long, value_name = "SEED:N", value_delimiter = ',', value_parser = Draw::parse, requires = "draw")]
+    except: Vec<Draw>,
+    /// The harmless mutants to leave out, as lines of a number and a reason [default: sim/museum/harmless.txt].
+    #[arg(long, value_name = "FILE", requires = "draw")]
+    labels: Option<PathBuf>,
+    /// Only print the drawn mutants, with this many lines of code before and after each [default: 8].
+    #[arg(long, value_name = "LINES", num_args = 0..=1, default_missing_value = "8", requires = "draw")]
+    list: Option<u16>,
+    /// Only build the program, with all hand-written mutants and those of --draw. Commands for any part of them then use it.
+    #[arg(long, conflicts_with_all = ["check", "readme", "replay", "list"])]
+    build: bool,
+    /// The Cargo profile of the program.
+    #[arg(long, value_name = "NAME", default_value = "lab", value_parser = ["dev", "test", "lab", "release"])]
+    profile: String,
     /// For the museum's own use in a mutated program.
     #[arg(long, hide = true, exclusive = true)]
     try_seeds: Option<String>,
 }
 
 impl Museum {
-    fn jobs(&self) -> usize {
-        self.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from)).max(1)
+    /// Applies `--sample` and `--shard`.
+    fn part_of(&self, mut mutants: Vec<Mutant>) -> Vec<Mutant> {
+        mutants.sort_by_key(|mutant| (mutant.is_control(), xxh3_64(&mutant.number.to_le_bytes())));
+        mutants.truncate(self.sample.map_or(usize::MAX, usize::from));
+        mutants.sort_by_key(|mutant| mutant.number);
+        let (part, parts) = self.shard;
+        mutants.into_iter().skip(part - 1).step_by(parts).collect()
+    }
+
+    /// Calls `work` for each item, on `--jobs` threads, and starts no more after an error. The results are in no particular order.
+    fn in_parallel<T: Sync, R: Send>(
+        &self,
+        items: &[T],
+        work: impl Fn(&T) -> Result<R, Failed> + Sync,
+    ) -> Result<Vec<R>, Failed> {
+        let next = AtomicUsize::new(0);
+        let worker = || -> Vec<_> {
+            let taken = std::iter::from_fn(|| items.get(next.fetch_add(1, Ordering::Relaxed)));
+            taken.map(|item| work(item).inspect_err(|_| next.store(items.len(), Ordering::Relaxed))).collect()
+        };
+        std::thread::scope(|scope| {
+            let workers: Vec<_> =
+                (0..campaign::jobs(self.jobs).min(items.len())).map(|_| scope.spawn(worker)).collect();
+            workers.into_iter().flat_map(|worker| worker.join().expect("mutants run in other processes")).collect()
+        })
     }
 }
 
@@ -136,45 +193,62 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
     let results = Results::read(&folder.join(RESULTS), &out.join(RESULTS))?;
     if arguments.readme {
         let scores = generated::read(&[&folder.join(generated::FILE), &out.join(generated::FILE)])?;
-        write(&folder.join("README.md"), &readme::page(&mutants, &results, &scores))?;
-        write(&folder.join(generated::FILE), &generated::lines(scores.values()))?;
+        let path = folder.join("README.md");
+        let page = std::fs::read_to_string(&path).map_err(failed_at(&path))?;
+        write(&path, &readme::updated(&page, &mutants, &results, &scores))?;
+        write(&folder.join(generated::FILE), &journal::lines(scores.values()))?;
         write(&folder.join(RESULTS), &results.to_lines())?;
         return Ok(ExitCode::SUCCESS);
     }
-    if !mutants.iter().any(|mutant| mutant.is_selected(&arguments.only)) {
-        return Err(Failed::usage(format!("--only {}: no mutant in {MUSEUM} matches", arguments.only)));
+    let files = scratch::mutable_files(&root)?;
+    let mut selected = mutants.clone();
+    if !arguments.draw.is_empty() {
+        let sites = sites::all(&files)?;
+        mutants.extend(draw::drawn(&sites, &arguments.draw).into_values().cloned());
+        selected = draw::selected(arguments, &sites, &folder, is_json)?;
     }
-    // Build all mutants into the program if they apply, so that another `--only` needs no rebuild.
-    let all = if arguments.check { None } else { Mutations::locate(scratch::mutable_files(&root)?, &mutants).ok() };
-    mutants.retain(|mutant| mutant.is_selected(&arguments.only));
-    let mutations = all.map_or_else(|| Mutations::locate(scratch::mutable_files(&root)?, &mutants), Ok)?;
+    selected.retain(|mutant| mutant.is_selected(&arguments.only));
+    if selected.is_empty() {
+        return Err(Failed::usage(format!("--only {}: no mutant matches", arguments.only)));
+    }
+    if let Some(lines) = arguments.list {
+        draw::list(&arguments.part_of(selected), &files, lines.into(), is_json);
+        return Ok(ExitCode::SUCCESS);
+    }
+    // Build all mutants that apply into the program, so that another selection needs no rebuild.
+    let mutations = Mutations::locate(files, &mutants, &selected)?;
     if arguments.check {
-        let (count, own) = (mutants.iter().filter(|mutant| !mutant.is_control()).count(), mutations.own_builds());
+        let count = selected.iter().filter(|mutant| !mutant.is_control()).count();
+        let own = selected.iter().filter(|mutant| mutations.needs_own_build(mutant)).count();
         let text = format!("{count} mutants apply; {own} of them need a separate build");
         print(&if is_json { json!({ "apply": count }).to_string() } else { text });
         return Ok(ExitCode::SUCCESS);
     }
-    if let Some(count) = arguments.sample {
-        mutants.sort_by_key(|mutant| (mutant.is_control(), xxh3_64(&mutant.number.to_le_bytes())));
-        mutants.truncate(count.into());
-        mutants.sort_by_key(|mutant| mutant.number);
+    let programs = Programs::build(Scratch::open(&root, &out)?, mutations, &arguments.profile, &selected, is_json)?;
+    if arguments.build {
+        return Ok(programs.report(&mutants, is_json));
     }
-    let (part, parts) = arguments.shard;
-    let mut mutants: Vec<Mutant> = mutants.into_iter().skip(part - 1).step_by(parts).collect();
+    selected.retain(|mutant| mutant.mechanical.is_none() || programs.is_switched(mutant));
+    let mut mutants = arguments.part_of(selected);
     // An interrupted run should have covered the mutants without a record.
-    mutants.sort_by_key(|mutant| (mutations.needs_own_build(mutant), results.of(&mutant.name).is_some()));
-    let programs = Programs::new(Scratch::open(root, &out)?, mutations)?;
-    match arguments.replay {
-        true => replay::run(&mutants, programs, &results, is_json),
-        false if arguments.generated => generated::run(arguments, &mutants, programs, is_json),
-        false => Scoring { arguments, is_json, programs, results }.run(&mutants),
+    mutants.sort_by_key(|mutant| results.of(&mutant.name).is_some());
+    if arguments.replay {
+        replay::run(&mutants, &programs, &results, is_json)
+    } else if arguments.generated || !arguments.draw.is_empty() {
+        generated::run(arguments, &mutants, &programs, is_json)
+    } else {
+        Scoring { arguments, is_json, programs, results }.run(&mutants)
     }
 }
 
 fn write(path: &Path, text: &str) -> Result<(), Failed> {
-    std::fs::write(path, text).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))?;
+    std::fs::write(path, text).map_err(failed_at(path))?;
     print(&format!("written: {}", path.display()));
     Ok(())
+}
+
+fn failed_at(path: &Path) -> impl Fn(std::io::Error) -> Failed {
+    move |error| Failed::environment(format!("{}: {error}", path.display()))
 }
 
 fn progress_bar(is_json: bool, mutants: usize) -> ProgressBar {

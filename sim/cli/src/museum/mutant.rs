@@ -20,6 +20,7 @@ use std::path::Path;
 use serde::Deserialize;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::switch::Branch;
 use crate::Failed;
 
 /// The name of the unchanged program, in which nothing may be found.
@@ -34,6 +35,8 @@ pub(super) struct Mutant {
     /// The number at the start of the name, which switches it on; 0 for the control.
     pub(super) number: u32,
     pub(super) definition: Definition,
+    /// What a mechanical mutant has instead of edits.
+    pub(super) mechanical: Option<Branch>,
 }
 
 /// The content of a mutant's file.
@@ -71,7 +74,7 @@ pub(super) struct Edit {
 impl Mutant {
     pub(super) fn control() -> Self {
         let definition = Definition { title: "nothing is wrong".to_string(), ..Definition::default() };
-        Self { name: CONTROL.to_string(), number: 0, definition }
+        Self { name: CONTROL.to_string(), number: 0, definition, mechanical: None }
     }
 
     pub(super) fn is_control(&self) -> bool {
@@ -134,7 +137,7 @@ fn parse(name: &str, text: &str) -> Result<Mutant, String> {
     if definition.edits.is_empty() {
         return Err("it has no edits".to_string());
     }
-    Ok(Mutant { name: name.to_string(), number, definition })
+    Ok(Mutant { name: name.to_string(), number, definition, mechanical: None })
 }
 
 /// Whether a name matches a glob, in which `*` stands for any text and `?` for one byte.

@@ -1,76 +1,138 @@
-//! Decides which program runs a mutant, and builds it on first use.
+//! Builds the programs that run the mutants.
 //!
-//! All mutants that fit behind the switch share one program. Each other mutant gets its own.
+//! All mutants that fit behind the switch share one program, which is kept for as long as it has those that a command asks for. Mutants
+//! that the compiler rejects are taken out, and the build goes on from that package. Each mutant without a switch gets its own program.
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
 
 use indicatif::ProgressBar;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use xxhash_rust::xxh3::xxh3_64;
 
-use super::MUSEUM;
 use super::anchor::{Anchors, Files, Site};
 use super::finder::Finders;
 use super::mutant::Mutant;
-use super::scratch::{Built, Scratch};
-use super::switch;
-use crate::Failed;
+use super::scratch::{Diagnostic, Scratch};
+use super::switch::{self, Branch};
+use super::{MUSEUM, failed_at, journal};
+use crate::{Failed, print, progress};
 
-/// The source tree and the sites of mutants in it, by number.
+/// The source tree and the mutants in it, by number.
+#[derive(Default)]
 pub(super) struct Mutations {
     files: Files,
-    switched: BTreeMap<u32, Vec<Site>>,
+    branches: Vec<Branch>,
     separate: BTreeMap<u32, Vec<Site>>,
+    hashes: BTreeMap<u32, String>,
 }
 
 impl Mutations {
-    /// Fails with a list of all mutants that no longer apply.
-    pub(super) fn locate(files: Files, mutants: &[Mutant]) -> Result<Self, Failed> {
+    /// Leaves out the mutants that no longer apply, and fails with a list of those among `needed`.
+    pub(super) fn locate(files: Files, mutants: &[Mutant], needed: &[Mutant]) -> Result<Self, Failed> {
         let anchors = Anchors::of(&files).map_err(Failed::usage)?;
-        let (mut switched, mut separate, mut stale) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
-        for mutant in mutants {
+        let mut found = Self::default();
+        let mut stale = String::new();
+        for mutant @ Mutant { name, number, .. } in mutants {
             match anchors.sites(mutant) {
-                Ok(sites) => {
-                    let is_separate = mutant.definition.own_build || sites.iter().any(|site| site.block.is_none());
-                    if is_separate { &mut separate } else { &mut switched }.insert(mutant.number, sites);
+                Ok(sites) if mutant.definition.own_build || sites.iter().any(|site| site.block.is_none()) => {
+                    found.separate.insert(*number, sites);
                 }
-                Err(why) => stale.push(format!("{MUSEUM}/{}.yaml no longer applies: {why}", mutant.name)),
+                Ok(sites) => {
+                    found.branches.extend(sites.iter().filter_map(|site| Branch::of_site(&files, *number, site)));
+                    found.branches.extend(mutant.mechanical.clone());
+                    found.hashes.insert(*number, mutant.hash());
+                }
+                Err(why) if needed.iter().any(|needed| needed.number == *number) => {
+                    stale += &format!("{MUSEUM}/{name}.yaml no longer applies: {why}\n");
+                }
+                Err(_) => {}
             }
         }
         if !stale.is_empty() {
-            return Err(Failed::usage(format!("{}\nUpdate each edit to the current code.", stale.join("\n"))));
+            return Err(Failed::usage(stale + "Update each edit to the current code."));
         }
-        Ok(Self { files, switched, separate })
-    }
-
-    pub(super) fn own_builds(&self) -> usize {
-        self.separate.len()
+        Ok(Self { files, ..found })
     }
 
     pub(super) fn needs_own_build(&self, mutant: &Mutant) -> bool {
         self.separate.contains_key(&mutant.number)
     }
-
-    fn all_switched(&self) -> Files {
-        let sites = self.switched.iter().flat_map(|(number, sites)| sites.iter().map(|site| (*number, site)));
-        switch::switched(&self.files, sites)
-    }
 }
 
-/// See the module.
+/// What the shared program was built from: `OUT/program.json`.
+#[derive(Default, Serialize, Deserialize)]
+struct Contents {
+    source: String,
+    profile: String,
+    /// The hashes of its mutants, and the errors of those among them that were taken out.
+    mutants: BTreeMap<u32, String>,
+    rejected: BTreeMap<u32, String>,
+    /// A hash of the database's files with all those mutants.
+    switched: u64,
+}
+
+/// The built programs.
 pub(super) struct Programs {
     scratch: Scratch,
     mutations: Mutations,
-    source_hash: String,
-    shared: Option<Built>,
+    contents: Contents,
+    /// The compiler's errors for each mutant with its own build.
+    own_errors: BTreeMap<u32, String>,
+    build_seconds: f64,
 }
 
 impl Programs {
-    pub(super) fn new(scratch: Scratch, mutations: Mutations) -> Result<Self, Failed> {
-        Ok(Self { source_hash: scratch.hash()?, scratch, mutations, shared: None })
+    pub(super) fn build(
+        scratch: Scratch,
+        mutations: Mutations,
+        profile: &str,
+        needed: &[Mutant],
+        is_json: bool,
+    ) -> Result<Self, Failed> {
+        let started = Instant::now();
+        let bar = progress::bar(is_json, None, "{spinner} {elapsed} building {wide_msg}");
+        bar.enable_steady_tick(Duration::from_secs(1));
+        let source = scratch.hash(&mutations.files);
+        let path = scratch.out().join("program.json");
+        let mut contents: Contents = journal::read(&[&path])?.pop().unwrap_or_default();
+        let has = |mutant: &Mutant| contents.mutants.get(&mutant.number) == mutations.hashes.get(&mutant.number);
+        if !(contents.source == source
+            && contents.profile == profile
+            && needed.iter().all(has)
+            && scratch.program(0).exists())
+        {
+            std::fs::write(&path, "").map_err(failed_at(&path))?;
+            let switched = hash(&switch::switched(&mutations.files, &mutations.branches));
+            // Trying the rejected mutants again would recompile the database after each change to the simulator.
+            let rejected = if contents.switched == switched { contents.rejected } else { BTreeMap::new() };
+            contents =
+                Contents { source, profile: profile.into(), mutants: mutations.hashes.clone(), rejected, switched };
+            build_shared(&scratch, &mutations, &mut contents, &bar)?;
+            journal::append(&path, [&contents])?;
+        }
+        let mut own_errors = BTreeMap::new();
+        for Mutant { name, number, .. } in needed.iter().filter(|mutant| mutations.needs_own_build(mutant)) {
+            bar.set_message(name.clone());
+            let mutated = switch::applied(&mutations.files, &mutations.separate[number]);
+            for error in scratch.build(&mutated, *number, profile)? {
+                own_errors.entry(*number).or_insert(error.text);
+            }
+        }
+        bar.finish_and_clear();
+        Ok(Self { scratch, mutations, contents, own_errors, build_seconds: started.elapsed().as_secs_f64() })
     }
 
     pub(super) fn source_hash(&self) -> &str {
-        &self.source_hash
+        &self.contents.source
+    }
+
+    /// Identifies the shared program. Its times and its counts of switches hold for no other.
+    pub(super) fn id(&self) -> String {
+        format!("{:016x}", hash(&self.contents))
     }
 
     pub(super) fn out(&self) -> &Path {
@@ -79,56 +141,75 @@ impl Programs {
 
     /// Whether a mutant is behind the switch of the shared program.
     pub(super) fn is_switched(&self, mutant: &Mutant) -> bool {
-        !self.mutations.needs_own_build(mutant)
+        self.contents.mutants.contains_key(&mutant.number) && self.error(mutant).is_none()
     }
 
-    /// The campaigns of a program with this mutant active, and the seconds that its build took. The inner error is the compiler's output
-    /// for a mutant with its own build.
-    pub(super) fn finders(
-        &mut self,
-        mutant: &Mutant,
-        bar: &ProgressBar,
-    ) -> Result<Result<(Finders, f64), String>, Failed> {
-        bar.set_message("building");
-        let built = match self.mutations.separate.get(&mutant.number) {
-            Some(sites) => self.build(&switch::applied(&self.mutations.files, sites), mutant.number)?,
-            None => Ok(self.shared()?),
-        };
-        bar.set_message(mutant.name.clone());
-        match built {
-            Ok(Built { storm, seconds }) => {
-                let finders = Finders::of(storm, mutant.number, self.scratch.source())?;
-                let Mutations { switched, separate, .. } = &self.mutations;
-                let sites =
-                    switched.get(&mutant.number).or(separate.get(&mutant.number)).filter(|sites| !sites.is_empty());
-                // The control has no sites, and meets every finder.
-                let finders = match sites {
-                    Some(sites) => finders.reaching(sites.iter().map(|site| &site.file[..])),
-                    None => finders,
-                };
-                Ok(Ok((finders, seconds)))
+    fn error(&self, mutant: &Mutant) -> Option<&String> {
+        self.contents.rejected.get(&mutant.number).or(self.own_errors.get(&mutant.number))
+    }
+
+    /// The campaigns of a program with this mutant active and the seconds that building took, or else the compiler's error.
+    pub(super) fn finders(&self, mutant: &Mutant) -> Result<Result<(Finders, f64), String>, Failed> {
+        if let Some(error) = self.error(mutant) {
+            return Ok(Err(error.clone()));
+        }
+        let own = self.mutations.separate.get(&mutant.number);
+        let branches = self.mutations.branches.iter().filter(|branch| branch.number == mutant.number);
+        let mut files: Vec<&str> = branches.map(|branch| branch.file.as_str()).collect();
+        files.extend(own.into_iter().flatten().map(|site| site.file.as_str()));
+        let storm = self.scratch.program(own.map_or(0, |_| mutant.number));
+        Ok(Ok((Finders::of(storm, mutant.number, self.scratch.source(), &files)?, self.build_seconds)))
+    }
+
+    /// Like `finders`, for a mutant that must compile.
+    pub(super) fn compiled(&self, mutant: &Mutant) -> Result<Finders, Failed> {
+        let finders = self.finders(mutant)?.map(|(finders, _)| finders);
+        finders.map_err(|why| Failed::usage(format!("{} does not compile:\n{why}", mutant.name)))
+    }
+
+    /// Prints the result of `--build`, which fails if a hand-written mutant does not compile.
+    pub(super) fn report(&self, mutants: &[Mutant], is_json: bool) -> ExitCode {
+        let errors: BTreeMap<_, _> =
+            mutants.iter().filter_map(|mutant| Some((&mutant.name, self.error(mutant)?))).collect();
+        let count = mutants.iter().filter(|mutant| !mutant.is_control() && self.is_switched(mutant)).count();
+        let program = self.scratch.program(0).display().to_string();
+        if is_json {
+            print(&json!({ "program": program, "built": count, "unbuildable": errors }).to_string());
+        } else {
+            errors.iter().for_each(|(name, why)| print(&format!("{name} does not compile: {}", why.trim_end())));
+            print(&format!("{count} mutants are in {program}"));
+        }
+        let is_broken = mutants.iter().any(|mutant| mutant.mechanical.is_none() && self.error(mutant).is_some());
+        ExitCode::from(if is_broken { 2 } else { 0 })
+    }
+}
+
+fn hash(value: &impl Serialize) -> u64 {
+    xxh3_64(json!(value).to_string().as_bytes())
+}
+
+fn build_shared(
+    scratch: &Scratch,
+    mutations: &Mutations,
+    contents: &mut Contents,
+    bar: &ProgressBar,
+) -> Result<(), Failed> {
+    let mut branches = mutations.branches.clone();
+    loop {
+        let rejected_before = contents.rejected.len();
+        bar.set_message(format!("the mutants; {rejected_before} do not compile"));
+        branches.retain(|branch| !contents.rejected.contains_key(&branch.number));
+        let mutated = switch::switched(&mutations.files, &branches);
+        let errors = scratch.build(&mutated, 0, &contents.profile)?;
+        let Some(first) = errors.first() else { return Ok(()) };
+        for Diagnostic { text, offsets } in &errors {
+            let blamed = offsets.iter().filter_map(|(file, offsets)| Some(switch::blame(mutated.get(file)?, offsets)));
+            for number in blamed.flatten() {
+                contents.rejected.entry(number).or_insert_with(|| text.clone());
             }
-            Err(why) => Ok(Err(why)),
         }
-    }
-
-    fn shared(&mut self) -> Result<Built, Failed> {
-        if let Some(built) = &self.shared {
-            return Ok(Built { seconds: 0.0, ..built.clone() });
+        if contents.rejected.len() == rejected_before {
+            return Err(Failed::usage(format!("{} does not compile:\n{}", scratch.source().display(), first.text)));
         }
-        let built = self.build(&self.mutations.all_switched(), 0)?.map_err(|why| {
-            Failed::usage(format!(
-                "the mutants do not compile; `active_mutant(..) == N` above an error names its mutant:\n{why}"
-            ))
-        })?;
-        Ok(self.shared.insert(built).clone())
-    }
-
-    fn build(&self, mutated: &Files, number: u32) -> Result<Result<Built, String>, Failed> {
-        // Results from different sources are not comparable.
-        if self.scratch.hash()? != self.source_hash {
-            return Err(Failed::usage("the source tree changed during the run: run the command again"));
-        }
-        self.scratch.build(mutated, number)
     }
 }

@@ -1,4 +1,4 @@
-//! Generates `sim/museum/README.md` from the records, so that no score is written by hand.
+//! Generates the tables at the end of `sim/museum/README.md` from the records, so that no score is written by hand.
 //!
 //! The page has one score. Searches with different limits are listed, but never added up.
 
@@ -9,74 +9,16 @@ use super::generated::{Score, Totals};
 use super::mutant::{CONTROL, Definition, Mutant};
 use super::record::{Record, Results};
 
-const HEAD: &str = "\
-# Mutants
+/// The text above this line is written by hand.
+const MARKER: &str = "<!-- `storm museum --readme` writes the rest of this page. -->";
 
-Each file here is a known bug: one that another database had, or one that this design invites. `storm museum` builds the mutants into a
-scratch copy of the source tree and searches for each as for an unknown bug.
-
-Nearly all mutants share one program, in which the environment variable `STORM_MUTANT` switches one on by its number. The production
-source has no such switch. A mutant that changes a constant, a type or a signature gets a build of its own.
-
-";
-
-const RECORDED: &str = "\
-## Recorded cases
-
-Without `--generated`, all campaigns search, and the failing case is recorded. The records are from searches of different lengths, so they
-do not add up to a score.
-
-The scenario library (`storm run`) has five shares of the CPU time, and generated scenarios
-(`storm fuzz swarm`) have two; crash states and disk faults (`storm crashes`), `storm transactions`, `storm consensus` and `storm threads` have one each.
-A campaign that never executes the mutated files is left out. The unchanged program (`control`) must pass.
-An interrupted run resumes, and a longer `--time` repeats only the searches that found nothing. The library's share of `--time` must cover
-one pass of it, whose cost `storm fuzz --seeds 1..1 --json` prints.
-
-If the search misses a mutant, a *directed run* tries its previous failing case and the campaign that its file names. That shows that a
-check detects the bug. `storm museum --replay` runs only the failing case that is recorded for each
-mutant. A change of timing or of the generator can make such a case pass; search for that mutant again then.
-
-- **seeds**: how many the successful campaign had tried, in the median search.
-- **CPU s**: the time of all campaigns together until then.
-- **shrunk to**: what `storm shrink` leaves in 20 seconds of the first failing generated scenario with twenty faults or more, or else of
-  the scenario that the search found.
-
-";
-
-const GENERATED: &str = "\
-## Mutation score
-
-`storm museum --generated` gives each mutant the seeds of `storm fuzz swarm` from `--first-seed` on. A mutant is *reached* in a seed that executes the
-block around its edits, *behaves differently* if that seed's traces change, and is *detected* if the seed fails. On a 2 GHz Xeon, a CPU
-second is about two seeds. Each result is from the source tree in which that mutant was last searched for.
-
-The checks and the generator have been adapted to many of these mutants, including those marked `blind`, so the score is a regression check.
-[Held-out mutants](../docs/benchmarks.md#held-out-mutants) are found less often.
-
-";
-
-const TAIL: &str = "
-## Adding a mutant
-
-1. Choose a mistake in the engine, the node or a package below the node that a reviewer could miss.
-2. Copy a file here to `NNN-name.yaml` with a new number. Fill in `title`, `origin`, `mechanism`, `check` and `campaign`; `blind: true`
-   marks a held-out mutant. Each edit names an `item` (`function`, `CONSTANT`, `Type` or `Type::method`), the code to `replace`, and what
-   to replace it `with`. Both need balanced brackets, and the code must occur once in items of that name. The file, layout and comments do
-   not matter. Write full paths instead of adding imports.
-3. `storm museum --check` verifies that it applies, and `storm museum --only 'NNN*'` searches for it. If it compiles alone but not behind
-   the switch, add `own_build: true`. If it is missed, the simulator lacks a check or a scenario.
-4. `storm museum --readme` writes this page and `results.jsonl`.
-
-Renaming an item or changing the replaced code makes a mutant stale. `storm museum --check` then names it, and the edit to update.
-";
-
-/// The page.
-pub(super) fn page(mutants: &[Mutant], results: &Results, scores: &BTreeMap<String, Score>) -> String {
-    let mut page = HEAD.to_string();
+/// The page with new tables.
+pub(super) fn updated(page: &str, mutants: &[Mutant], results: &Results, scores: &BTreeMap<String, Score>) -> String {
+    let mut page = format!("{}{MARKER}\n\n", page.split(MARKER).next().unwrap_or_default());
     let bugs: Vec<(&Mutant, Option<&Record>)> =
         mutants.iter().filter(|exhibit| exhibit.name != CONTROL).map(|bug| (bug, results.of(&bug.name))).collect();
     page.push_str(&generated_alone(mutants, scores));
-    page.push_str(RECORDED);
+    page.push_str("## Recorded cases\n\n");
     let earlier = bugs.iter().filter(|(_, record)| record.is_some_and(|record| results.is_earlier(record))).count();
     if earlier > 0 {
         put(&mut page, &format!("{earlier} mutants were last searched for in an earlier source tree."));
@@ -97,7 +39,7 @@ pub(super) fn page(mutants: &[Mutant], results: &Results, scores: &BTreeMap<Stri
             put(&mut page, &format!("- **{title}**: {mechanism} Expected check: {check}{campaign}."));
         }
     }
-    page + TAIL
+    page
 }
 
 fn control(record: Option<&Record>) -> String {
@@ -148,7 +90,7 @@ fn generated_alone(mutants: &[Mutant], scores: &BTreeMap<String, Score>) -> Stri
     let Some((((seed, limit), scored), others)) = searches.split_first() else { return String::new() };
     let link = |mutant: &Mutant| format!("[{}]({}.yaml)", mutant.definition.title.replace('|', "\\|"), mutant.name);
 
-    let mut page = GENERATED.to_string();
+    let mut page = "## Mutation score\n\n".to_string();
     let totals = Totals::of(scored.iter().map(|(_, score)| *score)).text();
     put(&mut page, &format!("**With `--first-seed {seed} --time {limit}s`, {totals}.**"));
     let left_out = mutants.iter().filter(|mutant| !mutant.is_control()).count().saturating_sub(scored.len());
@@ -176,7 +118,7 @@ fn generated_alone(mutants: &[Mutant], scores: &BTreeMap<String, Score>) -> Stri
 mod tests {
     use serde_json::json;
 
-    use super::super::finder::{Finder, Finding, Search};
+    use super::super::record::tests::record;
     use super::*;
 
     #[test]
@@ -191,30 +133,8 @@ mod tests {
             bug
         };
         let mutants = [bug("001-a", "a | b"), bug("002-b", "late"), bug("003-c", "unseen")];
-        let finding = Finding {
-            finder: Finder::Library,
-            check: "lost_writes".to_string(),
-            words: String::new(),
-            replay: String::new(),
-            failing: None,
-            seeds: 17,
-        };
-        for (name, found) in [("001-a", Some(finding)), ("002-b", None)] {
-            let search = Search { first_seed: 1, found, seeds: 170, processor_seconds: 3.25 };
-            let (name, text) = (name.to_string(), String::new);
-            let record = Record {
-                name,
-                title: text(),
-                patch: text(),
-                source: text(),
-                build_seconds: 1.0,
-                shrunk: None,
-                directed: None,
-                budget: None,
-                searches: vec![search],
-            };
-            results.add(record).expect("written");
-        }
+        results.add(record("001-a", &[(3.25, true)])).expect("written");
+        results.add(record("002-b", &[(3.25, false)])).expect("written");
         let score = |name: &str, limit: u64, is_detected: bool| {
             let detected = is_detected.then(|| json!({ "seed": 1, "cpu_seconds": 1, "signature": "" }));
             let score = json!({
@@ -224,11 +144,12 @@ mod tests {
             (name.to_string(), serde_json::from_value(score).expect("a score"))
         };
         let scores = BTreeMap::from([score("001-a", 30, true), score("002-b", 30, false), score("003-c", 120, true)]);
-        let page = page(&mutants, &results, &scores);
+        let page = updated("# Mutants\n", &mutants, &results, &scores);
+        assert!(page.starts_with("# Mutants\n") && page == updated(&page, &mutants, &results, &scores));
         assert!(page.contains("30s`, of 2 mutants: 2 reached, 2 behaved differently, 1 detected (50%)"), "{page}");
         assert_eq!(page.matches('%').count(), 1, "{page}");
         assert!(page.contains("| [unseen](003-c.yaml) | 1 | 120s | detected |"), "{page}");
-        assert!(page.contains("| [a \\| b](001-a.yaml) | none | library | lost_writes | 17 | 3.2 |  |"), "{page}");
+        assert!(page.contains("| [a \\| b](001-a.yaml) | none | library | converged | 3 | 3.2 |  |"), "{page}");
         assert!(page.contains("| **missed** | | | > 3 | |") && page.contains("- **late**"), "{page}");
         assert!(page.contains("no record") && page.contains("control: not run yet"), "{page}");
     }

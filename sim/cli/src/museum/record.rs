@@ -4,14 +4,13 @@
 //! current while its hashes match the mutant's edits and the source tree.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::finder::{Finding, Search};
+use super::journal;
 use super::mutant::{CONTROL, Mutant};
 use super::shrink::Shrunk;
 use crate::Failed;
@@ -82,7 +81,7 @@ impl Record {
 
 /// An upper bound on the median time of `all` searches, given those that `ended`. Zero if most found nothing; `None` if there is no bound
 /// yet.
-pub(super) fn middle_at_most(ended: &[&Search], all: usize) -> Option<Duration> {
+pub(super) fn middle_at_most(ended: &[Search], all: usize) -> Option<Duration> {
     let mut found: Vec<f64> =
         ended.iter().filter(|search| search.found.is_some()).map(|search| search.processor_seconds).collect();
     if 2 * (ended.len() - found.len()) > all {
@@ -103,43 +102,17 @@ pub(super) struct Results {
 impl Results {
     /// Reads `kept` and then `path`, if they exist. New records go to `path`.
     pub(super) fn read(kept: &Path, path: &Path) -> Result<Self, Failed> {
-        let mut results = Self { path: path.to_path_buf(), records: BTreeMap::new(), source: String::new() };
-        for file in [kept, path] {
-            results.take_in(file)?;
-        }
-        Ok(results)
-    }
-
-    /// Ignores a truncated last line.
-    fn take_in(&mut self, path: &Path) -> Result<(), Failed> {
-        if !path.exists() {
-            return Ok(());
-        }
-        let text = fs::read_to_string(path);
-        let text = text.map_err(|error| Failed::environment(format!("{}: {error}", path.display())))?;
-        let lines = text.lines().count();
-        for (index, line) in text.lines().enumerate() {
-            match serde_json::from_str::<Record>(line) {
-                Ok(record) => {
-                    self.source.clone_from(&record.source);
-                    self.records.insert(record.name.clone(), record);
-                }
-                Err(_) if index + 1 == lines && !text.ends_with('\n') => {}
-                Err(error) => {
-                    let why = "remove the line, or use another --out";
-                    return Err(Failed::usage(format!("{}:{}: {error}: {why}", path.display(), index + 1)));
-                }
-            }
-        }
-        Ok(())
+        let records: Vec<Record> = journal::read(&[kept, path])?;
+        let source = records.last().map(|record| record.source.clone()).unwrap_or_default();
+        let records = records.into_iter().map(|record| (record.name.clone(), record)).collect();
+        Ok(Self { path: path.to_path_buf(), records, source })
     }
 
     /// The newest record of each name as JSON lines, with those of the newest source tree last.
     pub(super) fn to_lines(&self) -> String {
         let (earlier, newest): (Vec<&Record>, Vec<&Record>) =
             self.records.values().partition(|record| self.is_earlier(record));
-        let line = |record: &Record| serde_json::to_string(record).expect("a record serializes to JSON") + "\n";
-        earlier.into_iter().chain(newest).map(line).collect()
+        journal::lines(earlier.into_iter().chain(newest))
     }
 
     /// Whether a record is from an earlier source tree than the most recently searched one.
@@ -159,25 +132,17 @@ impl Results {
 
     /// Appends a record.
     pub(super) fn add(&mut self, record: Record) -> Result<(), Failed> {
-        let line = serde_json::to_string(&record).expect("a record serializes to JSON");
-        let written = for_appending(&self.path).and_then(|mut file| writeln!(file, "{line}"));
-        written.map_err(|error| Failed::environment(format!("{}: {error}", self.path.display())))?;
+        journal::append(&self.path, [&record])?;
         self.source.clone_from(&record.source);
         self.records.insert(record.name.clone(), record);
         Ok(())
     }
 }
 
-/// Opens the file for appending, and removes any truncated last line.
-fn for_appending(path: &Path) -> io::Result<File> {
-    let file = OpenOptions::new().create(true).append(true).open(path)?;
-    let whole = fs::read(path)?.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last as u64 + 1);
-    file.set_len(whole)?;
-    Ok(file)
-}
-
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
+    use std::fs;
+
     use super::super::finder::{Finder, Finding};
     use super::super::mutant::Edit;
     use super::*;
@@ -194,7 +159,7 @@ mod tests {
         Search { first_seed: 1, found: is_found.then(finding), seeds: 3, processor_seconds: seconds }
     }
 
-    fn record(name: &str, searches: &[(f64, bool)]) -> Record {
+    pub(in crate::museum) fn record(name: &str, searches: &[(f64, bool)]) -> Record {
         Record {
             name: name.to_string(),
             title: "t".to_string(),
@@ -222,7 +187,7 @@ mod tests {
     fn searches_go_on_for_as_long_as_the_one_in_the_middle_is_open() {
         let at_most = |ended: &[(f64, bool)], all| {
             let ended: Vec<Search> = ended.iter().map(|(seconds, is_found)| search(*seconds, *is_found)).collect();
-            middle_at_most(&ended.iter().collect::<Vec<_>>(), all).map(|time| time.as_secs())
+            middle_at_most(&ended, all).map(|time| time.as_secs())
         };
         assert_eq!(at_most(&[], 3), None);
         assert_eq!(at_most(&[(9.0, true)], 3), None);

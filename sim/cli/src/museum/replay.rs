@@ -14,7 +14,7 @@ use crate::{Failed, print};
 
 pub(super) fn run(
     mutants: &[Mutant],
-    mut programs: Programs,
+    programs: &Programs,
     results: &Results,
     is_json: bool,
 ) -> Result<ExitCode, Failed> {
@@ -25,9 +25,7 @@ pub(super) fn run(
         let name = &mutant.name;
         let recorded = results.of(name).and_then(Record::case);
         let Some(recorded) = recorded.filter(|found| !found.replay.is_empty()) else { continue };
-        let (finders, _) =
-            programs.finders(mutant, &bar)?.map_err(|why| Failed::usage(format!("{name} does not compile:\n{why}")))?;
-        let fails = finders.fails_again(recorded)?;
+        let fails = programs.compiled(mutant)?.fails_again(recorded)?;
         *(if fails { &mut failing } else { &mut passing }) += 1;
         let line = match (is_json, fails) {
             (true, _) => json!({ "name": name, "replay": recorded.replay, "fails": fails }).to_string(),

@@ -3,14 +3,11 @@
 //! An interrupted run resumes from its records.
 
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
-use std::thread;
-use std::time::Duration;
 
 use serde_json::json;
 
-use super::finder::{Finders, Patience, Search};
+use super::finder::{Finders, Search};
 use super::mutant::Mutant;
 use super::programs::Programs;
 use super::record::{self, Budget, Record, Results};
@@ -20,7 +17,7 @@ use crate::{Failed, print};
 /// The distance between the first seeds of a mutant's searches.
 const SEEDS_APART: u64 = 1_000_000;
 
-/// See the module.
+/// The search with all finders.
 pub(super) struct Scoring<'a> {
     pub(super) arguments: &'a Museum,
     pub(super) is_json: bool,
@@ -33,10 +30,11 @@ impl Scoring<'_> {
         let bar = progress_bar(self.is_json, mutants.len());
         let (mut scored, mut unbuildable) = (Vec::new(), Vec::new());
         for mutant in bar.wrap_iter(mutants.iter()) {
+            bar.set_message(mutant.name.clone());
             let earlier = self.results.current(mutant, self.programs.source_hash());
             let record = match earlier.filter(|record| record.answers(self.budget())) {
                 Some(record) => record.clone(),
-                None => match self.programs.finders(mutant, &bar)? {
+                None => match self.programs.finders(mutant)? {
                     Ok((finders, build_seconds)) => {
                         let record = self.look_for(mutant, &finders, build_seconds)?;
                         self.results.add(record.clone())?;
@@ -83,52 +81,28 @@ impl Scoring<'_> {
             record.directed = directed::find(finders, mutant, earlier, self.arguments.time)?;
         }
         let failing = record.median().and_then(|search| search.found.as_ref()?.failing.clone());
-        if let Some(failing) = failing.filter(|_| finders.shrinks && !self.arguments.no_shrink && !record.is_control())
-        {
-            let failing = shrink::hardest_drawn(finders)?.unwrap_or(failing);
+        if let Some(failing) = failing.filter(|_| !self.arguments.no_shrink && !record.is_control()) {
             let to = self.programs.out().join("shrunk").join(format!("{}.yaml", record.name));
             record.shrunk = shrink::shrink(finders, &failing, &to)?;
         }
         Ok(record)
     }
 
-    /// Runs the searches for one mutant. Each stops once it can no longer change the median.
+    /// Runs the searches for one mutant. Each gets only the time in which it can still change the median.
     fn search(&self, finders: &Finders, mutant: &Mutant) -> Result<Vec<Search>, Failed> {
-        let runs = self.arguments.runs;
-        let jobs = self.arguments.jobs();
-        let (next, patience) = (AtomicU64::new(0), Patience::of(self.arguments.time));
-        let ended: Mutex<Vec<Result<Search, Failed>>> = Mutex::default();
-        let work = || {
-            while !patience.most().is_zero() {
-                let run = next.fetch_add(1, Ordering::Relaxed);
-                if run >= runs {
-                    return;
-                }
-                let search = finders.search(1 + run * SEEDS_APART, &patience);
-                let mut ended = ended.lock().unwrap_or_else(PoisonError::into_inner);
-                let is_given_up =
-                    patience.most().is_zero() && search.as_ref().is_ok_and(|search| search.found.is_none());
-                if is_given_up {
-                    return;
-                }
-                if search.is_err() {
-                    patience.shorten_to(Duration::ZERO);
-                }
-                ended.push(search);
-                // Every search of the control runs to its end.
-                if !mutant.is_control() {
-                    let ended: Vec<&Search> = ended.iter().flatten().collect();
-                    patience.shorten_to(record::middle_at_most(&ended, runs as usize).unwrap_or(Duration::MAX));
-                }
+        let first_seeds: Vec<u64> = (0..self.arguments.runs).map(|run| 1 + run * SEEDS_APART).collect();
+        let ended = Mutex::new(Vec::new());
+        let ended = || ended.lock().unwrap_or_else(PoisonError::into_inner);
+        self.arguments.in_parallel(&first_seeds, |first_seed| {
+            let bound = record::middle_at_most(&ended(), first_seeds.len()).filter(|_| !mutant.is_control());
+            let limit = bound.unwrap_or(self.arguments.time);
+            if !limit.is_zero() {
+                let search = finders.search(*first_seed, limit)?;
+                ended().push(search);
             }
-        };
-        thread::scope(|scope| {
-            for _ in 0..jobs.min(runs as usize) {
-                scope.spawn(work);
-            }
-        });
-        let ended = ended.into_inner().unwrap_or_else(PoisonError::into_inner);
-        let mut searches = ended.into_iter().collect::<Result<Vec<Search>, Failed>>()?;
+            Ok(())
+        })?;
+        let mut searches = ended().clone();
         searches.sort_by_key(|search| search.first_seed);
         Ok(searches)
     }

@@ -6,38 +6,50 @@
 //!   OUT/storm-N    the programs: 0 has all switchable mutants, and any other number is a mutant's own build
 //! ```
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Instant;
 
+use serde_json::Value;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::anchor::Files;
-use super::switch;
+use super::{failed_at, switch};
 use crate::Failed;
 use crate::sources::is_database;
 
 /// Not needed for the build.
 const LEFT_OUT: [&str; 3] = ["engine/fuzz/", "sim/museum/", "engine/benches/peers/"];
 
-/// How much of a failed build's output is shown.
-const ERROR_LINES_MAX: usize = 60;
+/// An error of the compiler.
+pub(super) struct Diagnostic {
+    pub(super) text: String,
+    /// The bytes that it points at, by file.
+    pub(super) offsets: BTreeMap<String, Vec<usize>>,
+}
 
-/// The optimised, incremental profile in Cargo.toml.
-const PROFILE: &str = "lab";
+impl Diagnostic {
+    fn parse(line: &str) -> Option<Self> {
+        let message = &serde_json::from_str::<Value>(line).ok()?["message"];
+        let mut diagnostic = Self { text: message["rendered"].as_str()?.to_string(), offsets: BTreeMap::new() };
+        diagnostic.add_offsets(message);
+        (message["level"] == "error").then_some(diagnostic)
+    }
 
-/// A `storm` program with mutants in it.
-#[derive(Clone)]
-pub(super) struct Built {
-    pub(super) storm: PathBuf,
-    pub(super) seconds: f64,
+    fn add_offsets(&mut self, part: &Value) {
+        if let (Some(file), Some(offset)) = (part["file_name"].as_str(), part["byte_start"].as_u64()) {
+            self.offsets.entry(file.to_string()).or_default().push(offset as usize);
+        }
+        let parts = ["spans", "children"].into_iter().filter_map(|key| part[key].as_array()).flatten();
+        parts.chain(part["expansion"].get("span")).for_each(|part| self.add_offsets(part));
+    }
 }
 
 /// A locked output folder, with its copy of the source tree.
 pub(super) struct Scratch {
-    root: PathBuf,
+    /// The repository's files when the run began, so that later edits do not get into its programs.
+    tree: BTreeMap<String, Vec<u8>>,
     out: PathBuf,
     source: PathBuf,
     /// Two runs in one folder would overwrite each other's sources.
@@ -56,24 +68,29 @@ pub(super) fn root() -> Result<PathBuf, Failed> {
 pub(super) fn mutable_files(root: &Path) -> Result<Files, Failed> {
     let read = |file: String| {
         let path = root.join(&file);
-        Ok((file, fs::read_to_string(&path).map_err(|error| failed_at(&path, error))?))
+        Ok((file, fs::read_to_string(&path).map_err(failed_at(&path))?))
     };
     files(root)?.into_iter().filter(|file| is_database(file) || file == switch::ROOT).map(read).collect()
 }
 
 impl Scratch {
-    pub(super) fn open(root: PathBuf, out: &Path) -> Result<Self, Failed> {
-        fs::create_dir_all(out).map_err(|error| failed_at(out, error))?;
-        let out = fs::canonicalize(out).map_err(|error| failed_at(out, error))?;
+    pub(super) fn open(root: &Path, out: &Path) -> Result<Self, Failed> {
+        fs::create_dir_all(out).map_err(failed_at(out))?;
+        let out = fs::canonicalize(out).map_err(failed_at(out))?;
         let path = out.join("lock");
-        let lock = File::create(&path).map_err(|error| failed_at(&path, error))?;
+        let lock = File::create(&path).map_err(failed_at(&path))?;
         if lock.try_lock().is_err() {
             return Err(Failed::usage(format!(
                 "another run is using {}: wait for it, or choose another directory with --out",
                 out.display()
             )));
         }
-        Ok(Self { root, source: out.join("source"), out, _lock: lock })
+        let mut tree = BTreeMap::new();
+        for file in files(root)? {
+            let path = root.join(&file);
+            tree.insert(file, fs::read(&path).map_err(failed_at(&path))?);
+        }
+        Ok(Self { tree, source: out.join("source"), out, _lock: lock })
     }
 
     pub(super) fn out(&self) -> &Path {
@@ -84,53 +101,44 @@ impl Scratch {
         &self.source
     }
 
-    /// A hash of the repository's files that determine the program's behaviour.
-    pub(super) fn hash(&self) -> Result<String, Failed> {
+    /// A hash of the repository's files that determine the program's behaviour, with the `database` in which the mutants were located.
+    pub(super) fn hash(&self, database: &Files) -> String {
         let mut hash = Xxh3::new();
-        for file in files(&self.root)?.iter().filter(|file| is_program(file)) {
-            let path = self.root.join(file);
+        for (file, content) in self.tree.iter().filter(|(file, _)| is_program(file)) {
             hash.update(file.as_bytes());
-            hash.update(&fs::read(&path).map_err(|error| failed_at(&path, error))?);
+            hash.update(database.get(file).map_or(content, String::as_bytes));
         }
-        Ok(format!("{:016x}", hash.digest()))
+        format!("{:016x}", hash.digest())
     }
 
-    /// Builds `OUT/storm-NUMBER` with `mutated` in place of the repository's files. The inner error is the compiler's output.
-    pub(super) fn build(&self, mutated: &Files, number: u32) -> Result<Result<Built, String>, Failed> {
-        self.copy_tree(mutated)?;
-        let (started, target) = (Instant::now(), self.out.join("build"));
+    pub(super) fn program(&self, number: u32) -> PathBuf {
+        self.out.join(format!("storm-{number}"))
+    }
+
+    /// Builds a program with `mutated` in place of the repository's files, or returns the compiler's errors.
+    pub(super) fn build(&self, mutated: &Files, number: u32, profile: &str) -> Result<Vec<Diagnostic>, Failed> {
+        remove_others(&self.source, &self.source, &self.tree.keys().cloned().collect())?;
+        for (file, content) in &self.tree {
+            write_if_changed(&self.source.join(file), mutated.get(file).map_or(content, String::as_bytes))?;
+        }
+        let target = self.out.join("build");
         let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
         let built = Command::new(cargo)
-            .args(["build", "--quiet", "--profile", PROFILE, "--locked", "--package", "sim", "--bin", "storm"])
-            .args(["--message-format", "short"])
+            .args(["build", "--quiet", "--profile", profile, "--locked", "--package", "sim", "--bin", "storm"])
+            .args(["--message-format", "json-diagnostic-short"])
             .current_dir(&self.source)
             .env("CARGO_TARGET_DIR", &target)
             .stdin(Stdio::null())
             .output()
             .map_err(|error| Failed::environment(format!("cargo: {error}")))?;
-        if !built.status.success() {
-            let output = String::from_utf8_lossy(&built.stderr);
-            let errors: Vec<&str> =
-                output.lines().filter(|line| !line.contains("warning:")).take(ERROR_LINES_MAX).collect();
-            return Ok(Err(format!("{}\nThe sources are in {}.", errors.join("\n"), self.source.display())));
+        let errors: Vec<_> = String::from_utf8_lossy(&built.stdout).lines().filter_map(Diagnostic::parse).collect();
+        if built.status.success() {
+            let storm = target.join(if matches!(profile, "dev" | "test") { "debug" } else { profile }).join("storm");
+            fs::copy(&storm, self.program(number)).map_err(failed_at(&storm))?;
+        } else if errors.is_empty() {
+            return Err(Failed::environment(format!("cargo: {}", String::from_utf8_lossy(&built.stderr))));
         }
-        let storm = self.out.join(format!("storm-{number}"));
-        fs::copy(target.join(PROFILE).join("storm"), &storm).map_err(|error| failed_at(&storm, error))?;
-        Ok(Ok(Built { storm, seconds: started.elapsed().as_secs_f64() }))
-    }
-
-    fn copy_tree(&self, mutated: &Files) -> Result<(), Failed> {
-        let files = files(&self.root)?;
-        remove_others(&self.source, &self.source, &files)?;
-        for file in &files {
-            let original = self.root.join(file);
-            let content = match mutated.get(file) {
-                Some(text) => text.clone().into_bytes(),
-                None => fs::read(&original).map_err(|error| failed_at(&original, error))?,
-            };
-            write_if_changed(&self.source.join(file), &content)?;
-        }
-        Ok(())
+        Ok(errors)
     }
 }
 
@@ -158,33 +166,29 @@ fn git(folder: &Path, arguments: &[&str]) -> Result<String, String> {
     }
 }
 
-fn failed_at(path: &Path, error: std::io::Error) -> Failed {
-    Failed::environment(format!("{}: {error}", path.display()))
-}
-
 /// Leaves an equal file alone, because cargo rebuilds whatever was written.
 fn write_if_changed(to: &Path, content: &[u8]) -> Result<(), Failed> {
     if fs::read(to).is_ok_and(|there| there == content) {
         return Ok(());
     }
     if let Some(folder) = to.parent() {
-        fs::create_dir_all(folder).map_err(|error| failed_at(folder, error))?;
+        fs::create_dir_all(folder).map_err(failed_at(folder))?;
     }
-    fs::write(to, content).map_err(|error| failed_at(to, error))
+    fs::write(to, content).map_err(failed_at(to))
 }
 
 /// Removes every file below `folder` that is not among `files`.
 fn remove_others(source: &Path, folder: &Path, files: &BTreeSet<String>) -> Result<(), Failed> {
     let Ok(entries) = fs::read_dir(folder) else { return Ok(()) };
     for entry in entries {
-        let path = entry.map_err(|error| failed_at(folder, error))?.path();
+        let path = entry.map_err(failed_at(folder))?.path();
         if path.is_dir() {
             remove_others(source, &path, files)?;
             continue;
         }
         let name = path.strip_prefix(source).ok().and_then(Path::to_str).map(|name| name.replace('\\', "/"));
         if !name.is_some_and(|name| files.contains(&name)) {
-            fs::remove_file(&path).map_err(|error| failed_at(&path, error))?;
+            fs::remove_file(&path).map_err(failed_at(&path))?;
         }
     }
     Ok(())

@@ -70,7 +70,6 @@ impl Target for Family<'_> {
         match PROBES.get(probe) {
             Some(Reach::Share(share)) => *share,
             Some(Reach::Never(_)) => 0,
-            // The museum counts its mutants with probes, which must not guide the search.
             None => u64::MAX,
         }
     }
