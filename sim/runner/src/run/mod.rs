@@ -61,6 +61,7 @@ mod upgrades;
 mod verdict;
 #[doc(hidden)]
 pub mod workloads;
+mod workstation;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -6,23 +6,20 @@
 //! ```
 
 use std::fmt::Display;
-use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use cluster::client::Client;
 use cluster::coordinator::Level;
-use cluster::restore::{Existing, Options, RestoreError, Source, restore};
+use cluster::restore::{Existing, Options};
 use cluster::world::{ClientId, NodeId};
-use engine::world::{Disk, DiskError, File, World};
 
-use super::restore::BACKUPS;
 use super::{Keeper, TIMEOUT};
 use crate::fault::dice::one_of;
 use crate::run::nodes::LOOK_MICROS;
 use crate::run::workloads::values::key_name;
+use crate::run::workstation::Workstation;
 use crate::run::{models, workloads};
 use crate::scenario::{DataModel, KeyspaceKind};
-use crate::world::{ClientWorld, DiskSettings, SoloMachine};
 
 pub(super) const KEYSPACE: &str = "reloaded";
 /// The copies of the transaction model's keyspaces.
@@ -32,14 +29,6 @@ const FIRST_AUDITOR: u64 = FIRST_CLIENT + (1 << 40);
 
 /// A restore that fails is repeated, as its error message asks, for this long.
 const PATIENCE_MICROS: u64 = 60_000_000;
-
-/// A machine that has the parts of one backup.
-pub(super) struct Workstation {
-    world: ClientWorld,
-    nodes: Vec<NodeId>,
-    number: u32,
-    attempts: u64,
-}
 
 fn options(keyspace: &str) -> Options {
     let mut options = Options::default();
@@ -51,16 +40,7 @@ fn options(keyspace: &str) -> Options {
 impl Keeper {
     /// Copies backup `number`, of which each of `nodes` has a part.
     pub(super) async fn fetch(&self, nodes: Vec<NodeId>, number: u32) -> Result<Workstation, String> {
-        let world = self.simulator.client(ClientId(FIRST_CLIENT), None);
-        let copied = async {
-            world.disk().create_dir(Path::new(BACKUPS)).await?;
-            for node in &nodes {
-                self.copy_backups(*node, world.disk()).await?;
-            }
-            Ok(())
-        };
-        copied.await.map_err(|error: DiskError| error.to_string())?;
-        Ok(Workstation { world, nodes, number, attempts: 0 })
+        Workstation::fetch(self.simulator.client(ClientId(FIRST_CLIENT), None), &self.cluster, nodes, number).await
     }
 
     /// Restores the workload's keyspace as [`KEYSPACE`], and the model's documents with their indexes and schema versions.
@@ -142,13 +122,16 @@ impl Keeper {
         let deadline = self.simulator.now_micros() + PATIENCE_MICROS;
         let mut interruption = self.rng.chance(1, 2).then(|| self.rng.below(100_000));
         loop {
-            workstation.attempts += 1;
+            let client = |node: &NodeId| {
+                let id = ClientId(FIRST_CLIENT + ((workstation.attempts + 1) << 16) + u64::from(node.0));
+                Client::new(self.simulator.client(id, Some(*node)), *node)
+            };
+            let clients = workstation.nodes.iter().map(client).collect();
             let failure = tokio::select! {
                 biased;
-                done = Box::pin(self.attempt(workstation, options)) => match done {
-                    Ok(0) => return Ok(()),
-                    Ok(rejected) => format!("{rejected} rows were rejected"),
-                    Err(error) => error.to_string(),
+                done = Box::pin(workstation.restore(clients, options)) => match done {
+                    Ok(()) => return Ok(()),
+                    Err(failure) => failure,
                 },
                 () = self.simulator.sleep_micros(interruption.take().unwrap_or(PATIENCE_MICROS)) => "it does not end".to_string(),
             };
@@ -158,39 +141,5 @@ impl Keeper {
             }
             self.simulator.sleep_micros(self.rng.below(2_000_000)).await;
         }
-    }
-
-    /// Returns the number of rejected rows.
-    async fn attempt(&self, workstation: &Workstation, options: &Options) -> Result<u64, RestoreError> {
-        let Workstation { world, nodes, number, attempts } = workstation;
-        let scratch = PathBuf::from(format!("/scratch-{attempts}"));
-        world.disk().create_dir(&scratch).await.map_err(engine::Error::from)?;
-        let source = Source::find(world.disk(), Path::new(BACKUPS), Some(*number), false).await?;
-        let client = |node: &NodeId| {
-            let id = ClientId(FIRST_CLIENT + (attempts << 16) + u64::from(node.0));
-            Client::new(self.simulator.client(id, Some(*node)), *node)
-        };
-        let clients = nodes.iter().map(client).collect();
-        let finished = restore(world, &source, &scratch, clients, options, async |_| Ok(()), |_| ()).await?;
-        Ok(finished.iter().map(|keyspace| keyspace.rejected).sum())
-    }
-
-    async fn copy_backups(&self, node: NodeId, disk: &impl Disk) -> Result<(), DiskError> {
-        let image = self.cluster.member(node).machine.disk().image();
-        let machine = SoloMachine::found(&image, &image.everything(), DiskSettings::default(), 0);
-        let mut path = PathBuf::from("/");
-        for (line, length) in machine.listing() {
-            let name = line.trim_start();
-            path = path.components().take(1 + (line.len() - name.len()) / 2).collect::<PathBuf>().join(name);
-            match length {
-                _ if !path.starts_with(Path::new(BACKUPS).join(node.to_string())) => {}
-                None => disk.create_dir(&path).await?,
-                Some(_) => {
-                    let content: Vec<Bytes> = machine.content(&path).into_iter().collect();
-                    disk.create(&path).await?.append(content).await?;
-                }
-            }
-        }
-        Ok(())
     }
 }

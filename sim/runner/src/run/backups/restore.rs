@@ -18,14 +18,11 @@ use crate::check::lost_writes::FinalValues;
 use crate::run::machine::Machine;
 use crate::run::nodes::LOOK_MICROS;
 use crate::run::setup::config;
-use crate::run::workloads;
 use crate::run::workloads::values::key_name;
-use crate::run::{Injected, Observed, cold, models};
+use crate::run::workstation::BACKUPS;
+use crate::run::{Injected, Observed, cold, models, workloads};
 use crate::scenario::{DataModel, Fault};
 use crate::world::{NodeWorld, SimulatedTask, Survival};
-
-/// The backup directory, with one subdirectory per node.
-pub(super) const BACKUPS: &str = "/backups";
 
 /// Within this much virtual time a restored cluster must serve every key, and be backed up again.
 const REST_MICROS: u64 = 60_000_000;

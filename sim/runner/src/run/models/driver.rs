@@ -16,7 +16,8 @@ use super::possible::PossibleStates;
 use super::reference::{Action, Definition, Outcome};
 use super::request::Request;
 use super::session::{Session, not_yet};
-use super::{PAUSE_MICROS, administration, invalid};
+use super::siblings::Siblings;
+use super::{PAUSE_MICROS, administration, invalid, restore};
 use crate::fault::dice::one_of;
 
 /// The requests that a burst may add to its first one.
@@ -33,6 +34,7 @@ pub(super) struct Driver {
     pub(super) grammar: Grammar,
     pub(super) keyspaces: Vec<Keyspace>,
     pub(super) cells: Option<Cells>,
+    pub(super) siblings: Option<Siblings>,
     /// The two keyspaces that have accounts.
     pub(super) banks: Option<[usize; 2]>,
     /// Whether the run may take the minute that a migration needs to end.
@@ -44,7 +46,12 @@ pub(super) struct Driver {
 
 impl Driver {
     pub(super) fn create_keyspaces(&self) -> Vec<Command> {
-        self.keyspaces.iter().map(Keyspace::create).chain(self.cells.iter().map(Cells::create)).collect()
+        self.keyspaces
+            .iter()
+            .map(Keyspace::create)
+            .chain(self.cells.iter().map(Cells::create))
+            .chain(self.siblings.iter().map(Siblings::create))
+            .collect()
     }
 
     /// Sends requests until the session ends. Most runs first change some definitions, and the others do so over existing rows.
@@ -62,6 +69,11 @@ impl Driver {
     pub(super) async fn step(&mut self, session: &mut Session, kind: Kind) {
         if let Some(cells) = self.cells.as_mut().filter(|_| kind == Kind::Cells || self.keyspaces.is_empty()) {
             return cells.step(session).await;
+        }
+        if let Some(siblings) =
+            self.siblings.as_mut().filter(|_| matches!(kind, Kind::Get | Kind::Put) && session.rng.chance(1, 2))
+        {
+            return siblings.step(session).await;
         }
         // Older groups rest, so that their rows reach the tables and their tombstones are purged.
         if !self.groups.last().is_some_and(PossibleStates::takes_writes) || session.rng.chance(1, 200) {
@@ -86,6 +98,7 @@ impl Driver {
                 return self.access_keys(session, kind, number).await;
             }
             Kind::Scan | Kind::ReadPage => self.list(session, kind, number).await,
+            Kind::ClusterBackup => self.compare_restored(session, number).await,
             Kind::Metadata => return self.change_definition(session, number).await,
             Kind::ReadFeed => {
                 let was_migrated = keyspace.was_migrated();
@@ -101,7 +114,7 @@ impl Driver {
             | Kind::NodeStatus
             | Kind::Repair
             | Kind::SystemTable => administration::send(session, kind, keyspace).await,
-            Kind::Cells | Kind::AwaitTransaction | Kind::BackupHold | Kind::ClusterBackup | Kind::ExchangeMarks => {
+            Kind::Cells | Kind::AwaitTransaction | Kind::BackupHold | Kind::ExchangeMarks => {
                 return;
             }
         };
@@ -119,12 +132,12 @@ impl Driver {
         let mut slots = SLOTS;
         if self.grammar.has(Rule::Bursts) && session.rng.chance(1, 3) {
             slots = session.rng.within(1..4) as usize;
-            let count = session.rng.within(1..4) as usize;
+            let count = session.rng.within(1..6) as usize;
             let others = std::iter::repeat_with(|| self.grammar.kind(&mut session.rng));
             kinds.extend(others.filter(|kind| CONCURRENT.contains(kind)).take(count));
         }
         let definitions = self.definitions(session);
-        let spread_micros = one_of(&mut session.rng, &[1, 1_000, 10_000]);
+        let spread_micros = one_of(&mut session.rng, &[1, 1_000, 5_000, 30_000]);
         let mut tasks = Vec::new();
         for kind in kinds {
             if !tasks.is_empty() {
@@ -186,6 +199,7 @@ impl Driver {
             idempotency_key: repeats.then(|| rng.next_u64().to_string().into()),
             returns_values: rng.chance(1, 3),
             waits: repeats || rng.chance(7, 8),
+            is_undisturbed: session.is_undisturbed,
             timeout: session.timeout,
             clients: (0..if repeats { ATTEMPTS_MAX } else { 1 }).map(|_| self.draw_client(session)).collect(),
         })
@@ -218,6 +232,20 @@ impl Driver {
     async fn compare(&self, session: &mut Session, keyspace: usize, listing: &Listing) -> Result<(), Error> {
         let definitions = self.definitions(session);
         listing.compare(session, &self.keyspaces[keyspace].name, &self.groups, &definitions).await
+    }
+
+    async fn compare_restored(&self, session: &mut Session, keyspace: usize) -> Result<(), Error> {
+        let name = restore::copy(session, &self.keyspaces[keyspace].name).await.map_err(not_yet)?;
+        let mut definitions = self.definitions(session);
+        // Like a backfill, a restore gives rows new versions.
+        definitions[keyspace].was_migrated = true;
+        if session.choose_node() {
+            Listing::all(keyspace, self.groups.len(), &mut session.rng)
+                .compare(session, &name, &self.groups, &definitions)
+                .await?;
+        }
+        session.change(Command::DropKeyspace { name }).await;
+        Ok(())
     }
 
     async fn change_definition(&mut self, session: &mut Session, number: usize) {

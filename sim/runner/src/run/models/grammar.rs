@@ -53,8 +53,9 @@ pub(super) fn weight(kind: Kind) -> u64 {
         Kind::Delete | Kind::PutBatch | Kind::ReadFeed | Kind::Scan | Kind::WriteBatch => 10,
         Kind::BuildStatus | Kind::IndexStatus | Kind::MigrationReport => 2,
         Kind::Hot | Kind::Maintenance | Kind::NodeBackup | Kind::NodeStatus | Kind::Repair | Kind::SystemTable => 1,
-        // The operator makes backups, and only nodes send the others.
-        Kind::AwaitTransaction | Kind::BackupHold | Kind::ClusterBackup | Kind::ExchangeMarks => 0,
+        Kind::ClusterBackup => 1,
+        // Only nodes send these.
+        Kind::AwaitTransaction | Kind::BackupHold | Kind::ExchangeMarks => 0,
     }
 }
 
@@ -73,6 +74,8 @@ impl Grammar {
             let factor = match kind {
                 Kind::Transact if has_transactions => one_of(rng, &[1, 2, 8]),
                 Kind::Transact => 0,
+                Kind::ClusterBackup => u64::from(plan.keeps_single_replicas() && rng.chance(1, 2)),
+                Kind::Register if plan.models.contains(&DataModel::Counters) => 4,
                 Kind::Cells | Kind::Metadata | Kind::Put | Kind::ReadPage | Kind::Register => one_of(rng, &[1, 2]),
                 _ => one_of(rng, &[0, 1, 1, 2]),
             };

@@ -3,8 +3,8 @@
 //! ```text
 //!   grammar ─▶ driver ─┬─ keys: items ─▶ request ─┬─▶ possible ─▶ reference, structure
 //!                      ├─ listing ────────────────╯
-//!                      ├─ cells ─▶ columns
-//!                      ╰─ keyspace, follower, administration, invalid
+//!                      ├─ cells ─▶ columns; siblings
+//!                      ╰─ keyspace, follower, restore, administration, invalid
 //! ```
 //!
 //! The scenario key `models` chooses its keyspaces. It runs beside the workload and its faults, at quorum. The DynamoDB endpoint has its
@@ -23,7 +23,9 @@ mod listing;
 mod possible;
 mod reference;
 mod request;
+mod restore;
 mod session;
+mod siblings;
 mod structure;
 
 use cluster::metadata::Kind;
@@ -75,7 +77,10 @@ fn draw(simulator: &Simulator, plan: &Scenario) -> Driver {
         let name = keyspace_name(model);
         let keyspaces = &mut driver.keyspaces;
         match model {
-            DataModel::Keys => keyspaces.push(Keyspace::new(name, &Kind::Kv, rng.chance(2, 5), replication, rng)),
+            DataModel::Keys => {
+                keyspaces.push(Keyspace::new(name, &Kind::Kv, rng.chance(2, 5), replication, rng));
+                driver.siblings = rng.chance(1, 2).then(|| siblings::Siblings::new(replication));
+            }
             DataModel::Documents => {
                 keyspaces.push(Keyspace::new(name, &Kind::Document, rng.chance(3, 4), replication, rng))
             }
@@ -164,7 +169,10 @@ pub(super) async fn send_every_request(session: &mut Session, plan: &Scenario) {
     driver.keyspaces[0].change_feed(session).await;
     let mut kinds = stormglass_api::Kind::ALL.to_vec();
     session.rng.shuffle(&mut kinds);
-    for kind in kinds.into_iter().filter(|kind| grammar::weight(*kind) > 0) {
+    // A backup is a drill.
+    for kind in
+        kinds.into_iter().filter(|kind| grammar::weight(*kind) > 0 && *kind != stormglass_api::Kind::ClusterBackup)
+    {
         while !judge.has_succeeded_in_calm(kind) {
             if !session.pause(1_000).await {
                 return session.wrong(format_args!("no request of the type {kind:?} succeeds"));

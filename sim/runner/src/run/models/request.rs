@@ -23,6 +23,7 @@ pub(super) struct Request {
     pub(super) idempotency_key: Option<Bytes>,
     pub(super) returns_values: bool,
     pub(super) waits: bool,
+    pub(super) is_undisturbed: bool,
     pub(super) timeout: Duration,
 }
 
@@ -168,6 +169,9 @@ impl Request {
 
     fn outcome(&self, result: Result<Outcome, Error>) -> Result<Option<Outcome>, String> {
         let Err(error) = result else { return Ok(result.ok()) };
+        if self.is_undisturbed && error.is_unknown() && error.code != ErrorCode::Timeout {
+            return Err(format!("a write is in doubt without a fault or a timeout: {}", error.message));
+        }
         Ok(match error.code {
             _ if error.is_unknown() => self.items.iter().any(|drawn| drawn.item.is_write()).then_some(Outcome::Unknown),
             ErrorCode::ConditionFailed => Some(Outcome::ConditionFailed(Returned::default())),

@@ -37,6 +37,8 @@ pub(in crate::run) struct Session {
     pub(in crate::run) node: NodeId,
     pub(super) timeout: Duration,
     pub(super) has_true_clocks: bool,
+    /// Whether the run has no judge, and nothing in it can make an outcome unknown before its deadline.
+    pub(super) is_undisturbed: bool,
     pub(super) may_drain_nodes: bool,
     clients: BTreeMap<NodeId, Client>,
     routed: Option<Client>,
@@ -69,6 +71,11 @@ impl Session {
             has_true_clocks: plan.keeps_true_time(),
             may_drain_nodes: plan.workload.target == WorkloadKind::Defaults
                 || plan.faults.iter().any(|fault| matches!(fault.action, Fault::Metadata(_))),
+            is_undisturbed: plan.faults.is_empty()
+                && plan.keeps_true_time()
+                && !plan.cluster.buggify
+                && plan.version.is_none()
+                && !plan.is_generated,
             clients: BTreeMap::new(),
             routed: None,
             last_client: MODEL_CLIENTS.start + (number << 32),
@@ -82,9 +89,14 @@ impl Session {
             let client = session.connect(*node);
             session.clients.insert(*node, client);
         }
-        session.choose_node();
-        session.changed = session.applied.values().copied().max().unwrap_or(0);
+        session.require_current_metadata();
         session
+    }
+
+    /// Sends further requests only to nodes that have applied what any has by now.
+    pub(super) fn require_current_metadata(&mut self) {
+        self.choose_node();
+        self.changed = self.applied.values().copied().fold(self.changed, u64::max);
     }
 
     pub(in crate::run) fn new_world(&mut self, near: NodeId) -> ClientWorld {
