@@ -18,6 +18,8 @@ pub(crate) struct Call {
     pub(crate) timeout: Duration,
     /// Whether another node received it first.
     pub(crate) is_forwarded: bool,
+    /// The epoch of the node that has forwarded it; otherwise 0.
+    pub(crate) sender_epoch: u64,
 }
 
 /// Executes one type of request. `Err` means that the request was rejected before any replica was contacted.

@@ -104,7 +104,7 @@ impl Inbox {
                 // It waits for other nodes, whose replies need the same budget. The sender's budget for clients covers it.
                 drop(held);
                 let number = (ClientId(u64::from(node.0)), header.request);
-                let reply_to = ReplyTo::Node(node, Encoding::of(&request));
+                let reply_to = ReplyTo::Node { node, encoding: Encoding::of(&request), epoch: header.epoch };
                 self.service.submit(number, &Credential::Node.into(), Incoming::Encoded(request), reply_to);
             }
             (Message::Reply(reply), _) => {

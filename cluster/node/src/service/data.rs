@@ -128,7 +128,7 @@ impl DataService {
     /// With `idempotency`, the command runs as a transaction.
     pub(super) async fn register_once(
         &self,
-        call: Call,
+        mut call: Call,
         request: RegisterRequest,
         idempotency: Option<Idempotency>,
     ) -> Result<Outcome<RegisterReply>, Error> {
@@ -141,6 +141,9 @@ impl DataService {
             return Ok(Outcome::of(Ok(RegisterReply::Inapplicable(error))));
         }
         let access = if command.is_write() { Access::Write } else { Access::Read };
+        if call.sender_epoch > self.context.cluster_and_epoch().1 {
+            call.timeout = Box::pin(self.reach_sender_epoch(&call)).await?;
+        }
         let target = self.context.resolve(route(&call, keyspace, level, access)).await?;
         if target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
@@ -170,6 +173,16 @@ impl DataService {
         let Some(id) = command.id else { return Ok(replication::execute(&self.context, &target, command).await) };
         command.id = Some(RequestNumbers::adopt(id, call.caller.name()));
         Ok(Box::pin(self.execute_numbered(&target, command, id)).await)
+    }
+
+    /// A proposer that lags would use an older schema version than the client has seen on its coordinator. Returns the time left.
+    async fn reach_sender_epoch(&self, call: &Call) -> Result<Duration, Error> {
+        let clock = self.context.world.clock();
+        let deadline = clock.now() + call.timeout;
+        // The other half is for the next proposer.
+        let has_reached = || self.context.coordinator().placement().epoch() >= call.sender_epoch;
+        self.context.wait_until(clock.now() + call.timeout / 2, has_reached).await?;
+        Ok(deadline.saturating_since(clock.now()))
     }
 
     /// Executes a write that its client has numbered. Its deadline comes from the client's clock.

@@ -69,7 +69,12 @@ pub(crate) enum Incoming {
 pub(crate) enum ReplyTo {
     /// With the request's share of the receive budget, which the reply releases.
     Client(Encoding, Reservation),
-    Node(NodeId, Encoding),
+    /// With the epoch in which it has sent the request.
+    Node {
+        node: NodeId,
+        encoding: Encoding,
+        epoch: u64,
+    },
     InProcess(oneshot::Sender<Reported<Reply>>),
 }
 
@@ -102,7 +107,8 @@ impl Service {
         incoming: Incoming,
         reply_to: ReplyTo,
     ) {
-        let is_forwarded = matches!(reply_to, ReplyTo::Node(..));
+        let is_forwarded = matches!(reply_to, ReplyTo::Node { .. });
+        let sender_epoch = if let ReplyTo::Node { epoch, .. } = reply_to { epoch } else { 0 };
         let mut started = None;
         let mut intercepted = None;
         let admitted = self.decode(origin, incoming).and_then(|(caller, decoded, timeout_micros)| {
@@ -120,7 +126,7 @@ impl Service {
                 rules::check_no_internal_keyspace(&decoded)?;
             }
             let slot = self.admission.admit(rules::class(&decoded), &self.context.metrics)?;
-            Ok((decoded, Call { caller, client, request, timeout, is_forwarded }, slot))
+            Ok((decoded, Call { caller, client, request, timeout, is_forwarded, sender_epoch }, slot))
         });
         let (decoded, call, slot) = match admitted {
             Ok(admitted) => admitted,
@@ -195,14 +201,14 @@ impl Service {
 
     fn reply(&self, (client, request): (ClientId, u64), reply: Reported<Reply>, reply_to: ReplyTo) {
         // The node that the client called counts a forwarded request.
-        if !matches!(reply_to, ReplyTo::Node(..)) {
+        if !matches!(reply_to, ReplyTo::Node { .. }) {
             self.count(reply.result.as_ref().err());
         }
         let (peer, encoding) = match reply_to {
             // The receiver is gone if the caller timed out.
             ReplyTo::InProcess(sender) => return drop(sender.send(reply)),
             ReplyTo::Client(encoding, _held) => (Peer::Client(client), encoding),
-            ReplyTo::Node(node, encoding) => (Peer::Node(node), encoding),
+            ReplyTo::Node { node, encoding, .. } => (Peer::Node(node), encoding),
         };
         let sender = if matches!(peer, Peer::Node(_)) { self.context.sender_state() } else { None };
         let header = Header::new(request, self.context.cluster_and_epoch()).with_sender(sender);
