@@ -28,7 +28,7 @@ pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     plan.network.latency = latency(rng, &[100, 500]);
     plan.disk.latency = latency(rng, &[20, 80, 500]);
     let workload = &mut plan.workload;
-    workload.duration_micros = one_of(rng, &[3, 3, 6, 10]) * SECOND;
+    workload.duration_micros = one_of(rng, if node_count > 3 { &[2] } else { &[3, 3, 3, 8] }) * SECOND;
     workload.operations_per_second = 4;
     workload.client_timeout_micros = SECOND;
     workload.burst = 1;
@@ -39,8 +39,10 @@ pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     }
     small::draw_settings(&mut plan, rng);
     plan.models.insert(one_of(rng, &[DataModel::Documents, DataModel::Transactions]));
-    let others = DataModel::ALL.into_iter().chain([DataModel::TABLES]);
-    plan.models.extend(others.filter(|_| rng.chance(1, 4)).map(|(_, model)| model));
+    if rng.chance(1, 6) {
+        plan.models.insert(DataModel::Tables);
+    }
+    plan.models.extend(DataModel::ALL.into_iter().filter(|_| rng.chance(1, 4)).map(|(_, model)| model));
     plan.operator.backups = Some(node_count == 6 || rng.chance(1, 8));
     plan.operator.access = rng.chance(1, 6);
     super::transactions::draw(&mut plan, rng);

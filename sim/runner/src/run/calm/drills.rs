@@ -9,10 +9,11 @@ use cluster::client::{self, back_up_cluster};
 use cluster::interceptor::WorkerKind;
 use cluster::maintenance::MaintenanceTask;
 use cluster::metadata::command::Command;
-use cluster::metadata::{Keyspace, Kind};
+use cluster::metadata::{Conflict, Keyspace, Kind};
 use cluster::node::Node;
 use cluster::world::{NodeId, Peer};
-use stormglass_client::{Bytes, Client, Level};
+use stormglass_client::requester::Watch;
+use stormglass_client::{Bytes, Client, Level, Start};
 
 use super::super::judge::Episode;
 use super::super::models::TIMEOUT;
@@ -31,6 +32,7 @@ enum Drill {
     Outage,
     MissedWrite,
     Retention,
+    Expiry,
     FirstGroup,
     BitRot,
     Clock,
@@ -41,7 +43,7 @@ fn drill_of(worker: WorkerKind) -> Option<Drill> {
     use WorkerKind::*;
     match worker {
         // `Driver::finish` waits for these.
-        Agenda | Backfill | Builder | IndexBuilder | Publisher => None,
+        Backfill | Builder | IndexBuilder => None,
         // Without these a node does not become ready, or a move does not end.
         DiskCheck | EpochKeeper | PrincipalCheck | Streaming => None,
         MarkExchange | MarkWriter => Some(Drill::Marks),
@@ -49,6 +51,7 @@ fn drill_of(worker: WorkerKind) -> Option<Drill> {
         FailureDetector | HintWriter | HintReplay => Some(Drill::Outage),
         AntiEntropy => Some(Drill::MissedWrite),
         CellReclaimer | GcClockWriter => Some(Drill::Retention),
+        Agenda | Publisher => Some(Drill::Expiry),
         AddressReporter => Some(Drill::FirstGroup),
         Scrubber | SelfHealing => Some(Drill::BitRot),
         ClockComparison | TimeWriter => Some(Drill::Clock),
@@ -62,7 +65,7 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
     drills.dedup();
     // Consecutive seeds take the drills in turn.
     let turn = calm.plan.seed as usize;
-    for (_, drill) in drills.into_iter().enumerate().filter(|(place, _)| place % 5 == turn % 5) {
+    for (_, drill) in drills.into_iter().enumerate().filter(|(place, _)| place % 3 == turn % 3) {
         let members = calm.cluster.placement().members().to_vec();
         let node = one_of(&mut calm.session.rng, &members);
         let other = members.iter().copied().find(|other| *other != node);
@@ -78,6 +81,9 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
                 drilled.marks().await
             }
             (Drill::Drop, _) => drilled.drop_keyspace().await,
+            // Without a metadata leader, the other node could not check credentials.
+            (Drill::Outage, _) if drilled.calm.plan.operator.access && drilled.members.len() < 3 => Ok(()),
+            (Drill::Expiry, _) => drilled.expiry().await,
             (Drill::Outage, Some(other)) => drilled.outage(other).await,
             (Drill::MissedWrite, Some(other)) => drilled.missed_writes(other).await,
             (Drill::Retention, _) => drilled.retention().await,
@@ -105,7 +111,8 @@ async fn system_record(node: &Node<NodeWorld>, name: &str) -> Option<Bytes> {
 impl Drilled<'_, '_> {
     /// Creates the keyspace, and returns the drilled node's client of it.
     async fn create(&mut self, kind: Kind, replication: usize) -> Outcome<Client> {
-        let keyspace = Keyspace { replication, write: "all".to_string(), ..Keyspace::default() };
+        let conflict = if kind == Kind::Document { Conflict::Linearizable } else { Conflict::Lww };
+        let keyspace = Keyspace { replication, conflict, write: "all".to_string(), ..Keyspace::default() };
         self.calm
             .session
             .try_change(Command::CreateKeyspaceOfKind { name: self.keyspace.clone(), keyspace, kind })
@@ -265,6 +272,26 @@ impl Drilled<'_, '_> {
         self.calm
             .within(61, "the clock of GC is stored", async || system_record(&node, "gc").await != clock_before)
             .await
+    }
+
+    /// The end of a TTL reaches the feed, although nobody reads the key.
+    async fn expiry(&mut self) -> Outcome {
+        let client = self.create(Kind::Document, self.members.len()).await?;
+        let enable = Command::SetFeed { keyspace: self.keyspace.clone(), retention_micros: Some(60 * SECOND) };
+        self.calm.session.try_change(enable).await?;
+        // The build would read the key.
+        self.calm.simulator.sleep_micros(SECOND).await;
+        client.put("k", "{}").ttl(TIMEOUT).await?;
+        let mut watch = Watch::new(Start::Oldest);
+        let has_expired = async || {
+            client
+                .requester()
+                .watch(&mut watch, 10, TIMEOUT)
+                .await
+                .is_ok_and(|page| page.changes.iter().any(|change| change.is_expiry))
+        };
+        self.calm.simulator.sleep_micros(SECOND).await;
+        self.calm.within(5, "the feed has an expiry", has_expired).await
     }
 
     /// A cluster with static membership restarts with a metadata group, which has no addresses at first.

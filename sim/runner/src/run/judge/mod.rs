@@ -17,8 +17,9 @@ use std::time::Duration;
 use cluster::interceptor::{InterceptedRequest, Interceptor, WorkerKind};
 use cluster::metadata::command::{self, Command};
 use cluster::outcome::{Error, ErrorCode};
+use cluster::versioning::TransactionId;
 use cluster::world::{ClientId, NodeId};
-use stormglass_api::{Kind, Reply, Request};
+use stormglass_api::{Kind, Phase, Reply, Request};
 
 pub use self::knock_outs::KnockOut;
 pub(crate) use self::reasons::is_disruptive;
@@ -44,6 +45,7 @@ struct Arrival {
     names_missing_keyspace: bool,
     is_query: bool,
     explains_a_key: bool,
+    awaited: Option<TransactionId>,
 }
 
 #[derive(Debug, Clone)]
@@ -59,6 +61,8 @@ pub(super) enum Episode {
     Restart(NodeId),
     Reconfiguration,
     CatalogChange,
+    /// A change that removes a keyspace, or the internal one of a feed or a unique index.
+    Removal,
     Drill,
 }
 
@@ -69,6 +73,9 @@ pub(super) struct Log {
     open: BTreeMap<u64, Arrival>,
     failed: Vec<FailedRequest>,
     episodes: Vec<(Episode, Range<u64>)>,
+    /// What coordinators have said about their transactions.
+    aborted: BTreeSet<TransactionId>,
+    committed: BTreeSet<TransactionId>,
     calm_micros: Option<u64>,
     calm_kinds: BTreeSet<Kind>,
     /// The requests that succeeded in the calm phase.
@@ -151,6 +158,7 @@ impl Interceptor for AtNode {
             names_missing_keyspace: operation.keyspace == MISSING_KEYSPACE || operation.keyspace.starts_with('/'),
             is_query: operation.name == "query",
             explains_a_key: matches!(request, Request::SystemTable(table) if table.table == "explain"),
+            awaited: if let Request::AwaitTransaction(request) = request { Some(request.id) } else { None },
         };
         let mut log = self.judge.log();
         log.episodes.extend(episode_of(request).map(|episode| (episode, arrival.at_micros..arrival.at_micros)));
@@ -171,6 +179,12 @@ fn episode_of(request: &Request) -> Option<Episode> {
     match &**request {
         command::Request::Change(Command::SetReplication { .. }) => Some(Episode::Reconfiguration),
         command::Request::Change(Command::Set { .. } | Command::SetPrincipal { .. }) => None,
+        command::Request::Change(
+            Command::Truncate { .. }
+            | Command::DropKeyspace { .. }
+            | Command::DropIndex { .. }
+            | Command::SetFeed { retention_micros: None, .. },
+        ) => Some(Episode::Removal),
         command::Request::Change(command) if command.keyspace().is_some() => Some(Episode::CatalogChange),
         command::Request::Change(_) | command::Request::Transfer { .. } => Some(Episode::Reconfiguration),
         _ => None,
@@ -193,6 +207,13 @@ impl InterceptedRequest for Open {
         let ended_micros = self.judge.simulator.now_micros();
         let mut log = self.judge.log();
         let Some(arrival) = log.open.remove(&self.number) else { return };
+        match reply {
+            Ok(Reply::AwaitTransaction(reply)) if reply.phase() == Phase::Aborted => {
+                log.aborted.extend(arrival.awaited)
+            }
+            Ok(Reply::Transact(reply)) if reply.is_committed => log.committed.extend(reply.id),
+            _ => {}
+        }
         let errors = reply.map_or_else(|error| vec![error.clone()], errors_of_items);
         if errors.is_empty() && log.calm_micros.is_some() {
             log.calm_kinds.insert(arrival.kind);

@@ -20,6 +20,9 @@ const RECOVERY_MICROS: u64 = 4_000_000;
 /// The codes of a cluster that cannot serve a valid request now.
 const OUTAGE: &[ErrorCode] = &[Timeout, Unavailable, Overloaded, Conflict, NoCluster, KeyspaceNotFound, ClockSkew];
 
+/// This buggify site lasts as long as its process, and so into the calm phase.
+const FEW_SLOTS: &str = "a node has room for few requests";
+
 struct Reason {
     /// The name of its counter.
     name: &'static str,
@@ -66,7 +69,7 @@ const REASONS: &[Reason] = &[
     Reason {
         name: "excused: access control",
         codes: &[Unauthenticated, PermissionDenied],
-        applies: |case| case.plan.operator.access && !case.is_calm(),
+        applies: |case| case.plan.operator.access && (!case.is_calm() || case.meets(Episode::Drill)),
     },
     Reason {
         name: "excused: older cluster version",
@@ -89,6 +92,11 @@ const REASONS: &[Reason] = &[
         applies: |case| case.request.error.cause == Some(Cause::Saturation),
     },
     Reason {
+        name: "excused: buggify leaves few slots",
+        codes: &[Unavailable, Overloaded],
+        applies: |case| case.request.error.cause == Some(Cause::Backlog) && case.has_site(|site| site == FEW_SLOTS),
+    },
+    Reason {
         name: "excused: contention",
         codes: &[Conflict, Timeout],
         applies: |case| {
@@ -109,6 +117,11 @@ const REASONS: &[Reason] = &[
         name: "excused: catalog changing",
         codes: &[KeyspaceNotFound],
         applies: |case| case.meets(Episode::CatalogChange),
+    },
+    Reason {
+        name: "excused: keyspace removed meanwhile",
+        codes: &[KeyspaceNotFound, Unavailable],
+        applies: |case| case.meets(Episode::Removal),
     },
     Reason {
         name: "excused: fault",
@@ -151,11 +164,7 @@ const REASONS: &[Reason] = &[
     Reason {
         name: "excused: buggify refuses or stalls",
         codes: &[Timeout, Unavailable, Overloaded],
-        applies: |case| {
-            let sites = case.plan.buggify_sites.as_ref();
-            !case.is_calm()
-                && sites.map_or(case.plan.cluster.buggify, |sites| sites.iter().any(|site| is_disruptive(site)))
-        },
+        applies: |case| !case.is_calm() && case.has_site(is_disruptive),
     },
     Reason {
         name: "excused: hardware too slow for the timeout",
@@ -169,8 +178,7 @@ const REASONS: &[Reason] = &[
 
 /// Whether a buggify site makes a healthy node refuse a request, or holds one for a good part of a timeout.
 pub(crate) fn is_disruptive(site: &str) -> bool {
-    let refusing =
-        ["a node has room for few requests", "a replica refuses although it has room", "changes in an outbox"];
+    let refusing = [FEW_SLOTS, "a replica refuses although it has room", "changes in an outbox"];
     site.contains(" stalls") || refusing.contains(&site)
 }
 
@@ -192,6 +200,13 @@ impl Case<'_> {
         !is_over
             && during.start <= self.request.ended_micros
             && self.request.arrival.at_micros <= during.end.saturating_add(RECOVERY_MICROS)
+    }
+
+    fn has_site(&self, is_wanted: fn(&str) -> bool) -> bool {
+        self.plan
+            .buggify_sites
+            .as_ref()
+            .map_or(self.plan.cluster.buggify, |sites| sites.iter().any(|site| is_wanted(site)))
     }
 
     fn meets(&self, wanted: Episode) -> bool {
@@ -237,6 +252,11 @@ pub(in crate::run) fn rule(log: &Log, plan: &Scenario, timeline: &Timeline, zero
                 error.message
             )),
         }
+    }
+    for id in log.aborted.intersection(&log.committed) {
+        ruling
+            .unexplained
+            .push(format!("transaction {id} was reported as aborted to a node, and as committed to its client"));
     }
     ruling
 }

@@ -50,8 +50,8 @@ impl Replica {
         // A feed has values as they are stored, and a scan as they are served.
         let is_as_stored = |known| !was_migrated || self.changes.contains_key(&(change.key.clone(), known));
         match self.rows.get(&change.key) {
-            Some((known, _)) if *known >= version => return Ok(()),
-            Some((known, value)) if is_as_stored(*known) && *value != change.old_value => {
+            Some((known, _)) if *known > version => return Ok(()),
+            Some((known, value)) if *known < version && is_as_stored(*known) && *value != change.old_value => {
                 return Err(format!("it does not follow {value:?} of version {known:?}"));
             }
             _ => {}

@@ -47,10 +47,10 @@ const RULES: [(Rule, u64); 14] = [
 /// A new request does not compile without a weight here, and a step in `driver.rs`.
 pub(super) fn weight(kind: Kind) -> u64 {
     match kind {
-        Kind::Cells | Kind::Register => 60,
-        Kind::Get | Kind::Put | Kind::ReadPage | Kind::Transact => 40,
-        Kind::Change | Kind::GetBatch | Kind::Metadata => 16,
-        Kind::Delete | Kind::PutBatch | Kind::ReadFeed | Kind::Scan | Kind::WriteBatch => 10,
+        Kind::Cells | Kind::Register => 120,
+        Kind::Get | Kind::Put | Kind::ReadPage | Kind::Transact => 80,
+        Kind::Change | Kind::GetBatch | Kind::Metadata => 30,
+        Kind::Delete | Kind::PutBatch | Kind::ReadFeed | Kind::Scan | Kind::WriteBatch => 20,
         Kind::BuildStatus | Kind::IndexStatus | Kind::MigrationReport => 2,
         Kind::Hot | Kind::Maintenance | Kind::NodeBackup | Kind::NodeStatus | Kind::Repair | Kind::SystemTable => 1,
         Kind::ClusterBackup => 1,

@@ -69,7 +69,7 @@ fn draw(simulator: &Simulator, plan: &Scenario) -> Driver {
     let rng = &mut simulator.rng("models");
     let mut driver = Driver::default();
     driver.grammar = Grammar::draw(plan, rng);
-    driver.closes_migrations = rng.chance(1, if plan.operator.backups == Some(true) { 2 } else { 6 });
+    driver.closes_migrations = rng.chance(1, if plan.operator.backups == Some(true) { 4 } else { 10 });
     let mixes_factors = plan.keeps_single_replicas() && rng.chance(1, 2);
     for model in plan.models.iter().copied() {
         let most = plan.model_replication();
