@@ -260,9 +260,10 @@ impl Writer {
         let (file, length) = match begin_segment(&self.disk, &path, number, start, next_sequence).await {
             Err(error) if error.kind == DiskErrorKind::NoSpace => {
                 probe("wal: a new segment finds no space");
-                // Nothing references the new segment yet, and a retry needs its name.
+                // Nothing references the new segment yet, and a retry needs its name. The removal must be durable: after a power
+                // loss the name would prove that later appends to the old segment were synced.
                 self.is_intact = match self.disk.remove(&path).await {
-                    Ok(()) => true,
+                    Ok(()) => self.disk.sync_dir(&self.directory).await.is_ok(),
                     Err(error) => error.kind == DiskErrorKind::NotFound,
                 };
                 return Err(error);
