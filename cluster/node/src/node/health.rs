@@ -54,7 +54,9 @@ impl<W: ClusterWorld> Node<W> {
 
     /// Whether a disk failure has stopped the node's writes until its data is reopened.
     pub fn needs_reopening(&self) -> bool {
-        self.engine_statistics().poisoned.is_some() || self.context().group.as_ref().is_some_and(Group::has_disk_failed)
+        // The member itself notices a failed flush only at its next write.
+        let has_failed = |group: &Group| group.has_disk_failed() || group.db().statistics().poisoned.is_some();
+        self.engine_statistics().poisoned.is_some() || self.context().group.as_ref().is_some_and(has_failed)
     }
 
     /// Checks that the disk accepts writes and that the data would open. Until then the node is more useful as it is, serving reads.
