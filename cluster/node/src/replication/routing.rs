@@ -132,6 +132,10 @@ impl Routed<'_> {
             }
             let now = clock.now();
             if now >= deadline {
+                // A timeout below the interval leaves no time for the checks that follow.
+                if timeout <= 2 * interval && coordinator.is_stuck(node) {
+                    coordinator.suspect(node);
+                }
                 let reason = format!("timed out waiting for {node}, which proposes for this key");
                 return Next::Reply(Reported::new(Err(Error::unknown(ErrorCode::Timeout, reason)), None));
             }
