@@ -98,7 +98,7 @@ const REASONS: &[Reason] = &[
     },
     Reason {
         name: "excused: contention",
-        codes: &[Conflict, Timeout],
+        codes: &[Conflict, Timeout, Unavailable],
         applies: |case| {
             let FailedRequest { arrival, error, .. } = case.request;
             error.cause == Some(Cause::Contention)
