@@ -21,7 +21,8 @@ fn transactions_and_feed_reads_are_selected_by_their_own_names() {
              expect: {{ converged: true }}"
         ));
         assert_eq!(Scenario::from(&plan.to_plan()), plan);
-        plan.run(1).facts.faults.iter().filter(|fault| fault.met > 0).count()
+        // Not every run reads a feed while the faults last.
+        (1..=4).map(|seed| plan.run(seed).facts.faults.iter().filter(|fault| fault.met > 0).count()).max().unwrap()
     };
     assert_eq!(hits("transactions"), 3);
     assert_eq!(hits("keys"), 0);

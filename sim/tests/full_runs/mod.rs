@@ -13,6 +13,7 @@
 //!   forks          a rollback that forks the metadata costs no later write
 //!   expiry         expired values are purged from the disk
 //!   client         failover applies a write once, and clones share a session
+//!   proposers      a proposer catches up with the metadata of the coordinator
 //!   upgrades       a cluster starts at an earlier version and reaches a later one
 //!   system         the database passes under the general harness
 //!   shrinking      a plan with its random choices made explicit gives the same run
@@ -39,6 +40,7 @@ mod ledger;
 mod losses;
 mod messages;
 mod predictions;
+mod proposers;
 mod replica_sets;
 mod shrinking;
 mod soundness;
