@@ -1,8 +1,7 @@
 name: a write that is sent again is applied once
 about: >-
   Forwarded writes and their replies are lost, or delayed beyond the coordinator's patience, so most writes have several
-  attempts, on several proposers. Each client of the counters finds exactly its own increments, and none of its patches
-  that were declined.
+  attempts, on several proposers. Reads find each acknowledged increment once, and no patch that was declined.
 seed: 1
 cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 5ms } }

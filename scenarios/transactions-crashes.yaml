@@ -2,7 +2,7 @@ name: transactions stay atomic while their coordinators crash
 about: >-
   Clients run transactions over two keyspaces while one node after another loses power, so coordinators die between
   any two steps. Other requests and the replicas of the record abort or complete what is left. No transfer is applied
-  in part or twice, the lists are strictly serializable, and the change feed has every change once.
+  in part or twice, all replies fit one order, and a change feed has every change once.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, timeout: 500ms }
 network: { latency: { median: 2ms, p99: 10ms } }
