@@ -19,7 +19,11 @@ pub(super) fn draw(scenario: &mut Scenario, rng: &mut Rng) {
     let start = if rng.chance(2, 3) { earliest_safe(scenario) } else { later };
     // Most runs end at the latest version. Half of the versions on the way are skipped.
     let is_taken = |to: &u32| if *to == CLUSTER_VERSION { rng.chance(4, 5) } else { rng.chance(1, 2) };
-    let versions: Vec<u32> = (start + 1..=CLUSTER_VERSION).filter(is_taken).collect();
+    let mut versions: Vec<u32> = (start + 1..=CLUSTER_VERSION).filter(is_taken).collect();
+    // Otherwise each new version would halve the runs that stay at the oldest.
+    if rng.fork("stays").chance(1, 10) {
+        versions.clear();
+    }
     let millis = scenario.workload.duration_micros / 1_000;
     let mut times: Vec<u64> = versions.iter().map(|_| rng.below(millis) * 1_000).collect();
     times.sort_unstable();
