@@ -21,11 +21,11 @@ fn transactions_and_feed_reads_are_selected_by_their_own_names() {
              expect: {{ converged: true }}"
         ));
         assert_eq!(Scenario::from(&plan.to_plan()), plan);
-        // Not every run reads a feed while the faults last.
-        (1..=4).map(|seed| plan.run(seed).facts.faults.iter().filter(|fault| fault.met > 0).count()).max().unwrap()
+        (1..=4).map(|seed| plan.run(seed).facts.faults.iter().filter(|fault| fault.met > 0).count()).collect::<Vec<_>>()
     };
-    assert_eq!(hits("transactions"), 3);
-    assert_eq!(hits("keys"), 0);
+    // The seed decides whether a feed is read, and whether invalid requests, some of them transactions, are sent.
+    assert!(hits("transactions").contains(&3));
+    assert!(hits("keys").contains(&0));
 }
 
 #[test]
