@@ -45,6 +45,7 @@ struct Arrival {
     names_missing_keyspace: bool,
     is_query: bool,
     explains_a_key: bool,
+    asks_for_replicas: bool,
     awaited: Option<TransactionId>,
 }
 
@@ -158,6 +159,7 @@ impl Interceptor for AtNode {
             names_missing_keyspace: operation.keyspace == MISSING_KEYSPACE || operation.keyspace.starts_with('/'),
             is_query: operation.name == "query",
             explains_a_key: matches!(request, Request::SystemTable(table) if table.table == "explain"),
+            asks_for_replicas: asks_for_replicas(request),
             awaited: if let Request::AwaitTransaction(request) = request { Some(request.id) } else { None },
         };
         let mut log = self.judge.log();
@@ -172,6 +174,12 @@ impl Interceptor for AtNode {
     fn starts(&self, worker: WorkerKind) -> bool {
         self.judge.knock_out != Some(KnockOut::Worker(worker))
     }
+}
+
+/// Whether a request sets a replication factor that needs more than one node.
+fn asks_for_replicas(request: &Request) -> bool {
+    let Request::Metadata(request) = request else { return false };
+    matches!(&**request, command::Request::Change(Command::SetReplication { replication: 2.., .. }))
 }
 
 fn episode_of(request: &Request) -> Option<Episode> {

@@ -62,6 +62,11 @@ const REASONS: &[Reason] = &[
         applies: |case| case.request.arrival.explains_a_key,
     },
     Reason {
+        name: "excused: too few nodes after a drain",
+        codes: &[InvalidRequest],
+        applies: |case| case.request.arrival.asks_for_replicas && case.plan.may_drain_nodes(),
+    },
+    Reason {
         name: "excused: command refused",
         codes: &[AlreadyExists, NotFound, IndexNotFound, InvalidState, Conflict],
         applies: |case| case.request.arrival.kind == Kind::Metadata,

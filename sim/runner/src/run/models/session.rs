@@ -69,8 +69,7 @@ impl Session {
             node: NodeId(1),
             timeout: TIMEOUT.min(Duration::from_micros(plan.cluster.coordinator_timeout_micros)),
             has_true_clocks: plan.keeps_true_time(),
-            may_drain_nodes: plan.workload.target == WorkloadKind::Defaults
-                || plan.faults.iter().any(|fault| matches!(fault.action, Fault::Metadata(_))),
+            may_drain_nodes: plan.may_drain_nodes(),
             is_undisturbed: plan.faults.is_empty()
                 && plan.keeps_true_time()
                 && !plan.cluster.buggify
@@ -260,4 +259,12 @@ pub(super) fn blames_caller(error: &Error) -> bool {
 /// The error of an attempt whose replies were right, but not yet the awaited ones.
 pub(super) fn not_yet(reason: impl Into<String>) -> Error {
     Error::not_applied(ErrorCode::Timeout, reason)
+}
+
+impl Scenario {
+    /// Whether fewer nodes than the cluster has may be left to hold replicas.
+    pub(in crate::run) fn may_drain_nodes(&self) -> bool {
+        self.workload.target == WorkloadKind::Defaults
+            || self.faults.iter().any(|fault| matches!(fault.action, Fault::Metadata(_)))
+    }
 }
