@@ -274,7 +274,7 @@ impl Drilled<'_, '_> {
             .await
     }
 
-    /// The end of a TTL reaches the feed, although nobody reads the key.
+    /// An expiry reaches the feed even if no client reads the key.
     async fn expiry(&mut self) -> Outcome {
         let client = self.create(Kind::Document, self.members.len()).await?;
         let enable = Command::SetFeed { keyspace: self.keyspace.clone(), retention_micros: Some(60 * SECOND) };
