@@ -1,9 +1,5 @@
 //! Chooses the keyspace kind and whether the cluster has a metadata Raft group.
 //!
-//! One scenario in twelve uses documents and one in twelve rows of cells; both need a group. One in five of the rest uses other group
-//! features: half use cluster settings, a quarter a named keyspace (half of those linearizable, a quarter with keyspace-default consistency
-//! levels), and a quarter carts, usually with removals. The remainder use the default keyspace. At least 90% of scenarios have a group.
-//!
 //! A group survives crashes, and one lost or corrupt disk at a time. No consensus protocol of this family survives a disk that silently
 //! loses acknowledged writes, so such faults are removed here.
 
@@ -29,63 +25,26 @@ pub(super) const RECORDING_MICROS: u64 = 3_000_000;
 /// Time for an undisturbed group to get a voter back that has lost its disk.
 pub(super) const REBUILD_MICROS: u64 = 8_000_000;
 
-/// Gives most plans a metadata group, and chooses the kind of keyspace.
+/// Gives most plans a metadata group, as production has, and chooses the kind of keyspace.
 pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     // With static membership, a wiped disk is indistinguishable from a new cluster.
-    let loses_a_disk = plan.faults.iter().any(|fault| fault.action.loses_a_disk());
-    if loses_a_disk && plan.cluster.node_count >= 3 {
-        (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
-    }
-    if rng.fork("documents").chance(1, 12) {
-        set_target(plan, WorkloadKind::Documents);
-        draw_metadata_faults(plan, &mut rng.fork("documents move"));
+    let needs_group = plan.cluster.node_count >= 3 && plan.faults.iter().any(|fault| fault.action.loses_a_disk());
+    // The fixed rings are mostly for the disk faults that a group cannot survive.
+    let is_damaged = plan.faults.iter().any(|fault| damage(plan, &fault.action).is_some());
+    if !needs_group && rng.chance(if is_damaged { 20 } else { 1 }, 30) {
         return;
     }
-    if rng.fork("cells").chance(1, 12) {
-        set_target(plan, WorkloadKind::Cells);
-        draw_metadata_faults(plan, &mut rng.fork("cells move"));
-        return;
-    }
-    if !rng.chance(1, 5) {
-        draw_for_rows(plan, &mut rng.fork("rows"));
-        return;
-    }
-    if rng.chance(1, 2) {
-        set_target(plan, WorkloadKind::Settings);
-        if rng.fork("late copies").chance(1, 3) {
-            send_late_copies(plan);
-        }
-    } else if rng.chance(1, 2) {
-        let target = match () {
-            () if rng.fork("registers").chance(1, 2) => WorkloadKind::Registers,
-            () if rng.fork("defaults").chance(1, 2) => WorkloadKind::Defaults,
-            () => WorkloadKind::Keyspace,
-        };
-        set_target(plan, target);
-    } else {
-        set_target(plan, WorkloadKind::Carts);
-        // Some workloads only add items.
-        if !rng.fork("things taken out").chance(2, 3) {
-            plan.workload.mix = PerKind { read: 40, write: 60, delete: 0 };
-        }
+    let target = if rng.chance(1, 2) { WorkloadKind::Rows } else { one_of(rng, &WorkloadKind::ALL).1 };
+    set_target(plan, target);
+    match target {
+        WorkloadKind::Rows if rng.chance(2, 3) => return,
+        WorkloadKind::Settings if rng.chance(1, 3) => send_late_copies(plan),
+        WorkloadKind::Carts if rng.chance(1, 3) => plan.workload.mix.delete = 0,
+        _ => {}
     }
     draw_metadata_faults(plan, rng);
-    let losses_of_power = if plan.workload.target == WorkloadKind::Settings { 8 } else { 4 };
-    for _ in 0..rng.below(losses_of_power) {
-        let fault = power_loss_at_a_sync(plan, rng);
-        plan.faults.push(fault);
-    }
-}
-
-/// Production always runs a group. The few fixed rings are mostly for the disk faults that a group cannot survive.
-fn draw_for_rows(plan: &mut Scenario, rng: &mut Rng) {
-    let is_damaged = plan.faults.iter().any(|fault| damage(plan, &fault.action).is_some());
-    if is_damaged || rng.chance(1, 25) {
-        return;
-    }
-    (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
-    if rng.chance(1, 3) {
-        draw_metadata_faults(plan, rng);
+    for _ in 0..rng.below(if target == WorkloadKind::Settings { 8 } else { 4 }) {
+        plan.faults.push(power_loss_at_a_sync(plan, rng));
     }
 }
 

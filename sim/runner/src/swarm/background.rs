@@ -1,6 +1,6 @@
 //! Generates background activity: tombstone GC, buggify sites, cold keyspaces, data models, backups and accepted losses.
 //!
-//! Each choice is written into the plan, so a saved scenario means the same with every seed. What a theme has chosen stays.
+//! Each choice is written into the plan, so a saved scenario means the same with every seed. Earlier choices stay.
 
 use cluster::metadata::CLUSTER_VERSION;
 use engine::world::Rng;
@@ -36,10 +36,10 @@ pub(super) fn draw(plan: &mut Scenario, rng: &Rng) {
     plan.operator.access = has_group && rng.fork("access").chance(1, 6);
     let backs_up = *plan.operator.backups.get_or_insert(backups.chance(1, 3));
     plan.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
-    let of_theme = plan.buggify_sites.take().unwrap_or_default();
+    let chosen = plan.buggify_sites.take().unwrap_or_default();
     draw_sites(plan, &rng.fork("sites"));
     if let Some(sites) = &mut plan.buggify_sites {
-        sites.extend(of_theme);
+        sites.extend(chosen);
     }
     let loses_disks = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
     plan.operator.accepts_loss |= has_group && loses_disks && rng.fork("loss").chance(3, 4);

@@ -47,12 +47,14 @@ fn budget(plan: &Scenario) -> Budget {
     equivalent.budget()
 }
 
-/// Whether quorums of the data models' keyspaces stay fresh and lose nothing, wherever their partitions move.
-pub(super) fn keeps_models(plan: &Scenario) -> bool {
-    let mut everywhere = plan.clone();
-    everywhere.cluster.replication = plan.cluster.node_count;
-    let Budget { damaged, forgetful, .. } = budget(&everywhere);
-    plan.cluster.metadata && forgetful == 0 && damaged * 2 < usize::from(plan.model_replication())
+impl Scenario {
+    /// Whether quorums of the data models' keyspaces stay fresh and lose nothing, wherever their partitions move.
+    pub(crate) fn keeps_models(&self) -> bool {
+        let mut everywhere = self.clone();
+        everywhere.cluster.replication = self.cluster.node_count;
+        let Budget { damaged, forgetful, .. } = budget(&everywhere);
+        self.cluster.metadata && forgetful == 0 && damaged * 2 < usize::from(self.model_replication())
+    }
 }
 
 /// A plan's checks, in reporting order.

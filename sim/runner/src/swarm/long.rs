@@ -4,12 +4,10 @@
 
 use engine::world::Rng;
 
-use super::{agreement, medium, setting, small, versions};
+use super::{SECOND, agreement, medium, setting, small, versions};
 use crate::fault::dice::{latency, one_of};
 use crate::run::is_disruptive;
 use crate::scenario::{DataModel, Scenario, WorkloadKind};
-
-const SECOND: u64 = 1_000_000;
 
 /// A plan without expectations.
 pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {

@@ -4,11 +4,10 @@
 
 use engine::world::Rng;
 
-use super::{agreement, background, faults, setting, small, versions};
+use super::incident::{Incident, Step};
+use super::{SECOND, agreement, background, faults, setting, small, versions};
 use crate::fault::dice::{Dice, one_of};
 use crate::scenario::{ColdKeyspace, DataModel, Fault, KeyspaceKind, MetadataFault, NodeChoice, Scenario, TimeRange};
-
-const SECOND: u64 = 1_000_000;
 
 /// A plan without expectations.
 pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
@@ -35,6 +34,9 @@ fn stretch(plan: &mut Scenario, rng: &mut Rng) {
 }
 
 fn draw_faults(plan: &mut Scenario, rng: &mut Rng) {
+    if rng.chance(1, 2) {
+        return Incident::new(plan, rng).unfold(&Step::ALL);
+    }
     small::draw_steady_loss(plan, rng);
     for _ in 0..rng.within(1..5) {
         small::add_fault(plan, lasting_fault, 3 * SECOND, rng);

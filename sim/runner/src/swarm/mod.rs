@@ -1,16 +1,11 @@
 //! Generates a complete scenario from a seed: cluster, settings, workload, faults and expectations.
 //!
 //! ```text
-//!   most seeds (`size`): one part alone (`components`), a dense world that is `small` or `medium`, or a `long` one. A large world:
-//!   seed ─▶ setting   nodes, consistency levels, durability, network, disks, clocks, keys, operation mix
-//!        ─▶ faults    a random subset of fault kinds, then some faults of those kinds
-//!        ─▶ agreement the metadata Raft group, keyspace kind and metadata faults
-//!        ─▶ absence   occasionally, a node that misses deletes during a long outage
-//!        ─▶ themes    occasionally, timed combinations of faults that threaten durability
-//!        ─▶ background GC grace period, buggify sites, cold keyspaces, data models, backups
-//!        ─▶ versions  occasionally, an earlier cluster version and its upgrades
-//!        ─▶ disasters often, after the workload, if it leaves an undamaged cluster
-//!        ─▶ expectations: what levels, damage and clocks guarantee ─▶ a plan that can be saved as a file
+//!   seed ─▶ size          one part alone (`components`), or a world that is `small`, `medium`, `long` or `large`
+//!        ─▶ setting       nodes, consistency levels, durability, network, disks, clocks, keys, operation mix
+//!        ─▶ faults        independent ones of a few kinds, or the chain of an `incident`
+//!        ─▶ background    GC grace period, buggify sites, cold keyspaces, data models, backups; `versions`
+//!        ─▶ expectations  what levels, damage and clocks guarantee ─▶ a plan that can be saved as a file
 //!   corpus   coverage-guided mutation of scenarios that reached new states
 //! ```
 //!
@@ -20,7 +15,6 @@
 //!
 //! This module only generates plans; it does not run them.
 
-mod absence;
 mod agreement;
 mod background;
 mod compat;
@@ -29,13 +23,14 @@ mod corpus;
 mod expectations;
 mod faults;
 mod features;
+mod incident;
+mod large;
 mod long;
 mod medium;
 mod proposers;
 mod setting;
 mod size;
 mod small;
-mod themes;
 mod transactions;
 mod versions;
 
@@ -44,7 +39,6 @@ use engine::world::Rng;
 pub use features::feature_names;
 
 use self::size::Size;
-use crate::fault::dice::one_of;
 use crate::run::Feature;
 use crate::scenario::{Fault, FaultEntry, PerKind, Recoveries, Scenario};
 pub use compat::{draw, is_generated};
@@ -52,6 +46,8 @@ pub use corpus::{Corpus, GROWN};
 
 /// The name of generated scenarios in results and, together with a seed, on the command line.
 pub const NAME: &str = "swarm";
+
+const SECOND: u64 = 1_000_000;
 
 /// How long nodes may need after a fault: two elections, or the detection of a dead node.
 const RECOVERY_MICROS: u64 = 4_000_000;
@@ -82,26 +78,7 @@ impl Scenario {
 }
 
 fn large(seed: u64) -> Scenario {
-    let rng = Rng::from_seed(seed).fork(NAME);
-    let mut plan = setting::draw(seed, &mut rng.fork("setting"));
-    setting::enlarge(&mut plan.workload, &mut rng.fork("sizes"));
-    plan.faults = faults::draw(&plan, &mut rng.fork("faults"));
-    agreement::draw(&mut plan, &mut rng.fork("agreement"));
-    setting::spread(&mut plan, &mut rng.fork("zones"));
-    setting::add_cold_keys(&mut plan.workload, &mut rng.fork("cold keys"));
-    absence::draw(&mut plan, &mut rng.fork("absence"));
-    themes::draw(&mut plan, &mut rng.fork("theme"));
-    if plan.workload.duration_micros == DURATION_MICROS && rng.fork("aftermath").chance(1, 4) {
-        // Faults start as early as in other runs, so the liveness check sees the recovery from late ones.
-        plan.workload.duration_micros += 2 * RECOVERY_MICROS;
-    }
-    agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
-    plan.workload.burst = one_of(&mut rng.fork("bursts"), &[1, 1, 4]);
-    plan.workload.races = rng.fork("races").chance(1, 3);
-    background::draw(&mut plan, &rng.fork("extras"));
-    versions::draw(&mut plan, &mut rng.fork("versions"));
-    plan.operator.disasters = rng.fork("disasters").chance(1, 2);
-    complete(plan)
+    complete(large::draw(seed, &mut Rng::from_seed(seed).fork(NAME)))
 }
 
 /// Why no generated run combines a fault with a feature; `None` if some do.
@@ -121,7 +98,7 @@ fn complete(mut plan: Scenario) -> Scenario {
     let freezes = plan.faults.iter().any(|fault| matches!(fault.action, Fault::Freeze { .. }));
     plan.operator.access &= !freezes;
     plan.operator.disasters &= background::bears_disasters(&plan);
-    if !expectations::keeps_models(&plan) {
+    if !plan.keeps_models() {
         plan.models.clear();
     }
     plan.expect = expectations::of(&plan);

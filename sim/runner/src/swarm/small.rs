@@ -12,7 +12,7 @@ use cluster::world::NodeId;
 use engine::world::Rng;
 use stormglass_harness::aim::log_uniform;
 
-use super::{agreement, background, faults, proposers, setting, versions};
+use super::{SECOND, agreement, background, faults, proposers, setting, versions};
 use crate::fault::Drawn;
 use crate::fault::dice::{Dice, latency, one_of};
 use crate::scenario::{
@@ -20,8 +20,6 @@ use crate::scenario::{
     KeyspaceKind, Member, MessageVerdict, MetadataFault, PerKind, ReadBy, Scenario, Start, TimeRange, WorkloadKind,
 };
 use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageClass, MessageKind};
-
-const SECOND: u64 = 1_000_000;
 
 /// Seeds take these in turn, so that a short campaign leaves none out. Their number is prime.
 const TARGETS: [WorkloadKind; 13] = {

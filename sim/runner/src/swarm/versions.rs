@@ -7,7 +7,6 @@ use cluster::Feature;
 use cluster::metadata::CLUSTER_VERSION;
 use engine::world::Rng;
 
-use super::themes;
 use crate::scenario::{OLDEST_CLUSTER_VERSION, Scenario, Upgrade, VersionPlan, damage};
 
 pub(super) fn draw(scenario: &mut Scenario, rng: &mut Rng) {
@@ -48,8 +47,6 @@ fn earliest_safe(scenario: &Scenario) -> u32 {
     let needs = [
         (is_damaged || budget.write * 2 <= budget.copies, Feature::Handover),
         (scenario.operator.uses_addresses(), Feature::AddressSwaps),
-        // The fault may be paired with TTLs.
-        (themes::is_pair(scenario), Feature::Expiry),
     ];
     let versions = needs.into_iter().filter(|(is_needed, _)| *is_needed).map(|(_, feature)| feature.since());
     versions.max().unwrap_or(OLDEST_CLUSTER_VERSION)
