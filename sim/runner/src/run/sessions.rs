@@ -111,18 +111,16 @@ pub(super) async fn run_workload(
         let session = sessions.open(&shared, sessions.next());
         shared.rest(session);
     }
-    let changes = workloads::of(plan).begin_changes(simulator, cluster, plan, zero);
     let racer = Racer::begin(simulator, plan);
-    if plan.workload.operations.is_empty() {
-        send_drawn(&shared, cluster, &mut sessions, racer, progress).await;
-    } else {
-        send_listed(&shared, cluster, &sessions, racer, progress).await;
-    }
-    drain(&shared).await;
-    let wrong = match changes {
-        Some(changes) => changes.join().await.unwrap_or_default(),
-        None => Vec::new(),
+    let sending = async {
+        if plan.workload.operations.is_empty() {
+            send_drawn(&shared, cluster, &mut sessions, racer, progress).await;
+        } else {
+            send_listed(&shared, cluster, &sessions, racer, progress).await;
+        }
+        drain(&shared).await;
     };
+    let ((), wrong) = tokio::join!(biased; sending, workloads::of(plan).change(simulator, cluster, plan, zero));
     for session in sessions.orders.keys() {
         simulator.end_client(client_id(*session));
     }

@@ -5,7 +5,7 @@ use engine::world::Rng;
 use stormglass_api::Kind;
 
 use crate::fault::dice::one_of;
-use crate::scenario::{DataModel, Scenario};
+use crate::scenario::{DataModel, Scenario, WorkloadKind};
 
 /// An optional part of the grammar.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,6 +84,8 @@ impl Grammar {
         for (rule, in_eight) in RULES {
             let is_drawn = rng.chance(in_eight, 8);
             let applies = match rule {
+                Rule::Bursts | Rule::Indexes | Rule::Schemas if plan.workload.target == WorkloadKind::Documents => true,
+                Rule::Truncation if plan.workload.target == WorkloadKind::Defaults => true,
                 Rule::Bursts => is_drawn || has_transactions || plan.models.contains(&DataModel::Counters),
                 // A clock that jumps ends the ten minutes of a key.
                 Rule::IdempotencyKeys => is_drawn && plan.keeps_true_time(),

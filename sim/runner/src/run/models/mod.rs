@@ -28,6 +28,8 @@ mod session;
 mod siblings;
 mod structure;
 
+use std::collections::BTreeSet;
+
 use cluster::metadata::Kind;
 use cluster::metadata::command::Command;
 use engine::world::TaskHandle as _;
@@ -64,6 +66,13 @@ pub(super) fn keyspace_name(model: DataModel) -> String {
     format!("model-{}", model.name())
 }
 
+/// The models that a plan names, and that of its workload unless its faults or its cluster version rule that out.
+fn models(plan: &Scenario) -> BTreeSet<DataModel> {
+    let is_supported = plan.version.as_ref().is_none_or(|version| cluster::Feature::Expiry.is_in(version.start));
+    let of_workload = super::workloads::of(plan).model().filter(|_| is_supported && plan.keeps_models());
+    plan.models.iter().copied().chain(of_workload).collect()
+}
+
 /// The same for every call in a run.
 fn draw(simulator: &Simulator, plan: &Scenario) -> Driver {
     let rng = &mut simulator.rng("models");
@@ -71,7 +80,7 @@ fn draw(simulator: &Simulator, plan: &Scenario) -> Driver {
     driver.grammar = Grammar::draw(plan, rng);
     driver.closes_migrations = rng.chance(1, if plan.operator.backups == Some(true) { 4 } else { 10 });
     let mixes_factors = plan.keeps_single_replicas() && rng.chance(1, 2);
-    for model in plan.models.iter().copied() {
+    for model in models(plan) {
         let most = plan.model_replication();
         let replication = if mixes_factors { 1 + rng.below(most.into()) as usize } else { most.into() };
         let name = keyspace_name(model);
@@ -112,7 +121,7 @@ pub(super) struct Drivers {
 
 /// Sends requests until the workload ends.
 pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, zero: u64) -> Drivers {
-    let own = plan.models.iter().any(|model| *model != DataModel::Tables).then(|| {
+    let own = models(plan).iter().any(|model| *model != DataModel::Tables).then(|| {
         let head_start = super::backups::head_start_micros(simulator, plan).unwrap_or(0);
         let mut driver = draw(simulator, plan);
         let mut session = Session::new(simulator, cluster, plan, zero, 0);
@@ -195,7 +204,7 @@ pub(super) async fn sum_of_accounts(client: &Client, keyspaces: [&str; 2]) -> Re
 
 /// The verdict row; `None` if the plan has no models.
 pub(super) fn judge(plan: &Scenario, Findings { compared, wrong, .. }: &Findings) -> Option<ExpectationFact> {
-    (!plan.models.is_empty()).then(|| ExpectationFact {
+    (!plan.models.is_empty() || *compared > 0 || !wrong.is_empty()).then(|| ExpectationFact {
         name: "reference models".to_string(),
         demanded: "equal".to_string(),
         observed: if wrong.is_empty() { "equal".to_string() } else { "different".to_string() },

@@ -1,9 +1,8 @@
-//! The workload for keyspace-default consistency levels: clients specify no level. Meanwhile the defaults are altered repeatedly, other
-//! keyspaces are created, used, dropped and recreated, and members change (see `members`).
+//! The workload for keyspace-default consistency levels: clients specify no level. Meanwhile the defaults are altered repeatedly, the
+//! model's driver drops and recreates another keyspace, and members change (see `members`).
 //!
 //! ```text
 //!   defaults   read quorum, write quorum ─▶ read all, write quorum ─▶ read quorum, write all ...
-//!   guests-1   created ─▶ empty? ─▶ written ─▶ dropped during writes ─▶ created again: refused ─▶ guests-2 created ─▶ empty? ...
 //! ```
 //!
 //! The defaults never drop below the scenario's `consistency`, so its guarantees hold across changes. Nodes learn of a change at
@@ -14,7 +13,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::client::Client;
-use cluster::coordinator::{Failure, FailureKind, Level};
+use cluster::coordinator::Level;
 use cluster::metadata::{Answer, Command, Keyspace, Request};
 use cluster::outcome::ErrorCode;
 use cluster::world::{ClientId, ClusterWorld, NodeId};
@@ -24,12 +23,12 @@ use super::{Asked, AtRest, Boxed, Context, Operations, Workload, rows};
 use crate::run::arrivals::Order;
 use crate::run::members;
 use crate::run::nodes::{Cluster, LOOK_MICROS};
-use crate::scenario::Scenario;
-use crate::world::{ClientWorld, SimulatedTask, Simulator};
+use crate::scenario::{DataModel, Scenario};
+use crate::world::{ClientWorld, Simulator};
 
 const KEYSPACE: &str = "defaults";
 
-/// The first client id for the temporary keyspaces.
+/// The first client id for the final checks.
 const FIRST_CLIENT: u64 = 1 << 42;
 
 const TIMEOUT: Duration = Duration::from_millis(500);
@@ -59,15 +58,22 @@ impl Workload for Defaults {
         false
     }
 
-    fn begin_changes(
+    fn model(&self) -> Option<DataModel> {
+        Some(DataModel::Keys)
+    }
+
+    fn change<'a>(
         &self,
-        simulator: &Simulator,
-        cluster: &Cluster,
-        plan: &Arc<Scenario>,
+        simulator: &'a Simulator,
+        cluster: &'a Cluster,
+        plan: &'a Scenario,
         zero: u64,
-    ) -> Option<SimulatedTask<Vec<String>>> {
+    ) -> Boxed<'a, Vec<String>> {
         let end = zero + plan.workload.duration_micros;
-        Some(simulator.spawn(change(simulator.clone(), cluster.clone(), plan.clone(), end)))
+        Box::pin(async move {
+            tokio::join!(alter(simulator, cluster, plan, end), members::change(simulator, cluster, plan, end));
+            Vec::new()
+        })
     }
 
     fn check_at_rest<'a>(
@@ -111,17 +117,6 @@ fn at_least(level: &str, replication: usize, rng: &mut Rng) -> String {
     .to_string()
 }
 
-/// Alters, creates and drops keyspaces until the workload ends. Returns the violations found.
-async fn change(simulator: Simulator, cluster: Cluster, plan: Arc<Scenario>, end: u64) -> Vec<String> {
-    let mut guests = Guests::new(&simulator, &cluster, &plan, end);
-    tokio::join!(
-        alter(&simulator, &cluster, &plan, end),
-        guests.come_and_go(),
-        members::change(&simulator, &cluster, &plan, end)
-    );
-    guests.wrong
-}
-
 async fn alter(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, end: u64) {
     let mut rng = simulator.rng("levels");
     loop {
@@ -141,140 +136,20 @@ async fn alter_once(cluster: &Cluster, plan: &Scenario, rng: &mut Rng) -> bool {
     matches!(cluster.operate(Request::Change(alter), TIMEOUT).await, Some(Ok(_)))
 }
 
-/// Creates, uses and drops temporary keyspaces.
-struct Guests {
-    simulator: Simulator,
-    cluster: Cluster,
-    settings: Keyspace,
-    end: u64,
-    rng: Rng,
-    /// The number in the name of the last one.
-    last: u32,
-    clients: u64,
-    wrong: Vec<String>,
-}
-
-impl Guests {
-    fn new(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, end: u64) -> Self {
-        let settings = Keyspace { replication: usize::from(plan.cluster.replication), ..Keyspace::default() };
-        let (simulator, cluster, rng) = (simulator.clone(), cluster.clone(), simulator.rng("guests"));
-        Self { simulator, cluster, settings, end, rng, last: 1, clients: 0, wrong: Vec::new() }
-    }
-
-    async fn come_and_go(&mut self) {
-        let nodes: Vec<NodeId> = self.cluster.nodes().collect();
-        for life in 0_u32.. {
-            let Some(name) = self.create().await else { return };
-            let value = format!("{name} in life {life}");
-            for written in [false, true] {
-                for node in &nodes {
-                    if self.simulator.now_micros() >= self.end {
-                        return;
-                    }
-                    let mut client = self.client(*node, &name);
-                    for owner in &nodes {
-                        let read = client.get(Bytes::from(owner.to_string()), None, TIMEOUT).await.result;
-                        let found = read.ok().and_then(|read| read.value);
-                        if let Some(found) = found.filter(|found| !written || *found != value) {
-                            let found = String::from_utf8_lossy(&found).into_owned();
-                            self.wrong.push(format!("the new keyspace `{name}` has {owner} = `{found}`"));
-                        }
-                    }
-                    if !written {
-                        continue;
-                    }
-                    client.put(Bytes::from(node.to_string()), Bytes::from(value.clone()), None, TIMEOUT).await;
-                }
-            }
-            self.simulator.sleep_micros(self.rng.within(1_000..300_000)).await;
-            // Some nodes learn of the drop later than others and accept writes until then.
-            let node = *self.rng.pick(&nodes).expect("a cluster has nodes");
-            let mut client = self.client(node, &name);
-            let writes = async {
-                for _ in 0..10 {
-                    client.put(Bytes::from(node.to_string()), Bytes::from(value.clone()), None, TIMEOUT).await;
-                }
-            };
-            tokio::join!(self.drop_keyspace(&name), writes);
-        }
-    }
-
-    /// Creates a keyspace, reusing the previous name if that is allowed; `None` at the deadline.
-    async fn create(&mut self) -> Option<String> {
-        let first = self.last;
-        while self.simulator.now_micros() < self.end {
-            let name = format!("guests-{}", self.last);
-            let create = Command::CreateKeyspace { name: name.clone(), keyspace: self.settings.clone() };
-            match self.cluster.operate(Request::Change(create), TIMEOUT).await {
-                Some(Ok(_)) => return Some(name),
-                Some(Err(failure)) if is_refused(&failure) => {
-                    self.last += 1;
-                    // A node may refuse every name, and without taking any time.
-                    if self.last - first > 16 {
-                        self.simulator.sleep_micros(LOOK_MICROS).await;
-                    }
-                }
-                _ => self.simulator.sleep_micros(LOOK_MICROS).await,
-            }
-        }
-        None
-    }
-
-    async fn drop_keyspace(&self, name: &str) {
-        let drop = Command::DropKeyspace { name: name.to_string() };
-        while self.simulator.now_micros() < self.end {
-            match self.cluster.operate(Request::Change(drop.clone()), TIMEOUT).await {
-                Some(Ok(_)) => return,
-                Some(Err(failure)) if is_refused(&failure) => return,
-                _ => self.simulator.sleep_micros(LOOK_MICROS).await,
-            }
-        }
-    }
-
-    fn client(&mut self, node: NodeId, keyspace: &str) -> Client<ClientWorld> {
-        self.clients += 1;
-        let world = self.simulator.client(ClientId(FIRST_CLIENT + self.clients), Some(node));
-        Client::new(world, node).in_keyspace(keyspace).without_session()
-    }
-}
-
-fn is_refused(failure: &Failure) -> bool {
-    !failure.unknown && failure.kind == FailureKind::Refused
-}
-
-/// After quiescence, checks that every node learns of an altered keyspace and then of a new one. Returns the violations.
+/// After quiescence, checks that every node learns of an altered keyspace. Returns the violations.
 async fn at_rest(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> Vec<String> {
     let end = simulator.now_micros() + REST_MICROS;
-    let mut guests = Guests { clients: 1 << 20, ..Guests::new(simulator, cluster, plan, end) };
     let mut rng = simulator.rng("levels at rest");
     while !alter_once(cluster, plan, &mut rng).await && simulator.now_micros() < end {
         simulator.sleep_micros(LOOK_MICROS).await;
     }
     let mut wrong = Vec::new();
     for node in cluster.nodes() {
-        let mut client = guests.client(node, KEYSPACE);
+        let world = simulator.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
+        let mut client = Client::new(world, node).in_keyspace(KEYSPACE).without_session();
         while let Err(why) = uses_present_levels(cluster, plan, &mut client).await {
             if simulator.now_micros() >= end {
                 wrong.push(format!("{node} does not apply its keyspace's settings: {why}"));
-                break;
-            }
-            simulator.sleep_micros(LOOK_MICROS).await;
-        }
-    }
-    let end = simulator.now_micros() + REST_MICROS;
-    guests.end = end;
-    let Some(name) = guests.create().await else {
-        wrong.push("cannot create a keyspace".to_string());
-        return wrong;
-    };
-    for node in cluster.nodes() {
-        let mut client = guests.client(node, &name);
-        loop {
-            let read = client.get(Bytes::from_static(REST_KEY), None, TIMEOUT).await;
-            // A consistency report shows that the node knows the keyspace and contacted its replicas.
-            let (None, Err(failure)) = (read.report, read.result) else { break };
-            if simulator.now_micros() >= end {
-                wrong.push(format!("{node} does not serve the new keyspace `{name}`: {}", failure.reason));
                 break;
             }
             simulator.sleep_micros(LOOK_MICROS).await;

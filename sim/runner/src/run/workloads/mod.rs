@@ -40,8 +40,8 @@ use crate::check::linearizable::Swap;
 use crate::check::lost_writes::FinalValues;
 use crate::check::removals::{Rewrite, Rewrites};
 use crate::history::{History, OperationKind, Outcome};
-use crate::scenario::{KeyspaceKind, Scenario, WorkloadKind};
-use crate::world::{ClientWorld, SimulatedTask, Simulator};
+use crate::scenario::{DataModel, KeyspaceKind, Scenario, WorkloadKind};
+use crate::world::{ClientWorld, Simulator};
 
 pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
@@ -143,15 +143,14 @@ pub trait Workload: Sync {
         Box::pin(async {})
     }
 
-    /// Starts the changes that run beside the simulated clients. The task returns the violations that it finds.
-    fn begin_changes(
-        &self,
-        _simulator: &Simulator,
-        _cluster: &Cluster,
-        _plan: &Arc<Scenario>,
-        _zero: u64,
-    ) -> Option<SimulatedTask<Vec<String>>> {
+    /// The data model whose driver runs beside it, even if the scenario does not name it.
+    fn model(&self) -> Option<DataModel> {
         None
+    }
+
+    /// The changes that run beside the simulated clients. Returns the violations that they find.
+    fn change<'a>(&self, _: &'a Simulator, _: &'a Cluster, _: &'a Scenario, _zero: u64) -> Boxed<'a, Vec<String>> {
+        Box::pin(async { Vec::new() })
     }
 
     /// For real nodes, in place of `prepare`.
@@ -159,7 +158,7 @@ pub trait Workload: Sync {
         Vec::new()
     }
 
-    /// For real nodes, in place of `begin_changes`: commands, each with its time.
+    /// For real nodes, in place of `change`: commands, each with its time.
     fn timed_commands(&self, _plan: &Scenario, _rng: &Rng) -> Vec<(u64, Command)> {
         Vec::new()
     }

@@ -1,25 +1,22 @@
 //! The checks of the document workload after convergence.
 //!
-//! Every replica's indexes match its rows, every node rejects documents that violate the schema, and the backfill has reached every document.
+//! Every replica's indexes match its rows, and the backfill has reached every document.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use bytes::Bytes;
-use cluster::client::{Client, Wanted};
-use cluster::coordinator::Level;
+use cluster::client::Client;
 use cluster::metadata::{Command, MigrationStep};
-use cluster::outcome::ErrorCode;
 use cluster::wire::MigrationState;
-use cluster::world::{ClientId, NodeId};
-use serde_json::{Value, json};
+use cluster::world::NodeId;
+use serde_json::Value;
 
-use super::changes::{ask, compare, set_schema};
-use super::{BY_GROUP, BY_ITEM, KEYSPACE, PAGE, patches};
+use super::KEYSPACE;
+use super::changes::{ask, compare};
 use crate::run::nodes::{Cluster, LOOK_MICROS};
 use crate::run::workloads::AtRest;
 use crate::run::workloads::values::key_name;
-use crate::world::{ClientWorld, Simulator};
+use crate::world::Simulator;
 
 /// The timeout for index builds after quiescence.
 const BUILD_MICROS: u64 = 30_000_000;
@@ -27,18 +24,9 @@ const BUILD_MICROS: u64 = 30_000_000;
 /// The timeout for the backfill after quiescence. Earlier requests may store old-format documents for another minute.
 const RESHAPE_MICROS: u64 = 120_000_000;
 
-/// The timeout for all nodes to learn of the schema after quiescence.
-const SCHEMA_MICROS: u64 = 30_000_000;
-
-/// The first client id for the final checks.
-const CLIENT_AT_REST: u64 = 1 << 45;
-
-/// Attempts at the final pagination check.
-const TRIES: u32 = 3;
-
 /// Returns the violations.
 pub(super) async fn check(AtRest { simulator, cluster, plan, is_readable, .. }: AtRest<'_>) -> Vec<String> {
-    let mut wrong = indexes_and_schema(simulator, cluster).await;
+    let mut wrong = indexes(simulator, cluster).await;
     // The error of the replica that breaks a quorum is a failure itself, unless its disk was damaged.
     if is_readable && !plan.operator.skips_chores {
         let found = misshaped(simulator, cluster, plan.workload.key_count).await;
@@ -47,8 +35,8 @@ pub(super) async fn check(AtRest { simulator, cluster, plan, is_readable, .. }: 
     wrong
 }
 
-/// Waits for index builds, then checks every node's indexes and schema enforcement. Returns the violations.
-async fn indexes_and_schema(simulator: &Simulator, cluster: &Cluster) -> Vec<String> {
+/// Waits for index builds, then checks every node's indexes. Returns the violations.
+async fn indexes(simulator: &Simulator, cluster: &Cluster) -> Vec<String> {
     let (deadline, mut wrong) = (simulator.now_micros() + BUILD_MICROS, Vec::new());
     for node in cluster.nodes() {
         loop {
@@ -68,25 +56,6 @@ async fn indexes_and_schema(simulator: &Simulator, cluster: &Cluster) -> Vec<Str
             }
         }
     }
-    let deadline = simulator.now_micros() + SCHEMA_MICROS;
-    while simulator.now_micros() < deadline && !ask(cluster, set_schema()).await {
-        simulator.sleep_micros(LOOK_MICROS).await;
-    }
-    for node in cluster.nodes().filter(|node| cluster.member(*node).serving().is_some()) {
-        let world = simulator.client(ClientId(CLIENT_AT_REST + u64::from(node.0)), Some(node));
-        let mut client = Client::new(world, node).in_keyspace(KEYSPACE).without_session();
-        let mut found_wrong = misfound(&mut client).await;
-        for _ in 1..TRIES {
-            if found_wrong.is_some() {
-                // A write that timed out long ago may have landed between two pages.
-                found_wrong = misfound(&mut client).await;
-            }
-        }
-        wrong.extend(found_wrong.map(|fault| format!("through {node} {fault}")));
-        if takes_misfits(&mut client, simulator, deadline).await {
-            wrong.push(format!("{node} accepts documents that do not match the schema"));
-        }
-    }
     wrong
 }
 
@@ -96,47 +65,6 @@ async fn has_corrupt_only_copy(cluster: &Cluster, node: NodeId) -> bool {
     let Some(serving) = cluster.member(node).serving().filter(|_| is_only_copy) else { return false };
     let timeout = Duration::from_secs(1);
     cluster.unless_it_dies(serving.vitals(timeout), timeout).await.is_some_and(|vitals| vitals.blocks_corrupt > 0)
-}
-
-/// Checks that paged queries and a paged scan return the same documents on an idle cluster. `None` if they do, or if a request fails.
-async fn misfound(client: &mut Client<ClientWorld>) -> Option<String> {
-    let (level, timeout) = (Level::Quorum, Duration::from_secs(2));
-    let (mut all, mut next) = (Vec::new(), Some(Bytes::from_static(b"k")));
-    while let Some(from) = next {
-        let page = client.scan(from, Bytes::from_static(b"l"), PAGE, level, timeout).await.result.ok()?;
-        all.extend(page.rows.into_iter().map(|(key, _)| key));
-        next = page.next;
-    }
-    for on in [BY_GROUP, BY_ITEM] {
-        let wanted = Wanted { on: on.to_string(), from: Some("0".to_string()), ..Wanted::default() };
-        let (mut found, mut next) = (Vec::new(), Some(Bytes::new()));
-        while let Some(from) = next {
-            let page = client.query(&wanted, from, PAGE, level, timeout).await.result.ok()?;
-            found.extend(page.documents.into_iter().map(|(key, _)| key));
-            next = page.next;
-        }
-        found.sort_unstable();
-        if found != all {
-            return Some(format!("{on} finds {found:?}, but a scan finds {all:?}"));
-        }
-    }
-    None
-}
-
-/// Whether a node still accepts schema violations at the deadline.
-async fn takes_misfits(client: &mut Client<ClientWorld>, simulator: &Simulator, deadline: u64) -> bool {
-    let misfit = Bytes::from(json!({ patches::NOTE: 1 }).to_string());
-    loop {
-        let put =
-            client.put(Bytes::from_static(b"misfit"), misfit.clone(), Level::Quorum, Duration::from_secs(1)).await;
-        let is_late = simulator.now_micros() >= deadline;
-        match put.result {
-            Err(failure) if failure.code() == ErrorCode::SchemaViolation => return false,
-            // Other checks cover nodes that do not respond.
-            result if is_late => return result.is_ok(),
-            _ => simulator.sleep_micros(LOOK_MICROS).await,
-        }
-    }
 }
 
 /// Nodes that hold a document in the wrong schema version after the backfill. Some runs first roll the finished migration back.

@@ -14,9 +14,8 @@ use cluster::outcome::ErrorCode;
 use cluster::world::{ClientId, NodeId};
 use serde_json::json;
 
-use super::{BY_GROUP, BY_ITEM, BY_KEY, KEYSPACE, lists, patches};
+use super::{BY_GROUP, BY_ITEM, BY_KEY, KEYSPACE, patches};
 use crate::run::nodes::{Cluster, LOOK_MICROS};
-use crate::scenario::Scenario;
 use crate::world::Simulator;
 
 /// The lifetime of the `by-group` index in runs that recreate it.
@@ -86,27 +85,8 @@ fn from_none(duration: u64, steps: Vec<(u64, Command)>) -> Vec<(u64, Command)> {
     all
 }
 
-/// Runs the index, schema and migration changes and the list workload. Returns violations in the lists and the indexes.
-pub(super) async fn change_all(
-    simulator: Simulator,
-    cluster: Cluster,
-    plan: std::sync::Arc<Scenario>,
-    zero: u64,
-) -> Vec<String> {
-    let duration = plan.workload.duration_micros;
-    let (indexes, lists) = tokio::join!(
-        change_indexes(&simulator, &cluster, (zero, duration)),
-        lists::append(&simulator, &cluster, zero + duration)
-    );
-    let indexes = indexes.into_iter().map(|(node, fault)| format!("an index that {node} dropped: {fault}"));
-    indexes.chain(lists).collect()
-}
-
-async fn change_indexes(
-    simulator: &Simulator,
-    cluster: &Cluster,
-    (zero, duration): (u64, u64),
-) -> BTreeMap<String, String> {
+/// Runs the index, schema and migration changes. Returns violations in the indexes.
+pub(super) async fn change_all(simulator: &Simulator, cluster: &Cluster, zero: u64, duration: u64) -> Vec<String> {
     let mut wrong = BTreeMap::new();
     let (again, back) = (simulator.rng("indexes").chance(1, 2), simulator.rng("migrations").chance(1, 2));
     let mut steps = changes(duration, again, back);
@@ -132,7 +112,7 @@ async fn change_indexes(
             compare_all(cluster, &mut wrong).await;
         }
     }
-    wrong
+    wrong.into_iter().map(|(node, fault)| format!("an index that {node} dropped: {fault}")).collect()
 }
 
 /// Rewrites some documents while the first index is built. A write that started before the index existed may finish after the backfill.
@@ -187,7 +167,7 @@ fn drop_index(name: &str) -> Command {
     Command::DropIndex { keyspace: KEYSPACE.to_string(), name: name.to_string() }
 }
 
-pub(super) fn set_schema() -> Command {
+fn set_schema() -> Command {
     let schema = KeyspaceSchema { id: 0, refuses: true, text: patches::schema() };
     Command::SetSchema { keyspace: KEYSPACE.to_string(), schema: Some(schema) }
 }

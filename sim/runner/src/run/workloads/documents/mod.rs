@@ -14,7 +14,6 @@
 
 mod at_rest;
 mod changes;
-mod lists;
 mod patches;
 
 use std::sync::Arc;
@@ -35,8 +34,8 @@ use super::{Asked, AtRest, Boxed, Context, Found, Operations, Read, Workload, ou
 use crate::history::{OperationKind, Outcome};
 use crate::run::arrivals::Order;
 use crate::run::nodes::Cluster;
-use crate::scenario::Scenario;
-use crate::world::{SimulatedTask, Simulator};
+use crate::scenario::{DataModel, Scenario};
+use crate::world::Simulator;
 
 const KEYSPACE: &str = "documents";
 
@@ -76,14 +75,18 @@ impl Workload for Documents {
         Box::pin(changes::prepare(simulator, cluster, deadline))
     }
 
-    fn begin_changes(
+    fn model(&self) -> Option<DataModel> {
+        Some(DataModel::Documents)
+    }
+
+    fn change<'a>(
         &self,
-        simulator: &Simulator,
-        cluster: &Cluster,
-        plan: &Arc<Scenario>,
+        simulator: &'a Simulator,
+        cluster: &'a Cluster,
+        plan: &'a Scenario,
         zero: u64,
-    ) -> Option<SimulatedTask<Vec<String>>> {
-        Some(simulator.spawn(changes::change_all(simulator.clone(), cluster.clone(), plan.clone(), zero)))
+    ) -> Boxed<'a, Vec<String>> {
+        Box::pin(changes::change_all(simulator, cluster, zero, plan.workload.duration_micros))
     }
 
     fn first_commands(&self) -> Vec<Command> {
