@@ -18,10 +18,11 @@ use cluster::metadata::{Answer, Command, Request};
 use cluster::outcome::ErrorCode;
 use cluster::world::NodeId;
 use engine::world::{Rng, TaskHandle as _};
-use reports::facts::{ExpectationFact, Held};
+use reports::facts::ExpectationFact;
 
 use super::credentials::{self, REVOCATION_TIMEOUT};
 use super::nodes::Cluster;
+use crate::run::verdict;
 use crate::scenario::Scenario;
 use crate::world::{ClientWorld, SimulatedTask, Simulator};
 
@@ -210,14 +211,13 @@ pub(super) fn judge(Record { changes, attempts, behind }: &Record) -> Expectatio
     let impossible = attempts.iter().filter(|attempt| !is_possible(changes, attempt)).map(describe);
     let wrong: Vec<String> =
         impossible.chain(behind.iter().map(|node| format!("{node} never acted on the last grants"))).collect();
-    ExpectationFact {
-        name: "access control".to_string(),
-        demanded: "as granted".to_string(),
-        observed: if wrong.is_empty() { "as granted".to_string() } else { format!("{} wrong", wrong.len()) },
-        examined: attempts.len() as u64,
-        held: if wrong.is_empty() { Held::Yes } else { Held::No },
-        note: wrong.first().cloned().unwrap_or_default(),
-    }
+    verdict::row(
+        "access control",
+        "as granted",
+        ["as granted", &format!("{} wrong", wrong.len())],
+        attempts.len() as u64,
+        &wrong,
+    )
 }
 
 #[cfg(test)]

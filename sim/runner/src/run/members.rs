@@ -61,8 +61,12 @@ pub(super) struct Operator<'l> {
 impl Operator<'_> {
     /// Retries until the command is applied. Returns `false` if it is rejected or the deadline passes.
     pub(super) async fn ask(&self, command: Command, deadline: u64) -> bool {
+        self.send(Request::Change(command), deadline).await
+    }
+
+    pub(super) async fn send(&self, request: Request, deadline: u64) -> bool {
         while self.simulator.now_micros() < deadline {
-            match self.cluster.operate(Request::Change(command.clone()), TIMEOUT).await {
+            match self.cluster.operate(request.clone(), TIMEOUT).await {
                 Some(Ok(_)) => return true,
                 Some(Err(failure)) if !failure.unknown && failure.kind == FailureKind::Refused => return false,
                 _ => self.simulator.sleep_micros(LOOK_MICROS).await,

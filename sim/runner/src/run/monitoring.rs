@@ -29,7 +29,7 @@ use cluster::wire::HotState;
 use cluster::world::{ClientId, NodeId};
 use engine::verify::{Report, verify};
 use engine::world::{Rng, TaskHandle as _, World as _};
-use reports::facts::{ExpectationFact, Held};
+use reports::facts::ExpectationFact;
 use serde_json::Value;
 
 use super::nodes::{Cluster, LOOK_MICROS};
@@ -37,6 +37,7 @@ use super::setup::DATA;
 use super::workloads;
 use super::workloads::values::key_name;
 use crate::check::soundness::NodeAtRest;
+use crate::run::verdict;
 use crate::scenario::{KeyspaceKind, Member, Occurrence, ResolvedFault, Scenario};
 use crate::world::{ClientWorld, DiskSettings, Fate, SimulatedTask, Simulator, SoloMachine, SoloWorld, Survivor};
 
@@ -497,14 +498,13 @@ pub(super) fn judge(answers: &Answers) -> Option<ExpectationFact> {
     }
     let mut wrong: Vec<String> = answers.wrong.iter().map(|(_, sentence)| sentence.clone()).collect();
     wrong.extend(answers.told.as_ref().and_then(miscounted));
-    Some(ExpectationFact {
-        name: "answers to operators".to_string(),
-        demanded: "right".to_string(),
-        observed: if wrong.is_empty() { "right".to_string() } else { format!("{} wrong", wrong.len()) },
-        examined: answers.examined,
-        held: if wrong.is_empty() { Held::Yes } else { Held::No },
-        note: wrong.first().cloned().unwrap_or_default(),
-    })
+    Some(verdict::row(
+        "answers to operators",
+        "right",
+        ["right", &format!("{} wrong", wrong.len())],
+        answers.examined,
+        &wrong,
+    ))
 }
 
 /// Compares the reported table statistics with the disk. Other checks cover unreadable disks.

@@ -51,21 +51,13 @@ struct Shared {
     invoked: Mutex<[u64; 2]>,
     /// Idle sessions, by near node.
     idle: Mutex<Vec<Vec<u32>>>,
-    /// The encoded replica states, by operation.
-    replica_states: Mutex<BTreeMap<u32, u32>>,
-    /// Premature failures, with the reason (see `check::refusals`).
-    refused_early: Mutex<BTreeMap<u32, String>>,
-    /// The expected value of each compare-and-set.
-    swaps: Mutex<BTreeMap<u32, Swap>>,
-    /// The cart contents that each cart update read.
-    rewrites: Mutex<Rewrites>,
-    versions: Mutex<Versions>,
-    errors: Mutex<Errors>,
+    observations: Mutex<ClientObservations>,
     /// Coordinators' consistency reports, if requested.
     reports: Option<Reports>,
 }
 
 /// The client history, and per-operation data derived from responses.
+#[derive(Default)]
 pub(super) struct ClientObservations {
     pub(super) history: History,
     pub(super) errors: Errors,
@@ -98,12 +90,7 @@ pub(super) async fn run_workload(
         recorder: Mutex::new(Recorder::with_room_for(plan.workload.arrivals_expected())),
         idle: Mutex::new(vec![Vec::new(); cluster.nodes().count()]),
         invoked: Mutex::default(),
-        replica_states: Mutex::default(),
-        refused_early: Mutex::default(),
-        swaps: Mutex::default(),
-        rewrites: Mutex::default(),
-        versions: Mutex::default(),
-        errors: Mutex::default(),
+        observations: Mutex::default(),
         reports,
     });
     let mut sessions = Sessions::of(cluster.nodes().count() as u32);
@@ -125,13 +112,7 @@ pub(super) async fn run_workload(
         simulator.end_client(client_id(*session));
     }
     let history = std::mem::take(&mut *lock(&shared.recorder)).finish();
-    let replica_states = std::mem::take(&mut *lock(&shared.replica_states));
-    let refused_early = std::mem::take(&mut *lock(&shared.refused_early));
-    let swaps = std::mem::take(&mut *lock(&shared.swaps));
-    let rewrites = std::mem::take(&mut *lock(&shared.rewrites));
-    let versions = std::mem::take(&mut *lock(&shared.versions));
-    let errors = std::mem::take(&mut *lock(&shared.errors));
-    ClientObservations { history, errors, replica_states, refused_early, swaps, rewrites, versions, wrong }
+    ClientObservations { history, wrong, ..std::mem::take(&mut *lock(&shared.observations)) }
 }
 
 /// Sends randomly generated operations, each to an idle session or a new one.
@@ -267,18 +248,13 @@ async fn serve_session(
         let asked = operations.perform(&mut client, &order, context).await;
         let premature = refused_early(&shared.plan, &asked, timeout);
         let Asked { outcome, report, swap, rewrite, version, .. } = asked;
-        if let Some(error) = RecordedError::of(&outcome, client.take_last_error()) {
-            lock(&shared.errors).insert(id.0, error);
-        }
-        lock(&shared.versions).extend(version.map(|version| (id.0, version)));
-        lock(&shared.swaps).extend(swap.map(|swap| (id.0, swap)));
-        lock(&shared.rewrites).extend(rewrite.map(|rewrite| (id.0, rewrite)));
-        if let Some(report) = &report {
-            lock(&shared.replica_states).insert(id.0, replicas::state(report));
-        }
-        if let Some(reason) = premature {
-            lock(&shared.refused_early).insert(id.0, reason);
-        }
+        let mut seen = lock(&shared.observations);
+        seen.errors.extend(RecordedError::of(&outcome, client.take_last_error()).map(|error| (id.0, error)));
+        seen.versions.extend(version.map(|version| (id.0, version)));
+        seen.swaps.extend(swap.map(|swap| (id.0, swap)));
+        seen.rewrites.extend(rewrite.map(|rewrite| (id.0, rewrite)));
+        seen.replica_states.extend(report.as_ref().map(|report| (id.0, replicas::state(report))));
+        seen.refused_early.extend(premature.map(|reason| (id.0, reason)));
         if let (Some(reports), Some(report)) = (&shared.reports, report) {
             lock(reports).insert(id.0, report);
         }

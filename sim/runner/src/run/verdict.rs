@@ -293,6 +293,18 @@ fn agree(observed: &Observed) -> ExpectationFact {
     }
 }
 
+/// The row of a check that passes unless it has found something `wrong`. `observed` has the words for a pass, and for a failure.
+pub(super) fn row(name: &str, demanded: &str, observed: [&str; 2], examined: u64, wrong: &[String]) -> ExpectationFact {
+    ExpectationFact {
+        name: name.to_string(),
+        demanded: demanded.to_string(),
+        observed: observed[usize::from(!wrong.is_empty())].to_string(),
+        examined,
+        held: if wrong.is_empty() { Held::Yes } else { Held::No },
+        note: wrong.first().cloned().unwrap_or_default(),
+    }
+}
+
 pub(super) fn held(examined: u64, met: bool) -> Held {
     match (examined, met) {
         (0, _) => Held::Vacuous,

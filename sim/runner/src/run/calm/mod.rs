@@ -11,11 +11,12 @@ use std::sync::Arc;
 use cluster::Feature;
 use cluster::node::Node;
 use cluster::world::NodeId;
-use reports::facts::{ExpectationFact, Held};
+use reports::facts::ExpectationFact;
 use stormglass_client::Level;
 
 use super::models::{self, Findings, Session, TIMEOUT};
 use super::nodes::{Cluster, LOOK_MICROS};
+use crate::run::verdict;
 use crate::scenario::Scenario;
 use crate::world::{DiskSettings, Latency, LinkSettings, NodeWorld, Simulator};
 
@@ -122,12 +123,5 @@ impl Calm<'_> {
 
 /// The verdict row.
 pub(super) fn judge(findings: &Findings, successes: u64) -> ExpectationFact {
-    ExpectationFact {
-        name: "calm phase".to_string(),
-        demanded: "everything works".to_string(),
-        observed: if findings.wrong.is_empty() { "yes" } else { "no" }.to_string(),
-        examined: successes,
-        held: if findings.wrong.is_empty() { Held::Yes } else { Held::No },
-        note: findings.wrong.first().cloned().unwrap_or_default(),
-    }
+    verdict::row("calm phase", "everything works", ["yes", "no"], successes, &findings.wrong)
 }

@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use cluster::metadata::{Answer, Balance, Command, Plan, Request};
 use cluster::world::NodeId;
-
 use stormglass_harness::inject::{Injector, Machines as _};
 
 use super::Cluster;
+use crate::run::members::Operator;
 use crate::scenario::{MetadataFault, Power, ResolvedFault};
 
 /// The timeout of one operator request.
@@ -148,17 +148,7 @@ impl MetadataInjector<'_> {
 
     /// Retries until the request succeeds, is rejected, or `end` passes.
     async fn operate(&self, request: Request, end: u64) -> bool {
-        while self.now() < end {
-            match self.machines.operate(request.clone(), TRY).await {
-                Some(Ok(_)) => return true,
-                Some(Err(failure))
-                    if !failure.unknown && failure.kind == cluster::coordinator::FailureKind::Refused =>
-                {
-                    return false;
-                }
-                _ => self.wait_until(self.now() + super::super::nodes::LOOK_MICROS).await,
-            }
-        }
-        false
+        let deadline = self.simulator.now_micros() + self.micros_until(end);
+        Operator { simulator: &self.simulator, cluster: &self.machines }.send(request, deadline).await
     }
 }

@@ -6,12 +6,13 @@ use std::ops::Range;
 
 use cluster::outcome::Cause;
 use cluster::outcome::ErrorCode::{self, *};
-use reports::facts::{ExpectationFact, Held};
+use reports::facts::ExpectationFact;
 use stormglass_api::Kind;
 
 use super::super::activity::Timeline;
 use super::super::liveness::is_fast_enough;
 use super::{Episode, FailedRequest, Log, MODEL_CLIENTS};
+use crate::run::verdict;
 use crate::scenario::Scenario;
 
 /// How long a fault or an episode may have effects: two elections, or the detection of a dead node.
@@ -268,13 +269,7 @@ pub(in crate::run) fn rule(log: &Log, plan: &Scenario, timeline: &Timeline, zero
 
 impl Ruling {
     pub(in crate::run) fn fact(&self) -> ExpectationFact {
-        ExpectationFact {
-            name: "errors have a reason".to_string(),
-            demanded: "0 without".to_string(),
-            observed: format!("{} without", self.unexplained.len()),
-            examined: self.requests,
-            held: if self.unexplained.is_empty() { Held::Yes } else { Held::No },
-            note: self.unexplained.first().cloned().unwrap_or_default(),
-        }
+        let observed = format!("{} without", self.unexplained.len());
+        verdict::row("errors have a reason", "0 without", ["0 without", &observed], self.requests, &self.unexplained)
     }
 }

@@ -33,7 +33,7 @@ use std::collections::BTreeSet;
 use cluster::metadata::Kind;
 use cluster::metadata::command::Command;
 use engine::world::TaskHandle as _;
-use reports::facts::{ExpectationFact, Held};
+use reports::facts::ExpectationFact;
 use stormglass_client::{Client, Error};
 
 use self::cells::Cells;
@@ -43,6 +43,7 @@ use self::keyspace::Keyspace;
 pub(super) use self::session::{Session, TIMEOUT};
 use super::application::{self, Application, Stage};
 use super::nodes::Cluster;
+use crate::run::verdict;
 use crate::scenario::{DataModel, Scenario};
 use crate::world::{SimulatedTask, Simulator};
 
@@ -204,12 +205,6 @@ pub(super) async fn sum_of_accounts(client: &Client, keyspaces: [&str; 2]) -> Re
 
 /// The verdict row; `None` if the plan has no models.
 pub(super) fn judge(plan: &Scenario, Findings { compared, wrong, .. }: &Findings) -> Option<ExpectationFact> {
-    (!plan.models.is_empty() || *compared > 0 || !wrong.is_empty()).then(|| ExpectationFact {
-        name: "reference models".to_string(),
-        demanded: "equal".to_string(),
-        observed: if wrong.is_empty() { "equal".to_string() } else { "different".to_string() },
-        examined: *compared,
-        held: if wrong.is_empty() { Held::Yes } else { Held::No },
-        note: wrong.first().cloned().unwrap_or_default(),
-    })
+    (!plan.models.is_empty() || *compared > 0 || !wrong.is_empty())
+        .then(|| verdict::row("reference models", "equal", ["equal", "different"], *compared, wrong))
 }

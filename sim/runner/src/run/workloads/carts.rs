@@ -79,18 +79,7 @@ async fn perform<W: ClusterWorld>(
     let key = Bytes::from(key_name(order.key));
     if let Some((number, _)) = order.value.filter(|(number, _)| adds_blindly && number.is_multiple_of(2)) {
         let done = client.put(key, format!("v{number}").into(), write, timeout).await;
-        let (outcome, rewrite) = (
-            done.result.map_or_else(outcome, |_| Outcome::acknowledged()),
-            Rewrite { taken: String::new(), found: String::new() },
-        );
-        return Asked {
-            outcome,
-            report: done.report,
-            swap: None,
-            version: None,
-            rewrite: Some(rewrite),
-            is_wrongly_rejected: false,
-        };
+        return rewritten(done, "", "");
     }
     let found = client.get_all(key.clone(), read, timeout).await;
     let cart = match found.result {
@@ -109,15 +98,7 @@ async fn perform<W: ClusterWorld>(
     let way = now_micros();
     if order.kind == OperationKind::Delete && way.is_multiple_of(CLEARED_ONE_IN) {
         let done = client.delete_knowing(key, cart.context, write, timeout).await;
-        let outcome = done.result.map_or_else(outcome, |_| Outcome::acknowledged());
-        return Asked {
-            outcome,
-            is_wrongly_rejected: false,
-            report: done.report,
-            swap: None,
-            version: None,
-            rewrite: Some(Rewrite { taken: found.clone(), found }),
-        };
+        return rewritten(done, &found, &found);
     }
     let place = (way / CLEARED_ONE_IN) as usize % things.len().max(1);
     let taken = things.get(place).filter(|_| order.kind == OperationKind::Delete).copied().unwrap_or_default();
@@ -125,13 +106,14 @@ async fn perform<W: ClusterWorld>(
     let left = things.into_iter().filter(|thing| *thing != taken).chain(added.as_deref());
     let value = Bytes::from(left.collect::<Vec<_>>().join(" "));
     let done = client.put_knowing(key, value, cart.context, write, timeout).await;
-    let outcome = done.result.map_or_else(outcome, |_| Outcome::acknowledged());
+    rewritten(done, taken, &found)
+}
+
+/// The outcome of a write that has `found` these items, and has `taken` those out.
+fn rewritten(done: impl Into<Asked>, taken: &str, found: &str) -> Asked {
     Asked {
-        outcome,
-        report: done.report,
-        swap: None,
         version: None,
-        rewrite: Some(Rewrite { taken: taken.to_string(), found }),
-        is_wrongly_rejected: false,
+        rewrite: Some(Rewrite { taken: taken.to_string(), found: found.to_string() }),
+        ..done.into()
     }
 }
