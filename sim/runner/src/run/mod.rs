@@ -484,15 +484,18 @@ async fn observe(
     }
     observed.node_counters = cluster.take_counters();
     observed.writes = cluster.writes();
-    if plan.is_generated {
-        let log = cluster.judge.take();
-        observed.calm_successes = log.calm_successes;
-        observed.ruling = Some(judge::rule(&log, &plan, &observed.timeline, zero));
-    }
     // These must come last, because they stop all nodes. A scenario has only one of them.
+    observed.calm_successes = cluster.judge.calm_successes();
+    if plan.operator.disasters || keeping.is_some() {
+        cluster.judge.begin(judge::Episode::Disaster);
+    }
     expect_durable_votes(false);
     observed.disasters = disasters::run(&simulator, &cluster, &plan, is_whole).await;
     observed.restored = backups::restore(keeping, rests, &observed).await;
+    if plan.is_generated {
+        let log = cluster.judge.take();
+        observed.ruling = Some(judge::rule(&log, &plan, &observed.timeline, zero));
+    }
     observed
 }
 

@@ -87,7 +87,7 @@ impl Cluster {
         plan: &Scenario,
         knock_out: Option<KnockOut>,
     ) -> (Self, Vec<String>) {
-        let judge = Judge::new(simulator, knock_out);
+        let judge = Judge::new(simulator, plan, knock_out);
         set_up_network(simulator, plan);
         plan.buggify_sites.clone().into_iter().for_each(|sites| simulator.list_buggify_sites(sites));
         let (mut members, gc_grace) = (BTreeMap::new(), gc_grace(simulator, plan));

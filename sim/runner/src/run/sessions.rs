@@ -18,7 +18,6 @@ use std::time::Duration;
 use cluster::client::Client;
 use cluster::coordinator::ConsistencyReport;
 use cluster::world::{ClientId, NodeId};
-use engine::world::TaskHandle as _;
 use tokio::sync::mpsc;
 
 use super::arrivals::{ARRIVALS, Arrivals, Order};

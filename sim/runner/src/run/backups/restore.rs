@@ -134,6 +134,7 @@ impl Keeper {
             // The backup may record other addresses.
             let address = self.plan.operator.uses_addresses().then(|| restored.address());
             restored.lock().address = address;
+            restored.lock().judge = self.cluster.member(node).lock().judge.clone();
             machines.insert(node, restored);
         }
         machines.values().for_each(Machine::start);

@@ -95,7 +95,7 @@ impl Calm<'_> {
         let has_all_requests = self.cluster.placement().supports(Feature::Transactions);
         if has_all_requests {
             self.session.prolong(10 * SECOND);
-            Box::pin(models::send_every_request(&mut self.session, self.plan)).await;
+            Box::pin(models::send_every_request(&mut self.session, self.plan, has_drills)).await;
         }
         if has_drills && (has_all_requests || !self.plan.cluster.metadata) {
             Box::pin(drills::run(self)).await?;

@@ -24,6 +24,7 @@ use stormglass_api::{Kind, Phase, Reply, Request};
 pub use self::knock_outs::KnockOut;
 pub(crate) use self::reasons::is_disruptive;
 pub(super) use self::reasons::{Ruling, rule};
+use crate::scenario::Scenario;
 use crate::world::Simulator;
 
 /// The clients whose replies a reference model predicts, and the keyspace that they use to be refused.
@@ -45,7 +46,8 @@ struct Arrival {
     names_missing_keyspace: bool,
     is_query: bool,
     explains_a_key: bool,
-    asks_for_replicas: bool,
+    /// The replication factor that it sets.
+    replication: Option<usize>,
     awaited: Option<TransactionId>,
 }
 
@@ -65,6 +67,8 @@ pub(super) enum Episode {
     /// A change that removes a keyspace, or the internal one of a feed or a unique index.
     Removal,
     Drill,
+    /// The disasters and the restore at the end of a run, in which an operator also makes mistakes.
+    Disaster,
 }
 
 /// What the judge has seen.
@@ -77,10 +81,12 @@ pub(super) struct Log {
     /// What coordinators have said about their transactions.
     aborted: BTreeSet<TransactionId>,
     committed: BTreeSet<TransactionId>,
+    /// The initial members that no operator has asked to drain.
+    undrained: BTreeSet<NodeId>,
     calm_micros: Option<u64>,
     calm_kinds: BTreeSet<Kind>,
     /// The requests that succeeded in the calm phase.
-    pub(super) calm_successes: u64,
+    calm_successes: u64,
 }
 
 impl Log {
@@ -101,8 +107,9 @@ pub(super) struct Judge {
 }
 
 impl Judge {
-    pub(super) fn new(simulator: &Simulator, knock_out: Option<KnockOut>) -> Self {
-        Self { simulator: simulator.clone(), knock_out, log: Arc::default() }
+    pub(super) fn new(simulator: &Simulator, plan: &Scenario, knock_out: Option<KnockOut>) -> Self {
+        let log = Log { undrained: plan.cluster.nodes().collect(), ..Log::default() };
+        Self { simulator: simulator.clone(), knock_out, log: Arc::new(Mutex::new(log)) }
     }
 
     fn log(&self) -> MutexGuard<'_, Log> {
@@ -129,8 +136,17 @@ impl Judge {
         self.log().calm_micros = Some(self.simulator.now_micros());
     }
 
+    /// Whether drains may have left too few nodes for a replication factor.
+    pub(super) fn may_lack_nodes(&self, replication: usize) -> bool {
+        replication > self.log().undrained.len().max(1)
+    }
+
     pub(super) fn has_succeeded_in_calm(&self, kind: Kind) -> bool {
         self.log().calm_kinds.contains(&kind)
+    }
+
+    pub(super) fn calm_successes(&self) -> u64 {
+        self.log().calm_successes
     }
 
     pub(super) fn take(&self) -> Log {
@@ -150,6 +166,7 @@ struct AtNode {
 impl Interceptor for AtNode {
     fn begin(&self, request: &Request, client: Option<ClientId>, timeout: Duration) -> Box<dyn InterceptedRequest> {
         let operation = request.operation();
+        let command = command_of(request);
         let arrival = Arrival {
             node: self.node,
             kind: request.kind(),
@@ -159,11 +176,18 @@ impl Interceptor for AtNode {
             names_missing_keyspace: operation.keyspace == MISSING_KEYSPACE || operation.keyspace.starts_with('/'),
             is_query: operation.name == "query",
             explains_a_key: matches!(request, Request::SystemTable(table) if table.table == "explain"),
-            asks_for_replicas: asks_for_replicas(request),
+            replication: if let Some(Command::SetReplication { replication, .. }) = command {
+                Some(*replication)
+            } else {
+                None
+            },
             awaited: if let Request::AwaitTransaction(request) = request { Some(request.id) } else { None },
         };
         let mut log = self.judge.log();
         log.episodes.extend(episode_of(request).map(|episode| (episode, arrival.at_micros..arrival.at_micros)));
+        if let Some(Command::DrainNode { node }) = command {
+            log.undrained.remove(node);
+        }
         log.requests += 1;
         let number = log.requests;
         log.open.insert(number, arrival);
@@ -176,10 +200,9 @@ impl Interceptor for AtNode {
     }
 }
 
-/// Whether a request sets a replication factor that needs more than one node.
-fn asks_for_replicas(request: &Request) -> bool {
-    let Request::Metadata(request) = request else { return false };
-    matches!(&**request, command::Request::Change(Command::SetReplication { replication: 2.., .. }))
+fn command_of(request: &Request) -> Option<&Command> {
+    let Request::Metadata(request) = request else { return None };
+    if let command::Request::Change(command) = &**request { Some(command) } else { None }
 }
 
 fn episode_of(request: &Request) -> Option<Episode> {

@@ -65,7 +65,7 @@ const REASONS: &[Reason] = &[
     Reason {
         name: "excused: too few nodes after a drain",
         codes: &[InvalidRequest],
-        applies: |case| case.request.arrival.asks_for_replicas && case.plan.may_drain_nodes(),
+        applies: |case| case.request.arrival.replication > Some(case.log.undrained.len().max(1)),
     },
     Reason {
         name: "excused: command refused",
@@ -130,6 +130,12 @@ const REASONS: &[Reason] = &[
         applies: |case| case.meets(Episode::Removal),
     },
     Reason {
+        name: "excused: mistaken operator",
+        codes: &[InvalidRequest],
+        applies: |case| case.request.arrival.kind == Kind::Metadata && case.meets(Episode::Disaster),
+    },
+    Reason { name: "excused: disaster", codes: OUTAGE, applies: |case| case.meets(Episode::Disaster) },
+    Reason {
         name: "excused: fault",
         codes: OUTAGE,
         applies: |case| {
@@ -160,7 +166,18 @@ const REASONS: &[Reason] = &[
     Reason {
         name: "excused: wrong clock",
         codes: &[ClockSkew, Timeout, Unavailable],
-        applies: |case| !case.plan.clocks_in_step(),
+        applies: |case| {
+            // Timestamps from a fast clock outlast its correction.
+            let mut begun =
+                case.timeline.disturbances.iter().filter(|fault| fault.during.start <= case.request.ended_micros);
+            let moves_clocks = |key| crate::fault::all().any(|declared| declared.key == key && declared.moves_clocks());
+            let tolerated = case.plan.cluster.max_clock_offset_micros / 4;
+            case.plan
+                .clocks
+                .iter()
+                .any(|clock| clock.skew_micros.unsigned_abs() > tolerated || clock.drift_ppm.abs() > 100)
+                || begun.any(|fault| moves_clocks(fault.key))
+        },
     },
     Reason {
         name: "excused: lossy network",

@@ -234,7 +234,7 @@ impl Driver {
         listing.compare(session, &self.keyspaces[keyspace].name, &self.groups, &definitions).await
     }
 
-    async fn compare_restored(&self, session: &mut Session, keyspace: usize) -> Result<(), Error> {
+    pub(super) async fn compare_restored(&self, session: &mut Session, keyspace: usize) -> Result<(), Error> {
         let name = restore::copy(session, &self.keyspaces[keyspace].name).await.map_err(not_yet)?;
         let mut definitions = self.definitions(session);
         // Like a backfill, a restore gives rows new versions.
@@ -243,6 +243,10 @@ impl Driver {
             Listing::all(keyspace, self.groups.len(), &mut session.rng)
                 .compare(session, &name, &self.groups, &definitions)
                 .await?;
+            let indexes = session.client("").requester().indexes(&name, session.timeout).await?;
+            if indexes.len() != self.keyspaces[keyspace].indexes.len() {
+                session.wrong(format_args!("the restored keyspace has the indexes {indexes:?}"));
+            }
         }
         session.change(Command::DropKeyspace { name }).await;
         Ok(())

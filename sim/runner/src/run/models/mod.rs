@@ -167,7 +167,7 @@ impl Drivers {
 }
 
 /// Sends every type of request that the grammar has, to new keyspaces, until the judge has seen it succeed.
-pub(super) async fn send_every_request(session: &mut Session, plan: &Scenario) {
+pub(super) async fn send_every_request(session: &mut Session, plan: &Scenario, may_back_up: bool) {
     let replication = session.cluster.placement().members().len().min(3);
     let mut driver = Driver::default();
     driver.keyspaces.push(Keyspace::new("calm".to_string(), &Kind::Document, true, replication, &mut session.rng));
@@ -179,7 +179,6 @@ pub(super) async fn send_every_request(session: &mut Session, plan: &Scenario) {
     driver.keyspaces[0].change_feed(session).await;
     let mut kinds = stormglass_api::Kind::ALL.to_vec();
     session.rng.shuffle(&mut kinds);
-    // A backup is a drill.
     for kind in
         kinds.into_iter().filter(|kind| grammar::weight(*kind) > 0 && *kind != stormglass_api::Kind::ClusterBackup)
     {
@@ -188,6 +187,15 @@ pub(super) async fn send_every_request(session: &mut Session, plan: &Scenario) {
                 return session.wrong(format_args!("no request of the type {kind:?} succeeds"));
             }
             Box::pin(driver.step(session, kind)).await;
+        }
+    }
+    if may_back_up && session.rng.chance(1, 6) {
+        let keyspace = &mut driver.keyspaces[0];
+        keyspace.change_index(session, keyspace::Index::Rank).await;
+        keyspace.migrate(session).await;
+        while !session.is_change_everywhere() && session.pause(1_000).await {}
+        if let Err(error) = Box::pin(driver.compare_restored(session, 0)).await {
+            session.wrong(format_args!("a backup cannot be restored: {}", error.message));
         }
     }
 }

@@ -12,7 +12,7 @@ const PATIENCE_MICROS: u64 = 3_000_000;
 
 /// Returns the name of the copy. The judge decides about the errors of the requests behind a failure.
 pub(super) async fn copy(session: &mut Session, keyspace: &str) -> Result<String, String> {
-    let impatient = session.simulator.sleep_micros(PATIENCE_MICROS);
+    let impatient = session.simulator.sleep_micros(PATIENCE_MICROS.max(session.timeout.as_micros() as u64));
     tokio::select! {
         biased;
         copy = Box::pin(attempt(session, keyspace)) => copy,

@@ -17,7 +17,7 @@ use super::super::judge::MODEL_CLIENTS;
 use super::super::nodes::{Cluster, LOOK_MICROS};
 use super::Findings;
 use super::reference::Interval;
-use crate::scenario::{Fault, Scenario, WorkloadKind};
+use crate::scenario::Scenario;
 use crate::world::{ClientWorld, Simulator};
 
 pub(in crate::run) const TIMEOUT: Duration = Duration::from_millis(500);
@@ -39,7 +39,6 @@ pub(in crate::run) struct Session {
     pub(super) has_true_clocks: bool,
     /// Whether the run has no judge, and nothing in it can make an outcome unknown before its deadline.
     pub(super) is_undisturbed: bool,
-    pub(super) may_drain_nodes: bool,
     clients: BTreeMap<NodeId, Client>,
     routed: Option<Client>,
     last_client: u64,
@@ -69,7 +68,6 @@ impl Session {
             node: NodeId(1),
             timeout: TIMEOUT.min(Duration::from_micros(plan.cluster.coordinator_timeout_micros)),
             has_true_clocks: plan.keeps_true_time(),
-            may_drain_nodes: plan.may_drain_nodes(),
             is_undisturbed: plan.faults.is_empty()
                 && plan.keeps_true_time()
                 && !plan.cluster.buggify
@@ -259,12 +257,4 @@ pub(super) fn blames_caller(error: &Error) -> bool {
 /// The error of an attempt whose replies were right, but not yet the awaited ones.
 pub(super) fn not_yet(reason: impl Into<String>) -> Error {
     Error::not_applied(ErrorCode::Timeout, reason)
-}
-
-impl Scenario {
-    /// Whether fewer nodes than the cluster has may be left to hold replicas.
-    pub(in crate::run) fn may_drain_nodes(&self) -> bool {
-        self.workload.target == WorkloadKind::Defaults
-            || self.faults.iter().any(|fault| matches!(fault.action, Fault::Metadata(_)))
-    }
 }

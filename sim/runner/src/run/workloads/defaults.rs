@@ -8,7 +8,6 @@
 //! The defaults never drop below the scenario's `consistency`, so its guarantees hold across changes. Nodes learn of a change at
 //! different times, but all must apply the latest one after quiescence.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,7 +15,7 @@ use cluster::client::Client;
 use cluster::coordinator::Level;
 use cluster::metadata::{Answer, Command, Keyspace, Request};
 use cluster::outcome::ErrorCode;
-use cluster::world::{ClientId, ClusterWorld, NodeId};
+use cluster::world::{ClientId, ClusterWorld};
 use engine::world::Rng;
 
 use super::{Asked, AtRest, Boxed, Context, Operations, Workload, rows};

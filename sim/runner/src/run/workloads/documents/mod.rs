@@ -16,7 +16,6 @@ mod at_rest;
 mod changes;
 mod patches;
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
