@@ -9,7 +9,7 @@
 //!     given, write, dice                    parsing, serialization and random generation helpers
 //!   action      a fault as planned and as injected                  parts   their shared field types
 //!   entry       one entry under `faults`: start, duration, fault    trigger, conflicts
-//!   compat      the released `Action`, `Injection` and `FaultPlan`
+//!   compat      the released `Action`, `Injection` and `FaultPlan`    variants  shared with `action`
 //!   manual      generates scenarios/FAULTS.md, the reference for scenario authors
 //! ```
 //!
@@ -47,6 +47,7 @@ mod read_only_disk;
 mod site;
 mod stalled_disk;
 mod trigger;
+mod variants;
 pub(crate) mod write;
 
 #[doc(hidden)]

@@ -15,6 +15,7 @@ pub use self::times::{Happening, Times, Trigger};
 use super::action::{Fault, ResolvedFault};
 use super::entry::FaultEntry;
 use super::parts::{Again, MessageVerdict, MetadataFault, NodeChoice, Power, Turn, Victim, Victims, WayVerdict};
+use super::variants::with_released_variants;
 use crate::yaml::{Latency, Member, TimeRange};
 
 /// Converts a field of a released type to and from that of the working type. Most are the same.
@@ -54,15 +55,15 @@ macro_rules! released {
     (
         both {$(
             $(#[$about:meta])*
-            $Name:ident $(of $node:ident)? { $($(#[$field_about:meta])* $field:ident: $Type:ty),* $(,)? }
+            $Name:ident $(of $node:ident)? { $($(#[$field_about:meta])* $field:ident: $Type:ty),* $(,)? } = $kind:tt
         )*}
-        planned {$(
+        open {$(
             $(#[$planned_about:meta])*
-            $Planned:ident { $($(#[$planned_field_about:meta])* $planned_field:ident: $PlannedType:ty),* $(,)? }
+            $Planned:ident { $($(#[$planned_field_about:meta])* $planned_field:ident: $PlannedType:ty),* $(,)? } = $planned_kind:tt
         )*}
-        resolved {$(
+        settled {$(
             $(#[$resolved_about:meta])*
-            $Resolved:ident { $($resolved_field:ident: $ResolvedType:ty),* }
+            $Resolved:ident { $($resolved_field:ident: $ResolvedType:ty),* } = $resolved_kind:tt
         )*}
     ) => {
         /// A fault as specified in a scenario.
@@ -147,196 +148,7 @@ macro_rules! released {
     };
 }
 
-released! {
-    both {
-        /// Blocks frames between groups. A member that is in no group can reach all others.
-        Partition {
-            /// At least two disjoint groups.
-            groups: Vec<Vec<Member>>,
-        }
-        /// Blocks frames from `from` to `to`; the other direction works.
-        PartitionOneWay {
-            /// Senders.
-            from: Vec<Member>,
-            /// Receivers, disjoint from `from`.
-            to: Vec<Member>,
-        }
-        /// Partitions a node from all other nodes; its clients can still reach it.
-        Isolate of node {}
-        /// An intermittent partition.
-        Flapping {
-            /// As for a partition.
-            groups: Vec<Vec<Member>>,
-            /// Duration of each partitioned phase, sampled each time.
-            cut: TimeRange,
-            /// Duration of each healed phase.
-            whole: TimeRange,
-        }
-        /// Overrides the latency of the links from `from` to `to`.
-        SlowLink {
-            /// Senders.
-            from: Vec<Member>,
-            /// Receivers, disjoint from `from`.
-            to: Vec<Member>,
-            /// One-way latency.
-            latency: Latency,
-        }
-        /// Changes network-wide settings. At least one field is set; the other settings are unchanged.
-        Network {
-            /// One-way latency.
-            latency: Option<Latency>,
-            /// Frame loss rate, in parts per million.
-            loss_ppm: Option<u32>,
-            /// Frame duplication rate, in parts per million.
-            duplicate_ppm: Option<u32>,
-        }
-        /// Drops, delays, duplicates or corrupts matching messages.
-        Messages {
-            /// The effect on matching messages.
-            verdict: MessageVerdict,
-            /// The message type; `None` matches every frame.
-            message: Option<MessageKind>,
-            /// Senders; empty matches any.
-            from: Vec<Member>,
-            /// Receivers; empty matches any.
-            to: Vec<Member>,
-            /// Which of the matching messages are affected.
-            hit: Hit,
-        }
-        /// Throttles or blocks all frames from `from` to `to`.
-        Way {
-            /// The effect on the frames.
-            verdict: WayVerdict,
-            /// Senders.
-            from: Vec<Member>,
-            /// Receivers, disjoint from `from`.
-            to: Vec<Member>,
-        }
-        /// Injects a [`DiskFault`] into matching disk operations of a node.
-        Disk of node {
-            /// The fault, which also determines the operation.
-            fault: DiskFault,
-            /// The file type; `None` matches every file, and directories, which have no type.
-            file: Option<FileKind>,
-            /// Which of the matching operations are affected.
-            hit: Hit,
-        }
-        /// Limits the free space on a node's disk, as if another process had filled it.
-        FullDisk of node {
-            /// Free bytes when the fault starts.
-            room_bytes: u64,
-        }
-        /// Limits the throughput of a node's disk.
-        ThrottledDisk of node {
-            /// The limit for reads and appends.
-            bytes_per_second: u64,
-        }
-        /// Every disk operation of a node takes longer.
-        SlowDisk of node {
-            /// Slowdown factor; at least 2.
-            factor: u32,
-        }
-        /// No disk operation of a node completes until the fault ends.
-        StalledDisk of node {}
-        /// Makes a node's disk read-only.
-        ReadOnlyDisk of node {}
-        /// Permanently flips bits in a node's files on the storage medium.
-        BitRot of node {
-            /// The file type; `None` for any engine file.
-            file: Option<FileKind>,
-            /// Number of bytes to corrupt, one bit in each.
-            bytes: u64,
-        }
-        /// Steps a node's wall clock permanently.
-        ClockStep of node {
-            /// Nonzero step; negative moves the clock back.
-            by_micros: i64,
-        }
-        /// Offsets a node's wall clock until the fault ends.
-        ClockSkew of node {
-            /// Nonzero offset; negative puts the clock behind.
-            by_micros: i64,
-        }
-        /// A node's clocks run too fast or too slow.
-        ClockDrift of node {
-            /// Parts per million; not 0.
-            by_ppm: i64,
-        }
-        /// A node's wall clock jumps back and forth.
-        ClockStrobe of node {
-            /// Nonzero jump size; the sign gives the direction of the first jump.
-            by_micros: i64,
-            /// Interval between jumps.
-            every_micros: u64,
-        }
-        /// Pauses a node's tasks, which resume when the fault ends.
-        Pause of node {}
-        /// A node runs with an empty disk, as if its own were not mounted, until the fault ends.
-        Unmount of node {}
-        /// Stops a node's tasks and clocks, as in a suspended virtual machine.
-        Freeze of node {}
-        /// Slows a node's disk and its inbound and outbound traffic.
-        SlowNode of node {
-            /// Slowdown factor; at least 2.
-            factor: u32,
-        }
-    }
-    planned {
-        /// Partitions the other nodes into two halves that can both reach this node.
-        Bridge {
-            /// The bridge node. The cluster must have at least three nodes.
-            node: NodeChoice,
-        }
-        /// A node loses power and its disk, and comes back with an empty one.
-        Wipe {
-            /// The target. Skipped if it is already out of service.
-            node: NodeChoice,
-            /// Downtime.
-            down: TimeRange,
-        }
-        /// A node loses power and restarts with an earlier snapshot of its disk.
-        RestoreBackup {
-            /// The target. Skipped if it is already out of service.
-            node: NodeChoice,
-            /// Time of the snapshot, which precedes the fault.
-            taken_micros: u64,
-            /// Downtime.
-            down: TimeRange,
-        }
-        /// Processes crash and restart.
-        Crash {
-            /// The targets. Nodes that are already out of service are skipped.
-            victims: Victims,
-            /// Whether unsynced data can be lost.
-            power: Power,
-            /// Downtime of each node.
-            down: TimeRange,
-            /// Crashes after the restart.
-            again: Option<Again>,
-        }
-        /// Every node is restarted, one after the other.
-        RollingRestart {
-            /// Whether unsynced data can be lost.
-            power: Power,
-            /// Downtime of each node.
-            down: TimeRange,
-            /// Delay between restarting one node and stopping the next.
-            between: TimeRange,
-        }
-    }
-    resolved {
-        /// Splits the other nodes into halves by blocking the directions in `ways`.
-        Bridge { node: NodeId, ways: Vec<(Vec<Member>, Vec<Member>)> }
-        /// Gives each node a different majority by blocking the directions in `ways`.
-        MajoritiesRing { ways: Vec<(Vec<Member>, Vec<Member>)> }
-        /// Replaces the node's disk with an empty one, or with the snapshot from `taken_micros`.
-        ReplaceDisk { node: NodeId, taken_micros: Option<u64>, down_micros: u64 }
-        /// These nodes crash at once.
-        Crash { power: Power, victims: Vec<Victim> }
-        /// These nodes crash, one after the other.
-        RollingRestart { power: Power, turns: Vec<Turn> }
-    }
-}
+with_released_variants! { released, MessageKind, both {} open {} settled {} }
 
 impl Action {
     /// Whether a node comes back with an empty disk.
