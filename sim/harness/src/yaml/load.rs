@@ -10,7 +10,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use serde::de::{self, DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 
 use stormglass_text::yaml_fault;
 
@@ -24,7 +24,7 @@ pub type PlacedFlaw = (Option<usize>, FieldPath, Flaw);
 /// Reads the text as one YAML document.
 pub fn tree(text: &str) -> Result<Node, Box<PlacedFlaw>> {
     let refused = RefCell::new(None);
-    let seed = NodeSeed { path: FieldPath::root(), refused: &refused };
+    let seed = NodeSeed { path: FieldPath::root(), refused: &refused, stop_at: None };
     let error = match seed.deserialize(serde_yaml::Deserializer::from_str(text)) {
         Ok(Node::Null) => return Err(Box::new((None, FieldPath::root(), Flaw::Empty))),
         Ok(node) => return Ok(node),
@@ -53,11 +53,11 @@ pub fn tree(text: &str) -> Result<Node, Box<PlacedFlaw>> {
 }
 
 /// The 1-based line of the key or list item at `path`. For a missing field, the line of its nearest existing ancestor. `None` for
-/// the root.
+/// the root. [`tree`] must have accepted the text.
 pub fn line_of(text: &str, path: &FieldPath) -> Option<usize> {
     let mut target = path.clone();
     while !target.is_root() {
-        let finder = Finder { target: &target, here: FieldPath::root() };
+        let finder = NodeSeed { path: FieldPath::root(), refused: &RefCell::default(), stop_at: Some(&target) };
         if let Err(error) = finder.deserialize(serde_yaml::Deserializer::from_str(text)) {
             return error.location().map(|location| location.line());
         }
@@ -70,6 +70,8 @@ pub fn line_of(text: &str, path: &FieldPath) -> Option<usize> {
 struct NodeSeed<'a> {
     path: FieldPath,
     refused: &'a RefCell<Option<Note>>,
+    /// The key or list item at which it fails on purpose.
+    stop_at: Option<&'a FieldPath>,
 }
 
 impl NodeSeed<'_> {
@@ -83,6 +85,9 @@ impl<'de> DeserializeSeed<'de> for NodeSeed<'_> {
     type Value = Node;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Node, D::Error> {
+        if self.stop_at == Some(&self.path) {
+            return deserializer.deserialize_any(Stop);
+        }
         deserializer.deserialize_any(self)
     }
 }
@@ -134,7 +139,7 @@ impl<'de> Visitor<'de> for NodeSeed<'_> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut access: A) -> Result<Node, A::Error> {
         let mut items = Vec::new();
-        let seed = |index| NodeSeed { path: self.path.index(index), refused: self.refused };
+        let seed = |index| NodeSeed { path: self.path.index(index), ..self };
         while let Some(item) = access.next_element_seed(seed(items.len()))? {
             items.push(item);
         }
@@ -146,7 +151,7 @@ impl<'de> Visitor<'de> for NodeSeed<'_> {
         let mut seen = BTreeSet::new();
         while let Some(key) = access.next_key_seed(KeySeed { map: &self, seen: &seen })? {
             let path = self.path.key(&key);
-            entries.push((key.clone(), access.next_value_seed(NodeSeed { path, refused: self.refused })?));
+            entries.push((key.clone(), access.next_value_seed(NodeSeed { path, ..self })?));
             seen.insert(key);
         }
         Ok(Node::Map(entries))
@@ -179,6 +184,10 @@ impl<'de> Visitor<'de> for KeySeed<'_, '_> {
     }
 
     fn visit_str<E: de::Error>(self, key: &str) -> Result<String, E> {
+        // A field's position is that of its key.
+        if self.map.stop_at.is_some_and(|target| *target == self.map.path.key(key)) {
+            return Err(E::custom("here"));
+        }
         if self.seen.contains(key) {
             return Err(self.map.refuse(self.map.path.key(key), Flaw::DuplicateKey { key: key.to_string() }));
         }
@@ -214,113 +223,14 @@ impl<'de> Visitor<'de> for KeySeed<'_, '_> {
     }
 }
 
-/// Walks to `target` and fails on reaching it. Returns `Ok` if the path does not exist.
-struct Finder<'a> {
-    target: &'a FieldPath,
-    here: FieldPath,
-}
+/// Rejects any value, so that the error has the value's position.
+struct Stop;
 
-impl Finder<'_> {
-    fn arrived<E: de::Error>(&self) -> Result<(), E> {
-        if self.here == *self.target { Err(E::custom("here")) } else { Ok(()) }
-    }
-}
-
-impl<'de> DeserializeSeed<'de> for Finder<'_> {
-    type Value = ();
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
-        if self.here.contains(self.target) {
-            deserializer.deserialize_any(self)
-        } else {
-            deserializer.deserialize_ignored_any(IgnoredAny).map(|_| ())
-        }
-    }
-}
-
-impl<'de> Visitor<'de> for Finder<'_> {
-    type Value = ();
+impl Visitor<'_> for Stop {
+    type Value = Node;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a value")
-    }
-
-    fn visit_unit<E: de::Error>(self) -> Result<(), E> {
-        self.arrived()
-    }
-
-    fn visit_bool<E: de::Error>(self, _: bool) -> Result<(), E> {
-        self.arrived()
-    }
-
-    fn visit_u64<E: de::Error>(self, _: u64) -> Result<(), E> {
-        self.arrived()
-    }
-
-    fn visit_i64<E: de::Error>(self, _: i64) -> Result<(), E> {
-        self.arrived()
-    }
-
-    fn visit_u128<E: de::Error>(self, _: u128) -> Result<(), E> {
-        self.arrived()
-    }
-
-    fn visit_i128<E: de::Error>(self, _: i128) -> Result<(), E> {
-        self.arrived()
-    }
-
-    fn visit_f64<E: de::Error>(self, _: f64) -> Result<(), E> {
-        self.arrived()
-    }
-
-    fn visit_str<E: de::Error>(self, _: &str) -> Result<(), E> {
-        self.arrived()
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut access: A) -> Result<(), A::Error> {
-        self.arrived()?;
-        let seed = |index| Finder { target: self.target, here: self.here.index(index) };
-        let mut index = 0;
-        while access.next_element_seed(seed(index))?.is_some() {
-            index += 1;
-        }
-        Ok(())
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<(), A::Error> {
-        self.arrived()?;
-        while let Some(key) = access.next_key_seed(KeyFinder { map: &self })? {
-            access.next_value_seed(Finder { target: self.target, here: self.here.key(&key) })?;
-        }
-        Ok(())
-    }
-}
-
-/// Reads a key and fails if it is the target, because a field's position is that of its key.
-struct KeyFinder<'a, 'f> {
-    map: &'a Finder<'f>,
-}
-
-impl<'de> DeserializeSeed<'de> for KeyFinder<'_, '_> {
-    type Value = String;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<String, D::Error> {
-        deserializer.deserialize_str(self)
-    }
-}
-
-impl<'de> Visitor<'de> for KeyFinder<'_, '_> {
-    type Value = String;
-
-    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a string key")
-    }
-
-    fn visit_str<E: de::Error>(self, key: &str) -> Result<String, E> {
-        if self.map.here.key(key) == *self.map.target {
-            return Err(E::custom("here"));
-        }
-        Ok(key.to_string())
+        formatter.write_str("no value")
     }
 }
 

@@ -2,9 +2,6 @@
 //!
 //! Scalars stay text until validation, so deserialization does not stop at the first invalid value.
 
-use std::fmt;
-
-use serde::de::{self, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::path::FieldPath;
@@ -18,22 +15,11 @@ pub struct Text {
 
 impl<'de> Deserialize<'de> for Text {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct TextAndPath;
-        impl<'de> Visitor<'de> for TextAndPath {
-            type Value = Text;
+        #[derive(Deserialize)]
+        struct TextAndPath(String, String);
 
-            fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-                formatter.write_str("a single value")
-            }
-
-            fn visit_seq<A: SeqAccess<'de>>(self, mut access: A) -> Result<Text, A::Error> {
-                let missing = || de::Error::custom("a scalar is deserialized with its path");
-                let text: String = access.next_element()?.ok_or_else(missing)?;
-                let path: String = access.next_element()?.ok_or_else(missing)?;
-                Ok(Text { text: text.trim().to_string(), path: FieldPath::from_text(path) })
-            }
-        }
-        deserializer.deserialize_tuple_struct("Text", 2, TextAndPath)
+        let TextAndPath(text, path) = TextAndPath::deserialize(deserializer)?;
+        Ok(Self { text: text.trim().to_string(), path: FieldPath::from_text(path) })
     }
 }
 

@@ -18,8 +18,8 @@
 use std::cell::RefCell;
 
 use serde::Deserialize;
-use serde::de::value::{MapDeserializer, SeqDeserializer};
-use serde::de::{self, DeserializeSeed, EnumAccess, IntoDeserializer, MapAccess, SeqAccess, VariantAccess, Visitor};
+use serde::de::value::{MapAccessDeserializer, MapDeserializer, SeqDeserializer};
+use serde::de::{self, EnumAccess, IntoDeserializer, MapAccess, SeqAccess, Visitor};
 
 use super::flaw::{Flaw, nearest};
 use super::path::FieldPath;
@@ -110,13 +110,7 @@ pub fn entries<'n>(
 ) -> Vec<&'n (String, Node)> {
     let taken = RefCell::new(Vec::new());
     let reader = Reader { node, path: path.clone(), notes: &taken };
-    let found = match node {
-        Node::Map(entries) => reader.known_entries(entries, known),
-        _ => {
-            reader.note_no_map(known);
-            Vec::new()
-        }
-    };
+    let found = reader.known_entries(node, known);
     notes.append(&mut taken.into_inner());
     found
 }
@@ -148,16 +142,25 @@ impl<'a> Reader<'a> {
         self.note(self.path.clone(), Flaw::WrongShape { expected: expected.to_string(), found: self.node.described() });
     }
 
-    fn note_no_map(&self, fields: &[&'static str]) {
-        self.note_shape(&format!("a map with the keys {}", fields.join(", ")));
-    }
-
     fn at(&self, node: &'a Node, path: FieldPath) -> Reader<'a> {
         Reader { node, path, notes: self.notes }
     }
 
-    /// Returns the entries whose keys are in `fields`, and records errors for the others.
-    fn known_entries<'e>(&self, entries: &'e [(String, Node)], fields: &[&'static str]) -> Vec<&'e (String, Node)> {
+    fn map<'de>(&self, entries: impl Iterator<Item = &'a (String, Node)>) -> impl MapAccess<'de, Error = ShapeError> {
+        MapDeserializer::new(entries.map(|(key, node)| (key.as_str(), self.at(node, self.path.key(key)))))
+    }
+
+    /// Reads the node as the content of this variant.
+    fn variant<'de>(self, name: &'static str) -> impl EnumAccess<'de, Error = ShapeError> {
+        MapAccessDeserializer::new(MapDeserializer::new(std::iter::once((name, self))))
+    }
+
+    /// Returns the entries whose keys are in `fields`, and records errors for the others, or for a node that is no map.
+    fn known_entries<'e>(&self, node: &'e Node, fields: &[&'static str]) -> Vec<&'e (String, Node)> {
+        let Node::Map(entries) = node else {
+            self.note_shape(&format!("a map with the keys {}", fields.join(", ")));
+            return Vec::new();
+        };
         let (known, unknown): (Vec<_>, Vec<_>) = entries.iter().partition(|(key, _)| fields.contains(&key.as_str()));
         for (key, _) in unknown {
             let flaw = Flaw::UnknownKey {
@@ -208,11 +211,7 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
             Node::Null => visitor.visit_unit(),
             Node::Scalar(text) => visitor.visit_str(text),
             Node::List(_) => self.deserialize_seq(visitor),
-            Node::Map(entries) => visitor.visit_map(Entries {
-                rest: entries.iter().collect::<Vec<_>>().into_iter(),
-                value: None,
-                at: &self,
-            }),
+            Node::Map(entries) => visitor.visit_map(self.map(entries.iter())),
         }
     }
 
@@ -222,19 +221,15 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, ShapeError> {
-        let rest = match self.node {
-            Node::Map(entries) => self.known_entries(entries, fields),
-            _ => {
-                self.note_no_map(fields);
-                return visitor.visit_map(MapDeserializer::new(std::iter::empty::<(&str, &str)>()));
-            }
-        };
-        visitor.visit_map(Entries { rest: rest.into_iter(), value: None, at: &self })
+        visitor.visit_map(self.map(self.known_entries(self.node, fields).into_iter()))
     }
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
         match self.node {
-            Node::List(items) => visitor.visit_seq(Items { items, next: 0, at: &self }),
+            Node::List(items) => {
+                let items = items.iter().enumerate().map(|(index, node)| self.at(node, self.path.index(index)));
+                visitor.visit_seq(SeqDeserializer::new(items))
+            }
             _ => {
                 self.note_shape("a list");
                 visitor.visit_seq(SeqDeserializer::new(std::iter::empty::<&str>()))
@@ -285,10 +280,10 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
                 };
                 let unnoted = RefCell::new(Vec::new());
                 let reader = Reader { node: empty, path: self.path, notes: &unnoted };
-                return visitor.visit_enum(Chosen { variant: variants.first().unwrap_or(&"map"), reader });
+                return visitor.visit_enum(reader.variant(variants.first().unwrap_or(&"map")));
             }
         };
-        visitor.visit_enum(Chosen { variant, reader: self })
+        visitor.visit_enum(self.variant(variant))
     }
 
     serde::forward_to_deserialize_any! {
@@ -297,78 +292,10 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
     }
 }
 
-struct Entries<'r, 'a> {
-    rest: std::vec::IntoIter<&'a (String, Node)>,
-    value: Option<&'a (String, Node)>,
-    at: &'r Reader<'a>,
-}
+impl IntoDeserializer<'_, ShapeError> for Reader<'_> {
+    type Deserializer = Self;
 
-impl<'de> MapAccess<'de> for Entries<'_, '_> {
-    type Error = ShapeError;
-
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, ShapeError> {
-        let Some(entry) = self.rest.next() else { return Ok(None) };
-        self.value = Some(entry);
-        seed.deserialize(entry.0.as_str().into_deserializer()).map(Some)
-    }
-
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, ShapeError> {
-        let (key, node) = self.value.take().ok_or_else(|| ShapeError("a value was requested before its key".into()))?;
-        seed.deserialize(self.at.at(node, self.at.path.key(key)))
-    }
-}
-
-struct Items<'r, 'a> {
-    items: &'a [Node],
-    next: usize,
-    at: &'r Reader<'a>,
-}
-
-impl<'de> SeqAccess<'de> for Items<'_, '_> {
-    type Error = ShapeError;
-
-    fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, ShapeError> {
-        let Some(node) = self.items.get(self.next) else { return Ok(None) };
-        let path = self.at.path.index(self.next);
-        self.next += 1;
-        seed.deserialize(self.at.at(node, path)).map(Some)
-    }
-}
-
-struct Chosen<'a> {
-    variant: &'static str,
-    reader: Reader<'a>,
-}
-
-impl<'de, 'a> EnumAccess<'de> for Chosen<'a> {
-    type Error = ShapeError;
-    type Variant = Reader<'a>;
-
-    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Reader<'a>), ShapeError> {
-        Ok((seed.deserialize(self.variant.into_deserializer())?, self.reader))
-    }
-}
-
-impl<'de> VariantAccess<'de> for Reader<'_> {
-    type Error = ShapeError;
-
-    fn unit_variant(self) -> Result<(), ShapeError> {
-        Err(ShapeError("a shape always has content".into()))
-    }
-
-    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ShapeError> {
-        seed.deserialize(self)
-    }
-
-    fn tuple_variant<V: Visitor<'de>>(self, _len: usize, visitor: V) -> Result<V::Value, ShapeError> {
-        de::Deserializer::deserialize_seq(self, visitor)
-    }
-
-    fn struct_variant<V: Visitor<'de>>(
-        self,
-        fields: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, ShapeError> {
-        de::Deserializer::deserialize_struct(self, "", fields, visitor)
+    fn into_deserializer(self) -> Self {
+        self
     }
 }
