@@ -12,7 +12,7 @@
 //! A dropped wait leaves a stale entry, which is skipped and affects neither time nor trace. Most entries are deadlines that end
 //! this way, so entries that are not due soon stay in an unsorted list that is scanned only when the heap is empty.
 
-use std::cmp::Ordering;
+use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::future::Future;
 use std::pin::Pin;
@@ -28,7 +28,7 @@ pub(super) const END_OF_TIME_MICROS: u64 = u64::MAX / 2_000;
 const NEAR_MICROS: u64 = 200_000;
 
 /// What happens at an entry's time.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Action {
     /// Completes a wait.
     Wake { slot: u32 },
@@ -40,33 +40,12 @@ pub(super) enum Action {
     Watched { watch: u32 },
 }
 
-/// A scheduled event.
-#[derive(Debug)]
+/// A scheduled event, ordered by due time, and then by the sequence, which is unique.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Entry {
     due_micros: u64,
     sequence: u64,
     action: Action,
-}
-
-impl PartialEq for Entry {
-    fn eq(&self, other: &Self) -> bool {
-        self.cmp(other) == Ordering::Equal
-    }
-}
-
-impl Eq for Entry {}
-
-impl PartialOrd for Entry {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl Ord for Entry {
-    /// Reversed, because `BinaryHeap` is a max-heap.
-    fn cmp(&self, other: &Self) -> Ordering {
-        (other.due_micros, other.sequence).cmp(&(self.due_micros, self.sequence))
-    }
 }
 
 /// A waiter. Slots are reused after a wait completes or is dropped; the sequence number distinguishes the uses.
@@ -86,7 +65,7 @@ pub(super) struct Schedule {
     now_micros: u64,
     next_sequence: u64,
     /// Entries due before `near_until_micros`.
-    heap: BinaryHeap<Entry>,
+    heap: BinaryHeap<Reverse<Entry>>,
     near_until_micros: u64,
     /// All later entries, unsorted.
     far: Vec<Entry>,
@@ -108,7 +87,7 @@ impl Schedule {
         let due_micros = due_micros.clamp(self.now_micros, END_OF_TIME_MICROS);
         let entry = Entry { due_micros, sequence, action };
         if due_micros < self.near_until_micros {
-            self.heap.push(entry)
+            self.heap.push(Reverse(entry))
         } else {
             self.far.push(entry)
         }
@@ -118,7 +97,7 @@ impl Schedule {
     /// Advances time to the next event; `None` if there is none.
     pub(super) fn advance(&mut self) -> Option<u64> {
         loop {
-            while let Some(entry) = self.heap.peek() {
+            while let Some(Reverse(entry)) = self.heap.peek() {
                 if self.is_stale(entry) {
                     self.heap.pop();
                     continue;
@@ -137,15 +116,15 @@ impl Schedule {
         far.retain(|entry| !self.is_stale(entry));
         let next_micros = far.iter().map(|entry| entry.due_micros).min()?;
         self.near_until_micros = next_micros + NEAR_MICROS;
-        self.heap.extend(far.extract_if(.., |entry| entry.due_micros < self.near_until_micros));
+        self.heap.extend(far.extract_if(.., |entry| entry.due_micros < self.near_until_micros).map(Reverse));
         self.far = far;
         Some(())
     }
 
     /// Pops the next action due at the current time.
     pub(super) fn pop_due(&mut self) -> Option<Action> {
-        while self.heap.peek().is_some_and(|entry| entry.due_micros == self.now_micros) {
-            let entry = self.heap.pop().expect("the entry was just peeked");
+        while self.heap.peek().is_some_and(|Reverse(entry)| entry.due_micros == self.now_micros) {
+            let Reverse(entry) = self.heap.pop().expect("the entry was just peeked");
             if !self.is_stale(&entry) {
                 return Some(entry.action);
             }

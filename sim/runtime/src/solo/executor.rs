@@ -9,8 +9,7 @@
 //!
 //! Task 0 is the process's main future. A panic in any task is a panic of the run.
 
-use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -34,36 +33,10 @@ pub(super) struct Queue {
 struct Inner {
     ready: Vec<usize>,
     spawned: Vec<Work>,
-    timers: BinaryHeap<Reverse<Timer>>,
+    /// By due time, and then in the order of their creation.
+    timers: BTreeMap<(u64, u64), Waker>,
     timers_made: u64,
     now_nanos: u64,
-}
-
-/// A pending sleep, ordered by deadline and then by creation order.
-struct Timer {
-    due_nanos: u64,
-    number: u64,
-    waker: Waker,
-}
-
-impl PartialEq for Timer {
-    fn eq(&self, other: &Self) -> bool {
-        self.cmp(other).is_eq()
-    }
-}
-
-impl Eq for Timer {}
-
-impl PartialOrd for Timer {
-    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl Ord for Timer {
-    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        (self.due_nanos, self.number).cmp(&(other.due_nanos, other.number))
-    }
 }
 
 impl Queue {
@@ -86,7 +59,7 @@ impl Queue {
         let mut inner = self.lock();
         let number = inner.timers_made;
         inner.timers_made += 1;
-        inner.timers.push(Reverse(Timer { due_nanos, number, waker: waker.clone() }));
+        inner.timers.insert((due_nanos, number), waker.clone());
     }
 
     /// Advances the clock and fires due timers.
@@ -95,28 +68,29 @@ impl Queue {
             return;
         }
         self.lock().now_nanos += nanos;
-        while let Some(timer) = self.due() {
-            timer.waker.wake();
+        while let Some(waker) = self.due() {
+            waker.wake();
         }
     }
 
-    fn due(&self) -> Option<Timer> {
+    fn due(&self) -> Option<Waker> {
         let mut inner = self.lock();
         let now_nanos = inner.now_nanos;
-        let is_due = inner.timers.peek().is_some_and(|Reverse(timer)| timer.due_nanos <= now_nanos);
-        if is_due { inner.timers.pop().map(|Reverse(timer)| timer) } else { None }
+        let first = inner.timers.first_entry()?;
+        let (due_nanos, _) = *first.key();
+        (due_nanos <= now_nanos).then(|| first.remove())
     }
 
     /// Advances to the earliest timer and fires it.
     fn advance(&self) {
-        let timer = {
+        let waker = {
             let mut inner = self.lock();
-            let timer = inner.timers.pop();
-            let Reverse(timer) = timer.expect("deadlock: a task is blocked and no event is pending");
-            inner.now_nanos = inner.now_nanos.max(timer.due_nanos);
-            timer
+            let timer = inner.timers.pop_first();
+            let ((due_nanos, _), waker) = timer.expect("deadlock: a task is blocked and no event is pending");
+            inner.now_nanos = inner.now_nanos.max(due_nanos);
+            waker
         };
-        timer.waker.wake();
+        waker.wake();
     }
 }
 
