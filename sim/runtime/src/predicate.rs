@@ -17,6 +17,29 @@ use stormglass_world::Rng;
 
 const MILLION: u64 = 1_000_000;
 
+/// Gives an enum `ALL`, `name` and `Display` from one table, which does not compile if it lacks a variant.
+macro_rules! names {
+    ($Enum:ident { $($Variant:ident => $name:literal,)* }) => {
+        impl $Enum {
+            /// Every variant.
+            pub const ALL: [Self; [$($name),*].len()] = [$(Self::$Variant),*];
+
+            /// The name used in scenario files.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Self::$Variant => $name,)*
+                }
+            }
+        }
+
+        impl fmt::Display for $Enum {
+            fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+                formatter.write_str(self.name())
+            }
+        }
+    };
+}
+
 /// A kind of storage engine file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
@@ -30,20 +53,14 @@ pub enum FileKind {
     Current,
 }
 
+names!(FileKind {
+    Wal => "wal",
+    Table => "table",
+    Manifest => "manifest",
+    Current => "current",
+});
+
 impl FileKind {
-    /// Every kind.
-    pub const ALL: [Self; 4] = [Self::Wal, Self::Table, Self::Manifest, Self::Current];
-
-    /// The name used in scenario files.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Wal => "wal",
-            Self::Table => "table",
-            Self::Manifest => "manifest",
-            Self::Current => "current",
-        }
-    }
-
     /// The kind of the file with this name; `None` for the marker, the lock file and non-engine files.
     pub fn of_name(name: &str) -> Option<Self> {
         match name {
@@ -61,12 +78,6 @@ impl FileKind {
     }
 }
 
-impl fmt::Display for FileKind {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(self.name())
-    }
-}
-
 /// A call of the disk that a trigger can wait for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs)] // The names are those of the calls.
@@ -80,32 +91,19 @@ pub enum FileOperation {
     Remove,
 }
 
+names!(FileOperation {
+    Read => "read",
+    Append => "append",
+    Sync => "sync",
+    SyncDir => "sync_dir",
+    Create => "create",
+    Rename => "rename",
+    Remove => "remove",
+});
+
 impl FileOperation {
-    /// All operations.
-    pub const ALL: [Self; 7] =
-        [Self::Read, Self::Append, Self::Sync, Self::SyncDir, Self::Create, Self::Rename, Self::Remove];
-
-    /// The name used by the disk and in scenario files.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Read => "read",
-            Self::Append => "append",
-            Self::Sync => "sync",
-            Self::SyncDir => "sync_dir",
-            Self::Create => "create",
-            Self::Rename => "rename",
-            Self::Remove => "remove",
-        }
-    }
-
     pub(super) fn of_call(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|operation| operation.name() == name)
-    }
-}
-
-impl fmt::Display for FileOperation {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(self.name())
     }
 }
 
@@ -138,69 +136,31 @@ pub enum MessageKind {
     GroupOther,
 }
 
-impl MessageKind {
-    /// All message kinds.
-    pub const ALL: [Self; 23] = [
-        Self::ClientGet,
-        Self::ClientPut,
-        Self::ClientDelete,
-        Self::ClientScan,
-        Self::ClientStatus,
-        Self::ClientReply,
-        Self::ReplicaGet,
-        Self::ReplicaPut,
-        Self::WriteBack,
-        Self::ReplicaScan,
-        Self::ReplicaFill,
-        Self::ReplicaRepair,
-        Self::ReplicaHints,
-        Self::Presence,
-        Self::ReplicaReply,
-        Self::ClientMetadata,
-        Self::MetadataAsk,
-        Self::MetadataReply,
-        Self::GroupVote,
-        Self::GroupAppend,
-        Self::GroupAppended,
-        Self::GroupPiece,
-        Self::GroupOther,
-    ];
-
-    /// The name used in scenario files.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::ClientGet => "client_get",
-            Self::ClientPut => "client_put",
-            Self::ClientDelete => "client_delete",
-            Self::ClientScan => "client_scan",
-            Self::ClientStatus => "client_status",
-            Self::ClientReply => "client_reply",
-            Self::ReplicaGet => "replica_get",
-            Self::ReplicaPut => "replica_put",
-            Self::WriteBack => "write_back",
-            Self::ReplicaScan => "replica_scan",
-            Self::ReplicaFill => "replica_fill",
-            Self::ReplicaRepair => "replica_repair",
-            Self::ReplicaHints => "replica_hints",
-            Self::Presence => "presence",
-            Self::ReplicaReply => "replica_reply",
-            Self::ClientMetadata => "client_metadata",
-            Self::MetadataAsk => "metadata_ask",
-            Self::MetadataReply => "metadata_reply",
-            Self::GroupVote => "group_vote",
-            Self::GroupAppend => "group_append",
-            Self::GroupAppended => "group_appended",
-            Self::GroupPiece => "group_piece",
-            Self::GroupOther => "group_other",
-        }
-    }
-}
-
-impl fmt::Display for MessageKind {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(self.name())
-    }
-}
+names!(MessageKind {
+    ClientGet => "client_get",
+    ClientPut => "client_put",
+    ClientDelete => "client_delete",
+    ClientScan => "client_scan",
+    ClientStatus => "client_status",
+    ClientReply => "client_reply",
+    ReplicaGet => "replica_get",
+    ReplicaPut => "replica_put",
+    WriteBack => "write_back",
+    ReplicaScan => "replica_scan",
+    ReplicaFill => "replica_fill",
+    ReplicaRepair => "replica_repair",
+    ReplicaHints => "replica_hints",
+    Presence => "presence",
+    ReplicaReply => "replica_reply",
+    ClientMetadata => "client_metadata",
+    MetadataAsk => "metadata_ask",
+    MetadataReply => "metadata_reply",
+    GroupVote => "group_vote",
+    GroupAppend => "group_append",
+    GroupAppended => "group_appended",
+    GroupPiece => "group_piece",
+    GroupOther => "group_other",
+});
 
 /// The messages that a fault or a trigger selects. Unlike the released [`MessageKind`], it can grow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
