@@ -22,7 +22,7 @@ mod contents;
 mod control;
 mod durability;
 mod faults;
-mod file;
+pub(super) mod file;
 pub(super) mod file_system;
 mod ghosts;
 mod image;

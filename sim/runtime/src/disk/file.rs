@@ -57,27 +57,15 @@ impl SimulatedFile {
         Call { identity: &self.identity, operation, path: &self.path, other: None }
     }
 
-    fn check_writable(&self, operation: &'static str) -> Result<(), DiskError> {
-        if self.access == Access::Read {
-            return Err(DiskError::new(DiskErrorKind::ReadOnly, operation, &self.path));
-        }
-        if self.poisoned.load(Ordering::Relaxed) {
-            return Err(DiskError::new(DiskErrorKind::Poisoned, operation, &self.path));
-        }
-        Ok(())
-    }
-
     /// Performs a write and poisons the handle unless it succeeds.
     async fn write<T>(
         &self,
         operation: &'static str,
         begin: impl FnOnce(&Call<'_>, &mut State) -> Begun<T>,
     ) -> Result<T, DiskError> {
-        self.check_writable(operation)?;
-        let mut guard = PoisonUnlessDone { poisoned: &self.poisoned, done: false };
-        let result = self.call(operation).perform(begin).await;
-        guard.done = result.is_ok();
-        result
+        let refused = |kind| DiskError::new(kind, operation, &self.path);
+        let guard = WriteGuard::begin(self.access, &self.poisoned).map_err(refused)?;
+        guard.finish(self.call(operation).perform(begin).await)
     }
 
     fn begin_append(&self, call: &Call<'_>, state: &mut State, chunks: &[Bytes]) -> Begun<u64> {
@@ -122,15 +110,32 @@ fn hash_of(chunks: &[Bytes]) -> u64 {
     }
 }
 
-/// Poisons a handle whose write failed or was dropped while pending.
-struct PoisonUnlessDone<'a> {
+/// A write in progress. It poisons its handle unless it finishes successfully.
+pub(crate) struct WriteGuard<'a> {
     poisoned: &'a AtomicBool,
-    done: bool,
+    has_succeeded: bool,
 }
 
-impl Drop for PoisonUnlessDone<'_> {
+impl<'a> WriteGuard<'a> {
+    pub(crate) fn begin(access: Access, poisoned: &'a AtomicBool) -> Result<Self, DiskErrorKind> {
+        if access == Access::Read {
+            return Err(DiskErrorKind::ReadOnly);
+        }
+        if poisoned.load(Ordering::Relaxed) {
+            return Err(DiskErrorKind::Poisoned);
+        }
+        Ok(Self { poisoned, has_succeeded: false })
+    }
+
+    pub(crate) fn finish<T>(mut self, result: Result<T, DiskError>) -> Result<T, DiskError> {
+        self.has_succeeded = result.is_ok();
+        result
+    }
+}
+
+impl Drop for WriteGuard<'_> {
     fn drop(&mut self) {
-        if !self.done {
+        if !self.has_succeeded {
             self.poisoned.store(true, Ordering::Relaxed);
         }
     }

@@ -9,12 +9,13 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 
 use bytes::Bytes;
 use stormglass_world::{Access, Directory, Disk, DiskError, DiskErrorKind, File, Space};
 
 use super::{Files, lock, turns};
+use crate::disk::file::WriteGuard;
 use crate::disk::file_system::{FileSystem, Inode};
 
 /// The disk of a solo process.
@@ -161,30 +162,9 @@ impl SoloFile {
         operation: &'static str,
         write: impl Future<Output = Result<T, DiskError>>,
     ) -> Result<T, DiskError> {
-        if self.access == Access::Read {
-            return Err(DiskError::new(DiskErrorKind::ReadOnly, operation, &self.path));
-        }
-        if self.poisoned.load(Ordering::Relaxed) {
-            return Err(DiskError::new(DiskErrorKind::Poisoned, operation, &self.path));
-        }
-        let mut guard = PoisonUnlessDone { poisoned: &self.poisoned, done: false };
-        let result = write.await;
-        guard.done = result.is_ok();
-        result
-    }
-}
-
-/// Poisons a handle whose write failed or was dropped while pending.
-struct PoisonUnlessDone<'a> {
-    poisoned: &'a AtomicBool,
-    done: bool,
-}
-
-impl Drop for PoisonUnlessDone<'_> {
-    fn drop(&mut self) {
-        if !self.done {
-            self.poisoned.store(true, Ordering::Relaxed);
-        }
+        let refused = |kind| DiskError::new(kind, operation, &self.path);
+        let guard = WriteGuard::begin(self.access, &self.poisoned).map_err(refused)?;
+        guard.finish(write.await)
     }
 }
 
