@@ -57,6 +57,11 @@ fn trial(fails: bool, part: &str, plan: &Plan) -> Trial {
     }
 }
 
+fn failing_with(symptoms: &[&str], plan: &Plan) -> Trial {
+    let signature = serde_json::from_value(symptoms.into()).expect("a signature is a list of symptoms");
+    Trial { signature: Some(signature), ..trial(true, "", plan) }
+}
+
 /// The nodes that crash.
 fn crashed(plan: &Plan, seed: u64) -> BTreeSet<NodeId> {
     let victims = fault_schedule(plan, seed).into_iter().flat_map(|fault| match fault.injection {
@@ -165,16 +170,7 @@ fn of_several_symptoms_the_most_telling_one_is_kept() {
                 _ => "converged (diverged replicas)",
             })
             .collect();
-        let mut facts = crate::campaign::fixtures::facts(
-            parts.iter().map(|part| crate::campaign::fixtures::unmet(part, "0", "")).collect(),
-        );
-        facts.seed = plan.seed;
-        Trial {
-            judgement: Judgement::Fails,
-            signature: Signature::of(&facts),
-            operations: sent(plan),
-            evidence: Evidence::default(),
-        }
+        failing_with(&parts, plan)
     };
     let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &symptoms, &mut |_| ()).expect("the plan fails");
     assert_eq!(shrunk.plan.expect.len(), 1);
@@ -223,9 +219,7 @@ fn of_symptoms_that_no_single_expectation_shows_those_that_are_gone_stay_gone() 
         let mut parts = vec!["lost_writes"];
         parts.extend((plan.cluster.node_count > 3).then_some("converged"));
         parts.extend((plan.cluster.node_count > 3 && plan.expect.len() < 2).then_some("within the fault budget"));
-        let unmet = parts.iter().map(|part| crate::campaign::fixtures::unmet(part, "0", "")).collect();
-        let signature = Signature::of(&crate::campaign::fixtures::facts(unmet));
-        Trial { signature, ..trial(true, "", plan) }
+        failing_with(&parts, plan)
     };
     let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &told, &mut |_| ()).expect("the plan fails");
     assert_eq!((shrunk.signature_before.part_count(), shrunk.signature.to_string()), (2, "lost_writes".to_string()));
