@@ -10,12 +10,11 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use indicatif::ProgressBar;
 use serde::{Deserialize, Serialize};
+use stormglass_harness::campaign::{Stop, map_in_parallel};
 use stormglass_runner::swarm::NAME as SWARM;
 
 use crate::Failed;
@@ -101,25 +100,13 @@ impl Campaign<'_> {
 
     /// Returns how many pieces ran, and the commands that failed.
     fn run_all(&self, pieces: &[Piece], bar: &ProgressBar) -> Result<(u64, Vec<String>), Failed> {
-        let (began, next, ran) = (Instant::now(), AtomicUsize::new(0), AtomicU64::new(0));
-        let has_time = || self.time.is_none_or(|time| began.elapsed() < time);
-        let work = || {
-            let mut not_held = Vec::new();
-            while has_time() {
-                let Some(piece) = pieces.get(next.fetch_add(1, Ordering::Relaxed)) else { break };
-                if !self.holds(piece)? {
-                    not_held.push(format!("storm {}", piece.join(" ")));
-                }
-                ran.fetch_add(1, Ordering::Relaxed);
-                bar.inc(1);
-            }
-            Ok(not_held)
-        };
-        let ended: Result<Vec<Vec<String>>, Failed> = thread::scope(|scope| {
-            let workers: Vec<_> = (0..self.jobs).map(|_| scope.spawn(work)).collect();
-            workers.into_iter().map(|worker| worker.join().expect("a worker does not panic")).collect()
-        });
-        Ok((ran.into_inner(), ended?.concat()))
+        let stop = Stop::after(self.time);
+        let started = pieces.iter().take_while(|_| !stop.is_due());
+        let run = |piece| self.holds(piece).inspect(|_| bar.inc(1)).inspect_err(|_| stop.request());
+        let verdicts: Vec<bool> = map_in_parallel(started, self.jobs, run).into_iter().collect::<Result<_, _>>()?;
+        let failed = pieces.iter().zip(&verdicts).filter(|(_, holds)| !**holds);
+        let not_held = failed.map(|(piece, _)| format!("storm {}", piece.join(" "))).collect();
+        Ok((verdicts.len() as u64, not_held))
     }
 
     fn holds(&self, piece: &Piece) -> Result<bool, Failed> {

@@ -20,11 +20,11 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use stormglass_harness::campaign::map_in_parallel;
 use stormglass_runner::swarm::NAME as SWARM;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -220,16 +220,12 @@ impl Finders {
     /// Searches until a finder succeeds or the time limit is reached.
     pub(super) fn search(&self, first_seed: u64, limit: Duration) -> Result<Search, Failed> {
         let is_over = AtomicBool::new(false);
-        let done: Vec<Result<Done, Failed>> = thread::scope(|scope| {
-            let look = |finder: Finder| {
-                let done = self.look(finder, first_seed, limit, &is_over);
-                if done.as_ref().map_or(true, |done| done.found.is_some()) {
-                    is_over.store(true, Ordering::Relaxed);
-                }
-                done
-            };
-            let looking: Vec<_> = self.there.iter().map(|finder| scope.spawn(move || look(*finder))).collect();
-            looking.into_iter().map(|finder| finder.join().expect("a finder does not panic")).collect()
+        let done = map_in_parallel(self.there.iter().copied(), self.there.len(), |finder| {
+            let done = self.look(finder, first_seed, limit, &is_over);
+            if done.as_ref().map_or(true, |done| done.found.is_some()) {
+                is_over.store(true, Ordering::Relaxed);
+            }
+            done
         });
         let mut done = done.into_iter().collect::<Result<Vec<Done>, Failed>>()?;
         let seeds = done.iter().map(|done| done.seeds).sum();

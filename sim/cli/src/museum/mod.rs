@@ -38,13 +38,13 @@ mod trial;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use clap::builder::ArgPredicate::IsPresent;
 use clap::{ArgGroup, Args};
 use indicatif::ProgressBar;
 use serde_json::json;
+use stormglass_harness::campaign::{Stop, map_in_parallel};
 use xxhash_rust::xxh3::xxh3_64;
 
 use self::draw::Draw;
@@ -159,16 +159,10 @@ impl Museum {
         items: &[T],
         work: impl Fn(&T) -> Result<R, Failed> + Sync,
     ) -> Result<Vec<R>, Failed> {
-        let next = AtomicUsize::new(0);
-        let worker = || -> Vec<_> {
-            let taken = std::iter::from_fn(|| items.get(next.fetch_add(1, Ordering::Relaxed)));
-            taken.map(|item| work(item).inspect_err(|_| next.store(items.len(), Ordering::Relaxed))).collect()
-        };
-        std::thread::scope(|scope| {
-            let workers: Vec<_> =
-                (0..campaign::jobs(self.jobs).min(items.len())).map(|_| scope.spawn(worker)).collect();
-            workers.into_iter().flat_map(|worker| worker.join().expect("mutants run in other processes")).collect()
-        })
+        let stop = Stop::default();
+        let started = items.iter().take_while(|_| !stop.is_due());
+        let run = |item| work(item).inspect_err(|_| stop.request());
+        map_in_parallel(started, campaign::jobs(self.jobs), run).into_iter().collect()
     }
 }
 

@@ -25,6 +25,8 @@ mod work;
 pub use driver::{Driver, Stop, build_id};
 pub use folder::{Folder, FolderError, Identity};
 pub use outcome::{CaseResult, Judgement, Outcome, Record, unmet};
+#[doc(hidden)]
+pub use pool::map_in_parallel;
 pub use shrink::{Bounds, shrink};
 #[doc(hidden)]
 pub use shrink::{Search, Trials};

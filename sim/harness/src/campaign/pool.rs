@@ -69,6 +69,21 @@ pub(super) fn for_each_in_order<Item: Copy + Send, Result: Send>(
     });
 }
 
+/// Runs `make` on every item, `jobs` at a time, and returns the results in input order.
+pub fn map_in_parallel<Item: Copy + Send, Result: Send>(
+    items: impl Iterator<Item = Item> + Send,
+    jobs: usize,
+    make: impl Fn(Item) -> Result + Sync,
+) -> Vec<Result> {
+    let (_, items_max) = items.size_hint();
+    let mut results = Vec::new();
+    for_each_in_order(items, jobs.min(items_max.unwrap_or(jobs)), &|| true, &make, |_, result| {
+        results.push(result);
+        ControlFlow::Continue(())
+    });
+    results
+}
+
 fn work<Item: Copy, Result>(
     queue: &Mutex<Queue<impl Iterator<Item = Item>, Item, Result>>,
     changed: &Condvar,

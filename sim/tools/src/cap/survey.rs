@@ -7,11 +7,9 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
-use std::thread;
 
 use reports::cap::CapRun;
+use stormglass_harness::campaign::map_in_parallel;
 
 use super::cell::{Case, Settings};
 
@@ -28,30 +26,18 @@ pub fn survey_cases(
     done: &Done,
     hear: &(dyn Fn(usize, u64, &CapRun) + Sync),
 ) -> Vec<Vec<CapRun>> {
-    let work: Vec<(usize, u64)> = (0..runs).flat_map(|run| (0..cells.len()).map(move |cell| (cell, run))).collect();
-    let next = AtomicUsize::new(0);
-    let made: Mutex<BTreeMap<(usize, u64), CapRun>> = Mutex::default();
-    thread::scope(|scope| {
-        for _ in 0..jobs.max(1) {
-            scope.spawn(|| {
-                while let Some(&(place, run)) = work.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let cell = &cells[place];
-
-                    let measured = match done.get(&(cell.to_string(), run)) {
-                        Some(before) => before.clone(),
-                        None => {
-                            let measured = cell.measure(settings, run);
-                            hear(place, run, &measured);
-                            measured
-                        }
-                    };
-                    made.lock().unwrap_or_else(PoisonError::into_inner).insert((place, run), measured);
-                }
-            });
+    let work = (0..runs).flat_map(|run| (0..cells.len()).map(move |cell| (cell, run)));
+    let made = map_in_parallel(work, jobs, |(place, run)| {
+        let cell = &cells[place];
+        if let Some(before) = done.get(&(cell.to_string(), run)) {
+            return (place, before.clone());
         }
+        let measured = cell.measure(settings, run);
+        hear(place, run, &measured);
+        (place, measured)
     });
     let mut by_cell = vec![Vec::new(); cells.len()];
-    for ((place, _), measured) in made.into_inner().unwrap_or_else(PoisonError::into_inner) {
+    for (place, measured) in made {
         by_cell[place].push(measured);
     }
     by_cell

@@ -10,12 +10,12 @@ mod causes;
 mod events;
 mod moments;
 
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use reports::RunFacts;
 use reports::explanation::Explanation;
 use reports::facts::{ExpectationFact, Held, Verdict};
+use stormglass_harness::campaign::map_in_parallel;
 
 use crate::run::{Studied, Study};
 use crate::scenario::Scenario;
@@ -36,21 +36,7 @@ impl Effort {
 
     /// Calls `run` with each number below `count`, on all jobs. Returns the results that are not `None`, in order.
     fn run_all<T: Send>(&self, count: u64, run: impl Fn(u64) -> Option<T> + Sync) -> Vec<T> {
-        let next = AtomicU64::new(0);
-        let work = || {
-            let numbers =
-                std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|number| *number < count);
-            numbers.filter_map(|number| Some((number, run(number)?))).collect::<Vec<_>>()
-        };
-        let mut results: Vec<(u64, T)> = std::thread::scope(|scope| {
-            let workers: Vec<_> = (0..count).take(self.jobs.max(1)).map(|_| scope.spawn(work)).collect();
-            workers
-                .into_iter()
-                .flat_map(|worker| worker.join().expect("a run catches the panics of its nodes"))
-                .collect()
-        });
-        results.sort_by_key(|(number, _)| *number);
-        results.into_iter().map(|(_, result)| result).collect()
+        map_in_parallel(0..count, self.jobs, run).into_iter().flatten().collect()
     }
 }
 
