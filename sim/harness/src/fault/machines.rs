@@ -14,7 +14,7 @@ use super::declaration::{
 use super::given::Given;
 use super::parts::{Again, Power, Victim, Victims};
 use super::write::{node, power};
-use crate::yaml::{Flaw, Text, TimeRange, field, map, time_signed_text, time_text, units, word};
+use crate::yaml::{Text, TimeRange, field, map, time_signed_text, time_text, units, word};
 
 const STROBE_MICROS_LEAST: u64 = 1_000;
 const AGAIN_TIMES_MAX: u64 = 100;
@@ -223,10 +223,8 @@ struct AgainText {
 }
 
 fn again(given: &mut Given<'_>, raw: &AgainText) -> Again {
-    if raw.after.is_none() {
-        let purpose = "the delay between the restart and the next crash, e.g. 100us..5ms";
-        given.checker.refuse(given.path.key("again"), Flaw::Missing { key: "after", purpose });
-    }
+    let purpose = "the delay between the restart and the next crash, e.g. 100us..5ms";
+    given.checker.refuse_if_missing(&raw.after, &given.path.key("again"), "after", purpose);
     Again {
         after: given.checker.value(&raw.after, TimeRange::fixed(0), units::time_range),
         times: given.checker.value(&raw.times, 1, |text| units::whole_number(text, 1, AGAIN_TIMES_MAX)) as u32,

@@ -78,6 +78,19 @@ impl Checker {
         }
     }
 
+    /// Refuses the map at `around` if it lacks `key`, whose value is `field`.
+    pub fn refuse_if_missing<T>(
+        &mut self,
+        field: &Option<T>,
+        around: &FieldPath,
+        key: &'static str,
+        purpose: &'static str,
+    ) {
+        if field.is_none() {
+            self.refuse(around.clone(), Flaw::Missing { key, purpose });
+        }
+    }
+
     /// A time that must not be 0.
     pub fn positive_time(&mut self, text: &Option<Text>, default_micros: u64) -> u64 {
         self.value(text, default_micros, positive_time)
@@ -92,9 +105,7 @@ impl Checker {
             TextOrMap::Map(latency) => (&latency.median, &latency.p99),
         };
         for (field, key) in [(median, "median"), (p99, "p99")] {
-            if field.is_none() {
-                self.refuse(path.clone(), Flaw::Missing { key, purpose: "write { median: 1ms, p99: 10ms }, or 1ms" });
-            }
+            self.refuse_if_missing(field, path, key, "write { median: 1ms, p99: 10ms }, or 1ms");
         }
         let (median_micros, p99_micros) = (self.optional(median, units::time)?, self.optional(p99, units::time)?);
         if p99_micros < median_micros {
@@ -112,13 +123,8 @@ impl Checker {
 
     /// Parses a required node name.
     pub fn node_required(&mut self, text: &Option<Text>, path: &FieldPath) -> Option<NodeId> {
-        match text {
-            Some(text) => self.node(text),
-            None => {
-                self.refuse(path.clone(), Flaw::Missing { key: "node", purpose: "the target node, e.g. n1" });
-                None
-            }
-        }
+        self.refuse_if_missing(text, path, "node", "the target node, e.g. n1");
+        self.node(text.as_ref()?)
     }
 
     /// The members of groups that may not overlap.
@@ -158,9 +164,7 @@ impl Checker {
     ) -> (Vec<Member>, Vec<Member>) {
         for (field, key, purpose) in [(from, "from", "the senders, e.g. [n1]"), (to, "to", "the receivers, e.g. [n2]")]
         {
-            if field.is_none() {
-                self.refuse(path.clone(), Flaw::Missing { key, purpose });
-            }
+            self.refuse_if_missing(field, path, key, purpose);
         }
         let (Some(from), Some(to)) = (from, to) else { return (Vec::new(), Vec::new()) };
         let mut groups = self.groups(&[(from, path.key("from")), (to, path.key("to"))]).into_iter();

@@ -73,10 +73,8 @@ impl Validator {
         }
         let keyspace = |(position, raw): (usize, &raw::Keyspace)| {
             let (path, nodes) = (path.index(position), u64::from(cluster.node_count));
-            if raw.kind.is_none() {
-                let purpose = "lww, siblings, linearizable, document or wide";
-                self.refuse(path.clone(), Flaw::Missing { key: "kind", purpose });
-            }
+            let purpose = "lww, siblings, linearizable, document or wide";
+            self.refuse_if_missing(&raw.kind, &path, "kind", purpose);
             let number = |text: &str| units::whole_number(text, 1, u64::from(u16::MAX));
             let replication = self.value(&raw.replication, u64::from(cluster.replication), number);
             if replication > nodes {

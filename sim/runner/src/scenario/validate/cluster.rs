@@ -161,10 +161,8 @@ impl Validator {
         for (position, of_node) in raw.nodes.as_deref().unwrap_or_default().iter().enumerate() {
             let path = path.key("nodes").index(position);
             let node = self.node_required(&of_node.node, &path);
-            if of_node.latency.is_none() {
-                let purpose = "the node's sync latency, e.g. { median: 50ms, p99: 200ms }";
-                self.refuse(path.clone(), Flaw::Missing { key: "latency", purpose });
-            }
+            let purpose = "the node's sync latency, e.g. { median: 50ms, p99: 200ms }";
+            self.refuse_if_missing(&of_node.latency, &path, "latency", purpose);
             let latency = self.latency(&of_node.latency, &path.key("latency"));
             let (Some(node), Some(latency)) = (node, latency) else { continue };
             if nodes.iter().any(|(known, _)| *known == node) {

@@ -12,7 +12,7 @@ use super::super::workload::WorkloadSettings;
 use super::Validator;
 use super::truth;
 use crate::history::OperationKind;
-use crate::yaml::{self, Contradiction, FieldPath, Flaw, MapOrList, Node, Text, TextMapOrList, units};
+use crate::yaml::{self, Contradiction, FieldPath, MapOrList, Node, Text, TextMapOrList, units};
 
 const IS_PURPOSE: &str = "the required bound, e.g. \">= 60%\" or \"<= 30ms\" (in quotes)";
 
@@ -125,14 +125,10 @@ impl Validator {
         workload: &WorkloadSettings,
         expect: &mut Vec<Check>,
     ) {
-        if raw.kind.is_none() {
-            let purpose = "read, write or delete; their latencies are measured separately";
-            self.refuse(path.clone(), Flaw::Missing { key: "kind", purpose });
-        }
-        if raw.percentile.is_none() {
-            let purpose = "the latency percentile, e.g. p99 or max";
-            self.refuse(path.clone(), Flaw::Missing { key: "percentile", purpose });
-        }
+        let purpose = "read, write or delete; their latencies are measured separately";
+        self.refuse_if_missing(&raw.kind, path, "kind", purpose);
+        let purpose = "the latency percentile, e.g. p99 or max";
+        self.refuse_if_missing(&raw.percentile, path, "percentile", purpose);
         let of = self.selection(&raw.kind, &raw.during, &raw.through, path, workload);
         let percentile = self.optional(&raw.percentile, units::percentile);
         let includes_failed = self.optional(&raw.include_failed, truth).unwrap_or(false);
@@ -175,9 +171,7 @@ impl Validator {
     }
 
     fn comparison_required(&mut self, text: &Option<Text>, unit: Unit, path: &FieldPath) -> Option<Comparison> {
-        if text.is_none() {
-            self.refuse(path.clone(), Flaw::Missing { key: "is", purpose: IS_PURPOSE });
-        }
+        self.refuse_if_missing(text, path, "is", IS_PURPOSE);
         self.comparison(text, unit)
     }
 

@@ -91,9 +91,7 @@ impl Validator {
             (&raw.kind, "kind", "read, write or delete"),
             (&raw.key, "key", "the target key, e.g. k0"),
         ] {
-            if field.is_none() {
-                self.refuse(path.clone(), Flaw::Missing { key, purpose });
-            }
+            self.refuse_if_missing(field, path, key, purpose);
         }
         let at_micros = self.optional(&raw.at, units::time);
         if let (Some(micros), Some(text)) = (at_micros, &raw.at) {

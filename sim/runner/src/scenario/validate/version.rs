@@ -42,9 +42,7 @@ impl Validator {
     }
 
     fn upgrade(&mut self, raw: &raw::Upgrade, previous: Upgrade, path: FieldPath) -> Upgrade {
-        if raw.at.is_none() {
-            self.refuse(path.clone(), Flaw::Missing { key: "at", purpose: "the time of the upgrade" });
-        }
+        self.refuse_if_missing(&raw.at, &path, "at", "the time of the upgrade");
         let at_micros = self.value(&raw.at, previous.at_micros, units::time);
         let to = self.value(&raw.to, CLUSTER_VERSION, version_number);
         if at_micros >= self.duration_micros {

@@ -92,10 +92,8 @@ impl Validator {
             }
             Some(TextOrMap::Map(distribution)) => &distribution.zipf,
         };
-        if zipf.is_none() {
-            let purpose = "the Zipf exponent, e.g. { zipf: 0.99 }";
-            self.refuse(path.clone(), Flaw::Missing { key: "zipf", purpose });
-        }
+        let purpose = "the Zipf exponent, e.g. { zipf: 0.99 }";
+        self.refuse_if_missing(zipf, path, "zipf", purpose);
         match self.optional(zipf, |text| units::exponent_thousandths(text, ZIPF_THOUSANDTHS_MAX)) {
             Some(exponent) => KeyDistribution::Zipf { exponent_thousandths: exponent as u32 },
             None => KeyDistribution::Uniform,
