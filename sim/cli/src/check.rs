@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -13,7 +12,6 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, ValueEnum};
 use cluster::config::parse_duration;
-use indicatif::ProgressBar;
 use reports::history::{BarFacts, HistoryFacts, Remarks, UndecidedFacts, ViolationFacts, history_page_with};
 use serde::Serialize;
 use stormglass_check::journal::{
@@ -21,7 +19,7 @@ use stormglass_check::journal::{
 };
 use stormglass_runner::check::order::{self, Bounds, Judgement, OtherReading, Violation};
 
-use crate::{Failed, print, results};
+use crate::{Failed, failed_at, print, progress, results};
 
 /// The most calls printed from a minimal sub-history.
 const PRINTED_MAX: usize = 24;
@@ -157,7 +155,7 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     let jobs = arguments.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1);
     arguments.out.as_deref().map_or(Ok(()), results::folder)?;
     arguments.html.as_deref().map_or(Ok(()), results::file)?;
-    let bar = spinner(json);
+    let bar = progress::spinner(json, "{spinner} {msg}");
     bar.set_message("reading");
     let started = Instant::now();
     let Reading { mut journal, bytes } = read(arguments, jobs)?;
@@ -236,15 +234,6 @@ fn remarks(journal: &Journal, facts: &HistoryFacts, is_vacuous: bool, readings: 
     remarks.clients =
         journal.client_names().map(|(number, name)| (number, name.to_string())).collect::<BTreeMap<_, _>>();
     remarks
-}
-
-fn spinner(json: bool) -> ProgressBar {
-    if json || !std::io::stderr().is_terminal() {
-        return ProgressBar::hidden();
-    }
-    let bar = ProgressBar::new_spinner();
-    bar.enable_steady_tick(Duration::from_millis(100));
-    bar
 }
 
 fn read(arguments: &Check, jobs: usize) -> Result<Reading, Failed> {
@@ -328,16 +317,15 @@ fn violation_facts(journal: &Journal, violation: &Violation) -> ViolationFacts {
 }
 
 fn write(arguments: &Check, facts: &HistoryFacts, remarks: &Remarks) -> Result<(), Failed> {
-    let failed = |path: &Path, error: std::io::Error| Failed::environment(format!("{}: {error}", path.display()));
     if let Some(directory) = &arguments.out {
-        fs::create_dir_all(directory).map_err(|error| failed(directory, error))?;
+        fs::create_dir_all(directory).map_err(failed_at(directory))?;
         let (page, data) = (directory.join("verdict.html"), directory.join("verdict.json"));
-        fs::write(&page, history_page_with(facts, remarks)).map_err(|error| failed(&page, error))?;
+        fs::write(&page, history_page_with(facts, remarks)).map_err(failed_at(&page))?;
         let json = serde_json::to_string_pretty(&JsonOutput { facts, remarks }).expect("facts serialize to JSON");
-        fs::write(&data, json + "\n").map_err(|error| failed(&data, error))?;
+        fs::write(&data, json + "\n").map_err(failed_at(&data))?;
     }
     if let Some(page) = &arguments.html {
-        fs::write(page, history_page_with(facts, remarks)).map_err(|error| failed(page, error))?;
+        fs::write(page, history_page_with(facts, remarks)).map_err(failed_at(page))?;
     }
     Ok(())
 }

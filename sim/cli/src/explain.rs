@@ -1,7 +1,6 @@
 //! `storm explain`: names the first violation of a failing run and its causes, draws what led to it, and finds when it became inevitable.
 //! `storm fuzz` writes the same page beside each shrunk failure.
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
@@ -13,7 +12,7 @@ use stormglass_tools::explain::{self, Effort};
 
 use crate::campaign::jobs;
 use crate::watchdog::{self, Watch};
-use crate::{Failed, named, print, results, shrink};
+use crate::{Failed, failed_at, named, print, results, shrink};
 
 const BRANCHES: u64 = 16;
 
@@ -77,7 +76,7 @@ pub(crate) fn causes(scenario: &Scenario, seed: u64) -> Option<String> {
 }
 
 fn with_progress(scenario: &Scenario, seed: u64, effort: &Effort, show: bool) -> Result<Explanation, Failed> {
-    let bar = shrink::bar(show && std::io::stderr().is_terminal());
+    let bar = shrink::bar(show);
     let explained = explain::explain(scenario, seed, effort, &|message| bar.set_message(message));
     bar.finish_and_clear();
     explained.map_err(|verdict| {
@@ -87,5 +86,5 @@ fn with_progress(scenario: &Scenario, seed: u64, effort: &Effort, show: bool) ->
 
 fn write_page(explanation: &Explanation, file: &Path) -> Result<(), Failed> {
     let page = explanation.page().map_err(Failed::environment)?;
-    std::fs::write(file, page).map_err(|error| Failed::environment(format!("{}: {error}", file.display())))
+    std::fs::write(file, page).map_err(failed_at(file))
 }

@@ -1,13 +1,12 @@
 //! `storm fuzz`: runs scenarios over many seeds on all cores, groups the failures by cause and shrinks them.
 //! With an output directory, an interrupted campaign resumes when the same command is repeated.
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use serde_json::json;
 use stormglass_runner::scenario::{self, Scenario};
 use stormglass_runner::swarm::{self, Corpus};
@@ -20,7 +19,7 @@ use crate::arguments::parse_seeds;
 use crate::campaign::{self, Storage, failed};
 use crate::selection::Selection;
 use crate::workers::Workers;
-use crate::{Failed, explain, named, print, shrink};
+use crate::{Failed, explain, named, print, progress, shrink};
 
 /// The default seeds of a campaign without a time limit.
 const SEEDS_DEFAULT: (u64, u64) = (1, 20);
@@ -80,7 +79,7 @@ pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
     let runner = |scenario: &_, seed| workers.run(scenario, seed);
     let campaign = ScenarioCampaign::new(scenarios, &runner);
     let out = arguments.storage.out.as_deref();
-    let show = !json && std::io::stderr().is_terminal();
+    let show = !json;
     let runs = driver.work(&campaign).count();
     let mut progress = Progress::new(show, runs, arguments.time, started);
     let watch = &mut |summary: &_| progress.show(summary, runs - campaign.skipped());
@@ -200,9 +199,7 @@ impl Progress {
             ),
             None => ("{bar:30} {human_pos} of {human_len} runs, {msg}", String::new()),
         };
-        let style = ProgressStyle::with_template(template).expect("the template is well-formed");
-        let bar = if show { ProgressBar::new(runs) } else { ProgressBar::hidden() };
-        Self { bar: bar.with_style(style).with_prefix(length), started, before: None }
+        Self { bar: progress::bar(!show, Some(runs), template).with_prefix(length), started, before: None }
     }
 
     fn show(&mut self, summary: &Summary, runs: u64) {

@@ -42,6 +42,7 @@ mod transactions_check;
 mod watchdog;
 mod workers;
 
+use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser;
@@ -118,6 +119,11 @@ impl Failed {
         }
         ExitCode::from(self.code)
     }
+}
+
+/// Turns an I/O error into a failure of the environment that names `path`.
+fn failed_at(path: &Path) -> impl Fn(std::io::Error) -> Failed {
+    move |error| Failed::environment(format!("{}: {error}", path.display()))
 }
 
 /// The exit code of a verdict.

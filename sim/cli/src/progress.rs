@@ -2,6 +2,7 @@
 //! They are drawn only on a terminal, never into a pipe or a file, or with `--json`.
 
 use std::io::IsTerminal;
+use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 
@@ -12,4 +13,13 @@ pub(crate) fn bar(is_json: bool, length: Option<u64>, template: &str) -> Progres
     }
     let style = ProgressStyle::with_template(template).expect("the template is well-formed");
     length.map_or_else(ProgressBar::no_length, ProgressBar::new).with_style(style)
+}
+
+/// A bar of unknown length that keeps moving between updates.
+pub(crate) fn spinner(is_json: bool, template: &str) -> ProgressBar {
+    let bar = bar(is_json, None, template);
+    if !bar.is_hidden() {
+        bar.enable_steady_tick(Duration::from_millis(100));
+    }
+    bar
 }

@@ -18,7 +18,7 @@ use stormglass_runner::scenario::Window;
 use stormglass_tools::campaign::ProbeCounts;
 
 use self::shards::Merged;
-use crate::{Failed, named, print, results};
+use crate::{Failed, failed_at, named, print, results};
 
 #[derive(Debug, Args)]
 pub(crate) struct Report {
@@ -134,7 +134,7 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
     let page = reports::write_campaign_with(out, facts, &extras).map_err(Failed::environment)?;
     if let Some((file, counts)) = arguments.update_probes.as_ref().zip(counts.as_ref()) {
         let written = std::fs::write(file, stormglass_runner::world::probes_text(&counts.shares()));
-        written.map_err(|error| Failed::environment(format!("{}: {error}", file.display())))?;
+        written.map_err(failed_at(file))?;
     }
     let unhit: Vec<_> = counts.iter().flat_map(ProbeCounts::never_hit).collect();
     let failed = facts.runs.iter().filter(|run| !run.holds()).count();

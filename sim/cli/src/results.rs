@@ -4,7 +4,7 @@
 use std::fs::{OpenOptions, create_dir_all};
 use std::path::Path;
 
-use crate::Failed;
+use crate::{Failed, failed_at};
 
 /// Creates an output directory and checks that it is writable.
 pub(crate) fn folder(folder: &Path) -> Result<(), Failed> {
@@ -12,7 +12,7 @@ pub(crate) fn folder(folder: &Path) -> Result<(), Failed> {
         return Err(Failed::usage(format!("{} is a file: expected a directory for the results", folder.display())));
     }
     let writable = create_dir_all(folder).and_then(|()| tempfile::tempfile_in(folder));
-    writable.map(drop).map_err(|error| Failed::environment(format!("{}: {error}", folder.display())))
+    writable.map(drop).map_err(failed_at(folder))
 }
 
 /// Checks that a file is writable without changing it.
@@ -29,5 +29,5 @@ pub(crate) fn file(file: &Path) -> Result<(), Failed> {
         true => OpenOptions::new().append(true).open(file),
         false => tempfile::tempfile_in(parent),
     };
-    writable.map(drop).map_err(|error| Failed::environment(format!("{}: {error}", file.display())))
+    writable.map(drop).map_err(failed_at(file))
 }

@@ -23,7 +23,7 @@ use stormglass_tools::real::{self, RealScenario};
 
 use crate::arguments;
 use crate::watchdog::Watch;
-use crate::{Failed, exit_code, named, print, results};
+use crate::{Failed, exit_code, failed_at, named, print, results};
 
 /// The progress bar appears only after this delay.
 const PATIENCE: Duration = Duration::from_millis(1_000);
@@ -175,5 +175,5 @@ fn write(directory: &Path, run: &Run, detail: &RunDetail, codes: &ErrorCodes) ->
         write_json_lines_with_codes(&run.history, codes, &mut file)?;
         file.flush()
     });
-    written.map_err(|error| Failed::environment(format!("{}: {error}", path.display())))
+    written.map_err(failed_at(&path))
 }

@@ -1,13 +1,12 @@
 //! `storm shrink`: minimizes a failing scenario while preserving its failure, writes it to a file, and confirms the failure in another
 //! process.
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use serde_json::json;
 use stormglass_runner::scenario::{Scenario, time_text};
 use stormglass_tools::campaign::shrink::{Bounds, Minimized, Size, Standing, Unshrinkable, minimize};
@@ -15,7 +14,7 @@ use stormglass_tools::campaign::{Judgement, Signature};
 
 use crate::campaign::jobs;
 use crate::workers::Workers;
-use crate::{Failed, named, print, results};
+use crate::{Failed, failed_at, named, print, progress, results};
 
 /// The default run limit. The time limit normally ends a search first.
 pub(crate) const RUNS_MAX: u64 = 100_000;
@@ -57,7 +56,7 @@ pub(crate) fn shrink(arguments: &Shrink, json: bool) -> Result<ExitCode, Failed>
     let started = Instant::now();
     let deadline = started.checked_add(arguments.time);
     let bounds = Bounds { runs: arguments.runs, deadline, jobs: jobs(arguments.jobs) };
-    let bar = bar(!json && std::io::stderr().is_terminal());
+    let bar = bar(!json);
     let workers = Workers::new()?;
     let shrunk = minimize(&plan, seed, &bounds, &|candidate| workers.trial(candidate), &mut |standing| {
         bar.set_message(message(standing))
@@ -65,8 +64,7 @@ pub(crate) fn shrink(arguments: &Shrink, json: bool) -> Result<ExitCode, Failed>
     bar.finish_and_clear();
     let shrunk = shrunk.map_err(|error| failed(&arguments.failure, &error))?;
     let told = comments(&arguments.failure, seed, &shrunk);
-    std::fs::write(&out, shrunk.scenario.to_yaml(&told))
-        .map_err(|error| Failed::environment(format!("{}: {error}", out.display())))?;
+    std::fs::write(&out, shrunk.scenario.to_yaml(&told)).map_err(failed_at(&out))?;
     let fails = fails_in_another_process(&out, &shrunk.signature)?;
     show(&shrunk, &out, started.elapsed(), fails, json);
     Ok(ExitCode::from(if fails { 0 } else { 1 }))
@@ -89,13 +87,7 @@ fn comments(file: &Path, seed: u64, shrunk: &Minimized) -> Vec<String> {
 
 /// A spinner for the search, hidden unless `show` is set.
 pub(crate) fn bar(show: bool) -> ProgressBar {
-    if !show {
-        return ProgressBar::hidden();
-    }
-    let style = ProgressStyle::with_template("{spinner} {elapsed} {msg}").expect("the template is well-formed");
-    let bar = ProgressBar::new_spinner().with_style(style);
-    bar.enable_steady_tick(Duration::from_millis(100));
-    bar
+    progress::spinner(!show, "{spinner} {elapsed} {msg}")
 }
 
 /// The search's progress, in one line.

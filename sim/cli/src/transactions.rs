@@ -19,7 +19,7 @@ use stormglass_tools::transactions::{EngineIsolation, Settings, Tally, Trial, is
 use crate::arguments::parse_seeds;
 use crate::campaign::{self, Storage};
 use crate::transactions_check::{self, Check, Generate};
-use crate::{Failed, print, progress};
+use crate::{Failed, failed_at, print, progress};
 
 /// The campaign stops after this many failures.
 const FAILURES_MAX: u64 = 5;
@@ -246,7 +246,7 @@ fn write_history(path: &std::path::Path, trial: &Trial) -> Result<(), Failed> {
     let mut text = Vec::new();
     stormglass_check::history::transactions::write_transactions(&trial.history, &mut text)
         .map_err(Failed::environment)?;
-    std::fs::write(path, text).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))
+    std::fs::write(path, text).map_err(failed_at(path))
 }
 
 fn show(found: &Found, resumed: u64, elapsed: Duration, jobs: usize, json: bool) {

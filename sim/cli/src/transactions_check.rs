@@ -19,7 +19,7 @@ use stormglass_runner::check::cycles::{
     CycleReport, Level, TransactionAnomaly, TransactionVerdict, Verification, verify_transactions,
 };
 
-use crate::{Failed, print};
+use crate::{Failed, failed_at, print};
 
 const MODELS: [&str; 2] = ["list-append", "rw-register"];
 
@@ -166,14 +166,13 @@ fn show(report: &CycleReport, file: &str, verdict: &str) {
 
 pub(crate) fn generate(arguments: &Generate) -> Result<ExitCode, Failed> {
     let Generate { history, model, transactions, clients, seed } = arguments;
-    let failed = |error: std::io::Error| Failed::environment(format!("{}: {error}", history.display()));
     let specimen = TransactionSpecimen {
         seed: *seed,
         clients: *clients,
         ..TransactionSpecimen::new(model_named(model), *transactions)
     };
-    let mut output = BufWriter::new(File::create(history).map_err(failed)?);
-    write_transactions(&specimen.draw(), &mut output).map_err(failed)?;
-    output.flush().map_err(failed)?;
+    let mut output = BufWriter::new(File::create(history).map_err(failed_at(history))?);
+    write_transactions(&specimen.draw(), &mut output).map_err(failed_at(history))?;
+    output.flush().map_err(failed_at(history))?;
     Ok(ExitCode::SUCCESS)
 }

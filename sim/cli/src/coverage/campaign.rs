@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_harness::campaign::{Stop, map_in_parallel};
 use stormglass_runner::swarm::NAME as SWARM;
 
-use crate::Failed;
+use crate::{Failed, failed_at};
 
 /// Generated scenarios, transaction histories and Raft executions per seed.
 const SCENARIOS: u64 = 100;
@@ -68,7 +68,7 @@ impl Ran {
     /// Saves this record.
     pub(super) fn keep(&self, counts: &Path) -> Result<(), Failed> {
         let (path, json) = (counts.join(RAN), serde_json::to_vec(self).expect("the campaign serializes to JSON"));
-        std::fs::write(&path, json).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))
+        std::fs::write(&path, json).map_err(failed_at(&path))
     }
 
     /// Loads the last saved record.
@@ -114,9 +114,7 @@ impl Campaign<'_> {
         // `%4m`: processes merge their counters into a pool of four files.
         storm.args(piece).current_dir(self.root).env("LLVM_PROFILE_FILE", self.counts.join("%4m.profraw"));
         let ended = storm.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
-        ended
-            .map(|ended| ended.success())
-            .map_err(|error| Failed::environment(format!("{}: {error}", self.storm.display())))
+        ended.map(|ended| ended.success()).map_err(failed_at(&self.storm))
     }
 }
 

@@ -12,7 +12,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::Failed;
+use crate::{Failed, failed_at};
 
 const WRAPPER: &str = "#!/bin/sh
 # Written by `storm coverage`: instruments the packages that may have code of the database.
@@ -51,9 +51,8 @@ pub(super) fn build(root: &Path, folder: &Path, is_quiet: bool) -> Result<PathBu
     if fs::read(&wrapper).is_ok_and(|there| there == WRAPPER.as_bytes()) {
         return compile(root, folder, &wrapper, is_quiet);
     }
-    let told = |error| Failed::environment(format!("{}: {error}", wrapper.display()));
-    fs::create_dir_all(folder).and_then(|()| fs::write(&wrapper, WRAPPER)).map_err(told)?;
-    executable(&wrapper).map_err(told)?;
+    fs::create_dir_all(folder).and_then(|()| fs::write(&wrapper, WRAPPER)).map_err(failed_at(&wrapper))?;
+    executable(&wrapper).map_err(failed_at(&wrapper))?;
     compile(root, folder, &wrapper, is_quiet)
 }
 

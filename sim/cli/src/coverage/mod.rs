@@ -25,7 +25,7 @@ use self::campaign::{Campaign, Ran};
 use self::export::Function;
 use self::tools::{Tools, printed};
 use crate::arguments::parse_seeds;
-use crate::{Failed, named, print, progress, results};
+use crate::{Failed, failed_at, named, print, progress, results};
 
 /// The file that explains uncovered code.
 const REASONS: &str = "sim/coverage.yaml";
@@ -113,12 +113,11 @@ pub(crate) fn coverage(arguments: &Coverage, is_json: bool) -> Result<ExitCode, 
 fn run(arguments: &Coverage, is_json: bool, root: &Path, folder: &Path, counts: &Path) -> Result<Ran, Failed> {
     let scenarios = named::files_of_library(root)?;
     let storm = instrumented::build(root, folder, is_json)?;
-    let told = |error| Failed::environment(format!("{}: {error}", counts.display()));
     // Discard the counters of earlier builds and campaigns.
     if counts.exists() {
-        fs::remove_dir_all(counts).map_err(told)?;
+        fs::remove_dir_all(counts).map_err(failed_at(counts))?;
     }
-    fs::create_dir_all(counts).map_err(told)?;
+    fs::create_dir_all(counts).map_err(failed_at(counts))?;
     let bar = progress::bar(is_json, Some(0), "{wide_bar} {pos}/{len} runs, {elapsed}");
     let (jobs, time) = (crate::campaign::jobs(arguments.jobs), arguments.time);
     let campaign = Campaign { storm, root, counts: counts.to_path_buf(), jobs, time };
@@ -141,15 +140,14 @@ fn functions(tools: &Tools, root: &Path, storm: &Path, counts: &Path) -> Result<
     export.args(["export", "--skip-branches", "--skip-expansions", "--instr-profile"]).arg(&merged).arg(storm);
     export.args(["engine", "cluster"].map(|folder| root.join(folder)));
     let ended = export.stdin(Stdio::null()).output();
-    let ended = ended.map_err(|error| Failed::environment(format!("{}: {error}", tools.cov.display())))?;
+    let ended = ended.map_err(failed_at(&tools.cov))?;
     let json = printed("llvm-cov", ended)?;
     export::functions(&json, root).map_err(|error| Failed::environment(format!("llvm-cov: {error}")))
 }
 
 /// The raw profile files.
 fn counted(counts: &Path) -> Result<Vec<PathBuf>, Failed> {
-    let entries =
-        fs::read_dir(counts).map_err(|error| Failed::environment(format!("{}: {error}", counts.display())))?;
+    let entries = fs::read_dir(counts).map_err(failed_at(counts))?;
     let paths = entries.flatten().map(|entry| entry.path());
     Ok(paths.filter(|path| path.extension().is_some_and(|extension| extension == "profraw")).collect())
 }

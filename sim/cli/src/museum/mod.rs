@@ -54,7 +54,7 @@ use self::programs::{Mutations, Programs};
 use self::record::Results;
 use self::score::Scoring;
 use self::scratch::Scratch;
-use crate::{Failed, campaign, print, progress};
+use crate::{Failed, campaign, failed_at, print, progress};
 
 /// The folder of the mutants.
 const MUSEUM: &str = "sim/museum";
@@ -239,10 +239,6 @@ fn write(path: &Path, text: &str) -> Result<(), Failed> {
     std::fs::write(path, text).map_err(failed_at(path))?;
     print(&format!("written: {}", path.display()));
     Ok(())
-}
-
-fn failed_at(path: &Path) -> impl Fn(std::io::Error) -> Failed {
-    move |error| Failed::environment(format!("{}: {error}", path.display()))
 }
 
 fn progress_bar(is_json: bool, mutants: usize) -> ProgressBar {

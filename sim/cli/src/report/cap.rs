@@ -22,7 +22,7 @@ use serde_json::json;
 use stormglass_runner::scenario::{TIME_MICROS_MAX, time_text};
 use stormglass_tools::cap::{Case, Done, Settings, facts_of_cases, survey_cases};
 
-use crate::{Failed, print, progress};
+use crate::{Failed, failed_at, print, progress};
 
 /// The maximum length of a line in runs.jsonl.
 const LINE_BYTES_MAX: u64 = 1 << 16;
@@ -82,10 +82,10 @@ pub(super) fn cap(arguments: &CapReport, json: bool) -> Result<ExitCode, Failed>
     let settings = Settings { seed: arguments.seed, duration_micros };
     let chosen = chosen(&arguments.cells)?;
     let folder = arguments.out.join("scenarios");
-    fs::create_dir_all(&folder).map_err(|error| environment(&folder, &error))?;
+    fs::create_dir_all(&folder).map_err(failed_at(&folder))?;
     for cell in &chosen {
         let path = folder.join(format!("{cell}.yaml"));
-        fs::write(&path, cell.text(&settings, 0)).map_err(|error| environment(&path, &error))?;
+        fs::write(&path, cell.text(&settings, 0)).map_err(failed_at(&path))?;
     }
     let path = arguments.out.join("runs.jsonl");
     let done = if arguments.resume { read_done(&path, &settings)? } else { Done::new() };
@@ -119,14 +119,14 @@ fn make(
     json: bool,
 ) -> Result<Vec<Vec<CapRun>>, Failed> {
     // Rewrite the earlier runs, so that nothing is appended to a truncated last line.
-    let mut file = File::create(path).map_err(|error| environment(path, &error))?;
+    let mut file = File::create(path).map_err(failed_at(path))?;
     let made = Made { seed: settings.seed, duration_micros: settings.duration_micros };
     let mut text = serde_json::to_string(&made).expect("settings serialize to JSON") + "\n";
     for ((cell, run), measured) in done {
         let line = RunLine { cell: cell.clone(), run: *run, measured: measured.clone() };
         text.push_str(&(serde_json::to_string(&line).expect("measurements serialize to JSON") + "\n"));
     }
-    file.write_all(text.as_bytes()).map_err(|error| environment(path, &error))?;
+    file.write_all(text.as_bytes()).map_err(failed_at(path))?;
     let bar = progress::bar(
         json,
         Some(arguments.runs * chosen.len() as u64),
@@ -147,7 +147,7 @@ fn make(
     let by_cell = survey_cases(chosen, settings, arguments.runs, jobs, done, &hear);
     bar.finish_and_clear();
     match written.into_inner().unwrap_or_else(PoisonError::into_inner).1 {
-        Some(error) => Err(environment(path, &error)),
+        Some(error) => Err(failed_at(path)(error)),
         None => Ok(by_cell),
     }
 }
@@ -157,7 +157,7 @@ fn read_done(path: &Path, settings: &Settings) -> Result<Done, Failed> {
     let file = match File::open(path) {
         Ok(file) => file,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Done::new()),
-        Err(error) => return Err(environment(path, &error)),
+        Err(error) => return Err(failed_at(path)(error)),
     };
     let refused = |line: usize, why: &str| {
         Failed::usage(format!("{}:{line}: {why}; omit --resume to start over", path.display()))
@@ -166,7 +166,7 @@ fn read_done(path: &Path, settings: &Settings) -> Result<Done, Failed> {
     for number in 1.. {
         bytes.clear();
         let read = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut bytes);
-        if read.map_err(|error| environment(path, &error))? == 0 {
+        if read.map_err(failed_at(path))? == 0 {
             break;
         }
         let is_whole = bytes.last() == Some(&b'\n');
@@ -241,10 +241,6 @@ fn show(facts: &CapFacts, page: &Path, took: Duration, resumed: usize, json: boo
         against.len()
     ));
     print(&page.display().to_string());
-}
-
-fn environment(path: &Path, error: &std::io::Error) -> Failed {
-    Failed::environment(format!("{}: {error}", path.display()))
 }
 
 #[cfg(test)]

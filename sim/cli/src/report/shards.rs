@@ -15,7 +15,7 @@ use reports::campaign::{CampaignFacts, ResultLine, ResultsError, read_results};
 use serde::Deserialize;
 use stormglass_harness::campaign::Identity;
 
-use crate::Failed;
+use crate::{Failed, failed_at};
 
 /// The file of a campaign that holds its runs.
 const RESULTS: &str = "results.jsonl";
@@ -62,8 +62,7 @@ impl Merged {
 fn result_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Failed> {
     let mut files = Vec::new();
     for path in paths {
-        let found =
-            if path.is_dir() { find(path).map_err(|error| io_failure(path, &error))? } else { vec![path.clone()] };
+        let found = if path.is_dir() { find(path).map_err(failed_at(path))? } else { vec![path.clone()] };
         if found.is_empty() {
             return Err(Failed::usage(format!("{}: no {RESULTS} in this directory or below it", path.display())));
         }
@@ -94,10 +93,6 @@ fn open(file: &Path) -> Result<File, Failed> {
     File::open(file).map_err(|error| Failed::usage(format!("{}: {error}", file.display())))
 }
 
-fn io_failure(path: &Path, error: &io::Error) -> Failed {
-    Failed::environment(format!("{}: {error}", path.display()))
-}
-
 fn read_facts(file: &Path) -> Result<CampaignFacts, Failed> {
     let name = file.display().to_string();
     read_results(&name, BufReader::new(open(file)?)).map_err(|error| match error {
@@ -109,11 +104,11 @@ fn read_facts(file: &Path) -> Result<CampaignFacts, Failed> {
 /// The runs of all files, and a temporary file with their lines.
 fn concatenate(files: &[PathBuf]) -> Result<(CampaignFacts, File), Failed> {
     let mut all = CampaignFacts { source: format!("{} result files", files.len()), ..CampaignFacts::default() };
-    let mut lines = tempfile::tempfile().map_err(|error| io_failure(&std::env::temp_dir(), &error))?;
+    let mut lines = tempfile::tempfile().map_err(failed_at(&std::env::temp_dir()))?;
     let mut states = BTreeSet::new();
     for file in files {
         let mut facts = read_facts(file)?;
-        append(open(file)?, &mut facts.runs, &mut states, &mut lines).map_err(|error| io_failure(file, &error))?;
+        append(open(file)?, &mut facts.runs, &mut states, &mut lines).map_err(failed_at(file))?;
         all.torn |= facts.torn;
         all.runs.extend(facts.runs);
     }
