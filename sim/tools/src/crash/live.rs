@@ -39,6 +39,7 @@ pub(super) enum Lived {
 }
 
 /// An open engine, with a handle to each of the keyspaces that are written.
+#[derive(Clone)]
 pub(super) struct Handles<W: World> {
     of_spaces: Vec<Db<W>>,
     /// The same keyspaces, from concurrent opens by name. Writes use these, and reads use `of_spaces`.
@@ -142,12 +143,6 @@ impl<W: World> Handles<W> {
                 Action::DeleteRange(end) => batch.delete_range(key, Some(end)),
             }
         })
-    }
-}
-
-impl<W: World> Clone for Handles<W> {
-    fn clone(&self) -> Self {
-        Self { of_spaces: self.of_spaces.clone(), written: self.written.clone() }
     }
 }
 
