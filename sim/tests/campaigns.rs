@@ -2,14 +2,12 @@
 //! diffing.
 
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
 use serde_json::Value;
 use sim::campaign::Outcome;
 
-fn storm(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).output().unwrap()
-}
+use crate::program::storm;
 
 fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()

@@ -1,11 +1,8 @@
 //! The CLI contract of `storm check` and `storm generate`: exit codes, messages and output files.
 
 use std::path::Path;
-use std::process::{Command, Output};
 
-fn storm(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).output().unwrap()
-}
+use crate::program::storm;
 
 /// Returns the exit code, stdout and stderr.
 fn checked(file: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {

@@ -1,18 +1,7 @@
 //! The CLI contract of `storm`: exit codes, error messages, JSON output and report files.
 
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
-
+use crate::program::{scenario, storm};
 use crate::quick_or_thorough;
-
-fn storm(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).output().unwrap()
-}
-
-fn scenario(name: &str) -> String {
-    let path: PathBuf = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios").join(name);
-    path.to_str().unwrap().to_string()
-}
 
 /// Runs a scenario with the given lines after `name` and `about`, and returns the exit code and stderr.
 fn refused(lines: &str) -> (i32, String) {

@@ -1,11 +1,9 @@
 //! Every mutant still applies, and `storm museum` names one that does not. Draws of mechanical mutants are repeatable.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Output};
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_path_buf()
-}
+use crate::program::root;
 
 fn museum(folder: &Path, arguments: &[&str]) -> Output {
     let storm = env!("CARGO_BIN_EXE_storm");

@@ -6,9 +6,7 @@ use std::path::{Path, PathBuf};
 use reports::facts::Verdict;
 use sim::{run, scenario};
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
+use crate::program::root;
 
 /// Every Markdown file of the manuals, by its path from the root.
 fn pages() -> Vec<String> {

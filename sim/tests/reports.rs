@@ -1,17 +1,9 @@
 //! The CLI contract of `storm report`: generated pages, exit codes, error messages and JSON output.
 
 use std::fs;
-use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
-fn storm(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).output().unwrap()
-}
-
-fn scenario(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios").join(name);
-    path.to_str().unwrap().to_string()
-}
+use crate::program::{scenario, storm};
 
 fn printed(output: &Output) -> String {
     String::from_utf8(output.stdout.clone()).unwrap()

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use crate::program::cargo;
+use crate::program::{cargo, root};
 use crate::tidy_rules::packages::{self, Package};
 use crate::tidy_rules::source::Source;
 use crate::tidy_rules::{Violation, api, files, layers, words};
@@ -118,10 +118,6 @@ fn the_rules_find_the_sources_of_every_crate() {
             |source: &Source| ["lib", "main"].iter().any(|root| source.path == format!("{name}/src/{root}.rs"));
         assert!(sources_of(&name).iter().any(is_root), "no sources of {name}");
     }
-}
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate is in the repository").to_path_buf()
 }
 
 fn members() -> &'static [Package] {

@@ -28,6 +28,18 @@ fn refusal(lines: &str) -> String {
     read_json_lines(lines.as_bytes()).expect_err("these lines are not a valid history").to_string()
 }
 
+fn invocation(session: u32, kind: OperationKind, written: Option<&str>) -> Invocation {
+    Invocation {
+        session,
+        coordinator: "n1".into(),
+        key: "k".into(),
+        kind,
+        written: written.map(Into::into),
+        consistency: "one".into(),
+        invoked_micros: 5,
+    }
+}
+
 #[test]
 fn events_are_joined_into_operations_and_written_as_they_were() {
     let history = read(LINES);
@@ -51,17 +63,8 @@ fn what_is_written_is_read_back_the_same() {
 #[test]
 fn an_operation_that_takes_no_time_survives_the_round_trip() {
     let mut recorder = Recorder::new();
-    let invocation = |session, written: &str| Invocation {
-        session,
-        coordinator: "n1".into(),
-        key: "k".into(),
-        kind: OperationKind::Write,
-        written: Some(written.into()),
-        consistency: "one".into(),
-        invoked_micros: 5,
-    };
     for (session, value) in [(2, "a"), (1, "b"), (2, "c"), (1, "d")] {
-        let id = recorder.invoke(invocation(session, value));
+        let id = recorder.invoke(invocation(session, OperationKind::Write, Some(value)));
         recorder.complete(id, 5, Outcome::acknowledged());
     }
     let history = recorder.finish();
@@ -120,30 +123,14 @@ fn bytes_that_are_not_text_are_refused_with_their_line() {
 fn a_workload_that_breaks_the_rules_is_stopped() {
     let mut recorder = Recorder::new();
     for _ in 0..2 {
-        recorder.invoke(Invocation {
-            session: 1,
-            coordinator: "n1".into(),
-            key: "k".into(),
-            kind: OperationKind::Read,
-            written: None,
-            consistency: "one".into(),
-            invoked_micros: 5,
-        });
+        recorder.invoke(invocation(1, OperationKind::Read, None));
     }
 }
 
 #[test]
 fn a_refused_completion_leaves_the_operation_in_flight() {
     let mut recorder = Recorder::new();
-    let id = recorder.invoke(Invocation {
-        session: 1,
-        coordinator: "n1".into(),
-        key: "k".into(),
-        kind: OperationKind::Delete,
-        written: None,
-        consistency: "one".into(),
-        invoked_micros: 5,
-    });
+    let id = recorder.invoke(invocation(1, OperationKind::Delete, None));
     let value = Outcome::Ok { value: Some("v".into()) };
     let refused = recorder.try_complete(id, 9, value);
     assert_eq!(refused, Err(HistoryFault::ValueNotRead { kind: OperationKind::Delete }));

@@ -27,6 +27,7 @@ use super::*;
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);
 const N3: NodeId = NodeId(3);
+const STEADY: LinkSettings = LinkSettings::reliable(Latency::fixed(100));
 
 fn peer(node: NodeId) -> Peer {
     Peer::Node(node)
@@ -38,6 +39,10 @@ fn frame(text: &'static str) -> Bytes {
 
 fn path(text: &str) -> &Path {
     Path::new(text)
+}
+
+fn kind<T>(result: Result<T, engine::world::DiskError>) -> engine::world::DiskErrorKind {
+    result.map(|_value| ()).expect_err("it must fail").kind
 }
 
 /// A client that measures and probes.

@@ -32,10 +32,6 @@ async fn abandon<T>(call: impl Future<Output = T>) {
     .await;
 }
 
-fn kind<T>(result: Result<T, engine::world::DiskError>) -> DiskErrorKind {
-    result.map(|_value| ()).expect_err("it must fail").kind
-}
-
 #[test]
 fn a_process_reads_its_own_writes_through_any_handle_and_not_past_the_end() {
     on_a_disk(1, async |_simulator, disk| {

@@ -31,10 +31,6 @@ async fn log(world: &NodeWorld, text: &'static str) -> SimulatedFile {
     file
 }
 
-fn kind<T>(result: Result<T, engine::world::DiskError>) -> DiskErrorKind {
-    result.map(|_value| ()).expect_err("it must fail").kind
-}
-
 #[test]
 fn the_append_that_is_to_fail_fails_and_any_part_of_it_has_landed() {
     let (length, faults, _) = on_a_machine(quick(), async |world, control| {

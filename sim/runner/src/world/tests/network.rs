@@ -7,8 +7,6 @@ use engine::world::TaskHandle;
 
 use super::*;
 
-const STEADY: LinkSettings = LinkSettings::reliable(Latency::fixed(100));
-
 /// Receives frames until simulated time `until`, and counts them by sender.
 async fn received(simulator: &Simulator, world: &NodeWorld, until: u64) -> BTreeMap<Peer, u64> {
     let mut counts = BTreeMap::new();

@@ -7,8 +7,6 @@ use cluster::world::{ClusterWorld, Network};
 
 use super::*;
 
-const STEADY: LinkSettings = LinkSettings::reliable(Latency::fixed(100));
-
 /// Runs `body` with two clients on a constant-latency network and a rule on the link from one to the other.
 fn under<T: Send + 'static>(
     verdict: NetworkVerdict,
