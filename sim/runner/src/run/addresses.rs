@@ -54,7 +54,8 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, z
     wanted.into_iter().filter(|(is_wanted, _)| *is_wanted).map(spawn).collect()
 }
 
-/// Runs `cluster move` for every node that asks for it. These nodes have restarted at a new address, and have no original.
+/// Runs `cluster move` for every node that asks for it, or has also lost its disk. These nodes
+/// have restarted at a new address, and have no original.
 pub(super) fn confirm_moves(simulator: &Simulator, cluster: &Cluster) -> SimulatedTask<()> {
     let own = simulator.clone();
     let cluster = cluster.clone();
@@ -62,8 +63,13 @@ pub(super) fn confirm_moves(simulator: &Simulator, cluster: &Cluster) -> Simulat
         loop {
             own.sleep_micros(20 * LOOK_MICROS).await;
             for (node, machine) in cluster.machines() {
-                let awaited = machine.serving().and_then(|serving| serving.group()?.awaited_move());
-                let Some((address, _)) = awaited else { continue };
+                let Some(serving) = machine.serving().filter(|_| !machine.lock().is_outside) else { continue };
+                if !serving
+                    .group()
+                    .is_some_and(|group| group.awaited_move().is_some() || group.view().status.cluster == 0)
+                {
+                    continue;
+                }
                 // The node's own metadata may be outdated.
                 let operator = Operator { simulator: &own, cluster: &cluster };
                 let name = format!("member/{node}");
@@ -71,7 +77,10 @@ pub(super) fn confirm_moves(simulator: &Simulator, cluster: &Cluster) -> Simulat
                 let Some(instead_of) = recorded.and_then(|member| Some(member["address"].as_str()?.to_string())) else {
                     continue;
                 };
-                operator.ask(Command::MoveNode { node: *node, address, instead_of }, own.now_micros() + 1).await;
+                let address = machine.address();
+                if address != instead_of || serving.group().is_some_and(|group| group.awaited_move().is_some()) {
+                    operator.ask(Command::MoveNode { node: *node, address, instead_of }, own.now_micros() + 1).await;
+                }
             }
         }
     })

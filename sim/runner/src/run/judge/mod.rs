@@ -90,6 +90,10 @@ pub(super) struct Log {
 }
 
 impl Log {
+    fn may_lack_nodes(&self, replication: Option<usize>) -> bool {
+        replication > Some(self.undrained.len().max(1))
+    }
+
     fn fail_if_late(&mut self, arrival: Arrival, ended_micros: u64) {
         if ended_micros > arrival.at_micros + arrival.timeout_micros + LATE_MICROS {
             let error = Error::unknown(ErrorCode::Timeout, "no reply within the timeout");
@@ -136,9 +140,9 @@ impl Judge {
         self.log().calm_micros = Some(self.simulator.now_micros());
     }
 
-    /// Whether drains may have left too few nodes for a replication factor.
-    pub(super) fn may_lack_nodes(&self, replication: usize) -> bool {
-        replication > self.log().undrained.len().max(1)
+    /// Whether drains may have left too few nodes for a command.
+    pub(super) fn may_lack_nodes(&self, command: &Command) -> bool {
+        self.log().may_lack_nodes(replication_of(command))
     }
 
     pub(super) fn has_succeeded_in_calm(&self, kind: Kind) -> bool {
@@ -176,11 +180,7 @@ impl Interceptor for AtNode {
             names_missing_keyspace: operation.keyspace == MISSING_KEYSPACE || operation.keyspace.starts_with('/'),
             is_query: operation.name == "query",
             explains_a_key: matches!(request, Request::SystemTable(table) if table.table == "explain"),
-            replication: if let Some(Command::SetReplication { replication, .. }) = command {
-                Some(*replication)
-            } else {
-                None
-            },
+            replication: command.and_then(replication_of),
             awaited: if let Request::AwaitTransaction(request) = request { Some(request.id) } else { None },
         };
         let mut log = self.judge.log();
@@ -203,6 +203,17 @@ impl Interceptor for AtNode {
 fn command_of(request: &Request) -> Option<&Command> {
     let Request::Metadata(request) = request else { return None };
     if let command::Request::Change(command) = &**request { Some(command) } else { None }
+}
+
+/// The replication factor that a command sets.
+fn replication_of(command: &Command) -> Option<usize> {
+    match command {
+        Command::SetReplication { replication, .. } => Some(*replication),
+        Command::CreateKeyspace { keyspace, .. } | Command::CreateKeyspaceOfKind { keyspace, .. } => {
+            Some(keyspace.replication)
+        }
+        _ => None,
+    }
 }
 
 fn episode_of(request: &Request) -> Option<Episode> {

@@ -65,7 +65,7 @@ const REASONS: &[Reason] = &[
     Reason {
         name: "excused: too few nodes after a drain",
         codes: &[InvalidRequest],
-        applies: |case| case.request.arrival.replication > Some(case.log.undrained.len().max(1)),
+        applies: |case| case.log.may_lack_nodes(case.request.arrival.replication),
     },
     Reason {
         name: "excused: command refused",

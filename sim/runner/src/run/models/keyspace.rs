@@ -283,9 +283,7 @@ impl Keyspace {
 async fn change_if_nodes_allow(session: &mut Session, command: Command) -> bool {
     match session.try_change(command.clone()).await {
         Err(error) if error.code == ErrorCode::InvalidState => false,
-        Err(_) if matches!(command, Command::SetReplication { replication, .. } if session.cluster.judge.may_lack_nodes(replication)) => {
-            false
-        }
+        Err(_) if session.cluster.judge.may_lack_nodes(&command) => false,
         result => session.accept(format_args!("{command:?}"), result).is_some(),
     }
 }
