@@ -45,8 +45,9 @@ pub(crate) enum WordKind {
 }
 
 /// The format of a history file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum Dialect {
+    #[default]
     Edn,
     Json,
     /// One event per line, with values in EDN.

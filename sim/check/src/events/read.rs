@@ -65,12 +65,8 @@ pub(crate) fn read_file<S: Sink>(
     sink: impl Fn(Dialect) -> S,
 ) -> Result<(S, u64), Failure<S::Fault>> {
     let mut file = File::open(path)?;
-    let mut head = Vec::with_capacity(HEAD_BYTES);
-    file.by_ref().take(HEAD_BYTES as u64).read_to_end(&mut head)?;
-    let dialect = dialect(&head).map_err(at_the_beginning)?;
-    let begins = if head.starts_with(MARK) { MARK.len() as u64 } else { 0 };
+    let (head, dialect, begins) = read_head(&mut file)?;
     if file.seek(SeekFrom::Start(begins)).is_err() {
-        head.drain(..begins as usize);
         return sequential(file, dialect, head, sink(dialect));
     }
     match parallel(file.try_clone()?, jobs, dialect, sink(dialect))? {
@@ -87,17 +83,17 @@ pub(crate) fn read<S: Sink>(
     mut input: impl Read,
     sink: impl FnOnce(Dialect) -> S,
 ) -> Result<(S, u64), Failure<S::Fault>> {
-    let mut head = Vec::with_capacity(HEAD_BYTES);
-    input.by_ref().take(HEAD_BYTES as u64).read_to_end(&mut head)?;
-    let dialect = dialect(&head).map_err(at_the_beginning)?;
-    if head.starts_with(MARK) {
-        head.drain(..MARK.len());
-    }
+    let (head, dialect, _) = read_head(&mut input)?;
     sequential(input, dialect, head, sink(dialect))
 }
 
-fn at_the_beginning<F: From<Fault>>(fault: Fault) -> Failure<F> {
-    Failure::At { line: 1, column: 1, fault: fault.into() }
+/// Returns the first bytes after any byte order mark, their format, and their offset.
+fn read_head<F: From<Fault>>(input: impl Read) -> Result<(Vec<u8>, Dialect, u64), Failure<F>> {
+    let mut head = Vec::with_capacity(HEAD_BYTES);
+    input.take(HEAD_BYTES as u64).read_to_end(&mut head)?;
+    let dialect = dialect(&head).map_err(|fault| Place::default().fault::<F>(fault))?;
+    let begins = if head.starts_with(MARK) { MARK.len() } else { 0 };
+    Ok((head.split_off(begins), dialect, begins as u64))
 }
 
 /// Detects the format: `Lines` if the first line is a log event, JSON if the first map key is a string, otherwise EDN.
@@ -165,8 +161,8 @@ impl<S: Sink> Assembly<S> {
         Self { sink, place: Place::default(), opened: 0, closed: 0, events: 0, bytes: 0 }
     }
 
-    /// Passes a block's events to the sink. `used` is the number of bytes scanned.
-    fn take(&mut self, text: &[u8], scanned: &mut Scanned, used: usize) -> Result<(), Failure<S::Fault>> {
+    /// Passes a block's events to the sink. Returns the number of bytes scanned.
+    fn take(&mut self, text: &[u8], scanned: &mut Scanned) -> Result<usize, Failure<S::Fault>> {
         for event in &scanned.events {
             let line = u32::try_from(self.place.lines + u64::from(event.line) + 1).unwrap_or(u32::MAX);
             if let Err(fault) = self.sink.event(text, event, line) {
@@ -176,18 +172,18 @@ impl<S: Sink> Assembly<S> {
         self.events += scanned.events.len() as u64;
         self.opened += scanned.opened;
         self.closed += scanned.closed;
-        if let End::Bad { at, .. } = scanned.end {
-            let end = std::mem::replace(&mut scanned.end, End::Complete);
-            let End::Bad { fault, .. } = end else { return Ok(()) };
-            return Err(self.place.after(&text[..at]).fault(fault));
-        }
+        let used = match std::mem::replace(&mut scanned.end, End::Complete) {
+            End::Complete => text.len(),
+            End::Incomplete { at } => at,
+            End::Bad { at, fault } => return Err(self.place.after(&text[..at]).fault(fault)),
+        };
         if self.opened > 1 || self.closed > self.opened {
             let what = "at most one pair of brackets may enclose the events";
             return Err(self.place.fault(Fault::Malformed { what }));
         }
         self.place = self.place.after(&text[..used]);
         self.bytes += used as u64;
-        Ok(())
+        Ok(used)
     }
 
     /// Finishes after the last block, to which the reader appended a newline.
@@ -220,12 +216,7 @@ fn sequential<S: Sink>(
         if is_last {
             text.push(b'\n');
         }
-        let mut scanned = scan(&text, dialect, Vec::new());
-        let used = match scanned.end {
-            End::Incomplete { at } => at,
-            _ => text.len(),
-        };
-        assembly.take(&text, &mut scanned, used)?;
+        let used = assembly.take(&text, &mut scan(&text, dialect, Vec::new()))?;
         if is_last {
             return assembly.finish(&text, used);
         }
@@ -254,10 +245,7 @@ struct Block {
 }
 
 /// A worker thread's result for one block.
-enum Cut {
-    Scanned { block: Block, scanned: Scanned },
-    NoBlock(NoBlock),
-}
+type Cut = Result<(Scanned, Block), NoBlock>;
 
 /// Why there is no next block.
 enum NoBlock {
@@ -337,12 +325,8 @@ fn parallel<S: Sink>(
             scope.spawn(move || {
                 loop {
                     let (text, events) = lock(spare).pop().unwrap_or_default();
-                    let next = lock(source).next_block(text);
-                    let cut = match next {
-                        Ok(None) => return,
-                        Ok(Some(block)) => Cut::Scanned { scanned: scan(&block.text, dialect, events), block },
-                        Err(none) => Cut::NoBlock(none),
-                    };
+                    let Some(next) = lock(source).next_block(text).transpose() else { return };
+                    let cut = next.map(|block| (scan(&block.text, dialect, events), block));
                     // The receiver is gone if the reader has stopped.
                     if sender.send(cut).is_err() {
                         return;
@@ -365,20 +349,16 @@ fn in_order<S: Sink>(
     let mut next = 0;
     for cut in receiver {
         match cut {
-            Cut::NoBlock(NoBlock::Nowhere) => return Ok(None),
-            Cut::NoBlock(NoBlock::Failed(error)) => return Err(error.into()),
-            Cut::Scanned { block, scanned } => {
-                waiting.insert(block.number, (block, scanned));
-            }
-        }
+            Err(NoBlock::Nowhere) => return Ok(None),
+            Err(NoBlock::Failed(error)) => return Err(error.into()),
+            Ok((scanned, block)) => waiting.insert(block.number, (block, scanned)),
+        };
         while let Some((block, mut scanned)) = waiting.remove(&next) {
             next += 1;
-            let used = match scanned.end {
-                End::Incomplete { .. } if !block.is_last => return Ok(None),
-                End::Incomplete { at } => at,
-                _ => block.text.len(),
-            };
-            assembly.take(&block.text, &mut scanned, used)?;
+            if !block.is_last && matches!(scanned.end, End::Incomplete { .. }) {
+                return Ok(None);
+            }
+            let used = assembly.take(&block.text, &mut scanned)?;
             if block.is_last {
                 return assembly.finish(&block.text, used).map(Some);
             }

@@ -1,9 +1,10 @@
 //! Reading histories from other tools, and the errors for unreadable ones.
 
-use std::io::Read;
+use std::io::{Read, repeat};
 
 use super::generate::{Format, Specification, generate};
 use super::*;
+use crate::history::specimen::Specimen;
 
 fn options(model: ModelName) -> Options {
     Options { model, keys: KeyStyle::Auto, failed_cas_differed: false, jobs: 2 }
@@ -11,6 +12,12 @@ fn options(model: ModelName) -> Options {
 
 fn parse(text: &str, model: ModelName) -> Result<Journal, ReadError> {
     read(text.as_bytes(), &options(model)).map(|reading| reading.journal)
+}
+
+fn generated(specification: Specification) -> Vec<u8> {
+    let mut text = Vec::new();
+    generate(&specification, &mut text).unwrap();
+    text
 }
 
 /// A summary of the history: key, process, call, outcome.
@@ -167,9 +174,7 @@ fn what_could_not_have_happened_is_refused_with_its_line_and_column() {
 
 #[test]
 fn a_history_cut_off_at_any_byte_is_refused_or_read_but_never_panics() {
-    let mut text = Vec::new();
-    let specification = Specification { operations: 12, ..Specification::usual(ModelName::Kv) };
-    generate(&specification, &mut text).unwrap();
+    let text = generated(Specification { operations: 12, ..Specification::usual(ModelName::Kv) });
     for end in 0..text.len() {
         let cut = read(&text[..end], &options(ModelName::Kv));
         let at_a_line = end > 0 && (text[end - 1] == b'\n' || text[end] == b'\n');
@@ -184,29 +189,17 @@ fn a_history_cut_off_at_any_byte_is_refused_or_read_but_never_panics() {
     }
 }
 
-/// A stream of a given length that is never held in memory.
-struct Endless(u8, usize);
-
-impl Read for Endless {
-    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
-        let length = buffer.len().min(self.1);
-        buffer[..length].fill(self.0);
-        self.1 -= length;
-        Ok(length)
-    }
-}
-
 #[test]
 fn a_hundred_megabytes_of_garbage_are_refused_in_bounded_memory() {
     let all = 100 << 20;
     for byte in [b'x', 0, b'[', 0xff] {
-        let error = read(Endless(byte, all), &options(ModelName::Register)).unwrap_err();
+        let error = read(repeat(byte).take(all), &options(ModelName::Register)).unwrap_err();
         assert!(matches!(error, ReadError::At { line: 1, .. }), "{byte}: {error}");
     }
-    let string = b"{:value \"".as_slice().chain(Endless(b'y', all));
+    let string = b"{:value \"".as_slice().chain(repeat(b'y').take(all));
     let error = read(string, &options(ModelName::Register)).unwrap_err();
     assert!(matches!(error, ReadError::At { line: 1, column: 1, fault: Fault::TooLong { .. } }), "{error}");
-    let blanks = read(Endless(b'\n', all), &options(ModelName::Register)).unwrap_err();
+    let blanks = read(repeat(b'\n').take(all), &options(ModelName::Register)).unwrap_err();
     assert!(matches!(blanks, ReadError::At { fault: Fault::Empty, .. }), "{blanks}");
 }
 
@@ -216,9 +209,7 @@ fn a_file_read_by_many_threads_is_the_file_read_by_one() {
     for (format, model) in
         [(Format::Edn, ModelName::CasRegister), (Format::JsonLines, ModelName::Kv), (Format::Edn, ModelName::Set)]
     {
-        let mut text = Vec::new();
-        let usual = Specification::usual(model);
-        generate(&Specification { operations: 40_000, keys: 2_000, format, ..usual }, &mut text).unwrap();
+        let text = generated(Specification { operations: 40_000, keys: 2_000, format, ..Specification::usual(model) });
         assert!(text.len() > 3 << 20, "it should take several blocks");
         let alone = read(&text[..], &options(model)).unwrap();
         // A list with its brackets on separate lines can be split into blocks; a single line cannot.
@@ -252,11 +243,7 @@ fn a_file_read_by_many_threads_is_the_file_read_by_one() {
 
 #[test]
 fn simulator_histories_are_ordered_by_their_timestamps() {
-    let history = crate::history::specimen::Specimen {
-        unknowns_percent: 3,
-        ..crate::history::specimen::Specimen::new(500, 8, 3)
-    };
-    let history = history.draw();
+    let history = Specimen { unknowns_percent: 3, ..Specimen::new(500, 8, 3) }.draw();
     let mut text = Vec::new();
     crate::history::write_json_lines(&history, &mut text).unwrap();
     let journal = read(&text[..], &options(ModelName::Register)).unwrap().journal;
@@ -273,12 +260,7 @@ fn simulator_histories_are_ordered_by_their_timestamps() {
 #[test]
 fn the_same_specification_gives_the_same_bytes() {
     for model in ModelName::ALL {
-        let draw = |seed| {
-            let mut text = Vec::new();
-            generate(&Specification { operations: 500, seed, keys: 3, ..Specification::usual(model) }, &mut text)
-                .unwrap();
-            text
-        };
+        let draw = |seed| generated(Specification { operations: 500, seed, keys: 3, ..Specification::usual(model) });
         assert_eq!(draw(1), draw(1));
         assert_ne!(draw(1), draw(2));
     }

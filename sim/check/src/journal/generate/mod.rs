@@ -26,7 +26,7 @@ use stormglass_world::Rng;
 use self::object::{Object, Written};
 use self::plant::Plant;
 use self::write::{Line, write};
-use super::{Function, ModelName};
+use super::{Ending, Function, ModelName};
 
 /// What to generate.
 #[derive(Debug, Clone, Copy)]
@@ -107,14 +107,6 @@ enum Happening {
     Begin { client: u32 },
 }
 
-/// A call's predetermined outcome, independent of the object's state.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Fortune {
-    Ok,
-    Fail,
-    Unknown,
-}
-
 /// A call in flight, or unknown and still to take effect.
 #[derive(Debug)]
 struct Flying {
@@ -122,7 +114,8 @@ struct Flying {
     key: u32,
     function: Function,
     given: Written,
-    fortune: Fortune,
+    /// Its predetermined outcome, independent of the object's state.
+    fortune: Ending,
     invoked_micros: u64,
     /// What the object returned.
     returned: Option<Written>,
@@ -210,9 +203,7 @@ impl<W: Write> Generator<'_, W> {
             self.agenda.push(Reverse((micros, Happening::Effect { call })));
         }
         self.agenda.push(Reverse((now + duration, Happening::End { client })));
-        let is_returned = function.returns();
-        let value = if is_returned { &Written::Nil } else { &given };
-        let line = Line { process, event_type: "invoke", function, key, value, micros: now };
+        let line = Line { process, event_type: "invoke", function, key, value: &given, micros: now };
         write(self.output, self.specification.format, &line)?;
         self.lines += 1;
         if let Some(plant) = &mut self.plant {
@@ -225,19 +216,19 @@ impl<W: Write> Generator<'_, W> {
     }
 
     /// How a call will end, and when it takes effect.
-    fn fortune(&mut self, function: Function, now: u64, duration: u64) -> (Fortune, Option<u64>) {
+    fn fortune(&mut self, function: Function, now: u64, duration: u64) -> (Ending, Option<u64>) {
         let Specification { unknowns_permille, fails_permille, .. } = self.specification;
         let die = self.rng.below(1_000);
         let late = now + self.rng.below(10 * duration);
         let never = self.rng.chance(1, 2);
         let effect = now + self.rng.below(duration + 1);
         match function {
-            _ if die < fails_permille => (Fortune::Fail, None),
+            _ if die < fails_permille => (Ending::Fail, None),
             // A lock whose holder disappears would never be released. Only a release may be unknown, and it always takes effect.
-            Function::Acquire => (Fortune::Ok, Some(effect)),
-            Function::Release if die < fails_permille + unknowns_permille => (Fortune::Unknown, Some(late)),
-            _ if die < fails_permille + unknowns_permille => (Fortune::Unknown, (!never).then_some(late)),
-            _ => (Fortune::Ok, Some(effect)),
+            Function::Acquire => (Ending::Ok, Some(effect)),
+            Function::Release if die < fails_permille + unknowns_permille => (Ending::Unknown, Some(late)),
+            _ if die < fails_permille + unknowns_permille => (Ending::Unknown, (!never).then_some(late)),
+            _ => (Ending::Ok, Some(effect)),
         }
     }
 
@@ -271,7 +262,7 @@ impl<W: Write> Generator<'_, W> {
         }
         flying.returned = object.apply(flying.function, &flying.given, flying.process);
         let is_waited_for = |client: &Client| client.call == call && client.process == flying.process;
-        if flying.fortune == Fortune::Unknown && !self.clients.iter().any(is_waited_for) {
+        if flying.fortune == Ending::Unknown && !self.clients.iter().any(is_waited_for) {
             self.flying[call] = None;
             self.free.push(call);
         }
@@ -283,27 +274,22 @@ impl<W: Write> Generator<'_, W> {
         self.lines += 1;
         let refused = flying.returned.is_none();
         if let Some(plant) = &mut self.plant
-            && flying.fortune == Fortune::Ok
+            && flying.fortune == Ending::Ok
             && 2 * self.begun > self.specification.operations
             && self.generated.planted_line.is_none()
             && plant.changes(&mut flying)
         {
             self.generated.planted_line = Some(self.lines);
         }
-        let event_type = match (flying.fortune, &flying.returned) {
-            (Fortune::Ok, Some(_)) => "ok",
-            (Fortune::Ok, None) | (Fortune::Fail, _) => "fail",
-            (Fortune::Unknown, _) => "info",
+        let (event_type, count) = match (flying.fortune, &flying.returned) {
+            (Ending::Ok, Some(_)) => ("ok", &mut self.generated.ok),
+            (Ending::Ok, None) | (Ending::Fail, _) => ("fail", &mut self.generated.failed),
+            (Ending::Unknown, _) => ("info", &mut self.generated.unknown),
         };
-        match event_type {
-            "ok" => self.generated.ok += 1,
-            "fail" => self.generated.failed += 1,
-            _ => self.generated.unknown += 1,
-        }
+        *count += 1;
         let Flying { process, key, function, .. } = flying;
         let value = match (&flying.returned, event_type) {
             (Some(returned), "ok") => returned,
-            _ if function.returns() => &Written::Nil,
             _ => &flying.given,
         };
         let line = Line { process, event_type, function, key, value, micros: now };
@@ -314,18 +300,16 @@ impl<W: Write> Generator<'_, W> {
         let clients = u64::from(self.specification.clients);
         let state = &mut self.clients[client as usize];
         match (function, flying.fortune) {
-            (Function::Acquire, Fortune::Ok) if !refused => state.holds = Some(key),
-            (Function::Release, Fortune::Ok | Fortune::Unknown) => state.holds = None,
+            (Function::Acquire, Ending::Ok) if !refused => state.holds = Some(key),
+            (Function::Release, Ending::Ok | Ending::Unknown) => state.holds = None,
             _ => {}
         }
-        if flying.fortune == Fortune::Unknown {
+        if flying.fortune == Ending::Unknown {
             state.process += clients;
-            if flying.returned.is_none() {
-                // It may still take effect. If it never does, its slot leaks, but such calls are rare.
-                self.flying[call] = Some(flying);
-            } else {
-                self.free.push(call);
-            }
+        }
+        if flying.fortune == Ending::Unknown && flying.returned.is_none() {
+            // It may still take effect. If it never does, its slot leaks, but such calls are rare.
+            self.flying[call] = Some(flying);
         } else {
             self.free.push(call);
         }

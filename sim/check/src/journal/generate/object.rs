@@ -45,47 +45,24 @@ impl Object {
     /// Applies a call and returns its result; `None` if the object rejects it without effect.
     pub(super) fn apply(&mut self, function: Function, given: &Written, process: u64) -> Option<Written> {
         match (self, function, given) {
-            (Self::Register(value), Function::Read, _) => Some(value.map_or(Written::Nil, Written::Number)),
-            (Self::Register(value), Function::Write, Written::Number(new)) => {
-                *value = Some(*new);
-                Some(given.clone())
-            }
-            (Self::Register(value), Function::Cas, Written::Pair(old, new)) => {
-                (*value == Some(*old)).then(|| *value = Some(*new)).map(|()| given.clone())
-            }
-            (Self::Kv(text), Function::Read, _) => Some(Written::Text(text.clone())),
-            (Self::Kv(text), Function::Write, Written::Text(new)) => {
-                text.clone_from(new);
-                Some(given.clone())
-            }
-            (Self::Kv(text), Function::Append, Written::Text(more)) => {
-                text.push_str(more);
-                Some(given.clone())
-            }
-            (Self::Set(elements), Function::Read, _) => Some(Written::List(elements.iter().copied().collect())),
-            (Self::Set(elements), Function::Add, Written::Number(element)) => {
-                elements.insert(*element);
-                Some(given.clone())
-            }
-            (Self::Counter(sum), Function::Read, _) => Some(Written::Number(*sum)),
-            (Self::Counter(sum), Function::Add, Written::Number(amount)) => {
-                *sum += amount;
-                Some(given.clone())
-            }
-            (Self::Queue(values), Function::Enqueue, Written::Number(value)) => {
-                values.push_back(*value);
-                Some(given.clone())
-            }
+            (Self::Register(value), Function::Read, _) => return Some(value.map_or(Written::Nil, Written::Number)),
+            (Self::Register(value), Function::Write, Written::Number(new)) => *value = Some(*new),
+            (Self::Register(Some(value)), Function::Cas, Written::Pair(old, new)) if *value == *old => *value = *new,
+            (Self::Kv(text), Function::Read, _) => return Some(Written::Text(text.clone())),
+            (Self::Kv(text), Function::Write, Written::Text(new)) => text.clone_from(new),
+            (Self::Kv(text), Function::Append, Written::Text(more)) => text.push_str(more),
+            (Self::Set(elements), Function::Read, _) => return Some(Written::List(elements.iter().copied().collect())),
+            (Self::Set(elements), Function::Add, Written::Number(element)) => _ = elements.insert(*element),
+            (Self::Counter(sum), Function::Read, _) => return Some(Written::Number(*sum)),
+            (Self::Counter(sum), Function::Add, Written::Number(amount)) => *sum += amount,
+            (Self::Queue(values), Function::Enqueue, Written::Number(value)) => values.push_back(*value),
             (Self::Queue(values), Function::Dequeue, _) => {
-                Some(values.pop_front().map_or(Written::Nil, Written::Number))
+                return Some(values.pop_front().map_or(Written::Nil, Written::Number));
             }
-            (Self::Lock(holder), Function::Acquire, _) => {
-                holder.is_none().then(|| *holder = Some(process)).map(|()| Written::Nil)
-            }
-            (Self::Lock(holder), Function::Release, _) => {
-                (*holder == Some(process)).then(|| *holder = None).map(|()| Written::Nil)
-            }
-            _ => None,
+            (Self::Lock(holder), Function::Acquire, _) if holder.is_none() => *holder = Some(process),
+            (Self::Lock(holder), Function::Release, _) if *holder == Some(process) => *holder = None,
+            _ => return None,
         }
+        Some(given.clone())
     }
 }
