@@ -15,7 +15,6 @@
 //! The reader rejects histories that the checkers cannot handle, and reports the line: see [`LineFault`]. `journal` reads
 //! histories from other tools.
 
-use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::io::{self, BufRead, Write};
@@ -74,29 +73,20 @@ pub enum LineFault {
     Impossible(#[from] HistoryFault),
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-enum EventType {
-    Invoke,
-    Ok,
-    Fail,
-    Info,
-}
-
 /// One line.
 #[derive(Debug, Serialize)]
 struct Event<'a> {
     #[serde(rename = "type")]
-    event_type: EventType,
+    event_type: &'static str,
     process: u32,
     f: OperationKind,
-    key: Cow<'a, str>,
-    value: Option<Cow<'a, str>>,
+    key: &'a str,
+    value: Option<&'a str>,
     time_micros: u64,
-    node: Cow<'a, str>,
-    consistency: Cow<'a, str>,
+    node: &'a str,
+    consistency: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
-    error: Option<Cow<'a, str>>,
+    error: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<&'static str>,
 }
@@ -144,14 +134,14 @@ fn write_event(output: &mut impl Write, event: &Event<'_>) -> io::Result<()> {
 
 fn invocation_event(operation: &Operation) -> Event<'_> {
     Event {
-        event_type: EventType::Invoke,
+        event_type: "invoke",
         process: operation.session,
         f: operation.kind,
-        key: Cow::Borrowed(&operation.key),
-        value: operation.written.as_deref().map(Cow::Borrowed),
+        key: &operation.key,
+        value: operation.written.as_deref(),
         time_micros: operation.invoked_micros,
-        node: Cow::Borrowed(&operation.coordinator),
-        consistency: Cow::Borrowed(&operation.consistency),
+        node: &operation.coordinator,
+        consistency: &operation.consistency,
         error: None,
         code: None,
     }
@@ -159,23 +149,23 @@ fn invocation_event(operation: &Operation) -> Event<'_> {
 
 fn completion_event(operation: &Operation, micros: u64) -> Event<'_> {
     let (event_type, read, error) = match &operation.outcome {
-        Outcome::Ok { value } => (EventType::Ok, value.as_deref(), None),
-        Outcome::Fail { reason } => (EventType::Fail, None, Some(reason)),
-        Outcome::Unknown { reason } => (EventType::Info, None, Some(reason)),
+        Outcome::Ok { value } => ("ok", value.as_deref(), None),
+        Outcome::Fail { reason } => ("fail", None, Some(reason)),
+        Outcome::Unknown { reason } => ("info", None, Some(reason)),
     };
     Event {
         event_type,
-        value: operation.written.as_deref().or(read).map(Cow::Borrowed),
+        value: operation.written.as_deref().or(read),
         time_micros: micros,
-        error: error.map(|reason| Cow::Borrowed(reason.as_str())),
+        error: error.map(String::as_str),
         ..invocation_event(operation)
     }
 }
 
 /// Reads a history; empty lines are skipped.
 pub fn read_json_lines(input: impl BufRead) -> Result<History, HistoryReadError> {
-    match events::read(input, |_| Reader { recorder: Recorder::new() }) {
-        Ok((reader, _)) => Ok(reader.recorder.finish()),
+    match events::read(input, |_| Recorder::new()) {
+        Ok((recorder, _)) => Ok(recorder.finish()),
         Err(Failure::Io(source)) => Err(HistoryReadError::Io { line: 1, source }),
         Err(Failure::At { line, fault, .. }) => Err(HistoryReadError::Line { line: line as usize, fault }),
     }
@@ -188,11 +178,7 @@ impl From<Fault> for LineFault {
 }
 
 /// Assembles events into operations.
-struct Reader {
-    recorder: Recorder,
-}
-
-impl Sink for Reader {
+impl Sink for Recorder {
     type Fault = LineFault;
 
     const MAY_BE_EMPTY: bool = true;
@@ -216,7 +202,7 @@ impl Sink for Reader {
         let outcome = match event.phase {
             Phase::Missing | Phase::Whole => return Err(Fault::MissingField { field: "type" }.into()),
             Phase::Invoke => {
-                self.recorder.try_invoke(Invocation {
+                self.try_invoke(Invocation {
                     session,
                     coordinator: fields.string("node"),
                     key: fields.string("key"),
@@ -232,8 +218,8 @@ impl Sink for Reader {
             Phase::Fail => Outcome::Fail { reason: reason() },
             Phase::Info => Outcome::Unknown { reason: reason() },
         };
-        let id = self.recorder.in_flight(session).ok_or(LineFault::CompletionWithoutInvocation { process: session })?;
-        let (invoked, key) = (self.recorder.operation(id), fields.string("key"));
+        let id = self.in_flight(session).ok_or(LineFault::CompletionWithoutInvocation { process: session })?;
+        let (invoked, key) = (self.operation(id), fields.string("key"));
         let same_value = kind == OperationKind::Read || invoked.written == value;
         if invoked.kind != kind || invoked.key != key || !same_value {
             let spell = |kind, key: &str, value: Option<&str>| format!("{kind} {key} {}", value.unwrap_or("null"));
@@ -243,6 +229,6 @@ impl Sink for Reader {
                 completed: spell(kind, &key, value.as_deref()),
             });
         }
-        Ok(self.recorder.try_complete(id, micros, outcome)?)
+        Ok(self.try_complete(id, micros, outcome)?)
     }
 }

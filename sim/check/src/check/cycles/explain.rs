@@ -16,6 +16,11 @@ use crate::history::transactions::{
 /// The number of values shown at each end of a long list.
 const VALUES_AT_ENDS: usize = 6;
 
+/// The text of a value, which may be `NOTHING`.
+pub(super) fn value(history: &TransactionHistory, value: u32) -> &str {
+    if value == NOTHING { "nothing" } else { history.value_name(value) }
+}
+
 /// Formats a list, eliding the middle of a long one.
 pub(super) fn list(history: &TransactionHistory, values: &[u32]) -> String {
     let spell = |values: &[u32]| values.iter().map(|value| history.value_name(*value)).collect::<Vec<_>>().join(" ");
@@ -83,9 +88,7 @@ pub(super) fn circle(history: &TransactionHistory, graph: &Graph, cycle: &Cycle)
     let mut in_circle = transactions.clone();
     in_circle.dedup();
     let explanation = format!("{}: {}", lead(cycle.kind, &in_circle), steps.join("; "));
-    let mut anomaly = Anomaly::new(history, cycle.kind, transactions, explanation);
-    anomaly.steps = steps;
-    anomaly
+    Anomaly { steps, ..Anomaly::new(history, cycle.kind, transactions, explanation) }
 }
 
 fn step(history: &TransactionHistory, edge: &Edge) -> String {
@@ -95,8 +98,8 @@ fn step(history: &TransactionHistory, edge: &Edge) -> String {
     }
     let is_list = history.model() != Some(TransactionModel::RwRegister);
     let (noun, verb) = if is_list { ("append", "appended") } else { ("write", "wrote") };
-    let (key, before_name) =
-        (history.key_name(key), if before == NOTHING { "nothing" } else { history.value_name(before) });
+    let key = history.key_name(key);
+    let before_name = value(history, before);
     match kind {
         EdgeKind::WriteWrite => {
             let after = history.value_name(after);

@@ -83,9 +83,7 @@ impl<'h> Known<'h> {
 
     fn see_value(&mut self, history: &TransactionHistory, value: u32) -> Result<(), String> {
         match self.value.replace(value) {
-            Some(expected) if expected != value => {
-                Err(if expected == NOTHING { "nothing".to_string() } else { history.value_name(expected).to_string() })
-            }
+            Some(expected) if expected != value => Err(explain::value(history, expected).to_string()),
             _ => Ok(()),
         }
     }
@@ -137,7 +135,7 @@ pub(super) fn lost_updates(ledger: &Ledger<'_>, found: &mut Found) {
         let [(key, _, last, first), (.., second), ..] = same else { continue };
         found.add(Phenomenon::LostUpdate, || {
             let history = ledger.history;
-            let value = if *last == NOTHING { "nothing" } else { history.value_name(*last) };
+            let value = explain::value(history, *last);
             let explanation = format!(
                 "T{first} and T{second} both read key {} when its latest write was {value}, and both then updated it: \
                  one did not see the other's update",

@@ -77,17 +77,9 @@ pub struct CycleReport {
     pub examined: Examined,
     /// How often each anomaly was found, whether the level forbids it or not. Of cycles, one of each kind is counted in
     /// each strongly connected component.
-    #[serde(serialize_with = "by_name")]
     pub counts: BTreeMap<TransactionAnomalyKind, u64>,
     /// The first few anomalies of each kind. Those that the level forbids come first.
     pub anomalies: Vec<TransactionAnomaly>,
-}
-
-fn by_name<S: serde::Serializer>(
-    counts: &BTreeMap<TransactionAnomalyKind, u64>,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    serializer.collect_map(counts.iter().map(|(kind, count)| (kind.to_string(), count)))
 }
 
 /// Counts of the transactions, operations and dependencies examined.
@@ -173,11 +165,8 @@ pub fn verify_transactions(history: &TransactionHistory, level: Level, search_st
         }
     };
     let Found { counts, mut anomalies } = found;
-    anomalies.sort_by(|one, other| {
-        let rank = |anomaly: &TransactionAnomaly| {
-            (!level.forbids(anomaly.kind), anomaly.kind, anomaly.transactions.len(), anomaly.transactions.clone())
-        };
-        rank(one).cmp(&rank(other))
+    anomalies.sort_by_key(|anomaly| {
+        (!level.forbids(anomaly.kind), anomaly.kind, anomaly.transactions.len(), anomaly.transactions.clone())
     });
     Verification { verdict, report: CycleReport { level, examined, counts, anomalies }, search_steps_max }
 }

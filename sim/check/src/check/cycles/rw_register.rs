@@ -16,7 +16,7 @@
 
 use std::collections::BTreeMap;
 
-use super::components::{ALONE, Plain, components};
+use super::components::{Plain, components};
 use super::evidence::{Anomaly, Evidence, Found};
 use super::graph::{Edge, EdgeKind, Graph, Kinds, NOTHING};
 use super::ledger::{Ledger, ReadResult, Written};
@@ -126,8 +126,7 @@ impl Register<'_, '_> {
             self.in_time(&mut follows);
         }
         self.behind_nothing(&mut follows);
-        let versions = Versions::new(&follows);
-        if let Some(circle) = versions.circle() {
+        if let Some(circle) = shortest_cycle(&follows) {
             if order == Order::RealTime {
                 let kind = AnomalyKind { phenomenon: Phenomenon::CyclicVersions, order };
                 found.add_kind(kind, || self.contradiction(kind, &circle));
@@ -244,17 +243,15 @@ impl Register<'_, '_> {
 
     fn contradiction(&self, kind: AnomalyKind, circle: &[Follows]) -> Anomaly {
         let history = self.ledger.history;
-        let name = |value: u32| if value == NOTHING { "nothing" } else { history.value_name(value) };
-        let steps: Vec<String> = circle.iter().map(|follows| self.shown(follows, name)).collect();
+        let steps: Vec<String> = circle.iter().map(|follows| self.shown(follows)).collect();
         let key = history.key_name(self.key);
         let explanation = format!("the versions of key {key} have no consistent order: {}", steps.join("; "));
         let transactions = circle.iter().flat_map(|follows| [follows.shown_by.0, follows.shown_by.1]).collect();
-        let mut anomaly = Anomaly::new(history, kind, transactions, explanation);
-        anomaly.steps = steps;
-        anomaly
+        Anomaly { steps, ..Anomaly::new(history, kind, transactions, explanation) }
     }
 
-    fn shown<'n>(&self, follows: &Follows, name: impl Fn(u32) -> &'n str) -> String {
+    fn shown(&self, follows: &Follows) -> String {
+        let name = |value| super::explain::value(self.ledger.history, value);
         let Follows { before, after, shown_by: (one, other) } = *follows;
         let (before, after) = (name(before), name(after));
         if one == other {
@@ -264,37 +261,23 @@ impl Register<'_, '_> {
     }
 }
 
-/// The version order of a key as a graph.
-struct Versions<'f> {
-    follows: &'f [Follows],
-    graph: Graph,
-}
-
-impl<'f> Versions<'f> {
-    fn new(follows: &'f [Follows]) -> Self {
-        let mut values: Vec<u32> = follows.iter().flat_map(|follows| [follows.before, follows.after]).collect();
-        values.sort_unstable();
-        values.dedup();
-        let node = |value: u32| values.binary_search(&value).map_or(0, |place| place as u32);
-        // The edge's `key` field holds the index into `follows`.
-        let edge = |(place, follows): (u32, &Follows)| {
-            let (from, to) = (node(follows.before), node(follows.after));
-            Edge { from, to, kind: EdgeKind::WriteWrite, key: place, before: follows.before, after: follows.after }
-        };
-        let edges = (0_u32..).zip(follows).map(edge).collect();
-        let graph = Graph::new(&TransactionHistory::default(), &vec![true; values.len()], edges, Order::Any);
-        Self { follows, graph }
+/// A shortest cycle of versions; `None` if the order is acyclic.
+fn shortest_cycle(follows: &[Follows]) -> Option<Vec<Follows>> {
+    let mut values: Vec<u32> = follows.iter().flat_map(|follows| [follows.before, follows.after]).collect();
+    values.sort_unstable();
+    values.dedup();
+    let node = |value: u32| values.binary_search(&value).map_or(0, |place| place as u32);
+    // The edge's `key` field holds the index into `follows`.
+    let edge = |(place, follows): (u32, &Follows)| {
+        let (from, to) = (node(follows.before), node(follows.after));
+        Edge { from, to, kind: EdgeKind::WriteWrite, key: place, before: follows.before, after: follows.after }
+    };
+    let edges = (0_u32..).zip(follows).map(edge).collect();
+    let graph = Graph::new(&TransactionHistory::default(), &vec![true; values.len()], edges, Order::Any);
+    let (_, count) = components(&Plain { graph: &graph, kinds: Kinds::of(EdgeKind::WriteWrite) });
+    if count == 0 {
+        return None;
     }
-
-    /// A shortest cycle of versions; `None` if the order is acyclic.
-    fn circle(&self) -> Option<Vec<Follows>> {
-        let graph = &self.graph;
-        let (component, count) = components(&Plain { graph, kinds: Kinds::of(EdgeKind::WriteWrite) });
-        if count == 0 || component.iter().all(|component| *component == ALONE) {
-            return None;
-        }
-        let cycles = super::search::cycles(graph, Order::Any);
-        let shortest = cycles.into_iter().min_by_key(|cycle| cycle.edges.len())?;
-        Some(shortest.edges.iter().map(|number| self.follows[graph.edge(*number).key as usize]).collect())
-    }
+    let shortest = super::search::cycles(&graph, Order::Any).into_iter().min_by_key(|cycle| cycle.edges.len())?;
+    Some(shortest.edges.iter().map(|number| follows[graph.edge(*number).key as usize]).collect())
 }

@@ -25,7 +25,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use names::Names;
+use names::Spellings;
 pub(crate) use read::ANONYMOUS;
 pub use read::{EdnFault, ReadFault, TransactionReadError, read_transactions, read_transactions_file};
 pub use write::write_transactions;
@@ -46,6 +46,23 @@ impl TransactionModel {
         match self {
             Self::ListAppend => "list-append",
             Self::RwRegister => "rw-register",
+        }
+    }
+
+    /// The step that adds a value to a key.
+    pub(crate) fn write(self, key: u32, value: u32) -> Step {
+        match self {
+            Self::ListAppend => Step::Append(key, value),
+            Self::RwRegister => Step::Write(key, value),
+        }
+    }
+
+    /// The step that reads a key to which `values` were written, in this order.
+    pub(crate) fn read(self, key: u32, values: impl DoubleEndedIterator<Item = u32> + Clone) -> Step {
+        match (self, values.clone().next_back()) {
+            (_, None) => Step::ReadNothing(key),
+            (Self::ListAppend, _) => Step::ReadList(key, values.collect()),
+            (Self::RwRegister, Some(last)) => Step::ReadValue(key, last),
         }
     }
 }
@@ -202,7 +219,8 @@ pub enum TransactionFault {
 /// All transactions of a run.
 #[derive(Debug, Clone, Default)]
 pub struct TransactionHistory {
-    names: Names,
+    keys: Spellings,
+    values: Spellings,
     model: Option<TransactionModel>,
     transactions: Vec<Transaction>,
     operations: Vec<MicroOperation>,
@@ -232,27 +250,27 @@ impl TransactionHistory {
 
     /// How many keys there are; they are numbered from 0.
     pub fn keys(&self) -> u32 {
-        self.names.keys.len()
+        self.keys.len()
     }
 
     /// The original text of a key.
     pub fn key_name(&self, key: u32) -> &str {
-        self.names.keys.name(key)
+        self.keys.name(key)
     }
 
     /// The original text of a value.
     pub fn value_name(&self, value: u32) -> &str {
-        self.names.values.name(value)
+        self.values.name(value)
     }
 
     /// Interns a key and returns its id.
     pub fn key(&mut self, name: &str) -> u32 {
-        self.names.keys.number(name)
+        self.keys.number(name)
     }
 
     /// Interns a value and returns its id.
     pub fn value(&mut self, name: &str) -> u32 {
-        self.names.values.number(name)
+        self.values.number(name)
     }
 
     /// The model of its operations; `None` until an operation determines it.

@@ -9,13 +9,6 @@
 use hashbrown::HashTable;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The keys and values of a history.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Names {
-    pub(super) keys: Spellings,
-    pub(super) values: Spellings,
-}
-
 /// A two-way map between strings and ids.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Spellings {

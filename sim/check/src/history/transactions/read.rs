@@ -179,6 +179,7 @@ const NAMELESS: u64 = 1 << 32;
 pub(crate) const ANONYMOUS: u64 = 2 * NAMELESS;
 
 /// Assembles events into transactions.
+#[derive(Default)]
 struct Joiner {
     history: TransactionHistory,
     dialect: Dialect,
@@ -197,18 +198,7 @@ struct Joiner {
 
 impl Joiner {
     fn new(dialect: Dialect) -> Self {
-        Self {
-            history: TransactionHistory::default(),
-            dialect,
-            in_flight: BTreeMap::new(),
-            clients: BTreeMap::new(),
-            anonymous: BTreeMap::new(),
-            processes: BTreeMap::new(),
-            events: 0,
-            has_invocations: false,
-            order: Order::default(),
-            times: Vec::new(),
-        }
+        Self { dialect, ..Self::default() }
     }
 
     /// The process of an event; `None` if it is not a client event.

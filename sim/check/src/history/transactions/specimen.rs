@@ -115,20 +115,12 @@ impl TransactionSpecimen {
                 objects.values += 1;
                 let value = history.value(&objects.values.to_string());
                 own.push((place, value));
-                steps.push(match self.model {
-                    TransactionModel::ListAppend => Step::Append(key, value),
-                    TransactionModel::RwRegister => Step::Write(key, value),
-                });
+                steps.push(self.model.write(key, value));
                 objects.slots[place].writes += 1;
                 continue;
             }
             let own = own.iter().filter(|(written, _)| *written == place).map(|(_, value)| *value);
-            let values: Vec<u32> = objects.slots[place].values.iter().copied().chain(own).collect();
-            steps.push(match (self.model, values.last()) {
-                (_, None) => Step::ReadNothing(key),
-                (TransactionModel::ListAppend, _) => Step::ReadList(key, values),
-                (TransactionModel::RwRegister, Some(value)) => Step::ReadValue(key, *value),
-            });
+            steps.push(self.model.read(key, objects.slots[place].values.iter().copied().chain(own)));
         }
         if !is_aborted {
             own.into_iter().for_each(|(place, value)| objects.slots[place].values.push(value));

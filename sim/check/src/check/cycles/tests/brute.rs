@@ -20,6 +20,14 @@ type State = BTreeMap<u32, Vec<u32>>;
 /// The finished transactions, the running ones with the keys written since they began, and the store's contents.
 type Moment = (u32, BTreeMap<usize, BTreeSet<u32>>, State);
 
+fn write(operation: &MicroOperation, held: &mut Vec<u32>) {
+    match *operation {
+        MicroOperation::Append { value, .. } => held.push(value),
+        MicroOperation::Write { value, .. } => *held = vec![value],
+        _ => {}
+    }
+}
+
 struct Search<'h> {
     history: &'h TransactionHistory,
     order: Order,
@@ -50,19 +58,12 @@ impl<'h> Search<'h> {
         let mut state = before.clone();
         for operation in self.history.operations_of(self.one(number)) {
             let held = state.entry(operation.key()).or_default();
+            write(operation, held);
             let is_right = match *operation {
-                MicroOperation::Append { value, .. } => {
-                    held.push(value);
-                    true
-                }
-                MicroOperation::Write { value, .. } => {
-                    *held = vec![value];
-                    true
-                }
                 MicroOperation::ReadList { first, end, .. } => held[..] == *self.history.elements(first, end),
                 MicroOperation::ReadValue { value, .. } => held[..] == [value],
                 MicroOperation::ReadNothing { .. } => held.is_empty(),
-                MicroOperation::ReadUnknown { .. } => true,
+                _ => true,
             };
             if !is_right {
                 return None;
@@ -138,12 +139,7 @@ impl<'h> Search<'h> {
     fn end(&self, number: usize, state: &State) -> State {
         let mut state = state.clone();
         for operation in self.history.operations_of(self.one(number)) {
-            let held = state.entry(operation.key()).or_default();
-            match *operation {
-                MicroOperation::Append { value, .. } => held.push(value),
-                MicroOperation::Write { value, .. } => *held = vec![value],
-                _ => {}
-            }
+            write(operation, state.entry(operation.key()).or_default());
         }
         state
     }

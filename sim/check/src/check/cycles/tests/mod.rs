@@ -186,19 +186,9 @@ fn an_unobserved_committed_append_follows_all_observed_ones() {
 
 #[test]
 fn the_order_of_a_session_is_kept_where_it_is_promised() {
-    let mut history = TransactionHistory::default();
-    let (key, value) = (history.key("x"), history.value("1"));
-    for (places, step) in [(0..1, Step::Append(key, value)), (2..3, Step::ReadNothing(key))] {
-        history.push(7, 0, places, TransactionOutcome::Committed, &[step]).expect("one model");
-    }
-    history.push(8, 0, 4..5, TransactionOutcome::Committed, &[Step::ReadList(key, vec![value])]).expect("one model");
-    let history = history.finish().expect("unique values");
-    let names = |level: &str| {
-        let report = check_transactions(&history, Level::named(level).expect("a level"));
-        report.counts.keys().map(TransactionAnomalyKind::to_string).collect::<Vec<_>>()
-    };
-    assert_eq!(names("strong-session-snapshot"), ["G-single-session"]);
-    assert!(names("snapshot").is_empty());
+    let lines = ["7@0..1 ok: append x 1", "7@2..3 ok: r x nil", "8@4..5 ok: r x [1]"];
+    assert_eq!(found("strong-session-snapshot", &lines), ["G-single-session"]);
+    assert!(found("snapshot", &lines).is_empty());
 }
 
 #[test]

@@ -52,11 +52,10 @@ pub(super) fn history(seed: u64, transactions: u64, model: TransactionModel) -> 
         let one = (places[number * 2], places[number * 2 + 1]);
         let steps: Vec<Step> = operations
             .iter()
-            .map(|(key, value)| match (value, model) {
-                (Some(value), TransactionModel::ListAppend) => Step::Append(keys[*key], *value),
-                (Some(value), TransactionModel::RwRegister) => Step::Write(keys[*key], *value),
-                (None, _) if *outcome == TransactionOutcome::Unknown => Step::ReadUnknown(keys[*key]),
-                (None, _) => read(keys[*key], &written[*key], model, &mut rng),
+            .map(|(key, value)| match value {
+                Some(value) => model.write(keys[*key], *value),
+                None if *outcome == TransactionOutcome::Unknown => Step::ReadUnknown(keys[*key]),
+                None => read(keys[*key], &written[*key], model, &mut rng),
             })
             .collect();
         history.push(number as u64, 0, one.0.min(one.1)..one.0.max(one.1), *outcome, &steps).expect("one model");
@@ -76,9 +75,5 @@ pub(super) fn history(seed: u64, transactions: u64, model: TransactionModel) -> 
 fn read(key: u32, written: &[u32], model: TransactionModel, rng: &mut Rng) -> Step {
     let most = written.len() as u64 + 1;
     let length = rng.below(most).max(rng.below(most)) as usize;
-    match (model, length) {
-        (_, 0) => Step::ReadNothing(key),
-        (TransactionModel::ListAppend, _) => Step::ReadList(key, written[..length].to_vec()),
-        (TransactionModel::RwRegister, _) => Step::ReadValue(key, written[length - 1]),
-    }
+    model.read(key, written[..length].iter().copied())
 }

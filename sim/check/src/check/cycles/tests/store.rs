@@ -4,7 +4,7 @@
 
 use stormglass_world::Rng;
 
-use crate::history::transactions::{Step, TransactionHistory, TransactionModel, TransactionOutcome};
+use crate::history::transactions::{TransactionHistory, TransactionModel, TransactionOutcome};
 
 pub(super) struct Store {
     pub(super) model: TransactionModel,
@@ -36,16 +36,13 @@ impl Store {
                 if is_write {
                     let value = history.value(&(number * 10 + place).to_string());
                     writes.push((key, value));
-                    steps.push(match self.model {
-                        TransactionModel::ListAppend => Step::Append(key, value),
-                        TransactionModel::RwRegister => Step::Write(key, value),
-                    });
+                    steps.push(self.model.write(key, value));
                     continue;
                 }
                 let at = snapshot.saturating_sub(if rng.chance(self.stale_reads_percent, 100) { 2 } else { 0 });
                 let visible = &stored[..stored.partition_point(|version| version.0 < at)];
                 let own = writes.iter().filter(|write| write.0 == key).map(|write| write.1);
-                steps.push(self.read(key, visible.iter().map(|version| version.1).chain(own)));
+                steps.push(self.model.read(key, visible.iter().map(|version| version.1).chain(own)));
             }
             let is_committed = writes.is_empty() || !has_conflict;
             if is_committed {
@@ -62,14 +59,5 @@ impl Store {
             history.push(number % self.clients, 0, events, outcome, &steps).expect("one model");
         }
         history.finish().expect("unique values")
-    }
-
-    fn read(&self, key: u32, mut values: impl DoubleEndedIterator<Item = u32>) -> Step {
-        match self.model {
-            TransactionModel::ListAppend => Step::ReadList(key, values.collect()),
-            TransactionModel::RwRegister => {
-                values.next_back().map_or(Step::ReadNothing(key), |value| Step::ReadValue(key, value))
-            }
-        }
     }
 }

@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::evidence::Anomaly;
-use super::super::graph::NOTHING;
+use super::super::explain;
 use super::super::level::{AnomalyKind, Order, Phenomenon};
 use super::polygraph::{Basis, CERTAIN, Cause, Lemma, Link, Polygraph, Precedes};
 
@@ -143,9 +143,6 @@ impl Proof<'_, '_> {
     }
 
     fn value(&self, version: u32) -> &str {
-        match self.graph.versions[version as usize].value {
-            NOTHING => "nothing",
-            value => self.graph.ledger.history.value_name(value),
-        }
+        explain::value(self.graph.ledger.history, self.graph.versions[version as usize].value)
     }
 }
