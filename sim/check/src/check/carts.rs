@@ -58,9 +58,9 @@ pub fn check(history: &History, rewrites: &Rewrites, last: &FinalValues, read_mi
                 let explanation =
                     format!("a read of {} is missing items that were added earlier: {}", read.key, mutation(add));
                 let behind_micros = add.completed_micros.map(|at| read.invoked_micros - at);
-                let operations = vec![read.id, add.id];
-                let (kind, key) = (AnomalyKind::StaleRead, read.key.clone());
-                carts.stale.anomalies.push(Anomaly { kind, key, operations, at_micros, behind_micros, explanation });
+                let stale =
+                    Anomaly::new(AnomalyKind::StaleRead, &read.key, vec![read.id, add.id], at_micros, explanation);
+                carts.stale.anomalies.push(Anomaly { behind_micros, ..stale });
             }
         }
         judge_risen((&read.key, &items, Some(read)), removals, interval, &mut carts.risen);
@@ -75,15 +75,8 @@ pub fn check(history: &History, rewrites: &Rewrites, last: &FinalValues, read_mi
             if is_missing(add, &items, removals, (read_micros, read_micros)) {
                 let at_micros = add.completed_micros.unwrap_or(add.invoked_micros);
                 let explanation = format!("{} was acknowledged at {} and is lost", mutation(add), seconds(at_micros));
-                let (kind, key, operations) = (AnomalyKind::LostWrite, key.clone(), vec![add.id]);
-                carts.lost.anomalies.push(Anomaly {
-                    kind,
-                    key,
-                    operations,
-                    at_micros,
-                    behind_micros: None,
-                    explanation,
-                });
+                let lost = Anomaly::new(AnomalyKind::LostWrite, key, vec![add.id], at_micros, explanation);
+                carts.lost.anomalies.push(lost);
             }
         }
     }
@@ -135,27 +128,27 @@ fn unknown(
     let known: BTreeSet<&str> = added.iter().filter(known).filter_map(|add| add.written.as_deref()).collect();
     let item = items.difference(&known).next()?;
     let explanation = format!("{key} holds {item}, which was never added, or whose add was rejected");
-    let kind = AnomalyKind::PhantomRead;
-    Some(Anomaly { kind, key: key.to_string(), operations, at_micros, behind_micros: None, explanation })
+    Some(Anomaly::new(AnomalyKind::PhantomRead, key, operations, at_micros, explanation))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::ops::Range;
+
     use super::super::tests::operation;
     use super::*;
 
-    fn add(id: u32, at: (u64, u64), item: &str) -> Operation {
+    fn add(id: u32, at: Range<u64>, item: &str) -> Operation {
         operation(id, OperationKind::Write, at, Some(item), Outcome::acknowledged())
     }
 
-    fn read(id: u32, at: (u64, u64), value: &str) -> Operation {
+    fn read(id: u32, at: Range<u64>, value: &str) -> Operation {
         operation(id, OperationKind::Read, at, None, Outcome::Ok { value: Some(value.to_string()) })
     }
 
     #[test]
     fn what_was_added_must_be_there_in_every_later_read_and_in_the_end() {
-        let operations =
-            vec![add(0, (1, 5), "v1"), read(1, (4, 8), "v2"), add(2, (2, 9), "v2"), read(3, (10, 11), "v2")];
+        let operations = vec![add(0, 1..5, "v1"), read(1, 4..8, "v2"), add(2, 2..9, "v2"), read(3, 10..11, "v2")];
         let last = FinalValues::from([("k".to_string(), Some("v1 v7".to_string()))]);
         let Carts { lost, stale, phantom, .. } = check(&History { operations }, &Rewrites::new(), &last, 99);
         assert_eq!((lost.examined, lost.anomalies[0].operations.clone(), lost.anomalies.len()), (2, vec![2], 1));

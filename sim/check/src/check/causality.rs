@@ -127,14 +127,9 @@ fn judge(
     let Some((known, write)) = newest else { return };
     findings.examined += 1;
     if key.is_older(read.value, read.completed, known.invoked) {
-        findings.anomalies.push(Anomaly {
-            kind,
-            key: key.key.to_string(),
-            operations: vec![read.id, known.through, write],
-            at_micros: read.completed,
-            behind_micros: None,
-            explanation: sentence(index, read, known.through, write, kind),
-        });
+        let operations = vec![read.id, known.through, write];
+        let explanation = sentence(index, read, known.through, write, kind);
+        findings.anomalies.push(Anomaly::new(kind, key.key, operations, read.completed, explanation));
     }
 }
 

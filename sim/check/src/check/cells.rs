@@ -111,8 +111,7 @@ impl Changes<'_> {
         phantom.examined += 1;
         let tell = |findings: &mut Findings, kind, write: Option<&Operation>, explanation: String| {
             let operations = read.operations.iter().copied().chain(write.map(|write| write.id)).collect();
-            let (key, at_micros) = (read.key.to_string(), read.until_micros);
-            findings.anomalies.push(Anomaly { kind, key, operations, at_micros, behind_micros: None, explanation });
+            findings.anomalies.push(Anomaly::new(kind, read.key, operations, read.until_micros, explanation));
         };
         let mut before = u64::MAX;
         for item in &read.found {
@@ -137,8 +136,7 @@ impl Changes<'_> {
         }
         for write in self.writes.iter().filter(|write| ended(write) < read.from_micros) {
             findings.examined += 1;
-            let is_there = read.found.iter().any(|item| write.written.as_deref() == Some(*item));
-            if !is_there && !self.may_be_gone(write, read) {
+            if !read.has(write) && !self.may_be_gone(write, read) {
                 let at = seconds(ended(write));
                 let explanation =
                     format!("{} was acknowledged at {at}, but is missing from a later read", mutation(write));
@@ -165,14 +163,10 @@ impl Changes<'_> {
             let Some(gone) = reads.iter().filter(has_vanished).min_by_key(|read| read.until_micros) else { continue };
             if let Some(again) = reads.iter().find(|read| read.from_micros > gone.until_micros && read.has(write)) {
                 let at = seconds(gone.until_micros);
-                back.anomalies.push(Anomaly {
-                    kind: AnomalyKind::NonMonotonicRead,
-                    key: again.key.to_string(),
-                    operations: [&gone.operations[..], &again.operations, &[write.id]].concat(),
-                    at_micros: again.until_micros,
-                    behind_micros: None,
-                    explanation: format!("{} was observed as deleted at {at}, but has reappeared", mutation(write)),
-                });
+                let kind = AnomalyKind::NonMonotonicRead;
+                let operations = [&gone.operations[..], &again.operations, &[write.id]].concat();
+                let explanation = format!("{} was observed as deleted at {at}, but has reappeared", mutation(write));
+                back.anomalies.push(Anomaly::new(kind, again.key, operations, again.until_micros, explanation));
             }
         }
     }
@@ -236,20 +230,10 @@ mod tests {
             let (kind, written, value, at) = match *change {
                 "-" => (OperationKind::Delete, None, None, at),
                 "?" => (OperationKind::Read, None, Some(found.to_string()), read_at_millis * 1_000),
-                written => (OperationKind::Write, Some(written.to_string()), None, at),
+                written => (OperationKind::Write, Some(written), None, at),
             };
-            operations.push(Operation {
-                id: place as u32,
-                session: place as u32,
-                coordinator: "n1".to_string(),
-                key: key.to_string(),
-                kind,
-                written,
-                consistency: "quorum".to_string(),
-                invoked_micros: at,
-                completed_micros: Some(at + 9_000),
-                outcome: Outcome::Ok { value },
-            });
+            let operation = operation(place as u32, kind, at..at + 9_000, written, Outcome::Ok { value });
+            operations.push(Operation { key: key.to_string(), ..operation });
         }
         let found = check(&History { operations }, &FinalValues::new(), 0);
         (found.stale.anomalies.len(), found.phantom.anomalies.len())
@@ -286,8 +270,8 @@ mod tests {
     fn two_writes_with_one_timestamp_evict_as_one_version() {
         let stale = |third_at| {
             let write =
-                |id, at, item| operation(id, OperationKind::Write, (at, at + 1), Some(item), Outcome::acknowledged());
-            let read = operation(4, OperationKind::Read, (50, 51), None, Outcome::Ok { value: Some("d b a".into()) });
+                |id, at, item| operation(id, OperationKind::Write, at..at + 1, Some(item), Outcome::acknowledged());
+            let read = operation(4, OperationKind::Read, 50..51, None, Outcome::Ok { value: Some("d b a".into()) });
             let operations =
                 vec![write(0, 1, "a"), write(1, 10, "b"), write(2, third_at, "c"), write(3, 30, "d"), read];
             check(&History { operations }, &FinalValues::new(), 99).stale.anomalies.len()

@@ -38,14 +38,7 @@ pub fn check(keys: &BTreeMap<String, KeyAtRest>, read_micros: u64) -> Findings {
     let mut findings = Findings::default();
     for (key, at_rest) in keys {
         findings.examined += u64::from(at_rest.rows.len() >= 2 || at_rest.reads.len() >= 2);
-        let anomaly = |kind, explanation| Anomaly {
-            kind,
-            key: key.clone(),
-            operations: Vec::new(),
-            at_micros: read_micros,
-            behind_micros: None,
-            explanation,
-        };
+        let anomaly = |kind, explanation| Anomaly::new(kind, key, Vec::new(), read_micros, explanation);
         if !all_equal(at_rest.rows.values()) {
             let explanation = format!(
                 "the replicas of {key} differ: {}",
@@ -82,8 +75,7 @@ fn disagreement(key: &str, at_rest: &KeyAtRest) -> Option<String> {
     }
 }
 
-fn all_equal<T: PartialEq>(items: impl Iterator<Item = T>) -> bool {
-    let mut items = items;
+fn all_equal<T: PartialEq>(mut items: impl Iterator<Item = T>) -> bool {
     items.next().is_none_or(|first| items.all(|item| item == first))
 }
 

@@ -30,7 +30,7 @@ pub fn check(index: &Index<'_>, last: &FinalValues, read_micros: u64) -> Finding
     for (number, key) in index.keys.iter().enumerate() {
         asked.insert(key.key);
         let Some(value) = last.get(key.key) else { continue };
-        check_key(index, number, key, value.as_deref(), read_micros, &mut findings);
+        check_key(index, number, value.as_deref(), read_micros, &mut findings);
     }
     for (key, value) in last.iter().filter(|(key, _)| !asked.contains(key.as_str())) {
         if let Some(value) = value {
@@ -40,14 +40,8 @@ pub fn check(index: &Index<'_>, last: &FinalValues, read_micros: u64) -> Finding
     findings.sorted()
 }
 
-fn check_key(
-    index: &Index<'_>,
-    number: usize,
-    key: &KeyIndex<'_>,
-    last: Option<&str>,
-    read_micros: u64,
-    findings: &mut Findings,
-) {
+fn check_key(index: &Index<'_>, number: usize, last: Option<&str>, read_micros: u64, findings: &mut Findings) {
+    let key = &index.keys[number];
     let value = last.map_or(Some(ABSENT), |last| index.value(number, last));
     let written = value.filter(|&value| value == ABSENT || !key.sources(value).is_empty());
     if let (None, Some(last)) = (written, last) {
@@ -65,16 +59,9 @@ fn check_key(
 }
 
 fn phantom(key: &str, value: &str, read_micros: u64) -> Anomaly {
-    Anomaly {
-        kind: AnomalyKind::PhantomFinalValue,
-        key: key.to_string(),
-        operations: Vec::new(),
-        at_micros: read_micros,
-        behind_micros: None,
-        explanation: format!(
-            "after the run, {key} holds {value}, which was never written to it, or whose write was rejected"
-        ),
-    }
+    let explanation =
+        format!("after the run, {key} holds {value}, which was never written to it, or whose write was rejected");
+    Anomaly::new(AnomalyKind::PhantomFinalValue, key, Vec::new(), read_micros, explanation)
 }
 
 fn lost(index: &Index<'_>, key: &KeyIndex<'_>, install: &Entry, last: u32) -> Anomaly {
@@ -91,16 +78,7 @@ fn lost(index: &Index<'_>, key: &KeyIndex<'_>, install: &Entry, last: u32) -> An
         }
         None => format!("{} is absent, but was never deleted", key.key),
     };
-    Anomaly {
-        kind: AnomalyKind::LostWrite,
-        key: key.key.to_string(),
-        operations,
-        at_micros: install.completed,
-        behind_micros: None,
-        explanation: format!(
-            "{} was acknowledged at {} and is lost: after the run, {instead}",
-            mutation(operation),
-            seconds(install.completed)
-        ),
-    }
+    let at = seconds(install.completed);
+    let explanation = format!("{} was acknowledged at {at} and is lost: after the run, {instead}", mutation(operation));
+    Anomaly::new(AnomalyKind::LostWrite, key.key, operations, install.completed, explanation)
 }

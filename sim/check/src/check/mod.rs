@@ -133,6 +133,12 @@ pub struct Anomaly {
     pub explanation: String,
 }
 
+impl Anomaly {
+    fn new(kind: AnomalyKind, key: &str, operations: Vec<u32>, at_micros: u64, explanation: String) -> Self {
+        Self { kind, key: key.to_string(), operations, at_micros, behind_micros: None, explanation }
+    }
+}
+
 /// What a check found.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct Findings {

@@ -151,6 +151,8 @@ fn may_be_beside(other: &Operation, removal: &Operation, found: &BTreeSet<&str>)
 
 #[cfg(test)]
 mod tests {
+    use std::ops::Range;
+
     use super::super::carts::{Carts, check};
     use super::super::lost_writes::FinalValues;
     use super::super::tests::operation;
@@ -164,19 +166,19 @@ mod tests {
     }
 
     impl Draft {
-        fn then(&mut self, kind: OperationKind, at: (u64, u64), written: Option<&str>, outcome: Outcome) -> u32 {
+        fn then(&mut self, kind: OperationKind, at: Range<u64>, written: Option<&str>, outcome: Outcome) -> u32 {
             let id = self.history.operations.len() as u32;
             self.history.operations.push(operation(id, kind, at, written, outcome));
             id
         }
 
-        fn add(&mut self, at: (u64, u64), found: &str, thing: &str) -> u32 {
+        fn add(&mut self, at: Range<u64>, found: &str, thing: &str) -> u32 {
             let id = self.then(OperationKind::Write, at, Some(thing), Outcome::acknowledged());
             self.rewrites.insert(id, Rewrite { found: found.to_string(), taken: String::new() });
             id
         }
 
-        fn take(&mut self, at: (u64, u64), found: &str, taken: &str) -> u32 {
+        fn take(&mut self, at: Range<u64>, found: &str, taken: &str) -> u32 {
             let id = self.then(OperationKind::Delete, at, None, Outcome::acknowledged());
             self.rewrites.insert(id, Rewrite { found: found.to_string(), taken: taken.to_string() });
             id
@@ -186,7 +188,7 @@ mod tests {
             self.history.operations[id as usize].outcome = Outcome::Unknown { reason: "late".to_string() };
         }
 
-        fn read(&mut self, at: (u64, u64), value: &str) {
+        fn read(&mut self, at: Range<u64>, value: &str) {
             self.then(OperationKind::Read, at, None, Outcome::Ok { value: Some(value.to_string()) });
         }
 
@@ -202,28 +204,28 @@ mod tests {
     #[test]
     fn what_was_taken_out_is_gone_from_later_reads_and_in_the_end() {
         let mut draft = Draft::default();
-        draft.add((1, 5), "", "milk");
-        draft.add((6, 9), "milk", "tea");
-        draft.take((10, 20), "milk tea", "milk");
-        draft.read((15, 30), "milk tea");
+        draft.add(1..5, "", "milk");
+        draft.add(6..9, "milk", "tea");
+        draft.take(10..20, "milk tea", "milk");
+        draft.read(15..30, "milk tea");
         assert_eq!(draft.judge("tea"), (0, 0));
         assert_eq!(draft.judge("milk tea"), (1, 0));
         assert_eq!(draft.judge(""), (0, 1), "the tea was never removed");
-        draft.read((21, 30), "milk tea");
+        draft.read(21..30, "milk tea");
         assert_eq!(draft.judge("tea"), (1, 0));
     }
 
     #[test]
     fn a_writer_that_had_not_seen_the_removal_puts_the_thing_back() {
         let mut draft = Draft::default();
-        draft.add((1, 5), "", "milk");
-        draft.take((10, 20), "milk", "milk");
-        draft.add((15, 25), "milk", "rum");
+        draft.add(1..5, "", "milk");
+        draft.take(10..20, "milk", "milk");
+        draft.add(15..25, "milk", "rum");
         // This one has read what the other wrote.
-        draft.add((30, 35), "milk rum", "jam");
+        draft.add(30..35, "milk rum", "jam");
         assert_eq!(draft.judge("milk rum jam"), (0, 0));
         assert_eq!(draft.judge("rum jam"), (0, 1), "the removal had not observed the writes that kept the milk");
-        draft.take((40, 50), "milk rum jam", "milk");
+        draft.take(40..50, "milk rum jam", "milk");
         assert_eq!(draft.judge("milk rum jam"), (1, 0));
         assert_eq!(draft.judge("rum jam"), (0, 0));
     }
@@ -232,10 +234,10 @@ mod tests {
     fn a_write_whose_thing_the_removal_had_found_was_known_to_it() {
         for (found, risen) in [("milk rum", 1), ("milk", 0)] {
             let mut draft = Draft::default();
-            draft.add((1, 5), "", "milk");
-            let rum = draft.add((6, 18), "milk", "rum");
+            draft.add(1..5, "", "milk");
+            let rum = draft.add(6..18, "milk", "rum");
             draft.forget(rum);
-            draft.take((10, 20), found, "milk");
+            draft.take(10..20, found, "milk");
             assert_eq!(draft.judge("milk rum"), (risen, 0));
         }
     }
@@ -243,13 +245,13 @@ mod tests {
     #[test]
     fn a_removal_without_an_answer_may_be_made_at_any_time_or_never() {
         let mut draft = Draft::default();
-        draft.add((1, 5), "", "milk");
-        let removal = draft.take((10, 20), "milk", "milk");
+        draft.add(1..5, "", "milk");
+        let removal = draft.take(10..20, "milk", "milk");
         draft.forget(removal);
-        draft.read((30, 31), "milk");
+        draft.read(30..31, "milk");
         assert_eq!(draft.judge(""), (0, 0));
         assert_eq!(draft.judge("milk"), (0, 0));
-        draft.add((40, 50), "milk", "rum");
+        draft.add(40..50, "milk", "rum");
         assert_eq!(draft.judge("rum"), (0, 1), "the client that removed the milk had read none of the later writes");
         draft.rewrites.remove(&removal);
         assert_eq!(draft.judge("rum"), (0, 0), "its read is unknown");

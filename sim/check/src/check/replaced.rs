@@ -73,7 +73,7 @@ fn returned(index: &Index<'_>, key: &KeyIndex<'_>, read: u32, by: u32) -> Anomal
         mutation(write),
     );
     let at_micros = read.completed_micros.unwrap_or(read.invoked_micros);
-    anomaly(AnomalyKind::MissedOwnWrite, key, (vec![read.id, by], at_micros), sentence)
+    Anomaly::new(AnomalyKind::MissedOwnWrite, key.key, vec![read.id, by], at_micros, sentence)
 }
 
 fn remained(index: &Index<'_>, key: &KeyIndex<'_>, value: &str, (by, at_micros): (u32, u64)) -> Anomaly {
@@ -84,16 +84,7 @@ fn remained(index: &Index<'_>, key: &KeyIndex<'_>, value: &str, (by, at_micros):
         write.session,
         mutation(write),
     );
-    anomaly(AnomalyKind::LostWrite, key, (vec![by], at_micros), sentence)
-}
-
-fn anomaly(
-    kind: AnomalyKind,
-    key: &KeyIndex<'_>,
-    (operations, at_micros): (Vec<u32>, u64),
-    explanation: String,
-) -> Anomaly {
-    Anomaly { kind, key: key.key.to_string(), operations, at_micros, behind_micros: None, explanation }
+    Anomaly::new(AnomalyKind::LostWrite, key.key, vec![by], at_micros, sentence)
 }
 
 #[cfg(test)]

@@ -60,19 +60,13 @@ fn is_risen(key: &KeyIndex<'_>, value: u32, seen: u64, delete: &Entry) -> bool {
 fn risen(index: &Index<'_>, key: &KeyIndex<'_>, value: u32, seen: u64, delete: &Entry) -> Anomaly {
     let source = key.sources_until(value, seen).last().expect("a resurrected value has a source write");
     let written = index.operation(source.id).written.as_deref().unwrap_or_default();
-    Anomaly {
-        kind: AnomalyKind::Resurrection,
-        key: key.key.to_string(),
-        operations: vec![delete.id, source.id],
-        at_micros: seen,
-        behind_micros: None,
-        explanation: format!(
-            "holds {written}, written at {}, although a delete that began at {} was acknowledged at {}",
-            seconds(source.invoked),
-            seconds(delete.invoked),
-            seconds(delete.completed),
-        ),
-    }
+    let explanation = format!(
+        "holds {written}, written at {}, although a delete that began at {} was acknowledged at {}",
+        seconds(source.invoked),
+        seconds(delete.invoked),
+        seconds(delete.completed),
+    );
+    Anomaly::new(AnomalyKind::Resurrection, key.key, vec![delete.id, source.id], seen, explanation)
 }
 
 #[cfg(test)]
@@ -81,11 +75,9 @@ mod tests {
 
     use stormglass_world::Rng;
 
-    use super::super::tests::{Draft, Scribble, UNKNOWN};
+    use super::super::tests::{Draft, LAST_MICROS, Scribble, UNKNOWN, completed, culprits, sources};
     use super::*;
     use crate::history::{History, Operation, OperationKind, Outcome};
-
-    const LAST_MICROS: u64 = 1_000_000_000;
 
     fn judge(history: &History, last: Option<&str>) -> Findings {
         let last = FinalValues::from([("k".to_string(), last.map(str::to_string))]);
@@ -95,12 +87,8 @@ mod tests {
     #[test]
     fn a_deleted_value_that_is_read_again_is_a_resurrection_with_its_delete_time() {
         let mut draft = Draft::default();
-        draft.write(1, "k", "v1", 0..10).delete(1, "k", 20..30).read(2, "k", None, 40..50).read(
-            3,
-            "k",
-            Some("v1"),
-            60..70,
-        );
+        draft.write(1, "k", "v1", 0..10).delete(1, "k", 20..30);
+        draft.read(2, "k", None, 40..50).read(3, "k", Some("v1"), 60..70);
         let findings = judge(&draft.finish(), Some("v1"));
         assert_eq!(findings.examined, 2, "the last read and the final value");
         let [read, end] = &findings.anomalies[..] else { panic!("{findings:?}") };
@@ -133,17 +121,10 @@ mod tests {
         let mut found = 0;
         for _ in 0..20_000 {
             let history = Scribble::UNIQUE.draw(&mut rng);
-            let completed = |operation: &Operation| match operation.outcome {
-                Outcome::Ok { .. } => operation.completed_micros.expect("it was acknowledged"),
-                _ => u64::MAX,
-            };
-            let did_not_fail = |operation: &&Operation| !matches!(operation.outcome, Outcome::Fail { .. });
             let mut expected = BTreeSet::new();
             for read in history.operations.iter().filter(|one| one.kind == OperationKind::Read) {
                 let Outcome::Ok { value: Some(value) } = &read.outcome else { continue };
-                let writes: Vec<&Operation> = (history.operations.iter().filter(did_not_fail))
-                    .filter(|one| one.written.as_ref() == Some(value) && one.invoked_micros <= completed(read))
-                    .collect();
+                let writes = sources(&history, Some(value), completed(read));
                 let deletes = history.operations.iter().filter(|one| one.kind == OperationKind::Delete);
                 let is_between = |delete: &&Operation| {
                     completed(delete) < read.invoked_micros
@@ -153,9 +134,7 @@ mod tests {
                     expected.insert(read.id);
                 }
             }
-            let findings = judge(&history, None);
-            let risen: BTreeSet<u32> = findings.anomalies.iter().map(|anomaly| anomaly.operations[0]).collect();
-            assert_eq!(risen, expected, "{history:?}");
+            assert_eq!(culprits(&judge(&history, None)), expected, "{history:?}");
             found += expected.len();
         }
         assert!(found > 30, "too few anomalies for a meaningful test: {found}");

@@ -128,7 +128,7 @@ fn went_back(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, watermark: Wat
         asked(before),
         seen(before),
     );
-    anomaly(AnomalyKind::NonMonotonicRead, key, read, watermark, explanation)
+    Anomaly::new(AnomalyKind::NonMonotonicRead, key.key, vec![read.id, watermark.known_by], read.completed, explanation)
 }
 
 fn missed(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, watermark: Watermark) -> Anomaly {
@@ -142,16 +142,5 @@ fn missed(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, watermark: Waterm
         mutation(own),
         seconds(own.completed_micros.unwrap_or(own.invoked_micros)),
     );
-    anomaly(AnomalyKind::MissedOwnWrite, key, read, watermark, explanation)
-}
-
-fn anomaly(kind: AnomalyKind, key: &KeyIndex<'_>, read: &Entry, watermark: Watermark, explanation: String) -> Anomaly {
-    Anomaly {
-        kind,
-        key: key.key.to_string(),
-        operations: vec![read.id, watermark.known_by],
-        at_micros: read.completed,
-        behind_micros: None,
-        explanation,
-    }
+    Anomaly::new(AnomalyKind::MissedOwnWrite, key.key, vec![read.id, watermark.known_by], read.completed, explanation)
 }

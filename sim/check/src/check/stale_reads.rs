@@ -86,14 +86,8 @@ fn phantom(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry) -> Anomaly {
     } else {
         "which was never written to this key".into()
     };
-    Anomaly {
-        kind: AnomalyKind::PhantomRead,
-        key: key.key.to_string(),
-        operations,
-        at_micros: read.completed,
-        behind_micros: None,
-        explanation: format!("{} {}, {why}", asked(operation), seen(operation)),
-    }
+    let explanation = format!("{} {}, {why}", asked(operation), seen(operation));
+    Anomaly::new(AnomalyKind::PhantomRead, key.key, operations, read.completed, explanation)
 }
 
 /// The failed write of the value that a read returned. Scans the whole history, which is acceptable because phantoms are rare.

@@ -7,75 +7,44 @@ use std::ops::Range;
 use stormglass_world::Rng;
 
 use super::lost_writes::FinalValues;
-use super::{Anomaly, AnomalyKind, Index, linearizable, lost_writes, sessions, stale_reads};
+use super::{Anomaly, AnomalyKind, Findings, Index, linearizable, lost_writes, sessions, stale_reads};
 use crate::history::specimen::Specimen;
 use crate::history::{History, Operation, OperationKind, Outcome};
 
-/// The outcome of an unacknowledged operation.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Ending {
-    Fail,
-    Unknown,
-}
-
-pub(super) const FAIL: Ending = Ending::Fail;
-pub(super) const UNKNOWN: Ending = Ending::Unknown;
+pub(super) const FAIL: Outcome = Outcome::Fail { reason: String::new() };
+pub(super) const UNKNOWN: Outcome = Outcome::Unknown { reason: String::new() };
 
 /// When the final values are read.
-const LAST_MICROS: u64 = 1_000_000_000;
+pub(super) const LAST_MICROS: u64 = 1_000_000_000;
 
 /// A history, written by hand: session, key, value, interval.
 #[derive(Debug, Default)]
 pub(super) struct Draft {
-    operations: Vec<Operation>,
+    pub(super) operations: Vec<Operation>,
 }
 
 impl Draft {
     pub(super) fn write(&mut self, session: u32, key: &str, value: &str, time: Range<u64>) -> &mut Self {
-        let outcome = Outcome::acknowledged();
-        self.add(session, key, OperationKind::Write, Some(value.to_string()), time, outcome)
+        self.add(session, key, operation(0, OperationKind::Write, time, Some(value), Outcome::acknowledged()))
     }
 
     pub(super) fn delete(&mut self, session: u32, key: &str, time: Range<u64>) -> &mut Self {
-        self.add(session, key, OperationKind::Delete, None, time, Outcome::acknowledged())
+        self.add(session, key, operation(0, OperationKind::Delete, time, None, Outcome::acknowledged()))
     }
 
     pub(super) fn read(&mut self, session: u32, key: &str, value: Option<&str>, time: Range<u64>) -> &mut Self {
         let outcome = Outcome::Ok { value: value.map(str::to_string) };
-        self.add(session, key, OperationKind::Read, None, time, outcome)
+        self.add(session, key, operation(0, OperationKind::Read, time, None, outcome))
     }
 
-    fn add(
-        &mut self,
-        session: u32,
-        key: &str,
-        kind: OperationKind,
-        written: Option<String>,
-        time: Range<u64>,
-        outcome: Outcome,
-    ) -> &mut Self {
-        self.operations.push(Operation {
-            id: 0,
-            session,
-            coordinator: format!("n{session}"),
-            key: key.into(),
-            kind,
-            written,
-            consistency: "quorum".into(),
-            invoked_micros: time.start,
-            completed_micros: Some(time.end),
-            outcome,
-        });
+    fn add(&mut self, session: u32, key: &str, operation: Operation) -> &mut Self {
+        self.operations.push(Operation { session, coordinator: format!("n{session}"), key: key.into(), ..operation });
         self
     }
 
     /// The operation added last was not acknowledged.
-    pub(super) fn ended(&mut self, ending: Ending) -> &mut Self {
-        let last = self.operations.last_mut().expect("an operation was added");
-        last.outcome = match ending {
-            Ending::Fail => Outcome::Fail { reason: "refused".into() },
-            Ending::Unknown => Outcome::Unknown { reason: "deadline passed".into() },
-        };
+    pub(super) fn ended(&mut self, outcome: Outcome) -> &mut Self {
+        self.operations.last_mut().expect("an operation was added").outcome = outcome;
         self
     }
 
@@ -93,7 +62,7 @@ impl Draft {
 pub(super) fn operation(
     id: u32,
     kind: OperationKind,
-    at: (u64, u64),
+    at: Range<u64>,
     written: Option<&str>,
     outcome: Outcome,
 ) -> Operation {
@@ -105,8 +74,8 @@ pub(super) fn operation(
         kind,
         written: written.map(str::to_string),
         consistency: "quorum".to_string(),
-        invoked_micros: at.0,
-        completed_micros: Some(at.1),
+        invoked_micros: at.start,
+        completed_micros: Some(at.end),
         outcome,
     }
 }
@@ -147,14 +116,11 @@ impl Scribble {
                     draft.read(session, "k", rng.chance(3, 4).then_some(seen.as_str()), time);
                 }
             }
-            match rng.below(100) {
-                die if die < self.unknowns_percent => {
-                    draft.ended(UNKNOWN);
-                }
-                95.. => {
-                    draft.ended(FAIL);
-                }
-                _ => {}
+            let die = rng.below(100);
+            if die < self.unknowns_percent {
+                draft.ended(UNKNOWN);
+            } else if die >= 95 {
+                draft.ended(FAIL);
             }
         }
         draft.finish()
@@ -184,6 +150,11 @@ fn judge(history: &History, last: &FinalValues) -> Vec<Anomaly> {
 fn kinds(anomalies: &[Anomaly]) -> Vec<AnomalyKind> {
     let kinds: BTreeSet<AnomalyKind> = anomalies.iter().map(|anomaly| anomaly.kind).collect();
     kinds.into_iter().collect()
+}
+
+/// The offending operations.
+pub(super) fn culprits(findings: &Findings) -> BTreeSet<u32> {
+    findings.anomalies.iter().map(|anomaly| anomaly.operations[0]).collect()
 }
 
 fn last(values: &[(&str, Option<&str>)]) -> FinalValues {
@@ -435,7 +406,7 @@ fn long_histories_of_a_register_pass_every_check_and_each_spoiled_read_is_found(
 }
 
 /// When an operation completed: never, if its outcome is unknown.
-fn completed(operation: &Operation) -> u64 {
+pub(super) fn completed(operation: &Operation) -> u64 {
     if operation.outcome.is_ok() { operation.completed_micros.unwrap_or(u64::MAX) } else { u64::MAX }
 }
 
@@ -444,7 +415,7 @@ fn failed(operation: &Operation) -> bool {
 }
 
 /// Writes or deletes that may have installed `value`, seen at `seen`.
-fn sources<'h>(history: &'h History, value: Option<&str>, seen: u64) -> Vec<&'h Operation> {
+pub(super) fn sources<'h>(history: &'h History, value: Option<&str>, seen: u64) -> Vec<&'h Operation> {
     let installs = history.operations.iter().filter(|operation| {
         operation.kind != OperationKind::Read && !failed(operation) && operation.invoked_micros <= seen
     });
@@ -461,15 +432,12 @@ fn stale_and_phantom_reads_are_those_of_the_definition() {
     let mut found = [0; 2];
     for _ in 0..5_000 {
         let history = Scribble::UNIQUE.draw(&mut rng);
-        let (mut stale, mut phantom) = (Vec::new(), Vec::new());
-        for read in &history.operations {
+        let (mut stale, mut phantom) = (BTreeSet::new(), BTreeSet::new());
+        for read in history.operations.iter().filter(|operation| operation.kind == OperationKind::Read) {
             let Outcome::Ok { value } = &read.outcome else { continue };
-            if read.kind != OperationKind::Read {
-                continue;
-            }
             let seen = completed(read);
             if value.is_some() && sources(&history, value.as_deref(), seen).is_empty() {
-                phantom.push(read.id);
+                phantom.insert(read.id);
                 continue;
             }
             let superseded = history.operations.iter().any(|newer| {
@@ -478,17 +446,14 @@ fn stale_and_phantom_reads_are_those_of_the_definition() {
                     && is_older(&history, value.as_deref(), seen, newer)
             });
             if superseded {
-                stale.push(read.id);
+                stale.insert(read.id);
             }
         }
         let findings = stale_reads::check(&Index::of(&history));
-        let mut ids = |found_index: usize, anomalies: &[Anomaly]| {
-            found[found_index] += anomalies.len();
-            let ids: BTreeSet<u32> = anomalies.iter().map(|anomaly| anomaly.operations[0]).collect();
-            ids.into_iter().collect::<Vec<u32>>()
-        };
-        assert_eq!(ids(0, &findings.stale.anomalies), stale, "{history:?}");
-        assert_eq!(ids(1, &findings.phantom.anomalies), phantom, "{history:?}");
+        assert_eq!(culprits(&findings.stale), stale, "{history:?}");
+        assert_eq!(culprits(&findings.phantom), phantom, "{history:?}");
+        found[0] += stale.len();
+        found[1] += phantom.len();
     }
     assert!(found.iter().all(|&found| found > 200), "too few anomalies for a meaningful test: {found:?}");
 }
@@ -510,13 +475,12 @@ fn lost_writes_are_those_of_the_definition() {
             installs.filter(|install| install.outcome.is_ok())
         };
         let maximal = acknowledged().filter(|one| acknowledged().all(|other| other.invoked_micros <= completed(one)));
-        let lost: Vec<u32> = maximal
+        let lost: BTreeSet<u32> = maximal
             .filter(|one| is_older(&history, value.as_deref(), LAST_MICROS, one))
             .map(|operation| operation.id)
             .collect();
         let findings = lost_writes::check(&Index::of(&history), &FinalValues::from([("k".into(), value)]), LAST_MICROS);
-        let ids: BTreeSet<u32> = findings.anomalies.iter().map(|anomaly| anomaly.operations[0]).collect();
-        assert_eq!(ids.into_iter().collect::<Vec<u32>>(), lost, "{history:?}");
+        assert_eq!(culprits(&findings), lost, "{history:?}");
         found += lost.len();
     }
     assert!(found > 500, "too few anomalies for a meaningful test: {found}");
@@ -550,10 +514,8 @@ fn session_anomalies_are_those_of_the_definition() {
         for (position, read) in history.operations.iter().enumerate() {
             let Outcome::Ok { value } = &read.outcome else { continue };
             let seen = completed(read);
-            let phantom = |value: &Option<String>, seen: u64| {
-                value.is_some() && sources(&history, value.as_deref(), seen).is_empty()
-            };
-            if read.kind != OperationKind::Read || phantom(value, seen) {
+            let is_phantom = value.is_some() && sources(&history, value.as_deref(), seen).is_empty();
+            if read.kind != OperationKind::Read || is_phantom {
                 continue;
             }
             for before in history.operations[..position].iter().filter(|before| before.session == read.session) {
@@ -570,10 +532,8 @@ fn session_anomalies_are_those_of_the_definition() {
             }
         }
         let findings = sessions::check(&Index::of(&history));
-        let ids =
-            |anomalies: &[Anomaly]| anomalies.iter().map(|anomaly| anomaly.operations[0]).collect::<BTreeSet<u32>>();
-        assert_eq!(ids(&findings.monotonic_reads.anomalies), back, "{history:?}");
-        assert_eq!(ids(&findings.read_your_writes.anomalies), missed, "{history:?}");
+        assert_eq!(culprits(&findings.monotonic_reads), back, "{history:?}");
+        assert_eq!(culprits(&findings.read_your_writes), missed, "{history:?}");
         found[0] += back.len();
         found[1] += missed.len();
     }

@@ -176,6 +176,22 @@ mod tests {
     use super::*;
     use crate::journal::{Journal, NEVER, order::place};
 
+    /// A successful call of a process of its own, which overlaps all others.
+    fn call(line: u32, function: Function, argument: Value, second: Value) -> Call {
+        Call {
+            key: 0,
+            process: line,
+            function,
+            ending: Ending::Ok,
+            argument,
+            second,
+            invoked: line,
+            completed: 1_000 + line,
+            line,
+            completed_line: 0,
+        }
+    }
+
     /// Few calls in little time, mostly of a real register, and sometimes with a value that was not there.
     fn calls(rng: &mut Rng, deletes: bool) -> Vec<Call> {
         let (mut held, mut number) = (Value::NIL, 0);
@@ -202,19 +218,7 @@ mod tests {
             let invoked = (middle + 30).saturating_sub(rng.below(30));
             times.push((invoked, if ending == Ending::Ok { middle + 31 + rng.below(30) } else { u64::MAX }));
             let completed = if ending == Ending::Ok { 0 } else { NEVER };
-            let (process, completed_line) = (line, 0);
-            calls.push(Call {
-                key: 0,
-                process,
-                function,
-                ending,
-                argument,
-                second,
-                invoked: 0,
-                completed,
-                line,
-                completed_line,
-            });
+            calls.push(Call { ending, completed, ..call(line, function, argument, second) });
         }
         calls.retain(|call| call.ending == Ending::Ok || call.function != Function::Read);
         place(&mut calls, |number, _| times[number]);
@@ -239,18 +243,6 @@ mod tests {
 
     #[test]
     fn hundreds_of_overlapping_writes_and_deletes_are_decided() {
-        let call = |line, function, argument, second| Call {
-            key: 0,
-            process: line,
-            function,
-            ending: Ending::Ok,
-            argument,
-            second,
-            invoked: line,
-            completed: 1_000 + line,
-            line,
-            completed_line: 0,
-        };
         // Each insert needs a delete of its own, except for the first.
         let history = |inserts: u32| {
             let write = |line| call(line, Function::Write, Value(line + 1), Value::NIL);

@@ -128,17 +128,9 @@ fn explain(index: &Index<'_>, key: &KeyIndex<'_>, journal: &Journal, calls: &[Ca
     let last = last_before(journal, calls, at, budget).map(|call| index.operation(call.line));
     let overlapping = overlapping(index, key, operation, last);
     let at_micros = operation.completed_micros.unwrap_or(NEVER_MICROS);
-    Anomaly {
-        kind: AnomalyKind::NotLinearizable,
-        key: key.key.to_string(),
-        operations: [operation.id]
-            .into_iter()
-            .chain(last.into_iter().chain(overlapping.iter().copied()).map(|o| o.id))
-            .collect(),
-        at_micros,
-        behind_micros: None,
-        explanation: sentence(operation, at_micros, last, &overlapping),
-    }
+    let explanation = sentence(operation, at_micros, last, &overlapping);
+    let operations = [operation].into_iter().chain(last).chain(overlapping).map(|operation| operation.id).collect();
+    Anomaly::new(AnomalyKind::NotLinearizable, key.key, operations, at_micros, explanation)
 }
 
 /// The latest-invoked operations concurrent with the culprit, excluding itself and `last`, in invocation order.

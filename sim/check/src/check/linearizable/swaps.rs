@@ -43,14 +43,9 @@ pub fn with_what_swaps_saw(history: &History, swaps: &BTreeMap<u32, Swap>) -> Hi
 pub(super) fn explain(index: &Index<'_>, key: &KeyIndex<'_>, broken: &Broken) -> Anomaly {
     let operations: Vec<&Operation> = broken.calls.iter().map(|line| index.operation(*line)).collect();
     let named: Vec<String> = operations.iter().map(|operation| interval(operation)).collect();
-    Anomaly {
-        kind: AnomalyKind::NotLinearizable,
-        key: key.key.to_string(),
-        operations: broken.calls.clone(),
-        at_micros: operations.iter().filter_map(|operation| operation.completed_micros).max().unwrap_or_default(),
-        behind_micros: None,
-        explanation: format!("the key has no valid linearization: {}: {}", broken.reason, named.join(", ")),
-    }
+    let at_micros = operations.iter().filter_map(|operation| operation.completed_micros).max().unwrap_or_default();
+    let explanation = format!("the key has no valid linearization: {}: {}", broken.reason, named.join(", "));
+    Anomaly::new(AnomalyKind::NotLinearizable, key.key, broken.calls.clone(), at_micros, explanation)
 }
 
 /// Converts the writes and deletes listed in `swaps` to compare-and-set calls.
@@ -66,22 +61,14 @@ pub(super) fn compare(calls: &mut [Call], swaps: &BTreeMap<u32, Swap>, number: i
 
 #[cfg(test)]
 mod tests {
+    use std::ops::Range;
+
     use super::super::{DEFAULT_STEPS_PER_KEY, check_with_swaps};
     use super::*;
+    use crate::check::tests::operation;
 
-    fn write(id: u32, at: (u64, u64), outcome: Outcome) -> Operation {
-        Operation {
-            id,
-            session: id,
-            coordinator: "n1".to_string(),
-            key: "k".to_string(),
-            kind: OperationKind::Write,
-            written: Some(format!("v{id}")),
-            consistency: "quorum".to_string(),
-            invoked_micros: at.0,
-            completed_micros: Some(at.1),
-            outcome,
-        }
+    fn write(id: u32, at: Range<u64>, outcome: Outcome) -> Operation {
+        operation(id, OperationKind::Write, at, Some(&format!("v{id}")), outcome)
     }
 
     fn swap(expected: &str, found: Option<&str>) -> Swap {
@@ -93,7 +80,7 @@ mod tests {
     fn of_two_that_compare_with_the_same_only_one_can_have_succeeded() {
         let is_linearizable = |second: Outcome, swaps: &BTreeMap<u32, Swap>| {
             let ok = Outcome::acknowledged;
-            let operations = vec![write(0, (1, 5), ok()), write(1, (6, 9), ok()), write(2, (6, 12), second)];
+            let operations = vec![write(0, 1..5, ok()), write(1, 6..9, ok()), write(2, 6..12, second)];
             let history = with_what_swaps_saw(&History { operations }, swaps);
             let checked = check_with_swaps(&Index::of(&history), swaps, DEFAULT_STEPS_PER_KEY);
             checked.findings.anomalies.is_empty() && checked.undecided.is_empty()

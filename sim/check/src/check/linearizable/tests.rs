@@ -93,15 +93,9 @@ fn a_violation_is_dated_to_the_first_completion_that_has_no_order() {
         violations += 1;
         let culprit = (violation.at_micros, violation.operations[0]);
         assert!(!has_an_order(&prefix(&history, culprit)), "{history:#?}");
-        let mut before: Vec<(u64, u32)> = history
-            .operations
-            .iter()
-            .filter(|operation| operation.outcome.is_ok())
-            .map(|operation| (operation.completed_micros.unwrap_or(u64::MAX), operation.id))
-            .filter(|&completion| completion < culprit)
-            .collect();
-        before.sort_unstable();
-        if let Some(&last) = before.last() {
+        let acknowledged = history.operations.iter().filter(|operation| operation.outcome.is_ok());
+        let completions = acknowledged.map(|operation| (operation.completed_micros.unwrap_or(u64::MAX), operation.id));
+        if let Some(last) = completions.filter(|&completion| completion < culprit).max() {
             assert!(has_an_order(&prefix(&history, last)), "{history:#?}");
         }
     }
@@ -130,25 +124,20 @@ fn an_explanation_names_the_failing_operation_its_predecessor_and_concurrent_one
 #[test]
 fn a_late_violation_among_many_unknown_writes_and_deletes_is_found_in_few_steps() {
     let specimen = Specimen { unknowns_percent: 40, deletes_percent: 25, ..Specimen::new(10_000, 30, 1) };
-    let mut history = specimen.draw();
+    let history = specimen.draw();
     let steps = 2_000_000;
-    assert_eq!(
-        check(&Index::of(&history), steps),
-        super::Linearizability {
-            findings: super::Findings { examined: reads(&history), anomalies: Vec::new() },
-            undecided: Vec::new(),
-        }
-    );
+    let valid = check(&Index::of(&history), steps);
+    assert_eq!(valid.findings, super::Findings { examined: reads(&history), anomalies: Vec::new() });
+    assert_eq!(valid.undecided, []);
     // The last two acknowledged reads, which do not overlap any more, see two concurrent writes in the wrong order.
     let end = history.operations.iter().filter_map(|operation| operation.completed_micros).max().expect("it ended");
-    let mut late = Draft::default();
+    let mut late = Draft { operations: history.operations };
     late.write(100_001, "k0", "late 1", end + 10..end + 90);
     late.write(100_002, "k0", "late 2", end + 10..end + 90);
     late.read(100_003, "k0", Some("late 1"), end + 20..end + 30);
     late.read(100_003, "k0", Some("late 2"), end + 40..end + 50);
     late.read(100_003, "k0", Some("late 1"), end + 60..end + 70);
-    append(&mut history, late.finish());
-    let found = check(&Index::of(&history), steps);
+    let found = check(&Index::of(&late.finish()), steps);
     assert_eq!(found.undecided, []);
     assert_eq!(found.findings.anomalies.len(), 1);
     assert_eq!(found.findings.anomalies[0].at_micros, end + 70);
@@ -156,13 +145,12 @@ fn a_late_violation_among_many_unknown_writes_and_deletes_is_found_in_few_steps(
 
 #[test]
 fn a_write_that_stays_in_flight_for_the_whole_history_does_not_slow_the_search() {
-    let mut history = Specimen { keys: 1, ..Specimen::new(10_000, 8, 1) }.draw();
+    let history = Specimen::new(10_000, 8, 1).draw();
     let end = history.operations.iter().filter_map(|operation| operation.completed_micros).max().expect("it ended");
-    let mut slow = Draft::default();
+    let mut slow = Draft { operations: history.operations };
     slow.write(100_001, "k0", "slow", 0..end + 50);
     slow.read(100_002, "k0", Some("slow"), end + 10..end + 20);
-    append(&mut history, slow.finish());
-    let found = check(&Index::of(&history), 2_000_000);
+    let found = check(&Index::of(&slow.finish()), 2_000_000);
     assert_eq!((found.findings.anomalies.len(), found.undecided.len()), (0, 0));
 }
 
@@ -193,12 +181,4 @@ fn values_written_many_times_make_the_search_branch_and_it_says_when_that_was_to
 fn reads(history: &History) -> u64 {
     let reads = history.operations.iter().filter(|operation| operation.kind == OperationKind::Read);
     reads.filter(|read| read.outcome.is_ok()).count() as u64
-}
-
-fn append(history: &mut History, more: History) {
-    history.operations.extend(more.operations);
-    history.operations.sort_by_key(|operation| operation.invoked_micros);
-    for (position, operation) in history.operations.iter_mut().enumerate() {
-        operation.id = position as u32;
-    }
 }

@@ -4,7 +4,7 @@
 //!   0 ── add 3 ──▶ 3 ── add -1 ──▶ 2 ── read 2 ──▶ 2
 //! ```
 
-use super::{Fate, Model, mix};
+use super::{Fate, Model, mix, open_fates};
 use crate::journal::{Call, Ending, Function, Journal};
 
 /// The counter of a key.
@@ -67,8 +67,7 @@ impl Model for Counter {
     }
 
     fn fates(&self, _: &Journal, calls: &[Call]) -> Vec<(usize, Fate)> {
-        let unknown = calls.iter().enumerate().filter(|(_, call)| call.ending == Ending::Unknown);
-        unknown.map(|(number, _)| (number, Fate::Perhaps)).collect()
+        open_fates(calls, |_| true)
     }
 
     fn describe(&self, journal: &Journal, _: &[Call], state: &i64) -> String {

@@ -133,6 +133,12 @@ macro_rules! with_model {
 }
 pub(crate) use with_model;
 
+/// The fates of the selected calls with an unknown outcome, if nothing shows whether they happened.
+fn open_fates(calls: &[Call], is_selected: impl Fn(&Call) -> bool) -> Vec<(usize, Fate)> {
+    let unknown = calls.iter().enumerate().filter(|(_, call)| call.ending == Ending::Unknown && is_selected(call));
+    unknown.map(|(number, _)| (number, Fate::Perhaps)).collect()
+}
+
 /// Computes fates for models in which each unknown call installs one token and some calls observe tokens.
 ///
 /// `installs` returns the token that a call installs, whether or not its outcome is known. `observed` returns the

@@ -13,7 +13,7 @@ use std::rc::Rc;
 
 use std::collections::BTreeMap;
 
-use super::{Fate, Model, counts, mix, token_fates};
+use super::{Fate, Model, counts, mix, open_fates, token_fates};
 use crate::journal::{Call, Ending, Function, Journal, Value};
 
 /// With unique values, the placeholder for any value that no known dequeue returned.
@@ -139,12 +139,10 @@ impl Model for Queue {
 
     fn fates(&self, _: &Journal, calls: &[Call]) -> Vec<(usize, Fate)> {
         let installs = |call: &Call| (call.function == Function::Enqueue && counts(call)).then_some(call.argument);
-        let takes_any = |call: &Call| call.function == Function::Dequeue && call.ending == Ending::Unknown;
         let mut fates = token_fates(calls, Value::NIL, installs, |call| {
             (call.function == Function::Dequeue && call.ending == Ending::Ok).then_some(call.second)
         });
-        let any = calls.iter().enumerate().filter(|(_, call)| takes_any(call));
-        fates.extend(any.map(|(number, _)| (number, Fate::Perhaps)));
+        fates.extend(open_fates(calls, |call| call.function == Function::Dequeue));
         fates
     }
 

@@ -7,7 +7,7 @@
 //! By default a failed cas only means that it had no effect, as with Jepsen's `:fail`: the cause may have been a missing quorum.
 //! Optionally it also means that the register held a different value, as in Porcupine's model of etcd.
 
-use super::{Fate, Model, counts, mix, token_fates};
+use super::{Fate, Model, counts, mix, open_fates, token_fates};
 use crate::journal::{Call, Ending, Function, Journal, Value};
 
 /// The register of a key.
@@ -88,8 +88,7 @@ impl Model for Register {
     fn fates(&self, journal: &Journal, calls: &[Call]) -> Vec<(usize, Fate)> {
         if self.differs {
             // Any other value can explain a failed cas, so every unknown write may have been observed.
-            let unknown = calls.iter().enumerate().filter(|(_, call)| call.ending == Ending::Unknown);
-            return unknown.map(|(number, _)| (number, Fate::Perhaps)).collect();
+            return open_fates(calls, |_| true);
         }
         token_fates(calls, self.initial, installed, |call| match call.function {
             Function::Read => (call.ending == Ending::Ok && !journal.says_nothing(call)).then_some(call.second),

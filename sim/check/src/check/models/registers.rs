@@ -6,7 +6,7 @@
 
 use std::rc::Rc;
 
-use super::{Fate, Model, mix};
+use super::{Fate, Model, mix, open_fates};
 use crate::journal::{Call, Ending, Journal, Value};
 
 /// The registers of a history.
@@ -76,8 +76,7 @@ impl Model for Registers {
     }
 
     fn fates(&self, _: &Journal, calls: &[Call]) -> Vec<(usize, Fate)> {
-        let unknown = calls.iter().enumerate().filter(|(_, call)| call.ending == Ending::Unknown);
-        unknown.map(|(number, _)| (number, Fate::Perhaps)).collect()
+        open_fates(calls, |_| true)
     }
 
     fn describe(&self, journal: &Journal, _: &[Call], state: &Rc<[Value]>) -> String {

@@ -10,7 +10,7 @@
 
 use std::rc::Rc;
 
-use super::{Fate, Model, counts, mix, token_fates};
+use super::{Fate, Model, counts, mix, open_fates, token_fates};
 use crate::journal::{Call, Ending, Function, Journal, Value};
 
 /// The set of a key.
@@ -154,9 +154,7 @@ impl Model for Set {
             _ => [].iter().copied(),
         };
         let mut fates = token_fates(calls, Value::NIL, installs, observed);
-        let removes = calls.iter().enumerate();
-        let removes = removes.filter(|(_, call)| call.ending == Ending::Unknown && call.function == Function::Remove);
-        fates.extend(removes.map(|(number, _)| (number, Fate::Perhaps)));
+        fates.extend(open_fates(calls, |call| call.function == Function::Remove));
         fates
     }
 

@@ -45,7 +45,6 @@ use std::thread;
 
 use self::problem::Problem;
 use self::search::{Found, NO_STOP, search};
-use self::zones::Zoned;
 use super::models::{Model, with_model};
 use crate::journal::{Call, Ending, Function, Journal, ModelName, NEVER, Value};
 
@@ -130,8 +129,39 @@ pub fn judge_until(journal: &Journal, bounds: &Bounds, stop: &AtomicBool) -> Jud
     let unheld = decide_all(journal, &by_key, bounds, stop);
     let mut judgement = Judgement { keys: journal.keys.len(), ..Judgement::default() };
     judgement.calls = journal.calls.iter().filter(|call| call.ending != Ending::Fail).count() as u64;
-    let budget = Budget { stop, ..Budget::of_bytes(bounds.bytes_per_key(journal.keys.len())) };
-    tell(journal, &by_key, unheld, &budget, &mut judgement);
+    let mut failed: Vec<(u32, u32)> = Vec::new();
+    let is_late = stop.load(Ordering::Relaxed);
+    // The time limit does not apply to explaining violations that were already found.
+    let budget = Budget::of_bytes(bounds.bytes_per_key(journal.keys.len()));
+    let mut calls = Vec::new();
+    for (key, decision) in unheld {
+        by_key.calls(journal, key, &mut calls);
+        match decision {
+            Decision::Holds => {}
+            Decision::Fails(at) => {
+                failed.push((at.unwrap_or_else(|| first_misfit(journal, &calls, &budget)), key));
+            }
+            Decision::Undecided { configurations } => {
+                let limit = stormglass_world::quantity::format_bytes(budget.bytes);
+                let reason = if is_late {
+                    format!("the time limit was reached after {configurations} configurations; raise it with --time")
+                } else {
+                    format!(
+                        "{configurations} configurations filled the {limit} allowed per key; raise the limit with \
+                         --memory"
+                    )
+                };
+                judgement.undecided.push(UndecidedKey { key, calls: calls.len(), reason });
+            }
+        }
+    }
+    failed.sort_unstable();
+    judgement.undecided.sort_by_key(|undecided| undecided.key);
+    for &(at, key) in failed.iter().take(EXPLAINED_MAX) {
+        by_key.calls(journal, key, &mut calls);
+        judgement.violations.push(explain::explain(journal, key, &calls, at, &budget));
+    }
+    judgement.failed_keys = failed.into_iter().map(|(_, key)| key).collect();
     judgement
 }
 
@@ -161,76 +191,22 @@ fn decide_all(journal: &Journal, by_key: &ByKey, bounds: &Bounds, stop: &AtomicB
     unheld.into_inner().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Adds explanations for failed keys and reasons for undecided keys.
-fn tell(
-    journal: &Journal,
-    by_key: &ByKey,
-    unheld: Vec<(u32, Decision)>,
-    budget: &Budget<'_>,
-    judgement: &mut Judgement,
-) {
-    let mut failed: Vec<(u32, u32)> = Vec::new();
-    let is_late = budget.stop.load(Ordering::Relaxed);
-    // The time limit does not apply to explaining violations that were already found.
-    let budget = Budget::of_bytes(budget.bytes);
-    for (key, decision) in unheld {
-        let mut calls = Vec::new();
-        by_key.calls(journal, key, &mut calls);
-        match decision {
-            Decision::Holds => {}
-            Decision::Fails(at) => {
-                failed.push((at.unwrap_or_else(|| first_misfit(journal, &calls, &budget)), key));
-            }
-            Decision::Undecided { configurations } => {
-                let limit = stormglass_world::quantity::format_bytes(budget.bytes);
-                let reason = match is_late {
-                    true => {
-                        format!(
-                            "the time limit was reached after {configurations} configurations; raise it with --time"
-                        )
-                    }
-                    false => format!(
-                        "{configurations} configurations filled the {limit} allowed per key; raise the limit with \
-                         --memory"
-                    ),
-                };
-                judgement.undecided.push(UndecidedKey { key, calls: calls.len(), reason });
-            }
-        }
-    }
-    failed.sort_unstable();
-    judgement.undecided.sort_by_key(|undecided| undecided.key);
-    for &(at, key) in failed.iter().take(EXPLAINED_MAX) {
-        let mut calls = Vec::new();
-        by_key.calls(journal, key, &mut calls);
-        judgement.violations.push(explain::explain(journal, key, &calls, at, &budget));
-    }
-    judgement.failed_keys = failed.into_iter().map(|(_, key)| key).collect();
-}
-
 /// Checks the calls of one object, which must be ordered by invocation.
 pub(crate) fn decide(journal: &Journal, calls: &[Call], budget: &Budget<'_>) -> Decision {
     let is_empty = |value: Value| journal.integer(value).is_none() && journal.text(value).is_empty();
-    let zoned = match journal.model {
-        ModelName::Register if journal.spans_keys => Zoned::NotUnique,
+    let without_search = match journal.model {
+        ModelName::Register if journal.spans_keys => None,
         ModelName::Register | ModelName::CasRegister => zones::judge(journal, calls, |value| value),
         ModelName::Kv => zones::judge(journal, calls, |value| if is_empty(value) { Value::NIL } else { value }),
-        _ => Zoned::NotUnique,
+        ModelName::Queue => fifo::judge(calls),
+        _ => None,
     };
-    match zoned {
-        Zoned::Linearizable => return Decision::Holds,
-        Zoned::Violated => return Decision::Fails(None),
-        Zoned::NotUnique => {}
-    }
-    let is_queue = journal.model == ModelName::Queue;
-    match if is_queue { fifo::judge(calls) } else { None } {
-        Some(true) => return Decision::Holds,
-        Some(false) => return Decision::Fails(None),
-        None => {}
+    if let Some(holds) = without_search {
+        return if holds { Decision::Holds } else { Decision::Fails(None) };
     }
     match with_model!(journal, decide_by_search(journal, calls, budget)) {
         // The queue model looks ahead to later dequeues, so the search may fail before the true first violation.
-        Decision::Fails(_) if is_queue => Decision::Fails(None),
+        Decision::Fails(_) if journal.model == ModelName::Queue => Decision::Fails(None),
         other => other,
     }
 }

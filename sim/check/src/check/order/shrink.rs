@@ -61,16 +61,15 @@ impl Shrinking<'_> {
             }
             size = size.div_ceil(2);
         }
-        let mut place = 0;
-        self.calls.retain(|_| {
-            place += 1;
-            !gone[place - 1]
-        });
+        self.calls = self.without(&gone);
+    }
+
+    fn without(&self, gone: &[bool]) -> Vec<Call> {
+        self.calls.iter().zip(gone).filter(|&(_, gone)| !gone).map(|(call, _)| *call).collect()
     }
 
     fn still_fails(&mut self, gone: &[bool]) -> bool {
-        let kept = self.calls.iter().zip(gone).filter(|&(_, gone)| !gone);
-        let rest: Vec<Call> = kept.map(|(call, _)| *call).collect();
+        let rest = self.without(gone);
         self.work_left = self.work_left.saturating_sub(rest.len() + 100);
         matches!(decide(self.journal, &rest, &Budget::of_bytes(BYTES_MAX)), Decision::Fails(_))
     }
@@ -204,12 +203,11 @@ fn seen_only(journal: &Journal, calls: Vec<Call>) -> Vec<Call> {
     let fates = with_model!(journal, fates(journal, &calls));
     let unseen: BTreeSet<usize> =
         fates.into_iter().filter(|(_, fate)| *fate == Fate::Unseen).map(|(place, _)| place).collect();
-    let is_said = |(place, call): (usize, &Call)| {
+    let is_said = |&(place, call): &(usize, Call)| {
         let says_nothing = call.function == Function::Read && call.ending != Ending::Ok;
         !says_nothing && !unseen.contains(&place)
     };
-    let said: Vec<bool> = calls.iter().enumerate().map(is_said).collect();
-    calls.into_iter().zip(said).filter(|&(_, said)| said).map(|(call, _)| call).collect()
+    calls.into_iter().enumerate().filter(is_said).map(|(_, call)| call).collect()
 }
 
 fn fates<M: Model>(journal: &Journal, calls: &[Call]) -> Vec<(usize, Fate)> {

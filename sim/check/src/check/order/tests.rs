@@ -12,12 +12,8 @@ use crate::journal::{KeyStyle, Options, read};
 const BYTES: u64 = 256 << 20;
 const BUDGET: Budget<'static> = Budget::of_bytes(BYTES);
 
-fn options(model: ModelName) -> Options {
-    Options { model, keys: KeyStyle::Auto, failed_cas_differed: false, jobs: 1 }
-}
-
 fn parse(text: &[u8], model: ModelName) -> Journal {
-    read(text, &options(model)).unwrap().journal
+    read(text, &Options { model, keys: KeyStyle::Auto, failed_cas_differed: false, jobs: 1 }).unwrap().journal
 }
 
 fn drawn(specification: &Specification) -> (Journal, Option<u64>) {
@@ -53,51 +49,28 @@ impl Plain {
     fn call(&mut self, journal: &Journal, call: &Call) -> bool {
         let answered = call.ending == Ending::Ok;
         match (self, call.function) {
-            (Self::Register(value), Function::Read) => !answered || *value == call.second,
-            (Self::Register(value), Function::Cas) => {
-                let is_expected = *value == call.argument;
-                *value = if is_expected { call.second } else { *value };
-                is_expected
-            }
-            (Self::Register(value), _) => {
-                *value = call.argument;
-                true
-            }
-            (Self::Text(text), Function::Read) => !answered || *text == journal.text(call.second),
-            (Self::Text(text), function) => {
-                if function != Function::Append {
-                    text.clear();
-                }
-                text.extend_from_slice(journal.text(call.argument));
-                true
-            }
-            (Self::Set(elements), Function::Read) => {
-                !answered || elements.iter().copied().collect::<Vec<Value>>() == journal.list(call.second)
-            }
-            (Self::Set(elements), Function::Remove) => {
-                elements.remove(&call.argument);
-                true
-            }
-            (Self::Set(elements), _) => {
-                elements.insert(call.argument);
-                true
-            }
-            (Self::Counter(sum), Function::Read) => !answered || Some(*sum) == journal.integer(call.second),
-            (Self::Counter(sum), _) => {
-                *sum += journal.integer(call.argument).unwrap();
-                true
-            }
+            (_, Function::Read) if !answered => {}
+            (Self::Register(value), Function::Read) => return *value == call.second,
+            (Self::Register(value), Function::Cas) if *value != call.argument => return false,
+            (Self::Register(value), Function::Cas) => *value = call.second,
+            (Self::Register(value), _) => *value = call.argument,
+            (Self::Text(text), Function::Read) => return *text == journal.text(call.second),
+            (Self::Text(text), Function::Append) => text.extend_from_slice(journal.text(call.argument)),
+            (Self::Text(text), _) => *text = journal.text(call.argument).to_vec(),
+            (Self::Set(elements), Function::Read) => return elements.iter().eq(journal.list(call.second)),
+            (Self::Set(elements), Function::Remove) => _ = elements.remove(&call.argument),
+            (Self::Set(elements), _) => _ = elements.insert(call.argument),
+            (Self::Counter(sum), Function::Read) => return Some(*sum) == journal.integer(call.second),
+            (Self::Counter(sum), _) => *sum += journal.integer(call.argument).unwrap(),
             (Self::Queue(values), Function::Dequeue) => {
                 let first = values.pop_front();
-                !answered || first.unwrap_or(Value::NIL) == call.second
+                return !answered || first.unwrap_or(Value::NIL) == call.second;
             }
-            (Self::Queue(values), _) => {
-                values.push_back(call.argument);
-                true
-            }
-            (Self::Lock(holder), Function::Acquire) => holder.replace(call.process).is_none(),
-            (Self::Lock(holder), _) => holder.take() == Some(call.process),
+            (Self::Queue(values), _) => values.push_back(call.argument),
+            (Self::Lock(holder), Function::Acquire) => return holder.replace(call.process).is_none(),
+            (Self::Lock(holder), _) => return holder.take() == Some(call.process),
         }
+        true
     }
 }
 
@@ -198,14 +171,6 @@ fn swap(calls: &mut [Call], one: u32, other: u32) {
     }
 }
 
-/// The search, with the rules of blocks where they hold, and without.
-fn by_search_alone(journal: &Journal, calls: &[Call]) -> [Decision; 2] {
-    [
-        with_model!(journal, decide_by_search(journal, calls, &BUDGET)),
-        with_model!(journal, without_blocks(journal, calls)),
-    ]
-}
-
 fn without_blocks<M: Model>(journal: &Journal, calls: &[Call]) -> Decision {
     match search(&Problem::<M>::of(journal, calls), &BUDGET) {
         Found::Order(_) => Decision::Holds,
@@ -228,8 +193,10 @@ fn verdicts_are_those_of_trying_every_order() {
                 Decision::Undecided { .. } => panic!("{calls:#?}"),
             };
             assert_eq!(holds(decide(&journal, &calls, &BUDGET)), expected, "{model}: {calls:#?}");
-            let searched = by_search_alone(&journal, &calls).map(holds);
-            assert_eq!(searched, [expected; 2], "{model}, by search in blocks, and without: {calls:#?}");
+            let in_blocks = with_model!(journal, decide_by_search(&journal, &calls, &BUDGET));
+            assert_eq!(holds(in_blocks), expected, "{model}, by search in blocks: {calls:#?}");
+            let plain = with_model!(journal, without_blocks(&journal, &calls));
+            assert_eq!(holds(plain), expected, "{model}, by search without blocks: {calls:#?}");
             verdicts[usize::from(expected)] += 1;
         }
         assert!(verdicts.iter().all(|&verdicts| verdicts > 300), "{model}: one verdict is rare: {verdicts:?}");

@@ -15,15 +15,6 @@
 
 use crate::journal::{Call, Ending, Function, Journal, NEVER, Value};
 
-/// The result of the zone check.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Zoned {
-    Linearizable,
-    Violated,
-    /// Not applicable: a value or absence was written more than once, or there are calls other than reads and writes.
-    NotUnique,
-}
-
 /// A value, its write and its reads.
 #[derive(Debug, Clone, Copy)]
 struct Cluster {
@@ -35,22 +26,23 @@ struct Cluster {
     is_certain: bool,
 }
 
-/// Checks a register's calls. `same` canonicalizes values, because some models treat two values as equal.
-pub(super) fn judge(journal: &Journal, calls: &[Call], same: impl Fn(Value) -> Value) -> Zoned {
+/// Whether a register's calls are linearizable; `None` if a value or absence was written more than once, or there are calls other
+/// than reads and writes. `same` canonicalizes values, because some models treat two values as equal.
+pub(super) fn judge(journal: &Journal, calls: &[Call], same: impl Fn(Value) -> Value) -> Option<bool> {
     let begins_with = same(journal.initial.value());
-    let Some(mut clusters) = Clusters::of(calls, begins_with, &same) else { return Zoned::NotUnique };
+    let mut clusters = Clusters::of(calls, begins_with, &same)?;
     let says =
         |call: &&Call| call.function == Function::Read && call.ending == Ending::Ok && !journal.says_nothing(call);
     for read in calls.iter().filter(says) {
-        let Some(cluster) = clusters.find(same(read.second)) else { return Zoned::Violated };
+        let Some(cluster) = clusters.find(same(read.second)) else { return Some(false) };
         if read.completed < cluster.written {
-            return Zoned::Violated;
+            return Some(false);
         }
         cluster.first_completed = cluster.first_completed.min(u64::from(read.completed) + 1);
         cluster.last_invoked = cluster.last_invoked.max(u64::from(read.invoked) + 1);
         cluster.is_certain = true;
     }
-    if clusters.fit_together() { Zoned::Linearizable } else { Zoned::Violated }
+    Some(clusters.fit_together())
 }
 
 /// Clusters by value, in an open-addressing hash table. Each slot holds an index into `all` plus one.
