@@ -32,17 +32,7 @@ pub(crate) struct Checker<'a> {
 }
 
 impl Checker<'_> {
-    pub(crate) fn check(&self, job: usize, state: &Tree, output: &[u8]) -> Result<Outcome, Error> {
-        self.check_within(self.options.check_timeout, job, state, output)
-    }
-
-    pub(crate) fn check_within(
-        &self,
-        time: Duration,
-        job: usize,
-        state: &Tree,
-        output: &[u8],
-    ) -> Result<Outcome, Error> {
+    pub(crate) fn check(&self, time: Duration, job: usize, state: &Tree, output: &[u8]) -> Result<Outcome, Error> {
         self.run(&Command::new("sh"), time, job, state, output)
     }
 
@@ -102,7 +92,7 @@ impl Checker<'_> {
         original: &Original,
     ) -> Result<(), Error> {
         self.probe(state, output, original)?;
-        match self.check(0, state, output)? {
+        match self.check(self.options.check_timeout, 0, state, output)? {
             Outcome::PASSED => Ok(()),
             outcome => Err(Error::Baseline {
                 state: name,

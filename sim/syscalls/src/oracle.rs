@@ -97,7 +97,7 @@ impl<'a> Oracle<'a> {
         if let Some(outcome) = self.known.get(&key) {
             return Ok(*outcome);
         }
-        let outcome = self.checker.check_within(self.timeout(), 0, tree, output)?;
+        let outcome = self.checker.check(self.timeout(), 0, tree, output)?;
         self.known.insert(key, outcome);
         Ok(outcome)
     }
@@ -108,7 +108,7 @@ impl<'a> Oracle<'a> {
         let timeout = self.timeout();
         let check = |job, (key, crash): &(Key, Crash<'_>)| match known.get(key) {
             Some(outcome) => Ok(*outcome),
-            None => checker.check_within(timeout, job, &crash.tree(), &crash.output()),
+            None => checker.check(timeout, job, &crash.tree(), &crash.output()),
         };
         let outcomes: Vec<Outcome> = std::thread::scope(|scope| {
             let jobs: Vec<_> =
@@ -125,7 +125,7 @@ impl<'a> Oracle<'a> {
         let output = crash.output();
         let is_hang = failure == Outcome::TimedOut;
         for _ in 0..if is_hang { 1 } else { CONFIRMATIONS } {
-            if self.checker.check(0, &tree, &output)? != failure {
+            if self.checker.check(self.checker.options.check_timeout, 0, &tree, &output)? != failure {
                 return Ok(None);
             }
         }

@@ -83,7 +83,7 @@ impl Test<'_> {
             let hint = "The workload changed nothing in its directory. Does it use relative paths?";
             report.notes.extend(recording.mapped.is_empty().then(|| hint.into()));
         } else {
-            if output.is_empty() || self.checker.check(0, first, &output)? == Outcome::PASSED {
+            if output.is_empty() || self.checker.check(options.check_timeout, 0, first, &output)? == Outcome::PASSED {
                 let reason = if output.is_empty() {
                     "The workload prints nothing"
                 } else {
