@@ -10,25 +10,14 @@ use engine::{Batch, Durability, Error, Expected, Sequence};
 
 use super::live::{Process, words, write_batch};
 use super::plan::Change;
+use super::recover::Unfit;
 
 impl<W: World> Process<W> {
-    /// Writes each batch, conditional on the versions just read for its keys.
-    pub(super) async fn claim_all(&self, batches: &[Vec<Change>]) -> Result<Result<(), Error>, String> {
-        for changes in batches {
-            if let Err(error) = self.claim(changes).await? {
-                return Ok(Err(error));
-            }
-        }
-        Ok(Ok(()))
-    }
-
-    async fn claim(&self, changes: &[Change]) -> Result<Result<(), Error>, String> {
+    /// Writes a batch, conditional on the versions just read for its keys.
+    pub(super) async fn claim(&self, changes: &[Change]) -> Result<(), Unfit> {
         let mut shown = Vec::with_capacity(changes.len());
         for (key, _) in changes {
-            match self.handles.get(key).await {
-                Ok(found) => shown.push(found),
-                Err(error) => return Ok(Err(error)),
-            }
+            shown.push(self.handles.get(key).await?);
         }
         let asked = self.world.clock().wall();
         let conditions = changes.iter().zip(&shown).fold(Batch::new(), |batch, ((key, _), found)| {
@@ -38,16 +27,15 @@ impl<W: World> Process<W> {
         let batch = self.handles.add(conditions, changes, asked);
         let is_durable = self.durability == Durability::Always;
         let written = write_batch(&self.handles, &self.ledger, batch, (changes.to_vec(), asked), is_durable).await;
-        let Err(Error::PreconditionFailed { key: refused }) = &written else { return Ok(written) };
+        let Err(Error::PreconditionFailed { key: refused }) = &written else { return Ok(written?) };
         for ((key, _), found) in changes.iter().zip(&shown) {
-            match self.handles.get(key).await {
-                Ok(now) if now == *found => {}
+            if self.handles.get(key).await? != *found {
                 // It has expired since.
-                Ok(_) => return Ok(Ok(())),
-                Err(error) => return Ok(Err(error)),
+                return Ok(());
             }
         }
         let key = changes.iter().find(|(key, _)| key.1 == refused).map_or_else(String::new, |(key, _)| words(key));
-        Err(format!("a conditional write on the value just read from {key} was refused, with no concurrent writer"))
+        Err(format!("a conditional write on the value just read from {key} was refused, with no concurrent writer")
+            .into())
     }
 }

@@ -19,7 +19,7 @@ use engine::world::{Rng, TaskHandle};
 
 use super::disk_states::survivors;
 use super::ledger::{Bounds, Ledger, Log};
-use super::live::{Lived, live};
+use super::live::live;
 use super::plan::Plan;
 use super::read_only::look_first;
 use super::recover::{Interrupted, Unfit, judge_copied, recover, recover_recording};
@@ -88,12 +88,9 @@ fn workload(seed: u64, plan: &Arc<Plan>, disk: DiskSettings) -> Result<(Log, Vec
                 let (plan, inside) = (Arc::clone(&plan), ledger.clone());
                 let lived = node.start(move |world| live(world, plan, life, inside)).join().await;
                 node.kill();
-                match lived.map_err(|end| format!("process lifetime {life}: {end}"))?? {
-                    Lived::Well => {}
-                    Lived::Until(error) => return Err(format!("process lifetime {life}: {error}")),
-                }
+                lived.map_err(|end| format!("process lifetime {life}: {end}"))?.map_err(|unfit| unfit.in_life(life))?;
             }
-            Ok((ledger.log(), node.disk().take_recording()))
+            Ok::<_, String>((ledger.log(), node.disk().take_recording()))
         })
         .value
     });
@@ -140,14 +137,12 @@ fn crashed(plan: &Plan, log: &Log, boundaries: &[Boundary], rng: &mut Rng) -> Re
     let machine = SoloMachine::found(image, survivor, DiskSettings::default(), seed);
     let told = |unfit| format!("after a power loss at crash point {number} with disk state {survivor:?}, {unfit}");
     let is_looked_at = seed.is_multiple_of(LOOK_ONE_IN);
-    let seen = is_looked_at.then(|| caught(|| look_first(&machine, seed, &plan.options, log)).and_then(|seen| seen));
-    let seen = seen.transpose().map_err(|message| told(Unfit::Wrong(message)))?;
+    let seen = is_looked_at.then(|| caught(|| look_first(&machine, seed, &plan.options, log)).flatten());
+    let seen = seen.transpose().map_err(told)?;
     let recovered = caught(|| recover(&machine, seed, &plan.options, log, log.bounds(number)))?;
-    let count = recovered.map_err(told)?.count;
+    let count = recovered.map_err(|unfit| told(unfit.to_string()))?.count;
     match seen.filter(|seen| *seen != count) {
-        Some(seen) => {
-            Err(told(Unfit::Wrong(format!("a read-only open saw {seen} writes, but recovery found {count}"))))
-        }
+        Some(seen) => Err(told(format!("a read-only open saw {seen} writes, but recovery found {count}"))),
         None => Ok(()),
     }
 }
@@ -198,45 +193,36 @@ impl Explorer<'_> {
             |boundary: &&Boundary| boundary.operation == "create" && FileKind::of(&boundary.path) == FileKind::Manifest;
         self.found.manifests_rotated =
             (boundaries.iter().filter(is_begun).count() as u64).saturating_sub(self.openings);
+        self.crash_at_each(boundaries, log, None)
+    }
+
+    /// Tests the disk states at each crash point of the workload, or of the `recovery` from an earlier crash.
+    fn crash_at_each(&mut self, boundaries: &[Boundary], log: &Log, recovery: Option<&Interrupted>) -> ControlFlow<()> {
+        let rng = Rng::from_seed(self.seed);
         for (number, boundary) in boundaries.iter().enumerate() {
             self.found.boundaries += 1;
-            let mut rng = Rng::from_seed(self.seed).fork("survivors").fork(&number.to_string());
-            for survivor in survivors(&boundary.image, self.settings.survivors_most, &mut rng) {
-                let bounds = log.bounds(number);
-                let (phase, operation, file) = (Phase::Normal, boundary.operation, FileKind::of(&boundary.path));
+            let (phase, most, mut rng) = match recovery {
+                None => (Phase::Normal, self.settings.survivors_most, rng.fork("survivors").fork(&number.to_string())),
+                Some(_) => {
+                    let rng = rng.fork(&format!("recovery {} {number}", self.found.states));
+                    (Phase::Recovery, self.settings.survivors_most_recovering, rng)
+                }
+            };
+            let bounds = recovery.map_or_else(|| log.bounds(number), |recovery| recovery.bounds(number));
+            let operation = boundary.operation;
+            let file = FileKind::of(&boundary.path);
+            for survivor in survivors(&boundary.image, most, &mut rng) {
                 let crash = Crash { phase, boundary: number, operation, file, survivor: &survivor, log, bounds };
-                let machine = self.machine(boundary, &survivor);
+                let machine = SoloMachine::found(&boundary.image, &survivor, DiskSettings::default(), self.seed);
                 if self.is_seen(&machine, &crash)? {
                     continue;
                 }
                 if let Some(interrupted) = self.judge(&machine, &crash)? {
-                    self.recovery(&interrupted)?;
+                    self.crash_at_each(&interrupted.boundaries, &interrupted.log, Some(&interrupted))?;
                 }
             }
         }
         ControlFlow::Continue(())
-    }
-
-    /// Every boundary of a recovery.
-    fn recovery(&mut self, interrupted: &Interrupted) -> ControlFlow<()> {
-        for (number, boundary) in interrupted.boundaries.iter().enumerate() {
-            self.found.boundaries += 1;
-            let mut rng = Rng::from_seed(self.seed).fork(&format!("recovery {} {number}", self.found.states));
-            for survivor in survivors(&boundary.image, self.settings.survivors_most_recovering, &mut rng) {
-                let (log, bounds) = (&interrupted.log, interrupted.bounds(number));
-                let (phase, operation, file) = (Phase::Recovery, boundary.operation, FileKind::of(&boundary.path));
-                let crash = Crash { phase, boundary: number, operation, file, survivor: &survivor, log, bounds };
-                let machine = self.machine(boundary, &survivor);
-                if !self.is_seen(&machine, &crash)? {
-                    self.judge(&machine, &crash)?;
-                }
-            }
-        }
-        ControlFlow::Continue(())
-    }
-
-    fn machine(&self, boundary: &Boundary, survivor: &Survivor) -> SoloMachine {
-        SoloMachine::found(&boundary.image, survivor, DiskSettings::default(), self.seed)
     }
 
     /// Whether this disk state was already checked. If so, it recovers identically, so only the bounds are checked again.
@@ -276,9 +262,7 @@ impl Explorer<'_> {
                 interrupted
             }
             Err(message) => {
-                let mut violation = self.violation(crash, machine, message);
-                violation.files = before;
-                self.violated(violation)?;
+                self.violated(Violation { files: before, ..self.violation(crash, machine, message) })?;
                 None
             }
         };

@@ -282,8 +282,7 @@ impl Log {
     /// The bounds for a crash between `boundary` and the next boundary.
     pub(super) fn bounds(&self, boundary: usize) -> Bounds {
         let end = boundary as u64 + 1;
-        let durable = |write: &Arc<Write>| write.durable_at.is_some_and(|at| at <= end);
-        let at_least = self.writes.iter().rposition(durable).map_or(0, |last| last + 1);
+        let at_least = self.durable_before(boundary + 1);
         let at_most = self.writes.iter().take_while(|write| write.issued_at <= end).count();
         Bounds { at_least, at_most, end }
     }
@@ -309,7 +308,7 @@ impl Log {
 }
 
 /// Applies changes to `held`. `sequence` is the last sequence of the previous write.
-fn change(held: &mut Held, changes: &[Change], mut sequence: u64) {
+pub(super) fn change(held: &mut Held, changes: &[Change], mut sequence: u64) {
     for (key, action) in changes {
         sequence += 1;
         match action {

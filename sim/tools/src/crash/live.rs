@@ -4,7 +4,7 @@
 //!   step ──▶ ledger: issued ──▶ Db ──▶ ledger: acknowledged, durable
 //! ```
 //!
-//! A wrong answer ends the lifetime with a message. An engine error is returned as `Lived::Until`, which callers that injected no
+//! A wrong answer ends the lifetime with a message. An engine error is returned as `Unfit::Refused`, which callers that injected no
 //! fault also treat as a failure.
 
 use std::ops::Bound;
@@ -19,6 +19,7 @@ use engine::{Batch, Changes, Db, Direction, Durability, Error, Keyspace, Outcome
 
 use super::ledger::{Held, Ledger};
 use super::plan::{Action, Change, Copying, End, Key, Life, Plan, SPACES, SYNC_MOST, Step};
+use super::recover::Unfit;
 
 /// The engine's directory.
 pub(super) const DIRECTORY: &str = "/node";
@@ -28,15 +29,6 @@ pub(super) const BACKUPS: &str = "/backups";
 
 /// At the end of one in this many lifetimes, the directory is opened read-only alongside the engine.
 const BESIDE_ONE_IN: usize = 8;
-
-/// How a process lifetime ended.
-#[derive(Debug)]
-pub(super) enum Lived {
-    /// As planned.
-    Well,
-    /// The engine returned this error.
-    Until(Error),
-}
 
 /// An open engine, with a handle to each of the keyspaces that are written.
 #[derive(Clone)]
@@ -127,12 +119,7 @@ impl<W: World> Handles<W> {
         Ok(held)
     }
 
-    /// Builds a batch, with TTLs measured from `asked`.
-    pub(super) fn batch(&self, changes: &[Change], asked: WallTime) -> Batch {
-        self.add(Batch::new(), changes, asked)
-    }
-
-    /// Appends changes to an existing batch.
+    /// Appends changes to a batch, with TTLs measured from `asked`.
     pub(super) fn add(&self, batch: Batch, changes: &[Change], asked: WallTime) -> Batch {
         changes.iter().fold(batch, |batch, ((space, key), action)| {
             let batch = batch.within(self.written[*space]);
@@ -181,12 +168,10 @@ pub(super) struct Process<W: World> {
     pub(super) streams: Vec<Changes<W>>,
 }
 
-/// Runs lifetime number `life` of the plan. `Err` means a wrong answer.
-pub(super) async fn live<W: World>(world: W, plan: Arc<Plan>, life: usize, ledger: Ledger) -> Result<Lived, String> {
-    match open(world, &plan, life, ledger).await {
-        Ok(mut process) => process.live(&plan, &plan.lives[life]).await,
-        Err(error) => Ok(Lived::Until(error)),
-    }
+/// Runs lifetime number `life` of the plan. A wrong answer takes precedence over an error of the engine.
+pub(super) async fn live<W: World>(world: W, plan: Arc<Plan>, life: usize, ledger: Ledger) -> Result<(), Unfit> {
+    let mut process = open(world, &plan, life, ledger).await?;
+    process.live(&plan, &plan.lives[life]).await
 }
 
 async fn open<W: World>(world: W, plan: &Plan, life: usize, ledger: Ledger) -> Result<Process<W>, Error> {
@@ -204,20 +189,21 @@ async fn open<W: World>(world: W, plan: &Plan, life: usize, ledger: Ledger) -> R
 }
 
 impl<W: World> Process<W> {
-    async fn live(&mut self, plan: &Plan, life: &Life) -> Result<Lived, String> {
+    async fn live(&mut self, plan: &Plan, life: &Life) -> Result<(), Unfit> {
         let mut first_error = None;
         for step in &life.steps {
-            if let Err(error) = self.take(step).await? {
-                self.read_on().await?;
-                self.nothing_is_taken_after(&error).await?;
-                if !may_go_on(&error) {
-                    return Ok(Lived::Until(error));
-                }
-                if plan.room_returns {
-                    self.room_is_used().await?;
-                }
-                first_error.get_or_insert(error);
+            let Err(unfit) = self.take(step).await else { continue };
+            let Unfit::Refused(error) = &unfit else { return Err(unfit) };
+            // The engine must still serve all acknowledged writes.
+            self.read().await.map_err(|message| format!("after a failure, {message}"))?;
+            self.nothing_is_taken_after(error).await?;
+            if !may_go_on(error) {
+                return Err(unfit);
             }
+            if plan.room_returns {
+                self.room_is_used().await?;
+            }
+            first_error.get_or_insert(unfit);
         }
         if plan.room_returns {
             // A background job may have run out of space without any caller seeing an error.
@@ -230,22 +216,17 @@ impl<W: World> Process<W> {
         self.follow_to_the_end().await?;
         self.snapshots.clear();
         self.streams.clear();
-        let acknowledged = self.ledger.acknowledged();
-        let closed = match life.end {
-            End::Killed => return Ok(first_error.map_or(Lived::Well, Lived::Until)),
-            End::Closed => self.handles.db().close().await,
-            End::Replaced(after) => self.be_replaced(plan, after).await?,
-        };
-        if let Err(error) = closed {
-            return Ok(Lived::Until(error));
+        match life.end {
+            End::Killed => {}
+            End::Closed => self.make_durable(self.handles.db().close()).await?,
+            End::Replaced(after) => self.make_durable(self.be_replaced(plan, after)).await?,
         }
-        self.ledger.synced(&acknowledged);
-        Ok(first_error.map_or(Lived::Well, Lived::Until))
+        first_error.map_or(Ok(()), Err)
     }
 
     /// Closes the engine `after` a flush starts, while a second instance retries opening the directory. Checks that the second
     /// instance finds all acknowledged writes.
-    async fn be_replaced(&self, plan: &Plan, after: Duration) -> Result<Result<(), Error>, String> {
+    async fn be_replaced(&self, plan: &Plan, after: Duration) -> Result<(), Unfit> {
         let db = self.handles.db();
         let next = async {
             loop {
@@ -261,19 +242,16 @@ impl<W: World> Process<W> {
             db.close().await
         };
         let (_, closed, opened) = tokio::join!(db.flush(), close, next);
-        let (next, recovery) = match (closed, opened) {
-            (Ok(()), Ok(opened)) => opened,
-            (Err(error), _) | (_, Err(error)) => return Ok(Err(error)),
-        };
+        let (next, recovery) = closed.and(opened)?;
         let (log, acknowledged) = (self.ledger.log(), self.ledger.acknowledged().len());
         let (found, last) = (recovery.sequence.0, log.sequence_after(acknowledged));
         if found < last {
-            return Err(format!("the engine was closed at sequence {last}, but reopened at {found}"));
+            return Err(format!("the engine was closed at sequence {last}, but reopened at {found}").into());
         }
         // Keep the new instance open until it has taken over, including any work left by the old one.
         self.sleep(Duration::from_millis(5)).await;
         drop(next);
-        Ok(Ok(()))
+        Ok(())
     }
 
     pub(super) async fn sleep(&self, duration: Duration) {
@@ -281,16 +259,20 @@ impl<W: World> Process<W> {
         clock.sleep_until(clock.now() + duration).await;
     }
 
-    async fn take(&mut self, step: &Step) -> Result<Result<(), Error>, String> {
+    async fn take(&mut self, step: &Step) -> Result<(), Unfit> {
         let db = self.handles.db();
         match step {
-            Step::Write(batches) => return Ok(self.write_all(batches).await),
-            Step::Sync => return Ok(self.make_durable(db.sync()).await),
-            Step::Flush => return Ok(self.make_durable(db.flush()).await),
-            Step::Compact => return Ok(self.make_durable(db.compact()).await),
-            Step::Settle => return Ok(self.make_durable(db.settle()).await),
-            Step::WriteFollowed(batches) => return self.write_followed(batches).await,
-            Step::Claim(batches) => return self.claim_all(batches).await,
+            Step::Write(batches) => end_writing(self.begin_writing(batches)).await?,
+            Step::Sync => self.make_durable(db.sync()).await?,
+            Step::Flush => self.make_durable(db.flush()).await?,
+            Step::Compact => self.make_durable(db.compact()).await?,
+            Step::Settle => self.make_durable(db.settle()).await?,
+            Step::WriteFollowed(batches) => self.write_followed(batches).await?,
+            Step::Claim(batches) => {
+                for changes in batches {
+                    self.claim(changes).await?;
+                }
+            }
             Step::Copy(Copying { is_backup, batches, is_merge_first, apart, removal }) => {
                 let path = self.ledger.issue_copy();
                 let writers = self.begin_writing(batches);
@@ -306,14 +288,12 @@ impl<W: World> Process<W> {
                 };
                 let (copied, merged) = tokio::join!(copy, merge);
                 let written = end_writing(writers).await;
-                return Ok(copied.and(merged).and(written));
+                copied.and(merged).and(written)?;
             }
             Step::TakeSnapshot => {
                 let snapshot = db.snapshot();
-                match self.handles.scan(&snapshot).await {
-                    Ok(held) => self.snapshots.push((snapshot, held)),
-                    Err(error) => return Ok(Err(error)),
-                }
+                let held = self.handles.scan(&snapshot).await?;
+                self.snapshots.push((snapshot, held));
             }
             Step::Read => self.read().await?,
             Step::Follow(most) => self.follow(*most).await?,
@@ -326,11 +306,11 @@ impl<W: World> Process<W> {
                 }
             }
         }
-        Ok(Ok(()))
+        Ok(())
     }
 
     /// Runs a call that guarantees durability. On success, marks all previously acknowledged writes as durable.
-    async fn make_durable(&self, call: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
+    async fn make_durable<E>(&self, call: impl Future<Output = Result<(), E>>) -> Result<(), E> {
         let acknowledged = self.ledger.acknowledged();
         call.await?;
         self.ledger.synced(&acknowledged);
@@ -360,10 +340,6 @@ impl<W: World> Process<W> {
         let oldest = listed.iter().map(|listed| listed.number).min()?;
         self.sleep(after).await;
         backup::remove(disk, backups, oldest).await.ok().map(drop)
-    }
-
-    async fn write_all(&self, batches: &[Vec<Change>]) -> Result<(), Error> {
-        end_writing(self.begin_writing(batches)).await
     }
 
     /// Writes the batches concurrently, one task each.
@@ -405,7 +381,7 @@ pub(super) async fn write<W: World>(
     asked: WallTime,
     is_durable: bool,
 ) -> Result<(), Error> {
-    let batch = handles.batch(&changes, asked);
+    let batch = handles.add(Batch::new(), &changes, asked);
     write_batch(handles, ledger, batch, (changes, asked), is_durable).await
 }
 
@@ -418,14 +394,11 @@ pub(super) async fn write_batch<W: World>(
     is_durable: bool,
 ) -> Result<(), Error> {
     let number = ledger.issue(changes, asked);
-    match handles.db().write(batch).await {
+    let written = handles.db().write(batch).await;
+    match &written {
         Ok(sequence) => ledger.acknowledge(number, sequence.0, is_durable),
-        Err(error) => {
-            if error.outcome() == Outcome::NotApplied {
-                ledger.refuse(number);
-            }
-            return Err(error);
-        }
+        Err(error) if error.outcome() == Outcome::NotApplied => ledger.refuse(number),
+        Err(_) => {}
     }
-    Ok(())
+    written.map(drop)
 }

@@ -38,6 +38,7 @@ pub(crate) use stormglass_harness::panics::caught;
 use crate::world::DiskSettings;
 
 pub use self::explore::{Exploration, Hashes, explore};
+pub(crate) use self::plan::strategy;
 pub use self::trial::{Ending, try_faults};
 
 /// Exploration limits.
@@ -216,9 +217,5 @@ impl Violation {
             message,
             files: Vec::new(),
         }
-    }
-
-    fn of_trial(seed: u64, trial: u64, message: String) -> Self {
-        Self { trial: Some(trial), ..Self::of_workload(seed, message) }
     }
 }

@@ -295,7 +295,7 @@ fn options(durability: Durability, rng: &mut Rng) -> Options {
     }
 }
 
-fn strategy(rng: &mut Rng) -> Strategy {
+pub(crate) fn strategy(rng: &mut Rng) -> Strategy {
     let (runs, table_bytes) = (rng.within(2..RUNS_MOST + 1) as usize, rng.within(TABLE_BYTES));
     match rng.below(3) {
         0 => {

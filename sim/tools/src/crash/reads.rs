@@ -67,11 +67,6 @@ impl<W: World> Process<W> {
         compare(&found, &meant.collect()).map_err(|key| format!("in a prefix scan, {key}"))
     }
 
-    /// After a failure, the engine must still serve all acknowledged writes.
-    pub(super) async fn read_on(&self) -> Result<(), String> {
-        self.read().await.map_err(|message| format!("after a failure, {message}"))
-    }
-
     /// After a failed commit, the engine must reject writes, because the on-disk state is unknown.
     pub(super) async fn nothing_is_taken_after(&self, error: &Error) -> Result<(), String> {
         if !matches!(error, Error::CommitFailed { .. } | Error::Poisoned { .. }) {
@@ -88,8 +83,7 @@ impl<W: World> Process<W> {
 
     /// Once space is available again, the engine must retry deferred work and then accept a write.
     pub(super) async fn room_is_used(&self) -> Result<(), String> {
-        let clock = self.world.clock();
-        clock.sleep_until(clock.now() + SYNC_MOST).await;
+        self.sleep(SYNC_MOST).await;
         match self.write_into_room().await {
             Err(error @ Error::OutOfSpace { .. }) => {
                 Err(format!("a write was refused although disk space is available again: {error}"))

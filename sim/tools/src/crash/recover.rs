@@ -12,7 +12,6 @@
 //!
 //! The machine can record a disk image at each I/O boundary of the recovery, to test a second power loss there.
 
-use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -20,8 +19,8 @@ use bytes::Bytes;
 use engine::world::{Access, Disk, DiskErrorKind, File, WallTime, World};
 use engine::{Db, Durability, Error, Options, Recovery};
 
-use super::ledger::{Bounds, Copy, Held, Ledger, Log};
-use super::live::{DIRECTORY, Handles, compare, words};
+use super::ledger::{Bounds, Copy, Held, Ledger, Log, change};
+use super::live::{DIRECTORY, Handles, compare, words, write};
 use super::plan::{Action, Change, SPACES};
 use crate::world::{Boundary, SoloMachine, SoloWorld};
 
@@ -36,26 +35,29 @@ pub(super) struct Recovered {
     pub(super) copies: Vec<Option<usize>>,
 }
 
-/// Why a recovery failed.
-#[derive(Debug)]
+/// Why a recovery or a process lifetime failed.
+#[derive(Debug, thiserror::Error)]
 pub(super) enum Unfit {
-    /// Opening or reading returned an error.
-    Refused(Error),
+    /// The engine returned an error.
+    #[error("the engine refused the data: {0}")]
+    Refused(#[from] Error),
     /// It gave a wrong answer.
+    #[error("{0}")]
     Wrong(String),
 }
 
-impl From<Error> for Unfit {
-    fn from(error: Error) -> Self {
-        Self::Refused(error)
+impl From<String> for Unfit {
+    fn from(message: String) -> Self {
+        Self::Wrong(message)
     }
 }
 
-impl fmt::Display for Unfit {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Unfit {
+    /// The message for a process lifetime in which no operation may fail.
+    pub(super) fn in_life(self, life: usize) -> String {
         match self {
-            Self::Refused(error) => write!(formatter, "the engine refused the data: {error}"),
-            Self::Wrong(message) => formatter.write_str(message),
+            Self::Refused(error) => format!("process lifetime {life}: {error}"),
+            Self::Wrong(message) => message,
         }
     }
 }
@@ -98,7 +100,14 @@ pub(super) fn recover(
     let and_compact = seed.is_multiple_of(COMPACT_ONE_IN);
     machine.run(seed, async |world: SoloWorld| {
         let (count, _) = judge(world.clone(), options, log, bounds, &ledger, and_compact).await?;
-        let copies = judge_copies(world, options, log, bounds).await?;
+        // A completed copy must open with its reported contents. Any other must be complete or not be a data directory.
+        let mut copies = Vec::new();
+        for (copy, is_made) in log.copies_at(bounds.end) {
+            let wrong = |message| format!("{}: {message}", copy.path.display());
+            let copied = judge_copy(world.clone(), options, log, copy).await.map_err(wrong)?;
+            judge_copied(log, copy, is_made, copied).map_err(wrong)?;
+            copies.push(copied);
+        }
         Ok(Recovered { count, copies })
     })
 }
@@ -133,23 +142,27 @@ async fn judge<W: World>(
     let options = Options { durability: Durability::Always, compaction_jobs: 0, ..options.clone() };
     let (db, recovery) = Db::open(world.clone(), Path::new(DIRECTORY), options).await?;
     let opened_at = ledger.now();
-    let count = judge_sequence(log, bounds, &recovery).map_err(Unfit::Wrong)?;
+    let count = judge_sequence(log, bounds, &recovery)?;
     judge_folder(&world, &recovery).await?;
     judge_tail(&world, &recovery).await?;
-    let held = log.held_after(count);
-    judge_keyspaces(&db, &held).map_err(Unfit::Wrong)?;
+    let mut held = log.held_after(count);
+    judge_keyspaces(&db, &held)?;
     let handles = Handles::of(db).await?;
     judge_reads(&handles, log, &held, count).await?;
-    let (change, held) = write_one_more(&handles, ledger, &held, log.sequence_after(count), count).await?;
+    // One more write, to every keyspace. Its values have no TTL.
+    let value = Bytes::from(format!("behind {count} recovered writes"));
+    let key = |space| (space, Bytes::from_static(b"one more"));
+    let changes: Vec<Change> = (0..SPACES.len()).map(|space| (key(space), Action::Put(value.clone()))).collect();
+    change(&mut held, &changes, log.sequence_after(count));
+    write(&handles, ledger, changes, WallTime::default(), true).await?;
     if and_compact {
         handles.db().flush().await?;
         handles.db().compact().await?;
         let found = handles.scan(&handles.db().snapshot()).await?;
-        compare(&found, &held)
-            .map_err(|key| Unfit::Wrong(format!("after flushing and compacting {count} writes, {key}")))?;
+        compare(&found, &held).map_err(|key| format!("after flushing and compacting {count} writes, {key}"))?;
     }
-    match handles.get(&change.0).await? {
-        found if found.as_ref() == held.get(&change.0) => Ok((count, opened_at)),
+    match handles.get(&key(0)).await? {
+        found if found.as_ref() == held.get(&key(0)) => Ok((count, opened_at)),
         other => Err(Unfit::Wrong(format!("a write after recovery cannot be read back: {other:?}"))),
     }
 }
@@ -227,23 +240,6 @@ pub(super) fn judge_keyspaces<W: World>(db: &Db<W>, held: &Held) -> Result<(), S
     Ok(())
 }
 
-/// A completed copy must open with its reported contents. Any other copy must be complete or not be a data directory.
-async fn judge_copies<W: World>(
-    world: W,
-    options: &Options,
-    log: &Log,
-    bounds: Bounds,
-) -> Result<Vec<Option<usize>>, Unfit> {
-    let mut counts = Vec::new();
-    for (copy, is_made) in log.copies_at(bounds.end) {
-        let wrong = |message: String| Unfit::Wrong(format!("{}: {message}", copy.path.display()));
-        let count = judge_copy(world.clone(), options, log, copy).await.map_err(wrong)?;
-        judge_copied(log, copy, is_made, count).map_err(wrong)?;
-        counts.push(count);
-    }
-    Ok(counts)
-}
-
 /// Checks that a copy holds a prefix of the log. Returns the number of writes, or `None` if it is not a data directory.
 pub(super) async fn judge_copy<W: World>(
     world: W,
@@ -302,28 +298,4 @@ pub(super) fn judge_sequence(log: &Log, bounds: Bounds, recovery: &Recovery) -> 
         return Err(format!("recovery ends at sequence {sequence} and reports {} as missing", tail.missing_from.0));
     }
     Ok(count)
-}
-
-/// Writes to every keyspace. Returns the first change and the expected contents.
-async fn write_one_more<W: World>(
-    handles: &Handles<W>,
-    ledger: &Ledger,
-    held: &Held,
-    last_sequence: u64,
-    count: usize,
-) -> Result<(Change, Held), Unfit> {
-    let value = Bytes::from(format!("behind {count} recovered writes"));
-    let put = |space| ((space, Bytes::from_static(b"one more")), Action::Put(value.clone()));
-    let changes: Vec<Change> = (0..SPACES.len()).map(put).collect();
-    // These values have no TTL.
-    let asked = WallTime::default();
-    let number = ledger.issue(changes.clone(), asked);
-    let sequence = handles.db().write(handles.batch(&changes, asked)).await?;
-    ledger.acknowledge(number, sequence.0, true);
-    let mut held = held.clone();
-    for ((key, _), sequence) in changes.iter().zip(last_sequence + 1..) {
-        held.insert(key.clone(), (value.clone(), sequence));
-    }
-    let first = changes.into_iter().next().expect("at least one keyspace exists");
-    Ok((first, held))
 }

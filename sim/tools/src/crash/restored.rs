@@ -20,7 +20,7 @@ use engine::{Error, Options, backup};
 
 use super::disk_states::survivors;
 use super::ledger::{Copy, Ledger, Log};
-use super::live::{BACKUPS, DIRECTORY, Lived, live};
+use super::live::{BACKUPS, DIRECTORY, live};
 use super::plan::Plan;
 use super::recover::{judge_copy, recover_recording};
 use super::removal::remove_oldest;
@@ -79,10 +79,8 @@ impl Branches {
         let plan = Arc::new(Plan::after_restore(seed));
         for life in 0..plan.lives.len() {
             let ledger = Ledger::after(&log, self.machine.record(), &format!("branch-{branch}-{life}"));
-            let lived = self.machine.run(seed, |world| live(world, Arc::clone(&plan), life, ledger.clone()))?;
-            if let Lived::Until(error) = lived {
-                return Err(format!("process lifetime {life}: {error}"));
-            }
+            let lived = self.machine.run(seed, |world| live(world, Arc::clone(&plan), life, ledger.clone()));
+            lived.map_err(|unfit| unfit.in_life(life))?;
             let whole = Arc::new(ledger.log());
             whole.check_sequences()?;
             let boundaries = self.machine.take_recording();

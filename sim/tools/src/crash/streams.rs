@@ -17,6 +17,7 @@ use engine::{Change, ChangeKind, Changes, Error, Sequence};
 use super::ledger::Log;
 use super::live::{Handles, Process, end_writing};
 use super::plan::{Action, Change as PlannedChange};
+use super::recover::Unfit;
 
 /// Maximum number of open streams per process.
 const STREAMS_MOST: usize = 3;
@@ -36,7 +37,7 @@ impl<W: World> Process<W> {
     }
 
     /// Writes batches while a stream of them is read, a few changes at a time.
-    pub(super) async fn write_followed(&mut self, batches: &[Vec<PlannedChange>]) -> Result<Result<(), Error>, String> {
+    pub(super) async fn write_followed(&mut self, batches: &[Vec<PlannedChange>]) -> Result<(), Unfit> {
         let from = Sequence(self.ledger.log().sequence_after(self.ledger.acknowledged().len()) + 1);
         let mut stream = self.handles.db().changes(from);
         let has_ended = AtomicBool::new(false);
@@ -54,19 +55,17 @@ impl<W: World> Process<W> {
             Ok(found)
         };
         let (written, found) = tokio::join!(write, follow);
+        // The writers report engine failures.
+        written?;
         let found: Vec<Change> = match found {
             Ok(found) => found,
-            Err(Error::ChangesGone { .. }) => return Ok(written),
-            // The writers report engine failures.
-            Err(_) if written.is_err() => return Ok(written),
-            Err(error) => return Err(format!("cannot read the change stream from {}: {error}", from.0)),
+            Err(Error::ChangesGone { .. }) => return Ok(()),
+            Err(error) => return Err(format!("cannot read the change stream from {}: {error}", from.0).into()),
         };
-        if written.is_ok() {
-            is_beginning(&found, &changes_from(&self.handles, &self.ledger.log(), from), from)?;
-            self.streams.truncate(STREAMS_MOST - 1);
-            self.streams.push(stream);
-        }
-        Ok(written)
+        is_beginning(&found, &changes_from(&self.handles, &self.ledger.log(), from), from)?;
+        self.streams.truncate(STREAMS_MOST - 1);
+        self.streams.push(stream);
+        Ok(())
     }
 
     /// Reads every stream to its end.

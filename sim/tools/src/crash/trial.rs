@@ -18,17 +18,14 @@ use engine::{Db, Error};
 use super::damage::{self, Damage};
 use super::disk_states::{survivors, uniform};
 use super::ledger::{Bounds, Ledger, Log};
-use super::live::{DIRECTORY, Lived, live};
+use super::live::{DIRECTORY, live};
 use super::plan::Plan;
-use super::recover::{Interrupted, recover, recover_recording};
+use super::recover::{Interrupted, Unfit, recover, recover_recording};
 use super::{Phase, Trial, Violation, caught};
 use crate::world::{Boundary, DiskImage, DiskSettings, OUTAGE, SoloMachine, Survival};
 
 /// Post-crash disk states tested after a failed call.
 const SURVIVORS_MOST: usize = 6;
-
-/// Corruptions of each type tested per boundary.
-const DAMAGES: usize = 1;
 
 /// The outcome of a trial that passed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -105,6 +102,8 @@ struct Trials<'a> {
 
 /// A plan executed in `SoloWorld`.
 struct Run {
+    plan: Arc<Plan>,
+    seed: u64,
     machine: SoloMachine,
     log: Log,
     boundaries: Vec<Boundary>,
@@ -112,25 +111,23 @@ struct Run {
     stopped_by: Option<Error>,
 }
 
-fn run(plan: &Arc<Plan>, seed: u64, failing: Option<Failing>) -> Result<Run, String> {
+fn run(plan: &Plan, seed: u64, failing: Option<Failing>) -> Result<Run, String> {
     let machine = SoloMachine::new(DiskSettings::default(), seed);
     let ledger = Ledger::new(machine.record());
     if let Some(failing) = failing {
         failing.arrange(&machine);
     }
     let room_returns = matches!(failing, Some(Failing::RoomOnce(_)));
-    let plan = Arc::new(Plan { room_returns, ..Plan::clone(plan) });
-    let mut stopped_by = None;
-    for life in 0..plan.lives.len() {
-        let lived = machine.run(seed, |world| live(world, Arc::clone(&plan), life, ledger.clone()))?;
-        if let Lived::Until(error) = lived {
-            stopped_by = Some(error);
-            break;
-        }
-    }
+    let plan = Arc::new(Plan { room_returns, ..plan.clone() });
+    let live = |life| machine.run(seed, |world| live(world, Arc::clone(&plan), life, ledger.clone()));
+    let stopped_by = match (0..plan.lives.len()).try_for_each(live) {
+        Ok(()) => None,
+        Err(Unfit::Refused(error)) => Some(error),
+        Err(Unfit::Wrong(message)) => return Err(message),
+    };
     machine.set(DiskSettings::default());
     let boundaries = machine.take_recording();
-    Ok(Run { machine, log: ledger.log(), boundaries, stopped_by })
+    Ok(Run { plan, seed, machine, log: ledger.log(), boundaries, stopped_by })
 }
 
 impl Trials<'_> {
@@ -142,23 +139,27 @@ impl Trials<'_> {
                 self.number += 1;
                 (self.watch)(&Trial { number: self.number, phase, kind, ending })
             }
-            Err(message) => {
-                self.number += 1;
-                let violation = Violation::of_trial(self.seed, self.number, format!("{kind}: {message}"));
-                self.violations.push(violation);
-                ControlFlow::Break(())
-            }
+            Err(message) => self.violated(kind, message),
         }
+    }
+
+    fn violated<T>(&mut self, kind: &str, message: String) -> ControlFlow<(), T> {
+        self.number += 1;
+        let violation = Violation::of_workload(self.seed, format!("{kind}: {message}"));
+        self.violations.push(Violation { trial: Some(self.number), ..violation });
+        ControlFlow::Break(())
+    }
+
+    fn run_without_fault(&mut self, plan: &Plan) -> ControlFlow<(), Run> {
+        let run = caught(|| run(plan, self.seed, None)).flatten();
+        run.map_or_else(|message| self.violated("no fault", message), ControlFlow::Continue)
     }
 
     /// Fails each append and sync of a lifetime in turn, and a sample of recovery calls.
     fn failing_calls(&mut self) -> ControlFlow<()> {
-        let plan = Arc::new(Plan::one_by_one(self.seed));
         let seed = self.seed;
-        let whole = match caught(|| run(&plan, seed, None)).and_then(|run| run) {
-            Ok(whole) => whole,
-            Err(message) => return self.ended(Phase::Normal, "no fault", Err(message)),
-        };
+        let plan = Plan::one_by_one(seed);
+        let whole = self.run_without_fault(&plan)?;
         let count =
             |operation| whole.boundaries.iter().filter(|boundary| boundary.operation == operation).count() as u64;
         let bytes: u64 = whole.machine.files_in(DIRECTORY.as_ref()).iter().map(|(_, _, length)| length).sum();
@@ -168,7 +169,7 @@ impl Trials<'_> {
         failing.extend((0..count("sync")).map(Failing::Sync));
         failing.extend((0..8).map(|_| Failing::Room(rng.below(bytes.max(1)))));
         for failing in failing {
-            let ended = caught(|| fail_living(&plan, seed, failing, &mut rng)).and_then(|ended| ended);
+            let ended = caught(|| fail_living(&plan, seed, failing, &mut rng)).flatten();
             self.ended(Phase::Normal, failing.words(), ended)?;
         }
         for boundary in (0..whole.boundaries.len()).step_by(7) {
@@ -179,12 +180,12 @@ impl Trials<'_> {
                 // A low error rate lets the first failure occur later in the recovery.
                 Failing::Read(if rng.chance(1, 2) { 30_000 } else { 300_000 }),
             ] {
-                let ended = caught(|| fail_recovering(&plan, seed, &whole, boundary, failing, &mut rng));
-                self.ended(Phase::Recovery, failing.words(), ended.and_then(|ended| ended))?;
+                let ended = caught(|| fail_recovering(&whole, boundary, failing, &mut rng));
+                self.ended(Phase::Recovery, failing.words(), ended.flatten())?;
             }
             for misread in [Failing::ShortRead, Failing::MisdirectedRead] {
-                let ended = caught(|| misread_everything(&plan, seed, &whole, boundary, misread, &mut rng));
-                self.ended(Phase::Recovery, misread.words(), ended.and_then(|ended| ended))?;
+                let ended = caught(|| misread_everything(&whole, boundary, misread, &mut rng));
+                self.ended(Phase::Recovery, misread.words(), ended.flatten())?;
             }
         }
         ControlFlow::Continue(())
@@ -192,10 +193,11 @@ impl Trials<'_> {
 
     /// Lets each sync of a lifetime in turn run out of space. These trials come last, so that recorded `--trial` numbers stay valid.
     fn full_syncs(&mut self) -> ControlFlow<()> {
-        let (plan, seed) = (Arc::new(Plan::one_by_one(self.seed)), self.seed);
+        let seed = self.seed;
+        let plan = Plan::one_by_one(seed);
         let mut rng = Rng::from_seed(seed).fork("full syncs");
         for failing in (0..).map(Failing::SyncNoSpace) {
-            match caught(|| fail_living(&plan, seed, failing, &mut rng)).and_then(|ended| ended) {
+            match caught(|| fail_living(&plan, seed, failing, &mut rng)).flatten() {
                 // The plan has no more syncs.
                 Ok(None) => break,
                 ended => self.ended(Phase::Normal, failing.words(), ended)?,
@@ -206,31 +208,22 @@ impl Trials<'_> {
 
     /// Injects corruption at every boundary of a workload.
     fn damages(&mut self) -> ControlFlow<()> {
-        let plan = Arc::new(Plan::of(self.seed));
         let seed = self.seed;
-        let whole = match caught(|| run(&plan, seed, None)).and_then(|run| run) {
-            Ok(Run { stopped_by: None, log, boundaries, .. }) => (log, boundaries),
-            Ok(Run { stopped_by: Some(error), .. }) => {
-                return self.ended(Phase::Normal, "no fault", Err(error.to_string()));
-            }
-            Err(message) => return self.ended(Phase::Normal, "no fault", Err(message)),
-        };
-        let (log, boundaries) = whole;
+        let Run { plan, log, boundaries, stopped_by, .. } = self.run_without_fault(&Plan::of(seed))?;
+        if let Some(error) = stopped_by {
+            return self.violated("no fault", error.to_string());
+        }
         // The same plan with other values: its SSTables have the same numbers and mostly the same sizes.
-        let twin = match caught(|| run(&Arc::new(plan.twin()), seed, None)).and_then(|run| run) {
-            Ok(run) => run,
-            Err(message) => return self.ended(Phase::Normal, "no fault", Err(message)),
-        };
+        let twin = self.run_without_fault(&plan.twin())?;
         let mut rng = Rng::from_seed(seed).fork("damages");
         for last in 0..boundaries.len() {
-            for damage in Damage::ALL.into_iter().cycle().take(Damage::ALL.len() * DAMAGES) {
+            for damage in Damage::ALL {
                 let machine = all_kept(&boundaries[last].image, rng.next_u64());
-                let (boundaries, twin) =
-                    (&boundaries[..=last], all_kept(&twin.boundaries[last.min(twin.boundaries.len() - 1)].image, seed));
-                let twin = &twin;
+                let boundaries = &boundaries[..=last];
+                let twin = &all_kept(&twin.boundaries[last.min(twin.boundaries.len() - 1)].image, seed);
                 let ended =
                     caught(|| damage::endure(&machine, damage, twin, &plan.options, &log, boundaries, &mut rng));
-                self.ended(Phase::Normal, damage.words(), ended.and_then(|ended| ended))?;
+                self.ended(Phase::Normal, damage.words(), ended.flatten())?;
             }
         }
         ControlFlow::Continue(())
@@ -243,8 +236,8 @@ fn all_kept(image: &DiskImage, seed: u64) -> SoloMachine {
 }
 
 /// Injects an I/O error during normal operation.
-fn fail_living(plan: &Arc<Plan>, seed: u64, failing: Failing, rng: &mut Rng) -> Result<Option<Ending>, String> {
-    let Run { machine, log, boundaries, stopped_by } = run(plan, seed, Some(failing))?;
+fn fail_living(plan: &Plan, seed: u64, failing: Failing, rng: &mut Rng) -> Result<Option<Ending>, String> {
+    let run @ Run { machine, log, boundaries, stopped_by, .. } = &run(plan, seed, Some(failing))?;
     let error = match stopped_by {
         Some(error) => error.to_string(),
         // A background job may retry, but the guarantees still apply.
@@ -255,23 +248,16 @@ fn fail_living(plan: &Arc<Plan>, seed: u64, failing: Failing, rng: &mut Rng) -> 
     let image = machine.image();
     for survivor in survivors(&image, SURVIVORS_MOST, rng) {
         let found = SoloMachine::found(&image, &survivor, DiskSettings::default(), seed);
-        let recovered = recover(&found, seed, &plan.options, &log, bounds);
+        let recovered = recover(&found, seed, &plan.options, log, bounds);
         recovered.map_err(|unfit| format!("after `{error}` and a power loss ({survivor:?}), {unfit}"))?;
     }
-    killed_and_recovered(&machine, plan, &log, bounds, failing, rng)
-        .map(Some)
-        .map_err(|message| format!("after `{error}` {message}"))
+    restart(machine, run, bounds, failing, rng).map_err(|message| format!("after `{error}` {message}"))?;
+    Ok(Some(Ending::Right))
 }
 
 /// Restarts the process after all TTLs have expired, recovers and writes, then cuts power.
-fn killed_and_recovered(
-    machine: &SoloMachine,
-    plan: &Plan,
-    log: &Log,
-    bounds: Bounds,
-    failing: Failing,
-    rng: &mut Rng,
-) -> Result<Ending, String> {
+fn restart(machine: &SoloMachine, run: &Run, bounds: Bounds, failing: Failing, rng: &mut Rng) -> Result<(), String> {
+    let Run { plan, log, .. } = run;
     machine.rest(OUTAGE);
     let recovered = recover_recording(machine, rng.next_u64(), &plan.options, log, bounds);
     let (_, interrupted) = recovered.map_err(|unfit| format!("and a restart, {unfit}"))?;
@@ -280,10 +266,8 @@ fn killed_and_recovered(
     }
     machine.power_loss(Survival::Random);
     let all = Bounds { at_least: interrupted.log.len(), at_most: interrupted.log.len(), end: bounds.end };
-    match recover(machine, rng.next_u64(), &plan.options, &interrupted.log, all) {
-        Ok(_) => Ok(Ending::Right),
-        Err(unfit) => Err(format!("a restart and a power loss, {unfit}")),
-    }
+    let recovered = recover(machine, rng.next_u64(), &plan.options, &interrupted.log, all);
+    recovered.map(drop).map_err(|unfit| format!("a restart and a power loss, {unfit}"))
 }
 
 /// Cuts the power at each boundary of a recovery.
@@ -299,21 +283,15 @@ fn interrupt(plan: &Plan, interrupted: &Interrupted, rng: &mut Rng) -> Result<()
 }
 
 /// Injects an I/O error during recovery.
-fn fail_recovering(
-    plan: &Arc<Plan>,
-    seed: u64,
-    whole: &Run,
-    boundary: usize,
-    failing: Failing,
-    rng: &mut Rng,
-) -> Result<Option<Ending>, String> {
-    let (log, bounds) = (&whole.log, whole.log.bounds(boundary));
-    let image = &whole.boundaries[boundary].image;
+fn fail_recovering(whole: &Run, boundary: usize, failing: Failing, rng: &mut Rng) -> Result<Option<Ending>, String> {
+    let Run { plan, seed, log, boundaries, .. } = whole;
+    let bounds = log.bounds(boundary);
+    let image = &boundaries[boundary].image;
     let Some(survivor) = survivors(image, SURVIVORS_MOST, rng).pop() else { return Ok(None) };
-    let machine = SoloMachine::found(image, &survivor, DiskSettings::default(), seed);
+    let machine = SoloMachine::found(image, &survivor, DiskSettings::default(), *seed);
     failing.arrange(&machine);
-    let options = plan.options.clone();
-    let opened = machine.run(seed, |world| async move { Db::open(world, DIRECTORY.as_ref(), options).await.map(drop) });
+    let opened =
+        machine.run(*seed, async |world| Db::open(world, DIRECTORY.as_ref(), plan.options.clone()).await.map(drop));
     machine.set(DiskSettings::default());
     match opened {
         Ok(()) if machine.faults_struck() == 0 => return Ok(None),
@@ -323,21 +301,15 @@ fn fail_recovering(
         Err(Error::Disk(_) | Error::OutOfSpace { .. }) => {}
         Err(error) => return Err(format!("a failed I/O call was reported as `{error}`")),
     }
-    killed_and_recovered(&machine, plan, log, bounds, failing, rng).map(Some)
+    restart(&machine, whole, bounds, failing, rng).map(|()| Some(Ending::Right))
 }
 
 /// Injects short or misdirected reads. Each result must be correct or an error, or recovery must report a truncated WAL. Once
 /// the fault ends, all reads must succeed.
-fn misread_everything(
-    plan: &Arc<Plan>,
-    seed: u64,
-    whole: &Run,
-    boundary: usize,
-    misread: Failing,
-    rng: &mut Rng,
-) -> Result<Option<Ending>, String> {
-    let (log, bounds) = (&whole.log, whole.log.bounds(boundary));
-    let machine = all_kept(&whole.boundaries[boundary].image, seed);
+fn misread_everything(whole: &Run, boundary: usize, misread: Failing, rng: &mut Rng) -> Result<Option<Ending>, String> {
+    let Run { plan, seed, log, boundaries, .. } = whole;
+    let bounds = log.bounds(boundary);
+    let machine = all_kept(&boundaries[boundary].image, *seed);
     misread.arrange(&machine);
     let loose = Bounds { at_least: 0, ..bounds };
     let left = machine.run(rng.next_u64(), |world| damage::read_what_is_left(world, &plan.options, log, loose))?;
