@@ -91,7 +91,7 @@ impl<W: World> Client<W> {
             let reads = if crosses { number == 0 } else { self.rng.chance(self.plan.reads_percent, 100) };
             if reads {
                 let object = place.read(&mut transaction, &mut self.rng).await?;
-                self.record.step(begun, &self.seen(place.key, &object));
+                self.record.step(begun, &MicroOperation::read(self.plan.model, place.key, &object.values));
                 if self.rng.chance(1, 6) {
                     place.join(&object, &mut transaction);
                 }
@@ -106,36 +106,23 @@ impl<W: World> Client<W> {
         self.commit(transaction).await
     }
 
-    fn seen(&self, key: u64, object: &Object) -> MicroOperation {
-        match self.plan.model {
-            TransactionModel::ListAppend => MicroOperation::List(key, object.values.clone()),
-            TransactionModel::RwRegister => MicroOperation::Value(key, object.values.last().copied()),
-        }
-    }
-
     async fn write(&mut self, begun: Begun, place: Place, transaction: &mut Transaction<W>) -> Result<(), Unread> {
         let value = self.record.value();
         let is_blind = self.plan.model == TransactionModel::RwRegister && place.layout == Layout::Whole;
-        let object = if is_blind { None } else { Some(place.read(transaction, &mut self.rng).await?) };
-        match (&object, self.plan.model) {
-            (Some(object), TransactionModel::ListAppend) => {
-                place.append(object, value, transaction, &mut self.rng);
-                self.record.step(begun, &MicroOperation::Appended(place.key, value));
-            }
-            (object, _) => {
-                let object = object.clone().unwrap_or_default();
-                place.write(&object, &[value], transaction, &mut self.rng);
-                self.record.step(begun, &MicroOperation::Wrote(place.key, value));
-            }
+        let object = if is_blind { Object::default() } else { place.read(transaction, &mut self.rng).await? };
+        if self.plan.model == TransactionModel::ListAppend {
+            place.append(&object, value, transaction, &mut self.rng);
+            self.record.step(begun, &MicroOperation::Appended(place.key, value));
+        } else {
+            place.write(&object, &[value], transaction, &mut self.rng);
+            self.record.step(begun, &MicroOperation::Wrote(place.key, value));
         }
         Ok(())
     }
 
     async fn commit(&mut self, transaction: Transaction<W>) -> Result<Ended, Unread> {
-        let gives_up = self.rng.chance(1, GIVE_UP_ONE_IN);
-        let patience = if gives_up { self.rng.below(12) } else { 0 };
-        let committed = in_turns(transaction.commit(), gives_up.then_some(patience)).await;
-        match committed {
+        let patience = self.rng.chance(1, GIVE_UP_ONE_IN).then(|| self.rng.below(12));
+        match in_turns(transaction.commit(), patience).await {
             None => Ok(Ended::GivenUp),
             Some(Ok(_)) => Ok(Ended::Committed),
             Some(Err(error)) if error.outcome() == Outcome::Unknown => Ok(Ended::GivenUp),
@@ -148,7 +135,7 @@ impl<W: World> Client<W> {
         let place = self.place();
         if self.plan.model == TransactionModel::ListAppend || self.rng.chance(self.plan.reads_percent, 100) {
             let object = place.read_alone(&self.db).await?;
-            self.record.step(begun, &self.seen(place.key, &object));
+            self.record.step(begun, &MicroOperation::read(self.plan.model, place.key, &object.values));
         } else {
             let value = self.record.value();
             self.record.step(begun, &MicroOperation::Wrote(place.key, value));
@@ -163,7 +150,7 @@ impl<W: World> Client<W> {
         let (looked_at, place) = (self.place(), self.place());
         let found = looked_at.look(&self.db).await?;
         if let Some((_, _, object)) = &found {
-            self.record.step(begun, &self.seen(looked_at.key, object));
+            self.record.step(begun, &MicroOperation::read(self.plan.model, looked_at.key, &object.values));
         }
         let mut values = Vec::new();
         for key in place.key..self.plan.keys.min(place.key + 2 + self.rng.below(2)) {

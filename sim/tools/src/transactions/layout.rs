@@ -74,18 +74,14 @@ pub(super) struct Object {
 }
 
 /// Why an object could not be read.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(super) enum Unread {
     /// The engine returned an error.
-    Refused(Error),
+    #[error(transparent)]
+    Refused(#[from] Error),
     /// The stored data is invalid.
+    #[error("{0}")]
     Wrong(String),
-}
-
-impl From<Error> for Unread {
-    fn from(error: Error) -> Self {
-        Self::Refused(error)
-    }
 }
 
 fn whole(key: u64) -> String {

@@ -20,6 +20,7 @@ mod play;
 mod record;
 
 use crate::check::cycles::{CycleReport, Level, TransactionVerdict, Verification, verify_transactions};
+use crate::crash::caught;
 use crate::history::transactions::{TransactionHistory, TransactionModel};
 pub use engine::Isolation as EngineIsolation;
 pub use layout::Layout;
@@ -83,24 +84,18 @@ pub fn isolation_name(isolation: EngineIsolation) -> &'static str {
 
 /// Runs and checks one seed. The same seed and settings give the same trial.
 pub fn try_seed(seed: u64, settings: &Settings) -> Trial {
-    let plan = plan::Plan::of(seed, settings);
-    let played = play::play(&plan);
+    let plan = std::sync::Arc::new(plan::Plan::of(seed, settings));
+    let record = record::Record::default();
+    let failure = caught(|| play::play(&plan, &record)).flatten().err();
+    record.died();
+    let (history, tally) = record.take();
     let level = match plan.isolation {
         EngineIsolation::Snapshot => Level::STRONG_SNAPSHOT,
         EngineIsolation::Serializable => Level::STRICT_SERIALIZABLE,
     };
-    let Verification { verdict, report, .. } = verify_transactions(&played.history, level, None);
+    let Verification { verdict, report, .. } = verify_transactions(&history, level, None);
     let undecided = (verdict == TransactionVerdict::Undecided)
         .then(|| "undecided: no forbidden anomaly was found, but the search was incomplete".to_string());
-    Trial {
-        seed,
-        isolation: plan.isolation,
-        level,
-        model: plan.model,
-        layout: plan.layout,
-        tally: played.tally,
-        history: played.history,
-        report,
-        failure: played.failure.or(undecided),
-    }
+    let plan::Plan { isolation, model, layout, .. } = *plan;
+    Trial { seed, isolation, level, model, layout, tally, history, report, failure: failure.or(undecided) }
 }

@@ -9,12 +9,12 @@
 
 use std::time::Duration;
 
-use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 use engine::world::Rng;
 use engine::{Durability, Isolation, Options};
 
 use super::Settings;
 use super::layout::Layout;
+use crate::crash::strategy;
 use crate::history::transactions::TransactionModel;
 
 /// How a life ends.
@@ -100,18 +100,6 @@ fn options(durability: Durability, rng: &mut Rng) -> Options {
         // Short enough that some transactions outlive their snapshot.
         snapshot_age_max: rng.chance(1, 3).then(|| Duration::from_micros(rng.within(20..400))),
         ..Options::default()
-    }
-}
-
-fn strategy(rng: &mut Rng) -> Strategy {
-    let (runs, table_bytes) = (rng.within(2..4) as usize, rng.within(1_000..4_000));
-    match rng.below(3) {
-        0 => {
-            let base_bytes = rng.within(1_000..6_000);
-            Strategy::Leveled(Leveled { levels: 3, level0_runs: runs, base_bytes, fanout: 2, table_bytes })
-        }
-        1 => Strategy::Tiered(Tiered { levels: 3, runs, table_bytes }),
-        _ => Strategy::LazyLeveled(LazyLeveled { levels: 3, runs, table_bytes }),
     }
 }
 

@@ -13,37 +13,15 @@ use engine::world::{Clock, Rng, TaskHandle, Tasks, World};
 use engine::{Db, Options};
 
 use super::client::Client;
-use super::layout::{Layout, Place, Unread};
-use super::plan::{End, Life, Plan};
-use super::record::{Ended, MicroOperation, Record, Tally};
-use crate::crash::caught;
-use crate::history::transactions::{TransactionHistory, TransactionModel};
+use super::layout::{Layout, Place};
+use super::plan::{End, Plan};
+use super::record::{Ended, MicroOperation, Record};
 use crate::world::{DiskSettings, SoloMachine, SoloWorld, Survival, turns};
 
 const DIRECTORY: &str = "/node";
 
-/// The result of running a plan.
-pub(super) struct Played {
-    pub(super) history: TransactionHistory,
-    pub(super) tally: Tally,
-    pub(super) failure: Option<String>,
-}
-
-/// Runs a plan to completion or to the first failure.
-pub(super) fn play(plan: &Plan) -> Played {
-    let record = Record::default();
-    let plan = Arc::new(plan.clone());
-    let played = caught(|| play_lives(&plan, &record));
-    record.died();
-    let failure = match played {
-        Ok(Ok(())) => None,
-        Ok(Err(message)) | Err(message) => Some(message),
-    };
-    let (history, tally) = record.take();
-    Played { history, tally, failure }
-}
-
-fn play_lives(plan: &Arc<Plan>, record: &Record) -> Result<(), String> {
+/// Runs every process lifetime of the plan, then reads all keys. An error is a failure of the database itself.
+pub(super) fn play(plan: &Arc<Plan>, record: &Record) -> Result<(), String> {
     let machine = SoloMachine::new(DiskSettings::default(), plan.seed);
     let machine = machine.with_polls_of(plan.poll_nanos).with_syncs_of(plan.sync_turns);
     for (number, life) in plan.lives.iter().enumerate() {
@@ -97,10 +75,6 @@ async fn live(world: SoloWorld, plan: Arc<Plan>, number: usize, record: Record) 
             return Ok(());
         }
     }
-    close(&db, life).await
-}
-
-async fn close<W: World>(db: &Db<W>, life: &Life) -> Result<(), String> {
     match life.end {
         End::Closed => db.close().await.map_err(|error| format!("closing: {error}")),
         End::Killed(_) | End::PowerLost(_) => Ok(()),
@@ -138,17 +112,8 @@ async fn read_all(world: SoloWorld, plan: Arc<Plan>, record: Record) -> Result<(
         let mut transaction = db.transaction(plan.isolation);
         for key in keys {
             let place = Place { layout: plan.layout, key };
-            let object = place.read(&mut transaction, &mut rng).await.map_err(|unread| match unread {
-                Unread::Refused(error) => format!("at the end: {error}"),
-                Unread::Wrong(wrong) => format!("at the end: {wrong}"),
-            })?;
-            let is_list = plan.model == TransactionModel::ListAppend;
-            let seen = if is_list {
-                MicroOperation::List(key, object.values)
-            } else {
-                MicroOperation::Value(key, object.values.last().copied())
-            };
-            record.step(begun, &seen);
+            let object = place.read(&mut transaction, &mut rng).await.map_err(|why| format!("at the end: {why}"))?;
+            record.step(begun, &MicroOperation::read(plan.model, key, &object.values));
         }
         record.commits(begun);
         let committed = transaction.commit().await;

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use serde::Serialize;
 use tokio::sync::Notify;
 
-use crate::history::transactions::{Step, TransactionHistory, TransactionOutcome};
+use crate::history::transactions::{Step, TransactionHistory, TransactionModel, TransactionOutcome};
 
 /// Transaction counts by outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, serde::Deserialize)]
@@ -153,24 +153,13 @@ impl Record {
     pub(super) fn end(&self, begun: Begun, ended: Ended) {
         let mut inner = self.inner();
         let tally = &mut inner.tally;
-        let outcome = match ended {
-            Ended::Committed => {
-                tally.committed += 1;
-                TransactionOutcome::Committed
-            }
-            Ended::Conflict => {
-                tally.conflicts += 1;
-                TransactionOutcome::Aborted
-            }
-            Ended::TooOld => {
-                tally.too_old += 1;
-                TransactionOutcome::Aborted
-            }
-            Ended::GivenUp => {
-                tally.given_up += 1;
-                TransactionOutcome::Unknown
-            }
+        let (count, outcome) = match ended {
+            Ended::Committed => (&mut tally.committed, TransactionOutcome::Committed),
+            Ended::Conflict => (&mut tally.conflicts, TransactionOutcome::Aborted),
+            Ended::TooOld => (&mut tally.too_old, TransactionOutcome::Aborted),
+            Ended::GivenUp => (&mut tally.given_up, TransactionOutcome::Unknown),
         };
+        *count += 1;
         let open = inner.open.remove(&begun.0).expect("a transaction ends once");
         inner.close(open, outcome);
     }
@@ -219,6 +208,14 @@ pub(super) enum MicroOperation {
 }
 
 impl MicroOperation {
+    /// A read that found `values`.
+    pub(super) fn read(model: TransactionModel, key: u64, values: &[u64]) -> Self {
+        match model {
+            TransactionModel::ListAppend => Self::List(key, values.to_vec()),
+            TransactionModel::RwRegister => Self::Value(key, values.last().copied()),
+        }
+    }
+
     fn spelled(&self, history: &mut TransactionHistory) -> Step {
         let (Self::Appended(key, _) | Self::Wrote(key, _) | Self::List(key, _) | Self::Value(key, _)) = self;
         let key = history.key(&key.to_string());
