@@ -8,8 +8,9 @@
 //! The last four cases are held out: the model was not tuned on them.
 
 use engine::Error;
-use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
+use engine::compaction::Strategy;
 
+use super::config::{lazy_leveled, leveled, tiered};
 use super::contents::Habits;
 use super::popularity::Distribution;
 use super::workload::{Load, Workload};
@@ -55,75 +56,37 @@ const MEMTABLE_BYTES: usize = 128 << 10;
 /// Target size of compaction output files.
 const TABLE_BYTES: u64 = 128 << 10;
 
-fn workload() -> Workload {
-    Workload {
-        keys: 50_000,
-        load: Load::Random,
-        overwrites: 200_000,
-        distribution: Distribution::Uniform,
-        habits: Habits::default(),
-        key_bytes: 16,
-        value_bytes: 100,
-        rate: 1_000,
-        lives_micros: None,
-    }
-}
-
 /// Every case.
 pub fn cases() -> Vec<Case> {
-    let leveled = |fanout| {
-        let leveled = Leveled { base_bytes: 4 * TABLE_BYTES, fanout, table_bytes: TABLE_BYTES, ..Leveled::default() };
-        Strategy::Leveled(leveled)
-    };
-    let tiered = |runs| Strategy::Tiered(Tiered { runs, table_bytes: TABLE_BYTES, ..Tiered::default() });
-    let lazy = |runs| Strategy::LazyLeveled(LazyLeveled { runs, table_bytes: TABLE_BYTES, ..LazyLeveled::default() });
+    let leveled = |fanout| leveled(fanout, TABLE_BYTES);
+    let tiered = |runs| tiered(runs, TABLE_BYTES);
+    let lazy = |runs| lazy_leveled(runs, TABLE_BYTES);
     let strategies =
         [("leveled 4", leveled(4)), ("leveled 10", leveled(10)), ("tiered 4", tiered(4)), ("lazy 4", lazy(4))];
-    let ascending = Workload { load: Load::Ascending, keys: 250_000, overwrites: 0, ..workload() };
+    let uniform = || Workload::uniform(50_000, 200_000);
+    let zipf = |exponent| Workload { distribution: Distribution::Zipf { exponent }, ..uniform() };
+    let ascending = Workload { load: Load::Ascending, ..Workload::uniform(250_000, 0) };
     let workloads = [
-        ("uniform", workload()),
-        ("zipf 0.99", Workload { distribution: Distribution::Zipf { exponent: 0.99 }, ..workload() }),
+        ("uniform", uniform()),
+        ("zipf 0.99", zipf(0.99)),
         ("ascending", ascending.clone()),
         ("ascending, living 60 s", Workload { lives_micros: Some(60_000_000), ..ascending }),
-        ("40% deletes", Workload { habits: Habits { deletes: 0.4 }, ..workload() }),
+        ("40% deletes", Workload { habits: Habits { deletes: 0.4 }, ..uniform() }),
     ];
-    let all = strategies.iter().flat_map(|(strategy_name, strategy)| {
-        workloads.iter().map(move |(workload_name, workload)| Case {
-            strategy_name,
-            workload_name,
-            strategy: strategy.clone(),
-            workload: workload.clone(),
-        })
-    });
-    let zipf = |exponent| Distribution::Zipf { exponent };
-    let late = [
-        ("tiered 8", "zipf 0.8", tiered(8), Workload { distribution: zipf(0.8), ..workload() }),
-        (
-            "leveled 6",
-            "few keys, 1 kB",
-            leveled(6),
-            Workload { keys: 8_000, value_bytes: 1_000, overwrites: 40_000, ..workload() },
-        ),
-        (
-            "lazy 3",
-            "20% deletes, zipf",
-            lazy(3),
-            Workload { distribution: zipf(0.99), habits: Habits { deletes: 0.2 }, ..workload() },
-        ),
-        (
-            "tiered 3",
-            "in order, then zipf 1.2",
-            tiered(3),
-            Workload { load: Load::Ascending, distribution: zipf(1.2), ..workload() },
-        ),
-    ];
-    let late = late.into_iter().map(|(strategy_name, workload_name, strategy, workload)| Case {
-        strategy_name,
-        workload_name,
-        strategy,
-        workload,
-    });
-    all.chain(late).collect()
+    let case =
+        |strategy_name, strategy, workload_name, workload| Case { strategy_name, workload_name, strategy, workload };
+    let mut cases = Vec::new();
+    for (strategy_name, strategy) in strategies {
+        cases.extend(workloads.clone().map(|(name, workload)| case(strategy_name, strategy.clone(), name, workload)));
+    }
+    let large = Workload { value_bytes: 1_000, ..Workload::uniform(8_000, 40_000) };
+    cases.extend([
+        case("tiered 8", tiered(8), "zipf 0.8", zipf(0.8)),
+        case("leveled 6", leveled(6), "few keys, 1 kB", large),
+        case("lazy 3", lazy(3), "20% deletes, zipf", Workload { habits: Habits { deletes: 0.2 }, ..zipf(0.99) }),
+        case("tiered 3", tiered(3), "in order, then zipf 1.2", Workload { load: Load::Ascending, ..zipf(1.2) }),
+    ]);
+    cases
 }
 
 /// Runs a case in the model and in the engine.

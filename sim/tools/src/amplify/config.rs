@@ -17,7 +17,7 @@
 use std::sync::Arc;
 
 use cluster::text::yaml_fault;
-use engine::compaction::{Leveled, Strategy, Tiered};
+use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 use serde::{Deserialize, Deserializer};
 
 use super::arrivals::{Arrivals, Burst};
@@ -247,11 +247,12 @@ impl<'d> Deserialize<'d> for Time {
     }
 }
 
-fn told(text: &str, error: &serde_yaml::Error) -> String {
-    match yaml_fault(text, error) {
+fn read(text: &str) -> Result<File, String> {
+    cluster::text::check_yaml(text)?;
+    serde_yaml::from_str(text).map_err(|error| match yaml_fault(text, &error) {
         (Some(line), message) if !message.contains("at line") => format!("line {line}: {message}"),
         (_, message) => message,
-    }
+    })
 }
 
 const YEAR_SECONDS: u64 = 31_557_600;
@@ -264,18 +265,12 @@ const MEMTABLES_MOST: f64 = 1e7;
 impl Config {
     /// Parses a configuration file. The error says what to change and, if known, on which line.
     pub fn parse(text: &str) -> Result<Self, String> {
-        cluster::text::check_yaml(text)?;
-        Self::of(serde_yaml::from_str(text).map_err(|error| told(text, &error))?, None)
+        Self::of(read(text)?, None)
     }
 
     /// Parses a configuration for an existing database. Without `text`, the workload has as many overwrites as there are keys.
     pub fn parse_over(text: Option<&str>, found: Found) -> Result<Self, String> {
-        text.map(cluster::text::check_yaml).transpose()?;
-        let file = match text {
-            Some(text) => serde_yaml::from_str(text).map_err(|error| told(text, &error))?,
-            None => File::default(),
-        };
-        Self::of(file, Some(Arc::new(found)))
+        Self::of(text.map(read).transpose()?.unwrap_or_default(), Some(Arc::new(found)))
     }
 
     fn of(File { name, workload, engine, disk }: File, found: Option<Arc<Found>>) -> Result<Self, String> {
@@ -357,6 +352,19 @@ impl Config {
         }
         Ok(())
     }
+}
+
+/// Leveled compaction whose base level holds four tables.
+pub(super) fn leveled(fanout: u64, table_bytes: u64) -> Strategy {
+    Strategy::Leveled(Leveled { fanout, table_bytes, base_bytes: 4 * table_bytes, ..Leveled::default() })
+}
+
+pub(super) fn tiered(runs: usize, table_bytes: u64) -> Strategy {
+    Strategy::Tiered(Tiered { runs, table_bytes, ..Tiered::default() })
+}
+
+pub(super) fn lazy_leveled(runs: usize, table_bytes: u64) -> Strategy {
+    Strategy::LazyLeveled(LazyLeveled { runs, table_bytes, ..LazyLeveled::default() })
 }
 
 #[cfg(test)]

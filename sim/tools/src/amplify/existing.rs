@@ -55,32 +55,21 @@ pub async fn found<D: Disk>(disk: &D, directory: &Path) -> Result<Option<Found>,
     let shape = inspect::shape(disk, directory).await?;
     let all = || shape.newest_first().flat_map(|(_, run)| run.iter());
     let Some(largest) = all().max_by_key(|table| (table.entries, table.number)) else { return Ok(None) };
-    let (mut raw_keys, mut raw_values, mut entries) = (0, 0, 0);
+    let mut key_bytes = 0;
+    let mut value_bytes = 0;
     let path = directory.join(inspect::table_name(largest.number));
-    inspect::table(
-        disk,
-        &path,
-        false,
-        |_| String::new(),
-        |line| {
-            if let TableLine::Properties(properties) = line {
-                raw_keys = properties.raw_key_bytes;
-                raw_values = properties.raw_value_bytes;
-                entries = properties.entries;
-            }
-        },
-    )
-    .await?;
-    let (bytes, entries_all) =
-        all().fold((0, 0), |(bytes, entries), table| (bytes + table.bytes, entries + table.entries));
+    let measure = |line| {
+        if let TableLine::Properties(properties) = line {
+            let entries = properties.entries.max(1);
+            key_bytes = (properties.raw_key_bytes / entries).saturating_sub(KEYSPACE_BYTES) as usize;
+            value_bytes = (properties.raw_value_bytes / entries) as usize;
+        }
+    };
+    inspect::table(disk, &path, false, |_| String::new(), measure).await?;
+    let bytes: u64 = all().map(|table| table.bytes).sum();
+    let entries: u64 = all().map(|table| table.entries).sum();
     let (runs, keys) = spread(&shape);
-    Ok(Some(Found {
-        runs,
-        keys,
-        key_bytes: (raw_keys / entries.max(1)).saturating_sub(KEYSPACE_BYTES) as usize,
-        value_bytes: (raw_values / entries.max(1)) as usize,
-        entry_bytes: bytes as f64 / entries_all.max(1) as f64,
-    }))
+    Ok(Some(Found { runs, keys, key_bytes, value_bytes, entry_bytes: bytes as f64 / entries.max(1) as f64 }))
 }
 
 /// Maps every SSTable to a range of the model's key space, and counts the keys.
@@ -134,26 +123,16 @@ fn place_between(key: &[u8], first: &[u8], end: &[u8]) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use bytes::Bytes;
     use engine::Sequence;
     use engine::compaction::{Edit, apply};
 
     use super::*;
+    use crate::amplify::merge::empty_facts;
 
     fn table(number: u64, entries: u64, smallest: &'static str, end: &'static str) -> TableFacts {
-        TableFacts {
-            number,
-            bytes: entries * 10,
-            entries,
-            tombstones: 0,
-            expiring: 0,
-            smallest: Bytes::from_static(smallest.as_bytes()),
-            end: Bytes::from_static(end.as_bytes()),
-            min_sequence: Sequence(number),
-            max_sequence: Sequence(number),
-            max_expires_micros: 0,
-            created_micros: 0,
-        }
+        let sequence = Sequence(number);
+        let empty = empty_facts(smallest.into(), end.into());
+        TableFacts { number, bytes: entries * 10, entries, min_sequence: sequence, max_sequence: sequence, ..empty }
     }
 
     #[test]

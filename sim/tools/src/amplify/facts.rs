@@ -6,18 +6,20 @@
 //!                                              ╰─▶ single-setting alternatives, best first
 //! ```
 
+use std::mem::discriminant;
+
 use engine::Options;
 use engine::compaction::{Fifo, LazyLeveled, Leveled, Strategy, Tiered, false_positive_rate, filter_millibits};
 use engine::quantity::format_bytes;
 use reports::amplification::{AmplificationFacts, BudgetFact, ChangeFact, LevelFact, ReadFact, SampleFact, WayFact};
 use reports::count;
 
-use super::config::Config;
+use super::config::{Config, lazy_leveled, leveled, tiered};
 use super::contents::Contents;
 use super::pace::{Paced, simulate_paced};
 use super::popularity::{Distribution, Popularity};
 use super::real::{self, Measures};
-use super::simulate::{Outcome, simulate_flushed};
+use super::simulate::{Held, Outcome, simulate_flushed};
 use super::workload::{Load, Workload};
 
 /// Maximum number of alternatives reported.
@@ -87,15 +89,8 @@ fn live_bytes(workload: &Workload, measures: &Measures) -> u64 {
 }
 
 fn levels(outcome: &Outcome) -> Vec<LevelFact> {
-    let levels = outcome.levels.iter().enumerate();
-    levels
-        .map(|(level, held)| LevelFact {
-            level: level as u64,
-            runs: held.runs as u64,
-            tables: held.tables,
-            bytes: held.bytes,
-        })
-        .collect()
+    let fact = |(level, &Held { runs, tables, bytes, .. })| LevelFact { level, runs: runs as u64, tables, bytes };
+    (0..).zip(&outcome.levels).map(fact).collect()
 }
 
 /// Block reads with a cold cache and 10 filter bits per key, allocated across levels as the engine does.
@@ -175,17 +170,9 @@ fn effect(change: String, changed: &Config, was: &Config, measures: &Measures, l
 /// Every strategy with several fan-outs and memtables.
 fn sweep(config: &Config, measures: &Measures, live_bytes: u64, done: Progress<'_>) -> Vec<ChangeFact> {
     let table_bytes = config.strategy.table_bytes();
-    let leveled = [4, 6, 8, 10, 16].map(|fanout| {
-        let strategy = Leveled { fanout, table_bytes, base_bytes: 4 * table_bytes, ..Leveled::default() };
-        (format!("leveled, fan-out {fanout}"), Strategy::Leveled(strategy))
-    });
-    let tiered = [2, 4, 8].map(|runs| {
-        (format!("tiered, {runs} runs"), Strategy::Tiered(Tiered { runs, table_bytes, ..Tiered::default() }))
-    });
-    let lazy = [2, 4, 8].map(|runs| {
-        let strategy = LazyLeveled { runs, table_bytes, ..LazyLeveled::default() };
-        (format!("lazy leveled, {runs} runs"), Strategy::LazyLeveled(strategy))
-    });
+    let leveled = [4, 6, 8, 10, 16].map(|fanout| (format!("leveled, fan-out {fanout}"), leveled(fanout, table_bytes)));
+    let tiered = [2, 4, 8].map(|runs| (format!("tiered, {runs} runs"), tiered(runs, table_bytes)));
+    let lazy = [2, 4, 8].map(|runs| (format!("lazy leveled, {runs} runs"), lazy_leveled(runs, table_bytes)));
     let strategies: Vec<(String, Strategy)> = leveled.into_iter().chain(tiered).chain(lazy).collect();
     let memtables = [config.memtable_bytes, config.memtable_bytes * 4];
     let memtables: Vec<u64> =
@@ -226,17 +213,12 @@ pub(super) fn alternatives(config: &Config) -> Vec<(String, Config)> {
         }
         Strategy::Fifo(_) => return tried,
     }
-    if !matches!(config.strategy, Strategy::Tiered(_)) {
-        tried.push(strategy("tiered compaction", Strategy::Tiered(Tiered { table_bytes, ..Tiered::default() })));
-    }
-    if !matches!(config.strategy, Strategy::LazyLeveled(_)) {
-        let lazy = LazyLeveled { table_bytes, ..LazyLeveled::default() };
-        tried.push(strategy("lazy leveled compaction", Strategy::LazyLeveled(lazy)));
-    }
-    if !matches!(config.strategy, Strategy::Leveled(_)) {
-        let leveled = Leveled { table_bytes, base_bytes: 4 * table_bytes, ..Leveled::default() };
-        tried.push(strategy("leveled compaction", Strategy::Leveled(leveled)));
-    }
+    let kinds = [
+        strategy("tiered compaction", tiered(Tiered::default().runs, table_bytes)),
+        strategy("lazy leveled compaction", lazy_leveled(LazyLeveled::default().runs, table_bytes)),
+        strategy("leveled compaction", leveled(Leveled::default().fanout, table_bytes)),
+    ];
+    tried.extend(kinds.into_iter().filter(|(_, kind)| discriminant(&kind.strategy) != discriminant(&config.strategy)));
     let memtable_bytes = config.memtable_bytes * 4;
     if (memtable_bytes as f64) < config.workload.user_bytes() / 8.0 {
         tried.push(("a 4x larger memtable".to_string(), Config { memtable_bytes, ..config.clone() }));

@@ -7,6 +7,7 @@
 //! ```
 
 use bytes::Bytes;
+use engine::Sequence;
 use engine::compaction::TableFacts;
 
 use super::contents::{Contents, Habits};
@@ -129,17 +130,11 @@ fn together(inputs: &[&Table]) -> Option<TableFacts> {
     let facts = || inputs.iter().map(|table| &table.facts);
     let lives_forever = facts().any(|facts| facts.max_expires_micros == 0);
     Some(TableFacts {
-        number: 0,
-        bytes: 0,
-        entries: 0,
-        tombstones: 0,
-        expiring: 0,
-        smallest: Bytes::new(),
-        end: Bytes::new(),
         min_sequence: facts().map(|facts| facts.min_sequence).min()?,
         max_sequence: facts().map(|facts| facts.max_sequence).max()?,
         max_expires_micros: if lives_forever { 0 } else { facts().map(|facts| facts.max_expires_micros).max()? },
         created_micros: facts().map(|facts| facts.created_micros).min()?,
+        ..empty_facts(Bytes::new(), Bytes::new())
     })
 }
 
@@ -217,5 +212,22 @@ impl Packer<'_> {
             table.facts.end = keys.slice(number * 16 + 8..number * 16 + 16);
         }
         tables
+    }
+}
+
+/// The facts of a table that has a key range and nothing else.
+pub(super) fn empty_facts(smallest: Bytes, end: Bytes) -> TableFacts {
+    TableFacts {
+        number: 0,
+        bytes: 0,
+        entries: 0,
+        tombstones: 0,
+        expiring: 0,
+        smallest,
+        end,
+        min_sequence: Sequence(0),
+        max_sequence: Sequence(0),
+        max_expires_micros: 0,
+        created_micros: 0,
     }
 }

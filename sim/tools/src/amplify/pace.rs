@@ -28,7 +28,7 @@ pub struct Pace {
 }
 
 /// The result of a timed simulation.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Default)]
 pub struct Paced {
     /// What was written and kept.
     pub outcome: Outcome,
@@ -106,23 +106,14 @@ pub fn simulate_paced(workload: &Workload, options: &Options, measures: &Measure
         drain_bytes: DRAIN_BYTES_FIRST,
         log_bytes,
         entry_bytes: measures.sizes.value_bytes,
-        paced: Paced {
-            outcome: Outcome::default(),
-            seconds: 0.0,
-            held_back_seconds: 0.0,
-            first_held_back_seconds: None,
-            samples: Vec::new(),
-        },
+        paced: Paced::default(),
     };
     while let Some(memtable) = loading.next_memtable(&machine.tree) {
         machine.fill(memtable.writes as f64);
         machine.frozen.push(memtable);
     }
     machine.come_to_rest();
-    let Machine { tree, seconds, mut paced, .. } = machine;
-    paced.outcome = outcome(workload, tree);
-    paced.seconds = seconds;
-    paced
+    Paced { outcome: outcome(workload, machine.tree), seconds: machine.seconds, ..machine.paced }
 }
 
 /// Approximate WAL record overhead beyond the key and value.
@@ -138,12 +129,8 @@ impl Machine<'_> {
             let admitted = self.admitted(offered);
             self.sample(offered, admitted);
             let share = self.share(admitted);
-            let jobs_left = self
-                .flush
-                .iter()
-                .map(|work| work.bytes_left)
-                .chain(self.compactions.iter().map(|work| work.bytes_left));
-            let next_job = jobs_left.fold(f64::INFINITY, f64::min) / share;
+            let flush_left = self.flush.as_ref().map_or(f64::INFINITY, |work| work.bytes_left);
+            let next_job = self.compactions.iter().map(|work| work.bytes_left).fold(flush_left, f64::min) / share;
             let full = if admitted > 0.0 { writes / admitted } else { f64::INFINITY };
             let step = full.min(next_job).min(changes_at - self.seconds).max(1e-6);
             assert!(step.is_finite(), "the simulation has no next event");
@@ -224,15 +211,9 @@ impl Machine<'_> {
                 self.flush = None;
             }
         }
-        let mut at = 0;
-        while at < self.compactions.len() {
-            self.compactions[at].bytes_left -= bytes;
-            if self.compactions[at].bytes_left < 1.0 {
-                let work = self.compactions.remove(at);
-                self.tree.finish(work.job);
-            } else {
-                at += 1;
-            }
+        self.compactions.iter_mut().for_each(|work| work.bytes_left -= bytes);
+        for work in self.compactions.extract_if(.., |work| work.bytes_left < 1.0) {
+            self.tree.finish(work.job);
         }
     }
 

@@ -82,10 +82,8 @@ pub(super) fn run_on(
     options: &Options,
     seed: u64,
 ) -> Result<Statistics, Error> {
-    let (workload, options) = (workload.clone(), options.clone());
     machine.run(seed, |world| async move {
-        let (db, _) = Db::open(world.clone(), Path::new(DATA), options).await?;
-        let mut writer = Writer { world, db, written: 0, rng: Rng::from_seed(seed).fork("amplify"), workload };
+        let mut writer = Writer::open(world, workload, options, seed).await?;
         writer.load().await?;
         writer.overwrite().await?;
         writer.pause().await;
@@ -102,12 +100,15 @@ struct Writer {
 }
 
 impl Writer {
+    async fn open(world: SoloWorld, workload: &Workload, options: &Options, seed: u64) -> Result<Self, Error> {
+        let (db, _) = Db::open(world.clone(), Path::new(DATA), options.clone()).await?;
+        Ok(Self { world, db, written: 0, rng: Rng::from_seed(seed).fork("amplify"), workload: workload.clone() })
+    }
+
     async fn load(&mut self) -> Result<(), Error> {
         let mut order: Vec<u64> = (0..self.workload.keys).collect();
         if self.workload.load == Load::Random {
-            for place in (1..order.len()).rev() {
-                order.swap(place, self.rng.below(place as u64 + 1) as usize);
-            }
+            self.rng.shuffle(&mut order);
         }
         for number in order {
             self.write(number, false).await?;
@@ -126,9 +127,7 @@ impl Writer {
         let chooser = KeyChooser::new(keys, distribution);
         // Scatter the popular keys, as hashing would.
         let mut places: Vec<u64> = (0..self.workload.keys).collect();
-        for place in (1..places.len()).rev() {
-            places.swap(place, self.rng.below(place as u64 + 1) as usize);
-        }
+        self.rng.shuffle(&mut places);
         for _ in 0..self.workload.overwrites {
             let number = places[chooser.choose(&mut self.rng) as usize];
             let deletes = self.rng.chance((self.workload.habits.deletes * 1_000.0) as u64, 1_000);
@@ -193,16 +192,10 @@ pub fn measure(workload: &Workload, options: &Options) -> Result<Measures, Error
     })
 }
 
-fn writer(world: SoloWorld, db: Db<SoloWorld>, workload: &Workload) -> Writer {
-    Writer { world, db, written: 0, rng: Rng::from_seed(1), workload: workload.clone() }
-}
-
 /// The number of writes that fill a memtable when they are spread over `keys` keys.
 fn writes_a_memtable(workload: &Workload, options: &Options, keys: u64, deletes: bool) -> Result<f64, Error> {
-    let options = options.clone();
     SoloMachine::new(DiskSettings::default(), 1).run(1, |world| async move {
-        let (db, _) = Db::open(world.clone(), Path::new(DATA), options).await?;
-        let mut writer = writer(world, db, workload);
+        let mut writer = Writer::open(world, workload, options, 1).await?;
         let mut number = 0_u64;
         while writer.db.statistics().flushes.jobs < MEASURED_MEMTABLES {
             // Scramble the keys to avoid any effect of insertion order.
@@ -215,10 +208,8 @@ fn writes_a_memtable(workload: &Workload, options: &Options, keys: u64, deletes:
 
 /// Measures entry sizes from the difference between a large and a small SSTable.
 fn sizes(workload: &Workload, options: &Options) -> Result<Sizes, Error> {
-    let options = options.clone();
     SoloMachine::new(DiskSettings::default(), 1).run(1, |world| async move {
-        let (db, _) = Db::open(world.clone(), Path::new(DATA), options).await?;
-        let mut writer = writer(world, db, workload);
+        let mut writer = Writer::open(world, workload, options, 1).await?;
         let mut flushed = 0;
         let mut table_bytes = async |keys: u64, deletes: bool| {
             for number in 0..keys {

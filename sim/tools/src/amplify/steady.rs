@@ -13,14 +13,13 @@
 //! 2017), with the runs of Dostoevsky (SIGMOD 2018).
 
 use engine::Options;
-use engine::compaction::{LazyLeveled, Leveled, Strategy, false_positive_rate, filter_millibits};
+use engine::compaction::{Strategy, false_positive_rate, filter_millibits};
 
-use super::contents::Habits;
+use super::config::{lazy_leveled, leveled};
 use super::merge::Sizes;
-use super::popularity::Distribution;
 use super::real::Measures;
 use super::simulate::Loading;
-use super::workload::{Load, Workload};
+use super::workload::Workload;
 
 /// Steady-state amplification.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -36,25 +35,13 @@ const KEYS_A_MEMTABLE: u64 = 1_000;
 
 /// The strategies with low space amplification, sized for memtables of 1,000 one-byte entries.
 pub fn strategies(fanout: u64) -> [(&'static str, Strategy); 2] {
-    let table_bytes = KEYS_A_MEMTABLE;
-    let leveled = Leveled { fanout, base_bytes: 4 * table_bytes, table_bytes, ..Leveled::default() };
-    let lazy = LazyLeveled { runs: fanout as usize, table_bytes, ..LazyLeveled::default() };
-    [("leveled", Strategy::Leveled(leveled)), ("lazy leveled", Strategy::LazyLeveled(lazy))]
+    [("leveled", leveled(fanout, KEYS_A_MEMTABLE)), ("lazy leveled", lazy_leveled(fanout as usize, KEYS_A_MEMTABLE))]
 }
 
 /// Loads `memtables` memtables of keys and overwrites each key `times` times on average, using the engine's compaction picker.
 pub fn steady(strategy: Strategy, memtables: u64, times: u64) -> Steady {
-    let workload = Workload {
-        keys: memtables * KEYS_A_MEMTABLE,
-        load: Load::Random,
-        overwrites: memtables * times * KEYS_A_MEMTABLE,
-        distribution: Distribution::Uniform,
-        habits: Habits::default(),
-        key_bytes: 8,
-        value_bytes: 1,
-        rate: 1_000,
-        lives_micros: None,
-    };
+    let keys = memtables * KEYS_A_MEMTABLE;
+    let workload = Workload { key_bytes: 8, value_bytes: 1, ..Workload::uniform(keys, keys * times) };
     let filled = KEYS_A_MEMTABLE as f64;
     let measures = Measures {
         sizes: Sizes { value_bytes: 1.0, tombstone_bytes: 1.0, table_bytes: 0.0 },

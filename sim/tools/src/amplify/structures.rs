@@ -10,16 +10,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use engine::compaction::{Leveled, Strategy};
 use engine::inspect::{TableLine, escaped_key, table};
 use engine::world::{Disk, Rng, World};
 use engine::{Db, Error, Options, Statistics};
 use reports::evidence::{StructureFact, StructureFacts};
 
-use super::contents::Habits;
-use super::popularity::Distribution;
+use super::config::leveled;
 use super::real;
-use super::workload::{Load, Workload};
+use super::workload::Workload;
 use crate::world::{DiskSettings, SoloMachine, SoloWorld};
 
 const KEYS: u64 = 100_000;
@@ -42,19 +40,8 @@ struct Files {
 
 /// Measures every structure of the engine. The same seed gives the same figures.
 pub fn structures(seed: u64) -> Result<StructureFacts, Error> {
-    let workload = Workload {
-        keys: KEYS,
-        load: Load::Random,
-        overwrites: KEYS,
-        distribution: Distribution::Uniform,
-        habits: Habits::default(),
-        key_bytes: 16,
-        value_bytes: 100,
-        rate: 10_000,
-        lives_micros: None,
-    };
-    let leveled = Leveled { base_bytes: 4 * MIB, fanout: 4, table_bytes: MIB, ..Leveled::default() };
-    let options = real::options(Strategy::Leveled(leveled), MIB as usize);
+    let workload = Workload { rate: 10_000, ..Workload::uniform(KEYS, KEYS) };
+    let options = real::options(leveled(4, MIB), MIB as usize);
     let machine = SoloMachine::new(DiskSettings::default(), seed);
     let written = real::run_on(&machine, &workload, &options, seed)?;
     let files = machine.run(seed, files)?;

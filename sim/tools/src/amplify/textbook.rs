@@ -12,10 +12,10 @@
 //! Dayan and Idreos, Dostoevsky (SIGMOD 2018), sections 2 and 3. The WAL is excluded. Once the last level is full and all writes are
 //! overwrites, each merge rewrites the whole level to add 1/`fanout` of it, for a write amplification of `fanout`.
 
-use engine::compaction::{Added, Edit, HasFacts, Place, Shape, apply};
+use engine::compaction::{Added, Edit, HasFacts, Place, Shape, TableFacts, apply};
 
 use super::contents::{Contents, Habits};
-use super::merge::{Keys, Packing, Sizes, Table, key, merge};
+use super::merge::{Keys, Packing, Sizes, Table, empty_facts, key, merge};
 use super::popularity::{Distribution, Popularity};
 
 /// When a level is merged into the next.
@@ -64,23 +64,14 @@ impl Textbook {
     /// The simulated write amplification of each level.
     pub fn simulated(&self) -> Vec<f64> {
         let memtables = self.fanout.pow(self.levels as u32) - u64::from(self.spill == Spill::StraightDown);
-        let mut tree = self.planted(memtables);
-        let part = KEYS_A_MEMTABLE as f64 / tree.keys.popularity.keys() as f64;
-        for _ in 0..memtables {
-            tree.arrive(Contents::loaded(part));
-        }
-        tree.written_for_each(memtables)
+        self.loaded(memtables).written_for_each(memtables)
     }
 
     /// The last level's write amplification for overwrites once it is full, with `Spill::WhenFull`. Equals `fanout` if that level
     /// is a single run.
     pub fn overwriting(&self) -> f64 {
         let memtables = self.fanout.pow(self.levels as u32);
-        let mut tree = self.planted(memtables);
-        let part = KEYS_A_MEMTABLE as f64 / tree.keys.popularity.keys() as f64;
-        for _ in 0..memtables {
-            tree.arrive(Contents::loaded(part));
-        }
+        let mut tree = self.loaded(memtables);
         tree.written.fill(0);
         for _ in 0..memtables {
             tree.arrive(Contents::written(KEYS_A_MEMTABLE as f64));
@@ -88,13 +79,19 @@ impl Textbook {
         tree.written_for_each(memtables)[self.levels - 1]
     }
 
-    fn planted(&self, memtables: u64) -> Grown<'_> {
+    fn loaded(&self, memtables: u64) -> Grown<'_> {
         let keys = Keys {
             popularity: Popularity::new(memtables * KEYS_A_MEMTABLE, Distribution::Uniform),
             habits: Habits::default(),
             sizes: Sizes { value_bytes: 1.0, tombstone_bytes: 1.0, table_bytes: 0.0 },
         };
-        Grown { textbook: self, keys, shape: Shape::new(), next_number: 1, arrived: 0, written: vec![0; self.levels] }
+        let part = KEYS_A_MEMTABLE as f64 / keys.popularity.keys() as f64;
+        let written = vec![0; self.levels];
+        let mut tree = Grown { textbook: self, keys, shape: Shape::new(), next_number: 1, arrived: 0, written };
+        for _ in 0..memtables {
+            tree.arrive(Contents::loaded(part));
+        }
+        tree
     }
 }
 
@@ -122,19 +119,8 @@ impl Grown<'_> {
     fn arrive(&mut self, contents: Contents) {
         self.arrived += 1;
         let all = self.keys.popularity.keys();
-        let facts = engine::compaction::TableFacts {
-            number: 0,
-            bytes: KEYS_A_MEMTABLE,
-            entries: KEYS_A_MEMTABLE,
-            tombstones: 0,
-            expiring: 0,
-            smallest: key(0),
-            end: key(all),
-            min_sequence: engine::Sequence(self.next_number),
-            max_sequence: engine::Sequence(self.next_number),
-            max_expires_micros: 0,
-            created_micros: 0,
-        };
+        let sequence = engine::Sequence(self.next_number);
+        let facts = TableFacts { min_sequence: sequence, max_sequence: sequence, ..empty_facts(key(0), key(all)) };
         let memtable = Table { facts, contents };
         match self.textbook.spill {
             Spill::StraightDown => {
@@ -166,13 +152,10 @@ impl Grown<'_> {
     fn bring(&mut self, memtable: Option<Table>, from: usize, to: usize) {
         let merges = self.textbook.merges(to);
         let levels = if merges { from..to + 1 } else { from..to };
-        let moved: Vec<(usize, Table)> = levels
-            .flat_map(|level| {
-                self.shape.runs(level).iter().flat_map(move |run| run.iter().map(move |table| (level, table)))
-            })
-            .map(|(level, table)| (level, table.clone()))
-            .collect();
-        let inputs: Vec<&Table> = memtable.iter().chain(moved.iter().map(|(_, table)| table)).collect();
+        let of_level =
+            |level| self.shape.runs(level).iter().flat_map(|run| run.iter()).map(move |table| (level, table));
+        let moved: Vec<(usize, &Table)> = levels.flat_map(of_level).collect();
+        let inputs: Vec<&Table> = memtable.iter().chain(moved.iter().map(|(_, table)| *table)).collect();
         let packing = Packing { table_bytes: u64::MAX, cut_at: &[], is_purged: false };
         let tables = merge(&self.keys, &inputs, &packing, &mut self.next_number);
         self.written[to] += tables.iter().map(|table| table.facts().bytes).sum::<u64>();

@@ -14,7 +14,7 @@ use engine::compaction::{
 
 use super::contents::Contents;
 use super::existing::{Found, Spread};
-use super::merge::{Keys, Packing, Table, key, merge};
+use super::merge::{Keys, Packing, Table, empty_facts, key, merge};
 
 /// The source and destination levels of a flush or compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -115,17 +115,11 @@ impl Tree {
         let first = self.sequence + 1;
         self.sequence += memtable.writes;
         let facts = TableFacts {
-            number: 0,
-            bytes: 0,
-            entries: 0,
-            tombstones: 0,
-            expiring: 0,
-            smallest: key(memtable.from),
-            end: key(memtable.to),
             min_sequence: Sequence(first),
             max_sequence: Sequence(self.sequence),
             max_expires_micros: memtable.lives_micros.map_or(0, |lives| self.now_micros + lives),
             created_micros: self.now_micros,
+            ..empty_facts(key(memtable.from), key(memtable.to))
         };
         let whole = Table { facts, contents: memtable.contents };
         let packing = Packing { table_bytes: self.memtable_bytes * 2, cut_at: &[], is_purged: false };

@@ -46,6 +46,21 @@ pub struct Workload {
 }
 
 impl Workload {
+    /// A random load and uniform overwrites, with small entries that are never deleted.
+    pub(super) fn uniform(keys: u64, overwrites: u64) -> Self {
+        Self {
+            keys,
+            load: Load::Random,
+            overwrites,
+            distribution: Distribution::Uniform,
+            habits: Habits::default(),
+            key_bytes: 16,
+            value_bytes: 100,
+            rate: 1_000,
+            lives_micros: None,
+        }
+    }
+
     /// The total number of writes.
     pub fn writes(&self) -> u64 {
         let loaded = if matches!(self.load, Load::Found(_)) { 0 } else { self.keys };
