@@ -69,11 +69,7 @@ fn upgrade_times(plan: &mut Scenario) -> impl Iterator<Item = &mut u64> {
 /// The plans with one upgrade less: the one that starts after the first, and those that omit one.
 pub(super) fn without_an_upgrade(plan: &Scenario) -> Vec<Scenario> {
     let Some(version) = &plan.version else { return Vec::new() };
-    let edited = |edit: &dyn Fn(&mut VersionPlan)| {
-        let mut plan = plan.clone();
-        plan.version.iter_mut().for_each(edit);
-        plan
-    };
+    let edited = |edit: &dyn Fn(&mut VersionPlan)| edited(plan, |plan| plan.version.iter_mut().for_each(edit));
     let later = version.upgrades.first().map(|first| edited(&|version| version.start_at(first.to)));
     let omitted = (0..version.upgrades.len()).map(|position| edited(&|version| _ = version.upgrades.remove(position)));
     later.into_iter().chain(omitted).collect()
@@ -190,10 +186,17 @@ fn windows(plan: &mut Scenario) -> impl Iterator<Item = &mut crate::scenario::Wi
     })
 }
 
+/// A copy of `plan` with a change.
+pub(super) fn edited(plan: &Scenario, change: impl FnOnce(&mut Scenario)) -> Scenario {
+    let mut plan = plan.clone();
+    change(&mut plan);
+    plan
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::campaign::fixtures::plan;
+    use crate::campaign::fixtures::{plan, read};
 
     const LINES: &str = "cluster: { nodes: 5 }\nworkload: { duration: 20s, clients: 6 }\n\
         clocks: [{ node: n2, skew: 1s }, { node: n5, skew: 2s }]\nfaults:\n\
@@ -263,17 +266,8 @@ mod tests {
 
     #[test]
     fn a_list_of_which_nothing_is_left_is_no_plan() {
-        use crate::history::OperationKind;
         let drawn = plan("x.yaml", LINES);
-        let operation = ListedOperation {
-            at_micros: 9_000_000,
-            client: 0,
-            kind: OperationKind::Read,
-            key: 0,
-            value_bytes: 0,
-            through: None,
-        };
-        let listed = drawn.with_operations(vec![operation]);
+        let listed = drawn.with_operations(vec![read(9_000_000, 0, 0)]);
         assert!(with_listed(&listed, Vec::new()).is_none() && with_duration(&listed, 9_000_000).is_none());
         assert_eq!(with_listed(&drawn, Vec::new()), Some(drawn));
     }

@@ -72,16 +72,11 @@ impl Evidence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::OperationKind;
-
-    fn operation(at_micros: u64, key: u32) -> ListedOperation {
-        ListedOperation { at_micros, client: 0, kind: OperationKind::Read, key, value_bytes: 0, through: None }
-    }
+    use crate::campaign::fixtures::read;
 
     #[test]
     fn slices_grow_from_what_is_named_to_everything_until_then() {
-        let sent: Vec<ListedOperation> =
-            (0..2_000).map(|number| operation(number * 1_000, number as u32 % 4)).collect();
+        let sent: Vec<ListedOperation> = (0..2_000).map(|number| read(number * 1_000, 0, number as u32 % 4)).collect();
         let named = vec![sent[1_001], sent[1_005]];
         let evidence = Evidence { operations: named, keys: BTreeSet::from([1]), at_micros: Some(1_006_000) };
         let lengths: Vec<usize> = evidence.slices(&sent).iter().map(Vec::len).collect();

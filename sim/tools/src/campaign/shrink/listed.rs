@@ -16,16 +16,14 @@ pub(super) fn operations_of(plan: &Scenario, history: &History) -> Vec<ListedOpe
     let workload = &plan.workload;
     let value_bytes = (workload.value_bytes_least + workload.value_bytes_most) / 2;
     // Listed operations have explicit sizes: value `v<n>` comes from the nth listed operation.
-    let lengths: BTreeMap<String, u32> = workload
-        .operations
-        .iter()
-        .zip(1..)
-        .map(|(listed, number)| (format!("v{number}"), listed.value_bytes))
-        .collect();
+    let length_of = |value: &String| {
+        let number: usize = value.strip_prefix('v')?.parse().ok()?;
+        Some(workload.operations.get(number.checked_sub(1)?)?.value_bytes)
+    };
     let listed = history.operations.iter().filter_map(|operation| {
         let coordinator = operation.coordinator.parse().ok()?;
         let near = near_node(operation.session, plan.cluster.node_count);
-        let length = operation.written.as_ref().and_then(|value| lengths.get(value)).copied();
+        let length = operation.written.as_ref().and_then(length_of);
         Some(ListedOperation {
             at_micros: operation.invoked_micros,
             client: operation.session,
@@ -72,14 +70,11 @@ pub(super) fn with_fewer_clients(
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn operation(client: u32, key: u32) -> ListedOperation {
-        ListedOperation { at_micros: 5, client, kind: OperationKind::Read, key, value_bytes: 0, through: None }
-    }
+    use crate::campaign::fixtures::read;
 
     #[test]
     fn keys_and_clients_are_numbered_without_gaps_and_clients_stay_near_their_nodes() {
-        let operations = [operation(7, 9), operation(4, 3), operation(7, 3), operation(1, 9), operation(5, 9)];
+        let operations = [(7, 9), (4, 3), (7, 3), (1, 9), (5, 9)].map(|(client, key)| read(5, client, key));
         let (dense, count) = with_dense_keys(&operations);
         assert_eq!((dense.iter().map(|operation| operation.key).collect::<Vec<_>>(), count), (vec![0, 1, 1, 0, 0], 2));
         let clients = |merged| -> Vec<u32> {

@@ -89,7 +89,7 @@ fn guarded(tried: TrialRunner<'_>, plan: &Scenario) -> Trial {
 }
 
 /// How large a failing scenario is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
 pub struct Size {
     /// Fault occurrences in its run.
     pub faults: usize,

@@ -11,7 +11,8 @@
 
 use super::concrete::{concrete, is_concrete};
 use super::edit::{
-    first_micros, moments, rounded, sooner, with_clients, with_duration, with_listed, with_nodes, without_an_upgrade,
+    edited, first_micros, moments, rounded, sooner, with_clients, with_duration, with_listed, with_nodes,
+    without_an_upgrade,
 };
 use super::listed::{with_dense_keys, with_fewer_clients};
 use super::search::Search;
@@ -93,9 +94,8 @@ fn violation(search: &mut Search<'_>) {
 
 /// Removes expectations that the smaller run no longer violates, or that duplicate another symptom.
 fn expectations(search: &mut Search<'_>) {
-    search.minimize(search.plan().expect.len(), SEEDS_FEW, &|base, kept| {
-        let expect = kept.iter().map(|place| base.expect[*place].clone()).collect();
-        (!kept.is_empty()).then(|| Scenario { expect, ..base.clone() })
+    search.minimize(search.plan().expect.clone(), SEEDS_FEW, |base, expect| {
+        (!expect.is_empty()).then(|| Scenario { expect, ..base.clone() })
     });
 }
 
@@ -109,28 +109,15 @@ fn faults(search: &mut Search<'_>) {
             }
         }
     });
-    search.minimize(search.plan().faults.len(), SEEDS_FEW, &|base, kept| {
-        let faults = kept.iter().map(|place| base.faults[*place].clone()).collect();
-        Some(Scenario { faults, ..base.clone() })
-    });
-}
-
-/// Calls `smaller` until it finds nothing more.
-fn again_and_again(search: &mut Search<'_>, smaller: impl Fn(&mut Search<'_>) -> bool) {
-    while !search.is_spent() && smaller(search) {}
+    search.minimize(search.plan().faults.clone(), SEEDS_FEW, |base, faults| Some(Scenario { faults, ..base.clone() }));
 }
 
 fn duration(search: &mut Search<'_>) {
-    again_and_again(search, |search| {
-        let plan = search.plan();
+    search.repeat(SEEDS_MANY, |plan| {
+        let present = plan.workload.duration_micros;
         // Round up to whole milliseconds.
-        let shorter = SIXTEENTHS.map(|part| (plan.workload.duration_micros * part / 16).next_multiple_of(1_000));
-        let candidates: Vec<Scenario> = shorter
-            .into_iter()
-            .filter(|micros| *micros < plan.workload.duration_micros)
-            .filter_map(|micros| with_duration(plan, micros))
-            .collect();
-        search.one_of(&candidates, SEEDS_MANY).is_some()
+        let shorter = SIXTEENTHS.into_iter().map(|part| (present * part / 16).next_multiple_of(1_000));
+        shorter.filter(|micros| *micros < present).filter_map(|micros| with_duration(plan, micros)).collect()
     });
     let waits = first_micros(search.plan());
     let plan = search.plan();
@@ -146,20 +133,10 @@ fn rate(search: &mut Search<'_>) {
     if !search.plan().workload.operations.is_empty() {
         return;
     }
-    again_and_again(search, |search| {
-        let plan = search.plan();
+    search.repeat(SEEDS_MANY, |plan| {
         let present = plan.workload.operations_per_second;
-        let candidates: Vec<Scenario> = SIXTEENTHS
-            .into_iter()
-            .map(|part| (present * part / 16).max(1))
-            .filter(|rate| *rate < present)
-            .map(|rate| {
-                let mut plan = plan.clone();
-                plan.workload.operations_per_second = rate;
-                plan
-            })
-            .collect();
-        search.one_of(&candidates, SEEDS_MANY).is_some()
+        let lower = SIXTEENTHS.into_iter().map(|part| (present * part / 16).max(1)).filter(|rate| *rate < present);
+        lower.map(|rate| edited(plan, |plan| plan.workload.operations_per_second = rate)).collect()
     });
 }
 
@@ -180,10 +157,8 @@ fn network(search: &mut Search<'_>) {
     search.change(SEEDS_FEW, &|plan| plan.network.loss_ppm = 0);
     search.change(SEEDS_FEW, &|plan| plan.network.duplicate_ppm = 0);
     search.change(SEEDS_FEW, &|plan| steady(&mut plan.network.latency));
-    search.minimize(search.plan().network.links.len(), SEEDS_FEW, &|base, kept| {
-        let mut plan = base.clone();
-        plan.network.links = kept.iter().map(|place| base.network.links[*place].clone()).collect();
-        Some(plan)
+    search.minimize(search.plan().network.links.clone(), SEEDS_FEW, |base, links| {
+        Some(edited(base, |plan| plan.network.links = links))
     });
 }
 
@@ -194,10 +169,7 @@ fn disk(search: &mut Search<'_>) {
 }
 
 fn clocks(search: &mut Search<'_>) {
-    search.minimize(search.plan().clocks.len(), SEEDS_FEW, &|base, kept| {
-        let clocks = kept.iter().map(|place| base.clocks[*place]).collect();
-        Some(Scenario { clocks, ..base.clone() })
-    });
+    search.minimize(search.plan().clocks.clone(), SEEDS_FEW, |base, clocks| Some(Scenario { clocks, ..base.clone() }));
 }
 
 /// A plan with every setting at its default.
@@ -208,10 +180,7 @@ fn defaults() -> Scenario {
 
 fn background(search: &mut Search<'_>) {
     search.change(SEEDS_MANY, &|plan| plan.version = None);
-    again_and_again(search, |search| {
-        let candidates = without_an_upgrade(search.plan());
-        search.one_of(&candidates, SEEDS_FEW).is_some()
-    });
+    search.repeat(SEEDS_FEW, without_an_upgrade);
     search.change(SEEDS_FEW, &|plan| plan.keyspaces.clear());
     for model in search.plan().models.clone() {
         search.change(SEEDS_FEW, &|plan| _ = plan.models.remove(&model));
@@ -283,14 +252,9 @@ fn nodes(search: &mut Search<'_>) {
     let all: Vec<NodeId> = plan.cluster.nodes().collect();
     let candidates: Vec<Scenario> = (1..all.len()).map(|count| with_nodes(plan, &all[..count])).collect();
     search.one_of(&candidates, SEEDS_MANY);
-    again_and_again(search, |search| {
-        let plan = search.plan();
+    search.repeat(SEEDS_FEW, |plan| {
         let without = |gone| plan.cluster.nodes().filter(move |node| *node != gone).collect::<Vec<_>>();
-        let candidates: Vec<Scenario> = match plan.cluster.node_count {
-            1 => Vec::new(),
-            _ => plan.cluster.nodes().map(|gone| with_nodes(plan, &without(gone))).collect(),
-        };
-        search.one_of(&candidates, SEEDS_FEW).is_some()
+        plan.cluster.nodes().map(without).filter(|left| !left.is_empty()).map(|left| with_nodes(plan, &left)).collect()
     });
     search.change(SEEDS_FEW, &|plan| plan.cluster.replication = 1);
 }
@@ -316,11 +280,7 @@ fn clients(search: &mut Search<'_>) {
 fn keys(search: &mut Search<'_>) {
     let plan = search.plan();
     let workload = &plan.workload;
-    let with_count = |plan: &Scenario, count| {
-        let mut plan = plan.clone();
-        plan.workload.key_count = count;
-        plan
-    };
+    let with_count = |plan: &Scenario, count| edited(plan, |plan| plan.workload.key_count = count);
     let candidates: Vec<Scenario> = if workload.operations.is_empty() {
         let fewer = [1, 2, 4, workload.key_count / 2];
         let fewer = fewer.into_iter().filter(|count| (1..workload.key_count).contains(count));
@@ -347,10 +307,7 @@ fn operations(search: &mut Search<'_>) {
             return;
         }
     }
-    let count = search.plan().workload.operations.len();
-    search.minimize(count, 1, &|base, kept| {
-        with_listed(base, kept.iter().map(|place| base.workload.operations[*place]).collect())
-    });
+    search.minimize(search.plan().workload.operations.clone(), 1, with_listed);
     search.change(1, &|plan| {
         plan.workload.operations.iter_mut().for_each(|operation| operation.value_bytes = operation.value_bytes.min(16));
     });
@@ -359,8 +316,7 @@ fn operations(search: &mut Search<'_>) {
 /// Shortens fault durations.
 fn lengths(search: &mut Search<'_>) {
     for place in 0..search.plan().faults.len() {
-        again_and_again(search, |search| {
-            let plan = search.plan();
+        search.repeat(1, |plan| {
             let shorter = |part: u64| {
                 let mut plan = plan.clone();
                 let fault = &mut plan.faults[place];
@@ -371,8 +327,7 @@ fn lengths(search: &mut Search<'_>) {
                 fault.action.down_mut().into_iter().for_each(shorten);
                 plan
             };
-            let candidates: Vec<Scenario> = SIXTEENTHS.map(shorter).into_iter().filter(|other| other != plan).collect();
-            search.one_of(&candidates, 1).is_some()
+            SIXTEENTHS.into_iter().map(shorter).filter(|other| other != plan).collect()
         });
     }
 }

@@ -10,6 +10,7 @@
 use stormglass_harness::campaign::{self, Trials};
 
 use super::ddmin::ddmin;
+use super::edit::edited;
 use super::{Evidence, Judgement, Signature, Size, Standing, Trial, TrialRunner, guarded};
 use crate::scenario::{ListedOperation, Scenario};
 
@@ -17,6 +18,9 @@ use crate::scenario::{ListedOperation, Scenario};
 const SHORT_MOST: usize = 24;
 /// Seed count multiplier for short runs.
 const SEEDS_OF_SHORT: u64 = 8;
+
+/// Replaces one list of a scenario.
+type WithItems<T> = fn(&Scenario, Vec<T>) -> Option<Scenario>;
 
 /// Runs the candidates that are valid scenarios.
 pub(super) struct Candidates<'r>(pub(super) TrialRunner<'r>);
@@ -87,8 +91,7 @@ impl<'s> Search<'s> {
 
     /// Tries an edit with the failing seed and `others` extra seeds.
     pub(super) fn change(&mut self, others: u64, change: &dyn Fn(&mut Scenario)) -> bool {
-        let mut candidate = self.plan().clone();
-        change(&mut candidate);
+        let candidate = edited(self.plan(), change);
         candidate != *self.plan() && self.one_of(&[candidate], others).is_some()
     }
 
@@ -97,16 +100,17 @@ impl<'s> Search<'s> {
         self.first_of(candidates.len(), others, &|place| Some(candidates[place].clone()))
     }
 
-    /// Removes those of `count` items that the failure does not need. `build` derives a plan that keeps the given items from the
+    /// Removes those of the `items` that the failure does not need. `build` derives a plan that keeps the given items from the
     /// current plan, if possible.
-    pub(super) fn minimize(
-        &mut self,
-        count: usize,
-        others: u64,
-        build: &(dyn Fn(&Scenario, &[usize]) -> Option<Scenario> + Sync),
-    ) {
+    pub(super) fn minimize<T: Clone + Sync>(&mut self, items: Vec<T>, others: u64, build: WithItems<T>) {
         let base = self.plan().clone();
-        ddmin(count, &mut |kept| self.first_of(kept.len(), others, &|place| build(&base, &kept[place])));
+        let with_only = |kept: &[usize]| build(&base, kept.iter().map(|place| items[*place].clone()).collect());
+        ddmin(items.len(), &mut |kept| self.first_of(kept.len(), others, &|place| with_only(&kept[place])));
+    }
+
+    /// Adopts one of the `smaller` versions of the scenario for as long as one fails.
+    pub(super) fn repeat(&mut self, others: u64, smaller: impl Fn(&Scenario) -> Vec<Scenario>) {
+        while !self.is_spent() && self.one_of(&smaller(self.plan()), others).is_some() {}
     }
 
     /// Returns the indexes of the candidates that fail the same way with their own seeds, without adopting any.

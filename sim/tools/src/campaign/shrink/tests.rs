@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use cluster::world::NodeId;
 
 use super::*;
+use crate::campaign::fixtures::read;
 use crate::history::OperationKind;
 use crate::run::fault_schedule;
 use crate::scenario::{Expectation, FaultPlan, Happening, Injection, Plan, Times, Trigger, with_operations, write};
@@ -162,15 +163,11 @@ fn a_bound_on_runs_is_kept_and_what_is_there_by_then_still_fails() {
 fn of_several_symptoms_the_most_telling_one_is_kept() {
     // Every plan that checks for lost writes loses one, which also makes the history non-linearizable.
     let symptoms = |plan: &Plan, _seed: u64| {
-        let parts: Vec<&str> = plan
-            .expect
-            .iter()
-            .map(|expectation| match expectation {
-                Expectation::LostWrites(_) => "lost_writes",
-                _ => "converged (diverged replicas)",
-            })
-            .collect();
-        failing_with(&parts, plan)
+        let symptom = |expectation: &Expectation| match expectation {
+            Expectation::LostWrites(_) => "lost_writes",
+            _ => "converged (diverged replicas)",
+        };
+        failing_with(&plan.expect.iter().map(symptom).collect::<Vec<_>>(), plan)
     };
     let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &symptoms, &mut |_| ()).expect("the plan fails");
     assert_eq!(shrunk.plan.expect.len(), 1);
@@ -243,14 +240,7 @@ fn a_time_that_may_not_move_becomes_the_event_that_it_stood_for() {
     let tried = |plan: &Plan, seed: u64| trial(during_sync(plan, seed).is_some(), "lost_writes", plan);
     let lines = "workload: { duration: 10s }\nfaults:\n  - { at: 5.0005s, crash: { node: n2, down: 100ms } }\n\
                  \x20 - { at: 6s, crash: { node: n1, down: 100ms } }\n";
-    let write = ListedOperation {
-        at_micros: 5_000_000,
-        client: 1,
-        kind: OperationKind::Write,
-        key: 0,
-        value_bytes: 16,
-        through: None,
-    };
+    let write = ListedOperation { kind: OperationKind::Write, value_bytes: 16, ..read(5_000_000, 1, 0) };
     let plan = with_operations(&plan("x.yaml", lines), vec![write]);
     let shrunk = shrink(&plan, 1, &bounds(2), &tried, &mut |_| ()).expect("the plan fails");
     let text = crate::scenario::write(&shrunk.plan, &[]);

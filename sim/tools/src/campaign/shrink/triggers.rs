@@ -11,6 +11,7 @@
 
 use cluster::world::NodeId;
 
+use super::edit::edited;
 use super::search::Search;
 use crate::scenario::{Condition, Cue, Member, NodeChoice, Scenario, Start};
 use crate::world::{FileKind, FileOperation, MessageKind};
@@ -32,8 +33,9 @@ pub(super) fn triggers(search: &mut Search<'_>) {
     for place in 0..search.plan().faults.len() {
         let plan = search.plan().clone();
         let Start::At { micros } = plan.faults[place].times else { continue };
+        let with_times = |times| edited(&plan, |plan| plan.faults[place].times = times);
         let moved = [micros.saturating_sub(MOVED_MICROS), micros + MOVED_MICROS];
-        let moved = moved.map(|micros| with_times(&plan, place, Start::At { micros }));
+        let moved = moved.map(|micros| with_times(Start::At { micros }));
         if search.is_spent() || search.failing(&moved).len() == moved.len() {
             continue;
         }
@@ -42,26 +44,16 @@ pub(super) fn triggers(search: &mut Search<'_>) {
             Some(NodeChoice::Named(node)) => Some(*node),
             _ => None,
         };
-        let waiting: Vec<Scenario> =
-            events(node).into_iter().map(|event| with_times(&plan, place, Start::When(event))).collect();
+        let waiting: Vec<Scenario> = events(node).into_iter().map(|event| with_times(Start::When(event))).collect();
         let striking = search.failing(&waiting);
-        let mut best: Option<(usize, Scenario)> = None;
-        for candidate in striking.into_iter().map(|place| &waiting[place]).chain([&plan]) {
+        let candidates = striking.into_iter().map(|place| &waiting[place]).chain([&plan]);
+        // The first of those that fail with the most seeds.
+        let steadiest = candidates.min_by_key(|&candidate| {
             let seeds: Vec<Scenario> = (1..=SEEDS).map(|seed| Scenario { seed, ..candidate.clone() }).collect();
-            let steadiness = search.failing(&seeds).len();
-            if best.as_ref().is_none_or(|(most, _)| steadiness > *most) {
-                best = Some((steadiness, candidate.clone()));
-            }
-        }
-        let best = best.map(|(_, plan)| plan).filter(|best| *best != plan);
-        search.one_of(best.as_slice(), 0);
+            seeds.len() - search.failing(&seeds).len()
+        });
+        search.one_of(steadiest.filter(|best| **best != plan).cloned().as_slice(), 0);
     }
-}
-
-fn with_times(plan: &Scenario, place: usize, times: Start) -> Scenario {
-    let mut plan = plan.clone();
-    plan.faults[place].times = times;
-    plan
 }
 
 /// Candidate triggers for a fault on `node`, or on no particular node, lowest counts first.
@@ -78,14 +70,6 @@ fn events(node: Option<NodeId>) -> Vec<Condition> {
     let to = node.map(Member::Node);
     let messages = messages.map(|message| Cue::Message { message: Some(message.into()), from: None, to });
     let happenings: Vec<Cue> = operations.into_iter().chain(messages).collect();
-    let counted = |count| {
-        happenings.iter().map(move |what| Condition {
-            what: *what,
-            count,
-            after: None,
-            from_micros: 0,
-            delay_micros: 0,
-        })
-    };
-    (1..=COUNT_MOST).flat_map(counted).collect()
+    let condition = |what, count| Condition { what, count, after: None, from_micros: 0, delay_micros: 0 };
+    (1..=COUNT_MOST).flat_map(|count| happenings.iter().map(move |what| condition(*what, count))).collect()
 }
