@@ -8,7 +8,7 @@
 //!
 //! Only the median of a latency is used: bytes on a connection are ordered, so frames cannot overtake each other.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -41,9 +41,7 @@ pub(super) struct Links {
 
 #[derive(Debug, Default)]
 struct State {
-    /// The base latency of each link.
-    own: BTreeMap<Way, Duration>,
-    /// In the order in which they began.
+    /// In the order in which they began. The plan's own latencies come first and last until healing.
     changes: Vec<(u64, Vec<Way>, Change)>,
     next: u64,
 }
@@ -55,18 +53,10 @@ impl Links {
 
     /// Applies the plan's latencies. By default, links between clients and nodes have none.
     pub(super) fn begin_plan(&self, plan: &Scenario) {
-        let mut state = self.lock();
-        for (from, to) in between_nodes(plan) {
-            state.own.insert((from, to), median(plan.network.latency));
-        }
+        self.begin(between_nodes(plan), Change::Delay(median(plan.network.latency)));
         for link in &plan.network.links {
             let Some(latency) = link.latency else { continue };
-            for way in ways(&link.from, &link.to) {
-                state.own.insert(way, median(latency));
-            }
-        }
-        for way in state.own.keys() {
-            self.proxy.set(way.0, way.1, state.link(*way));
+            self.begin(ways(&link.from, &link.to), Change::Delay(median(latency)));
         }
     }
 
@@ -108,7 +98,7 @@ impl Links {
 
 impl State {
     fn link(&self, way: Way) -> Link {
-        let mut link = Link { delay: self.own.get(&way).copied().unwrap_or_default(), ..Link::default() };
+        let mut link = Link::default();
         for (_, _, change) in self.changes.iter().filter(|(_, ways, _)| ways.contains(&way)) {
             match change {
                 Change::Cut => link.is_cut = true,

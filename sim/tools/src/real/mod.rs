@@ -20,12 +20,10 @@ mod settle;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use cluster::metadata::Request;
 use reports::RunDetail;
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::time::Instant;
 
 use self::clock::WorkloadClock;
 pub use self::compat::{Feasible, feasible, run};
@@ -130,30 +128,15 @@ async fn observe(
     links.begin_plan(&plan);
     let clock = WorkloadClock::start();
     let mut faults = faults::begin(&nodes, &links, &plan, feasible.schedule(seed), (clock, &simulator_rng(seed)));
-    let seen = tokio::join!(
-        sessions::run_workload(&nodes, &plan, seed, clock, progress),
-        send_commands(&nodes, &plan, seed, clock)
-    )
-    .0;
-    let mut done = Vec::new();
+    let workload = sessions::run_workload(&nodes, &plan, seed, clock, progress);
+    let (mut seen, ()) = tokio::join!(workload, send_commands(&nodes, &plan, seed, clock));
     while let Some(ended) = faults.join_next().await {
         let fault = ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
-        done.extend(fault.map_err(|error| Failure::Environment(format!("cannot inject a fault: {error}")))?);
+        seen.faults.extend(fault.map_err(|error| Failure::Environment(format!("cannot inject a fault: {error}")))?);
     }
-    let rest = settle::settle(&nodes, &links, &plan).await;
-    Ok(ExternalObservations {
-        history: seen.recorder.finish(),
-        reports: seen.reports,
-        refused_early: seen.refused_early,
-        swaps: seen.swaps,
-        rewrites: seen.rewrites,
-        versions: seen.versions,
-        faults: done,
-        at_rest: rest.keys,
-        settled_micros: clock.now_micros(),
-        unsettled: rest.failures,
-        refusals: rest.refusals,
-    })
+    settle::settle(&nodes, &links, &plan, &mut seen).await;
+    seen.settled_micros = clock.now_micros();
+    Ok(seen)
 }
 
 /// Sends the metadata commands that run beside the clients.
@@ -161,9 +144,8 @@ async fn send_commands(nodes: &Nodes, plan: &Scenario, seed: u64, clock: Workloa
     let end = plan.workload.duration_micros;
     for (at_micros, change) in workloads::of(plan).timed_commands(plan, &simulator_rng(seed)) {
         clock.sleep_until(at_micros).await;
-        let left = Duration::from_micros(end.saturating_sub(clock.now_micros()));
         // Continue with the next change even if this one times out.
-        nodes.operate(&Request::Change(change), Instant::now() + left).await;
+        nodes.operate(&Request::Change(change), clock.at(end)).await;
     }
 }
 

@@ -262,17 +262,13 @@ impl Nodes {
 
     /// Describes the processes that exited unexpectedly, each with its last log line.
     pub(super) fn ended(&self) -> Vec<String> {
-        let mut state = self.lock();
-        let ended = state.running.iter_mut().filter_map(|(node, process)| match process.try_wait() {
-            Ok(Some(status)) => Some((*node, status)),
-            _ => None,
+        let mut ended = Vec::new();
+        self.lock().running.retain(|node, process| {
+            let Ok(Some(status)) = process.try_wait() else { return true };
+            ended.push(format!("{node} exited ({status}): {}", self.last_words(*node)));
+            false
         });
-        let ended: Vec<_> = ended.collect();
-        for (node, _) in &ended {
-            state.running.remove(node);
-        }
-        drop(state);
-        ended.into_iter().map(|(node, status)| format!("{node} exited ({status}): {}", self.last_words(node))).collect()
+        ended
     }
 
     /// The last line of a node's log.

@@ -11,42 +11,29 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use cluster::coordinator::ConsistencyReport;
 use cluster::ring::Placement;
-use cluster::versioning::Stamp;
 use cluster::world::NodeId;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use super::clock::WorkloadClock;
 use super::nodes::{LOOK, Nodes};
-use crate::check::linearizable::Swap;
-use crate::check::removals::Rewrites;
 use crate::history::{OperationId, Outcome, Recorder};
 use crate::run::Progress;
 use crate::run::arrivals::{ARRIVALS, Arrivals, Order};
+use crate::run::external::ExternalObservations;
 use crate::run::sessions::{client_id, refused_early};
 use crate::run::workloads::{self, Asked, Context};
 use crate::scenario::{Scenario, near_node};
 use crate::world::simulator_rng;
-
-/// What clients saw, by operation.
-#[derive(Default)]
-pub(super) struct ClientObservations {
-    pub(super) recorder: Recorder,
-    pub(super) reports: BTreeMap<u32, ConsistencyReport>,
-    pub(super) refused_early: BTreeMap<u32, String>,
-    pub(super) swaps: BTreeMap<u32, Swap>,
-    pub(super) rewrites: Rewrites,
-    pub(super) versions: BTreeMap<u32, Stamp>,
-}
 
 /// What sessions and arrivals share.
 struct Shared {
     plan: Arc<Scenario>,
     nodes: Arc<Nodes>,
     clock: WorkloadClock,
-    seen: Mutex<ClientObservations>,
+    recorder: Mutex<Recorder>,
+    seen: Mutex<ExternalObservations>,
     /// Idle sessions, by their nearest node.
     idle: Mutex<Vec<Vec<u32>>>,
 }
@@ -58,12 +45,13 @@ pub(super) async fn run_workload(
     seed: u64,
     clock: WorkloadClock,
     progress: &Progress,
-) -> ClientObservations {
+) -> ExternalObservations {
     let node_count = usize::from(plan.cluster.node_count);
     let shared = Arc::new(Shared {
         plan: plan.clone(),
         nodes: nodes.clone(),
         clock,
+        recorder: Mutex::default(),
         seen: Mutex::default(),
         idle: Mutex::new(vec![Vec::new(); node_count]),
     });
@@ -85,7 +73,7 @@ pub(super) async fn run_workload(
     }
     clock.sleep_until(plan.workload.duration_micros).await;
     let last = plan.workload.duration_micros + plan.workload.client_timeout_micros + 1_000_000;
-    while shared.seen().recorder.is_any_in_flight() && clock.now_micros() < last {
+    while lock(&shared.recorder).is_any_in_flight() && clock.now_micros() < last {
         tokio::time::sleep(LOOK).await;
     }
     // Closing its queue ends a session. Any that still await a response are past their timeout and are aborted.
@@ -96,7 +84,8 @@ pub(super) async fn run_workload(
             std::panic::resume_unwind(panic.into_panic());
         }
     }
-    std::mem::take(&mut *shared.seen())
+    let history = std::mem::take(&mut *lock(&shared.recorder)).finish();
+    ExternalObservations { history, ..std::mem::take(&mut *lock(&shared.seen)) }
 }
 
 /// Sends the seed's generated operations, each on an idle or new session.
@@ -160,13 +149,13 @@ async fn serve_session(shared: Arc<Shared>, session: u32, mut orders: mpsc::Unbo
         let Asked { outcome, report, swap, rewrite, version, .. } = asked;
         let completed_micros = now();
         let is_unknown = matches!(outcome, Outcome::Unknown { .. });
-        let mut seen = shared.seen();
+        let mut seen = lock(&shared.seen);
         seen.swaps.extend(swap.map(|swap| (id.0, swap)));
         seen.rewrites.extend(rewrite.map(|rewrite| (id.0, rewrite)));
         seen.versions.extend(version.map(|version| (id.0, version)));
         seen.refused_early.extend(early.map(|reason| (id.0, reason)));
         seen.reports.extend(report.map(|report| (id.0, report)));
-        seen.recorder.complete(id, completed_micros, outcome);
+        lock(&shared.recorder).complete(id, completed_micros, outcome);
         drop(seen);
         if is_unknown {
             break;
@@ -177,10 +166,6 @@ async fn serve_session(shared: Arc<Shared>, session: u32, mut orders: mpsc::Unbo
 }
 
 impl Shared {
-    fn seen(&self) -> MutexGuard<'_, ClientObservations> {
-        lock(&self.seen)
-    }
-
     /// Marks a session as idle.
     fn rest(&self, session: u32) {
         let mut idle = lock(&self.idle);
@@ -189,8 +174,7 @@ impl Shared {
     }
 
     fn invoke(&self, session: u32, order: &Order) -> OperationId {
-        let mut seen = self.seen();
-        seen.recorder.invoke(order.invocation(&self.plan, session, self.clock.now_micros()))
+        lock(&self.recorder).invoke(order.invocation(&self.plan, session, self.clock.now_micros()))
     }
 }
 

@@ -21,6 +21,7 @@ use tokio::time::{Instant, sleep};
 use super::links::Links;
 use super::nodes::{ANSWER, LOOK, Nodes};
 use crate::check::convergence::{FinalRead, KeyAtRest};
+use crate::run::external::ExternalObservations;
 use crate::run::workloads::values::key_name;
 use crate::run::workloads::{self, Read, Versions};
 use crate::scenario::Scenario;
@@ -31,34 +32,23 @@ const REST: Duration = Duration::from_secs(60);
 /// The pause between rounds of reads, to allow background repair.
 const REPAIR: Duration = Duration::from_millis(500);
 
-/// The final state of the cluster.
-#[derive(Default)]
-pub(super) struct Rest {
-    /// Every key of the workload.
-    pub(super) keys: BTreeMap<String, KeyAtRest>,
-    /// Why it did not converge.
-    pub(super) failures: Vec<String>,
-    /// Nodes through which no write succeeded, each with the reason.
-    pub(super) refusals: Vec<(NodeId, String)>,
-}
-
-/// Heals all faults, waits for convergence, and returns the final state.
-pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Scenario>) -> Rest {
+/// Heals all faults, waits for convergence, and adds the final state to `seen`.
+pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Scenario>, seen: &mut ExternalObservations) {
     let deadline = Instant::now() + REST;
     links.heal();
-    let mut rest = Rest { failures: nodes.ended(), ..Rest::default() };
+    seen.unsettled = nodes.ended();
     for node in nodes.all() {
         nodes.pause(node, false);
-        rest.failures.extend(nodes.begin(node).err().map(|error| format!("{node} does not restart: {error}")));
+        seen.unsettled.extend(nodes.begin(node).err().map(|error| format!("{node} does not restart: {error}")));
     }
     for node in nodes.all() {
-        rest.failures.extend(wait_until_whole(nodes, node, deadline).await);
+        seen.unsettled.extend(wait_until_whole(nodes, node, deadline).await);
     }
-    if !rest.failures.is_empty() {
-        return rest;
+    if !seen.unsettled.is_empty() {
+        return;
     }
     for node in nodes.all() {
-        rest.refusals.extend(write_through(nodes, node, plan, deadline).await.map(|reason| (node, reason)));
+        seen.refusals.extend(write_through(nodes, node, plan, deadline).await.map(|reason| (node, reason)));
     }
     if let Some(expiry_micros) = workloads::of(plan).expiry_micros() {
         // Values expire first, so that reads through all nodes agree.
@@ -71,15 +61,14 @@ pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Scenari
         for (key, at_rest) in found {
             if is_late || is_quiet(&at_rest) {
                 restless.remove(&key);
-                rest.keys.insert(key_name(key), at_rest);
+                seen.at_rest.insert(key_name(key), at_rest);
             }
         }
         if !restless.is_empty() {
             sleep(REPAIR).await;
         }
     }
-    rest.failures.extend(nodes.ended());
-    rest
+    seen.unsettled.extend(nodes.ended());
 }
 
 /// Whether replicas and readers agree on a key.
