@@ -69,8 +69,8 @@ fn rest(runs: &[CapRun]) -> TheoryFact {
     }
 }
 
-fn sum(runs: &[CapRun], of: impl Fn(&CapRun) -> (u64, u64)) -> (u64, u64) {
-    runs.iter().map(of).fold((0, 0), |sum, (part, whole)| (sum.0 + part, sum.1 + whole))
+fn sum<T>(items: &[T], of: impl Fn(&T) -> (u64, u64)) -> (u64, u64) {
+    items.iter().map(of).fold((0, 0), |sum, (part, whole)| (sum.0 + part, sum.1 + whole))
 }
 
 /// Which coordinators must be available or unavailable, where theory predicts it. With `only_unavailable`, availability is
@@ -97,9 +97,7 @@ fn answers(cell: &Case, runs: &[CapRun], only_unavailable: bool) -> Vec<TheoryFa
         for (kind, required) in [("read", read), ("write", write)] {
             let of = |run: &CapRun| {
                 let by_node = if kind == "read" { &run.reads } else { &run.writes };
-                side.iter()
-                    .filter_map(|node| by_node.get(*node))
-                    .fold((0, 0), |sum, one| (sum.0 + one.0, sum.1 + one.1))
+                sum(&side, |node| by_node.get(*node).copied().unwrap_or_default())
             };
             let (ok, all) = sum(runs, of);
             let is_predicted = if required <= hears { !only_unavailable } else { hears_no_others };
@@ -126,20 +124,20 @@ fn answer(side: &[usize], hears: usize, kind: &str, required: usize, (ok, all): 
 fn bounded_staleness(cell: &Case, runs: &[CapRun]) -> Vec<TheoryFact> {
     let (read, write) = cell.replicas();
     let bound = miss(usize::from(cell.nodes), read, write);
-    let mut worst: Option<(usize, f64, f64)> = None;
+    let mut worst: Option<(f64, f64)> = None;
     for class in 0..AGE_CLASSES {
         let at = |counts: &[u64]| counts.get(class).copied().unwrap_or(0);
         let counted: Vec<(u64, u64)> = runs.iter().map(|run| (at(&run.stale_by_age), at(&run.reads_by_age))).collect();
         if let Some(share) = share(&counted)
-            && worst.is_none_or(|(_, value, _)| share.value > value)
+            && worst.is_none_or(|(value, _)| share.value > value)
         {
-            worst = Some((class, share.value, share.low));
+            worst = Some((share.value, share.low));
         }
     }
     let spread = AGE_EDGES_MICROS.partition_point(|edge| *edge < SPREAD_MICROS) + 1;
     let old = |counts: &[u64]| counts.iter().skip(spread).sum::<u64>();
     let (late, reads) = sum(runs, |run| (old(&run.stale_by_age), old(&run.reads_by_age)));
-    let (_, value, low) = worst.unwrap_or((0, 0.0, 0.0));
+    let (value, low) = worst.unwrap_or_default();
     vec![
         TheoryFact {
             claim: format!(

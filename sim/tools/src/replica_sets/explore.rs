@@ -1,7 +1,6 @@
 //! Visits every state of a scope breadth first, so that counterexamples are as short as possible. States are
 //! stored in full and indexed by hash; a scope has fewer than a million.
 
-use std::fmt::Write as _;
 use std::hash::BuildHasher;
 
 use cluster::replica_set::Disk;
@@ -9,7 +8,7 @@ use hashbrown::HashTable;
 use xxhash_rust::xxh3::Xxh3Builder;
 
 use super::Rule;
-use super::state::{DISKS, Disks, Histories, State, Step, disk, follow};
+use super::state::{DISKS, Histories, State, Step, disk, follow};
 
 /// The bounds of an exploration. Disks are the letters A to F.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -171,12 +170,8 @@ fn story(
         steps.push((states[at], reached[at].1));
         at = reached[at].0 as usize;
     }
-    let mut told = String::new();
-    for (state, step) in steps.into_iter().rev() {
-        let _ = writeln!(told, "    {}", sentence(&state, step, histories));
-    }
-    told.truncate(told.trim_end().len());
-    told
+    let lines = steps.iter().rev().map(|(state, step)| format!("    {}", sentence(state, *step, histories)));
+    lines.collect::<Vec<_>>().join("\n")
 }
 
 fn sentence(state: &State, step: Step, histories: &Histories<'_>) -> String {
@@ -188,26 +183,18 @@ fn sentence(state: &State, step: Step, histories: &Histories<'_>) -> String {
             let names =
                 |is_in: &dyn Fn(usize) -> bool| (0..DISKS).filter(|&at| is_in(at)).map(name).collect::<String>();
             let serving = names(&|at| current.serves(disk(at)));
-            let filling: Disks = current.filling().fold(0, |disks, disk| disks | 1 << disk.number);
-            match current.is_changing() {
-                false => format!("the metadata group commits epoch {}: {serving}", current.epoch()),
-                true => format!(
-                    "the metadata group commits epoch {}: {serving}, with {} rebuilding",
-                    current.epoch(),
-                    names(&|at| filling >> at & 1 == 1)
-                ),
-            }
+            let filling = names(&|at| current.filling().any(|filling| filling == disk(at)));
+            let change = if current.is_changing() { format!(", with {filling} rebuilding") } else { String::new() };
+            format!("the metadata group commits epoch {}: {serving}{change}", current.epoch())
         }
         Step::Lost(at) => format!("the disk of {} is lost", name(at)),
         Step::Emptied(at) => format!("{} is wiped and keeps running", name(at)),
         Step::Forgot(at) => format!("{} restarts without its epoch", name(at)),
         Step::Got(at) => format!("{} receives the row from an unacknowledged write", name(at)),
         Step::Filled { disk, from } => format!("{} reads the rows of {}", name(disk), name(from)),
-        Step::Acknowledged { disk, epoch, is_done: false } => {
-            format!("write in epoch {epoch}: {} acknowledges", name(disk))
-        }
-        Step::Acknowledged { disk, epoch, is_done: true } => {
-            format!("write in epoch {epoch}: {} acknowledges, and the client receives success", name(disk))
+        Step::Acknowledged { disk, epoch, is_done } => {
+            let end = if is_done { ", and the client receives success" } else { "" };
+            format!("write in epoch {epoch}: {} acknowledges{end}", name(disk))
         }
         Step::Answered { disk, epoch, has_row } => {
             format!("read in epoch {epoch}: {} has {}", name(disk), row(has_row))

@@ -12,6 +12,9 @@ pub(super) const DISKS: usize = 6;
 /// A bitmask of disks.
 pub(super) type Disks = u8;
 
+/// Receives a successor state, the step to it, and whether that step violates the guarantee.
+type Tell<'t> = dyn FnMut(State, Step, bool) + 't;
+
 /// What one disk holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(super) struct Seat {
@@ -133,12 +136,7 @@ impl<'s> Histories<'s> {
 }
 
 /// Calls `tell` with each successor state, its step, and whether the step is a violation.
-pub(super) fn follow(
-    state: &State,
-    histories: &mut Histories<'_>,
-    without: Option<Rule>,
-    tell: &mut impl FnMut(State, Step, bool),
-) {
+pub(super) fn follow(state: &State, histories: &mut Histories<'_>, without: Option<Rule>, tell: &mut Tell<'_>) {
     for history in histories.decisions(state, without) {
         let mut next = State { history, ..*state };
         if without != Some(Rule::FilledInOneEpoch) {
@@ -205,13 +203,7 @@ fn asked(state: &mut State, at: usize, of: &Configuration, request: Request, wit
 }
 
 /// Generates the next steps of the client operation.
-fn operate(
-    state: &State,
-    histories: &Histories<'_>,
-    epochs: u8,
-    without: Option<Rule>,
-    tell: &mut impl FnMut(State, Step, bool),
-) {
+fn operate(state: &State, histories: &Histories<'_>, epochs: u8, without: Option<Rule>, tell: &mut Tell<'_>) {
     let (first, last) = match state.operation {
         Operation::None => (1, epochs),
         Operation::Write { epoch, .. } if without == Some(Rule::OneEpochAQuorum) => (epoch, epochs),
@@ -230,14 +222,7 @@ fn operate(
     }
 }
 
-fn write(
-    state: &State,
-    at: usize,
-    epoch: u8,
-    of: &Configuration,
-    without: Option<Rule>,
-    tell: &mut impl FnMut(State, Step, bool),
-) {
+fn write(state: &State, at: usize, epoch: u8, of: &Configuration, without: Option<Rule>, tell: &mut Tell<'_>) {
     let (begun, before) = match state.operation {
         Operation::Write { epoch, acknowledged } => (epoch, acknowledged),
         _ => (epoch, 0),
@@ -264,14 +249,7 @@ fn write(
     tell(next, Step::Acknowledged { disk: at, epoch, is_done }, false);
 }
 
-fn read(
-    state: &State,
-    at: usize,
-    epoch: u8,
-    of: &Configuration,
-    without: Option<Rule>,
-    tell: &mut impl FnMut(State, Step, bool),
-) {
+fn read(state: &State, at: usize, epoch: u8, of: &Configuration, without: Option<Rule>, tell: &mut Tell<'_>) {
     let (mut answered, mut found, mut confirmed, mut is_chosen) = match state.operation {
         Operation::Read { answered, found, confirmed, is_chosen, .. } => (answered, found, confirmed, is_chosen),
         _ => (0, false, 0, false),

@@ -70,8 +70,8 @@ pub fn stress(
         results.rounds += 1;
         // Spawn the round as a task, so that a panic is reported as a violation.
         let round = runtime.block_on(runtime.spawn(round(directory.clone(), options.clone(), drawn)));
-        match round {
-            Ok(Ok(of_round)) => {
+        match round.unwrap_or_else(|panicked| Err(format!("no panic: {panicked}"))) {
+            Ok(of_round) => {
                 results.writes += of_round.writes;
                 results.reads += of_round.reads;
                 results.flushes += of_round.flushes;
@@ -79,10 +79,7 @@ pub fn stress(
                 // Ignore errors: the parent folder is removed later.
                 let _ = std::fs::remove_dir_all(directory);
             }
-            Ok(Err(wrong)) => results.violation = Some(format!("{wrong} (round {}, {options:?})", results.rounds)),
-            Err(panicked) => {
-                results.violation = Some(format!("no panic: {panicked} (round {}, {options:?})", results.rounds))
-            }
+            Err(wrong) => results.violation = Some(format!("{wrong} (round {}, {options:?})", results.rounds)),
         }
         progress(&results);
     }
