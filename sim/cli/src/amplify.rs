@@ -5,21 +5,19 @@
 //!   --from DIR  ─╯
 //! ```
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 use engine::world::World;
 use engine::world::real::{RealWorld, block_on};
-use indicatif::ProgressBar;
 use serde_json::json;
 use stormglass_tools::amplify::compare::{Comparison, cases, compare};
 use stormglass_tools::amplify::{Config, Progress, facts, found, odds};
 
 use crate::amplify_odds::odds_text;
 use crate::amplify_theory::against_theory;
-use crate::{Failed, print, results};
+use crate::{Failed, print, print_as, print_text, progress, results};
 
 /// The largest relative error allowed for any case, and for the median.
 const OFF_MOST: f64 = 0.10;
@@ -109,11 +107,7 @@ fn answer(arguments: &Amplify, is_json: bool) -> Result<ExitCode, Failed> {
     }
     arguments.out.as_deref().map_or(Ok(()), results::folder)?;
     let sweeps = if arguments.sweep { " --sweep" } else { "" };
-    let bar = if is_json || !std::io::stderr().is_terminal() { ProgressBar::hidden() } else { ProgressBar::new(0) };
-    let told = |done: usize, all: usize| {
-        bar.set_length(all as u64);
-        bar.set_position(done as u64);
-    };
+    let (bar, told) = progress::steps(is_json);
     let sweeping = arguments.sweep.then_some(&told as Progress<'_>);
     let facts = facts(&config, format!("storm amplify {asked}{sweeps}"), sweeping)
         .map_err(|error| Failed::environment(format!("cannot measure the engine: {error}")))?;
@@ -122,19 +116,13 @@ fn answer(arguments: &Amplify, is_json: bool) -> Result<ExitCode, Failed> {
     bar.finish_and_clear();
     if let Some(out) = &arguments.out {
         let page = reports::write_amplification(out, &facts).map_err(|error| Failed::environment(error.to_string()))?;
-        if !is_json {
-            print(&format!("written: {}\n", page.display()));
-        }
+        print_text(is_json, &format!("written: {}\n", page.display()));
     }
-    if is_json {
-        let mut answer = serde_json::to_value(&facts).expect("facts serialize to JSON");
-        if !odds.is_empty() {
-            answer["odds"] = serde_json::to_value(&odds).expect("stall estimates serialize to JSON");
-        }
-        print(&answer.to_string());
-    } else {
-        print(&(reports::amplification::amplification_text(&facts) + &odds_text(&odds)));
+    let mut answer = json!(facts);
+    if !odds.is_empty() {
+        answer["odds"] = json!(odds);
     }
+    print_as(is_json, answer, &(reports::amplification::amplification_text(&facts) + &odds_text(&odds)));
     Ok(ExitCode::SUCCESS)
 }
 
@@ -152,11 +140,8 @@ fn against_engine(is_json: bool) -> Result<ExitCode, Failed> {
     off.sort_by(f64::total_cmp);
     let (median, worst) = (off[off.len() / 2], off[off.len() - 1]);
     let holds = median <= OFF_MEDIAN_MOST && worst <= OFF_MOST;
-    if is_json {
-        print(&json!({ "median_off": median, "worst_off": worst, "holds": holds }).to_string());
-    } else {
-        print(&format!("\nmedian error {:.1}%, maximum error {:.1}%", median * 100.0, worst * 100.0));
-    }
+    let text = format!("\nmedian error {:.1}%, maximum error {:.1}%", median * 100.0, worst * 100.0);
+    print_as(is_json, json!({ "median_off": median, "worst_off": worst, "holds": holds }), &text);
     Ok(ExitCode::from(u8::from(!holds)))
 }
 

@@ -14,7 +14,7 @@ use stormglass_tools::amplify::evidence::against_theory as growing;
 use stormglass_tools::amplify::steady::{Steady, point_miss, point_miss_optimum, steady, strategies};
 use stormglass_tools::amplify::textbook::{Spill, Textbook};
 
-use crate::print;
+use crate::{print, print_as};
 
 pub(crate) fn against_theory(is_json: bool) -> ExitCode {
     let mut holds = true;
@@ -24,13 +24,9 @@ pub(crate) fn against_theory(is_json: bool) -> ExitCode {
     }
     for GrowthFact { fanout, tree, spills, simulated, expected } in growing() {
         holds &= (simulated / expected - 1.0).abs() < 0.001;
-        if is_json {
-            let line =
-                json!({ "fanout": fanout, "tree": tree, "spill": spills, "simulated": simulated, "theory": expected });
-            print(&line.to_string());
-        } else {
-            print(&format!("{fanout:7}  {tree:12}  {spills:16}  {simulated:9.3}  {expected:6.3}"));
-        }
+        let line =
+            json!({ "fanout": fanout, "tree": tree, "spill": spills, "simulated": simulated, "theory": expected });
+        print_as(is_json, line, &format!("{fanout:7}  {tree:12}  {spills:16}  {simulated:9.3}  {expected:6.3}"));
     }
     holds &= overwritten(is_json) & missed(is_json);
     ExitCode::from(u8::from(!holds))
@@ -52,15 +48,11 @@ fn overwritten(is_json: bool) -> bool {
             let Steady { space_most: kept, last_level } = steady(strategy, 1_000, 4);
             let most = fanout as f64 / (fanout as f64 - 1.0);
             holds &= kept <= most && (whole / fanout as f64 - 1.0).abs() < 0.001;
-            if is_json {
-                let line = json!({ "fanout": fanout, "tree": name, "kept": kept, "kept_most": most,
-                    "last_level_written": whole, "last_level_written_by_engine": last_level });
-                print(&line.to_string());
-            } else {
-                print(&format!(
-                    "{fanout:7}  {name:12}  {kept:5.3}  {most:7.3}  {whole:12.3}  {fanout:6}  {last_level:14.3}"
-                ));
-            }
+            let line = json!({ "fanout": fanout, "tree": name, "kept": kept, "kept_most": most,
+                "last_level_written": whole, "last_level_written_by_engine": last_level });
+            let text =
+                format!("{fanout:7}  {name:12}  {kept:5.3}  {most:7.3}  {whole:12.3}  {fanout:6}  {last_level:14.3}");
+            print_as(is_json, line, &text);
         }
     }
     holds
@@ -79,13 +71,9 @@ fn missed(is_json: bool) -> bool {
         {
             let (simulated, optimum) = (point_miss(fanout, 8, runs, 10), point_miss_optimum(fanout, runs, 10));
             holds &= (simulated / optimum - 1.0).abs() < 0.01;
-            if is_json {
-                let line =
-                    json!({ "fanout": fanout, "tree": name, "simulated_blocks": simulated, "optimum_blocks": optimum });
-                print(&line.to_string());
-            } else {
-                print(&format!("{fanout:7}  {name:12}  {simulated:11.5}  {optimum:7.5}"));
-            }
+            let line =
+                json!({ "fanout": fanout, "tree": name, "simulated_blocks": simulated, "optimum_blocks": optimum });
+            print_as(is_json, line, &format!("{fanout:7}  {name:12}  {simulated:11.5}  {optimum:7.5}"));
         }
     }
     holds

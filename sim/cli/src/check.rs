@@ -1,7 +1,6 @@
 //! `storm check`: checks a history from any database for linearizability. Parsing and checking are timed separately.
 //! Exit codes: 0 linearizable; 1 not linearizable, or vacuous; 2 unreadable; 4 undecided within the memory and time limits.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -152,7 +151,7 @@ struct JsonOutput<'f> {
 }
 
 pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
-    let jobs = arguments.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1);
+    let jobs = crate::campaign::jobs(arguments.jobs);
     arguments.out.as_deref().map_or(Ok(()), results::folder)?;
     arguments.html.as_deref().map_or(Ok(()), results::file)?;
     let bar = progress::spinner(json, "{spinner} {msg}");
@@ -173,7 +172,14 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     let checked_in = started.elapsed();
     bar.finish_and_clear();
     let facts = facts(arguments, &journal, &judgement, bytes, (read_in, checked_in));
-    let remarks = remarks(&journal, &facts, is_vacuous, &readings);
+    let (verdict, code) = match (holds, judgement.undecided.is_empty()) {
+        _ if is_vacuous => ("nothing judged", 1),
+        (true, true) => ("linearizable", 0),
+        (true, false) => ("undecided", 4),
+        (false, _) => ("not linearizable", 1),
+    };
+    let mut remarks = remarks(&journal, &facts, is_vacuous, &readings);
+    remarks.verdict = verdict.to_string();
     write(arguments, &facts, &remarks)?;
     match json {
         true => print(
@@ -181,11 +187,7 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
         ),
         false => tell(&facts, &remarks),
     }
-    Ok(ExitCode::from(match (facts.failed_keys, facts.undecided.is_empty()) {
-        (0, true) => u8::from(is_vacuous),
-        (0, false) => 4,
-        _ => 1,
-    }))
+    Ok(ExitCode::from(code))
 }
 
 /// A flag that is set when the time limit expires.
@@ -203,13 +205,6 @@ fn stop_after(time: Option<Duration>) -> Arc<AtomicBool> {
 
 fn remarks(journal: &Journal, facts: &HistoryFacts, is_vacuous: bool, readings: &[OtherReading]) -> Remarks {
     let mut remarks = Remarks::default();
-    remarks.verdict = match (facts.failed_keys, facts.undecided.is_empty()) {
-        (0, true) if is_vacuous => "nothing judged",
-        (0, true) => "linearizable",
-        (0, false) => "undecided",
-        _ => "not linearizable",
-    }
-    .to_string();
     let note = |reading: &OtherReading| match reading {
         OtherReading::NilIsAbsence => {
             "nil reads were treated as unknown values; if nil means that the key was absent, the history is not \
@@ -231,8 +226,7 @@ fn remarks(journal: &Journal, facts: &HistoryFacts, is_vacuous: bool, readings: 
             if facts.calls == 0 { "the file has no client call that may have taken effect" } else { acknowledged };
         remarks.notes.push(why.to_string());
     }
-    remarks.clients =
-        journal.client_names().map(|(number, name)| (number, name.to_string())).collect::<BTreeMap<_, _>>();
+    remarks.clients = journal.client_names().map(|(number, name)| (number, name.to_string())).collect();
     remarks
 }
 

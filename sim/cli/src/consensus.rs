@@ -13,7 +13,7 @@ use stormglass_runner::consensus::{Scope, Walked, explore, walk};
 
 use crate::arguments::parse_seeds;
 use crate::campaign::{self, Storage};
-use crate::{Failed, print, progress};
+use crate::{Failed, print, print_text, progress};
 
 /// The campaign stops after this many failing seeds.
 const FAILURES_MAX: u64 = 5;
@@ -164,17 +164,11 @@ fn explore_all(json: bool) -> ExitCode {
             Ok(explored) => {
                 let (states, steps, committed) = (explored.states, explored.steps, explored.committed_most);
                 facts.push(json!({ "scope": scope.name, "states": states, "steps": steps }));
-                if !json {
-                    print(&format!(
-                        "{}: {states} states, {steps} steps, max commit index {committed}, {seconds:.1} s",
-                        scope.name
-                    ));
-                }
+                let counts = format!("{states} states, {steps} steps, max commit index {committed}");
+                print_text(json, &format!("{}: {counts}, {seconds:.1} s", scope.name));
             }
             Err(broken) => {
-                if !json {
-                    print(&format!("{}: {broken}", scope.name));
-                }
+                print_text(json, &format!("{}: {broken}", scope.name));
                 failures.push(json!({ "what": broken, "replay": "storm consensus --explore" }));
             }
         }

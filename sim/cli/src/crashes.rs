@@ -13,7 +13,7 @@ use stormglass_harness::campaign::{Campaign, CaseResult, Item, Stop};
 use stormglass_tools::crash::{self, Ending, Exploration, FileKind, Hashes, Phase, Settings, State, Trial, Violation};
 
 use crate::arguments::{self, Only};
-use crate::{Failed, campaign, print, progress};
+use crate::{Failed, campaign, print, print_as, progress};
 
 /// The most violations printed.
 const SHOWN_MAX: usize = 5;
@@ -157,7 +157,7 @@ fn replay_trial(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> 
             let Trial { kind, phase, ending, .. } = trial;
             let text = format!("seed {seed}, trial {wanted} ({kind}, {phase}): holds, {}", words(ending));
             let value = json!({ "seed": seed, "trial": wanted, "kind": kind, "ending": words(ending) });
-            print(&if json { value.to_string() } else { text });
+            print_as(json, value, &text);
         }
         (None, last) => {
             let trials = last.map_or(0, |trial| trial.number);
@@ -185,13 +185,10 @@ fn replay(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> {
     let violation = explored.violations.iter().find(|violation| violation.state == Some(wanted));
     match (violation, last) {
         (Some(violation), _) => print_violation(violation, json),
-        (None, Some(state)) if state.number == wanted && !json => {
-            print(&format!(
-                "seed {seed}, state {wanted} ({} of {}, {}): holds",
-                state.operation, state.file, state.phase
-            ));
+        (None, Some(State { number, operation, file, phase, .. })) if number == wanted => {
+            let text = format!("seed {seed}, state {wanted} ({operation} of {file}, {phase}): holds");
+            print_as(json, json!({ "seed": seed, "state": wanted }), &text);
         }
-        (None, Some(state)) if state.number == wanted => print(&json!({ "seed": seed, "state": wanted }).to_string()),
         (None, _) => {
             let states = explored.states;
             return Err(Failed::usage(format!("invalid --state {wanted}: seed {seed} has {states} states")));

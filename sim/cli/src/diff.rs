@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::mpsc::{Receiver, sync_channel};
+use std::sync::mpsc::sync_channel;
 use std::thread;
 
 use clap::Args;
@@ -55,10 +55,7 @@ pub(crate) fn diff(arguments: &Diff, json: bool) -> Result<ExitCode, Failed> {
     let mut second = events(second, arguments.seed_b.or(arguments.seed))?;
     let difference = compare(&mut first, &mut second, arguments.context)?;
     show(&difference, json);
-    Ok(ExitCode::from(match difference {
-        Difference::None(_) => 0,
-        Difference::Parting(_) => 1,
-    }))
+    Ok(ExitCode::from(u8::from(matches!(difference, Difference::Parting(_)))))
 }
 
 fn events(file: &Path, seed: Option<u64>) -> Result<Lines, Failed> {
@@ -84,11 +81,7 @@ fn run_events(plan: Scenario, seed: u64) -> impl Iterator<Item = Result<String, 
         plan.run_recording(seed, &Progress::default(), Recording { last: 0, each: Some(each) });
         drop(sender.send(None));
     });
-    until_the_end(events).map(Ok)
-}
-
-fn until_the_end(events: Receiver<Option<String>>) -> impl Iterator<Item = String> {
-    std::iter::from_fn(move || events.recv().ok().flatten()).fuse()
+    events.into_iter().map_while(|event| event.map(Ok)).fuse()
 }
 
 /// The events of a saved trace.
@@ -107,12 +100,8 @@ fn saved_events(path: &Path) -> Result<Lines, Failed> {
                 return Some(Err(Failed::usage(format!("{name}:{number}: line is too long for a trace"))));
             }
             if line.is_empty() {
-                let empty =
-                    || Failed::usage(format!("{name}: no trace events found; save a trace with `storm run --trace`"));
-                return (!found).then(|| {
-                    found = true;
-                    Err(empty())
-                });
+                let empty = format!("{name}: no trace events found; save a trace with `storm run --trace`");
+                return (!std::mem::replace(&mut found, true)).then(|| Err(Failed::usage(empty)));
             }
             let text = String::from_utf8_lossy(&line);
             if is_event(&text) {

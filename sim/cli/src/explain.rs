@@ -54,7 +54,9 @@ pub(crate) fn explain(arguments: &Explain, json: bool) -> Result<ExitCode, Faile
     if deadline.is_some_and(|deadline| Instant::now() >= deadline) {
         eprintln!("storm: stopped at the time limit; a longer --time narrows the cause and the moment");
     }
-    arguments.out.iter().try_for_each(|out| write_page(&explanation, out))?;
+    if let Some(out) = &arguments.out {
+        std::fs::write(out, explanation.page().map_err(Failed::environment)?).map_err(failed_at(out))?;
+    }
     print(&if json { serde_json::to_string(&explanation).map_err(Failed::environment)? } else { explanation.text() });
     Ok(ExitCode::SUCCESS)
 }
@@ -82,9 +84,4 @@ fn with_progress(scenario: &Scenario, seed: u64, effort: &Effort, show: bool) ->
     explained.map_err(|verdict| {
         Failed::usage(format!("there is no failure to explain: the verdict of seed {seed} is `{}`", verdict.word()))
     })
-}
-
-fn write_page(explanation: &Explanation, file: &Path) -> Result<(), Failed> {
-    let page = explanation.page().map_err(Failed::environment)?;
-    std::fs::write(file, page).map_err(failed_at(file))
 }

@@ -11,7 +11,7 @@ use serde_json::json;
 use stormglass_runner::scenario::{self, Scenario};
 use stormglass_runner::swarm::{self, Corpus};
 use stormglass_tools::campaign::{
-    Cause, Folder, Reproducer, ScenarioCampaign, ScenarioSummary, Scenarios, Search, ShrinkSettings, Signature,
+    Cause, Folder, Item, Reproducer, ScenarioCampaign, ScenarioSummary, Scenarios, Search, ShrinkSettings, Signature,
     Summary, write_reproducers,
 };
 
@@ -192,14 +192,11 @@ struct Pace {
 impl Progress {
     fn new(show: bool, runs: u64, time: Option<Duration>, started: Instant) -> Self {
         // A time-limited campaign has no known length.
-        let (template, length) = match time {
-            Some(time) => (
-                "{spinner} {elapsed} of {prefix} {human_pos} runs, {msg}",
-                humantime::format_duration(time).to_string(),
-            ),
-            None => ("{bar:30} {human_pos} of {human_len} runs, {msg}", String::new()),
+        let template = match time.map(humantime::format_duration) {
+            Some(time) => &format!("{{spinner}} {{elapsed}} of {time} {{human_pos}} runs, {{msg}}"),
+            None => "{bar:30} {human_pos} of {human_len} runs, {msg}",
         };
-        Self { bar: progress::bar(!show, Some(runs), template).with_prefix(length), started, before: None }
+        Self { bar: progress::bar(!show, Some(runs), template), started, before: None }
     }
 
     fn show(&mut self, summary: &Summary, runs: u64) {
@@ -286,22 +283,15 @@ fn scenario_as_json(name: &str, scenario: &ScenarioSummary) -> String {
 
 fn summary_as_json(campaign: &ScenarioCampaign<'_>, summary: &Summary, found: &[Reproducer], pace: &Pace) -> String {
     let tally = campaign.tally();
-    let causes: Vec<_> = summary
-        .causes_by_count()
-        .into_iter()
-        .map(|(signature, cause)| {
-            let first: Vec<_> = cause
-                .first
-                .iter()
-                .map(|item| json!({ "scenario": campaign.scenarios.name(item.place), "seed": item.seed }))
-                .collect();
-            let file = found.iter().find(|found| found.signature == *signature).map(|found| found.file.clone());
-            json!({
-                "signature": signature.to_string(), "count": cause.count, "verdict": cause.judgement.words(),
-                "first": first, "file": file,
-            })
-        })
-        .collect();
+    let run = |item: &Item| json!({ "scenario": campaign.scenarios.name(item.place), "seed": item.seed });
+    let mut causes = Vec::new();
+    for (signature, cause) in summary.causes_by_count() {
+        let file = found.iter().find(|found| found.signature == *signature).map(|found| &found.file);
+        causes.push(json!({
+            "signature": signature.to_string(), "count": cause.count, "verdict": cause.judgement.words(),
+            "first": cause.first.iter().map(run).collect::<Vec<_>>(), "file": file,
+        }));
+    }
     json!({
         "runs": summary.runs, "failures": summary.failures(), "twice": summary.twice,
         "vacuous": summary.vacuous, "coverage": summary.states, "skipped": campaign.skipped(),

@@ -8,10 +8,10 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 use serde_json::json;
-use stormglass_check::journal::generate::{Format, GenerateError, Specification, generate as draw};
+use stormglass_check::journal::generate::{Format, GenerateError, Generated, Specification, generate as draw};
 
 use crate::check::ModelArgument;
-use crate::{Failed, print};
+use crate::{Failed, print_as};
 
 #[derive(Debug, Args)]
 #[command(
@@ -102,20 +102,13 @@ pub(crate) fn generate(arguments: &Generate, json: bool) -> Result<ExitCode, Fai
     let generated = write(&specification, file).map_err(|error| failed(&name, error))?;
     let (ok, fail, unknown) = (generated.ok, generated.failed, generated.unknown);
     let planted = generated.planted_line;
-    if json {
-        let facts = json!({ "file": name, "ok": ok, "fail": fail, "unknown": unknown, "planted_line": planted });
-        print(&facts.to_string());
-    } else {
-        let violation = planted.map_or(String::new(), |line| format!("; one violation, in line {line}"));
-        print(&format!("{name}: {ok} ok, {fail} failed, {unknown} unknown{violation}"));
-    }
+    let facts = json!({ "file": name, "ok": ok, "fail": fail, "unknown": unknown, "planted_line": planted });
+    let violation = planted.map_or(String::new(), |line| format!("; one violation, in line {line}"));
+    print_as(json, facts, &format!("{name}: {ok} ok, {fail} failed, {unknown} unknown{violation}"));
     Ok(ExitCode::SUCCESS)
 }
 
-fn write(
-    specification: &Specification,
-    output: impl Write,
-) -> Result<stormglass_check::journal::generate::Generated, GenerateError> {
+fn write(specification: &Specification, output: impl Write) -> Result<Generated, GenerateError> {
     let mut output = BufWriter::with_capacity(1 << 16, output);
     let generated = draw(specification, &mut output)?;
     output.flush()?;

@@ -11,7 +11,7 @@ use serde::Serialize;
 use stormglass_runner::run::{KnockOut, Study};
 use stormglass_runner::scenario::Scenario;
 
-use crate::{Failed, print, progress};
+use crate::{Failed, print_as, print_text, progress};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -62,23 +62,16 @@ pub(crate) fn knock_outs(arguments: &KnockOuts, json: bool) -> Result<ExitCode, 
     for knock_out in chosen {
         bar.set_message(knock_out.to_string());
         let trial = search(knock_out, arguments, &mut holding)?;
-        if !json {
-            let result = trial
-                .found
-                .as_ref()
-                .map_or("MISSED".to_string(), |found| format!("seed {}: {}", found.seed, found.check));
-            bar.suspend(|| print(&format!("{:<30} {:>5.1} s  {result:.40}", trial.name, trial.cpu_seconds)));
-        }
+        let result =
+            trial.found.as_ref().map_or("MISSED".to_string(), |found| format!("seed {}: {}", found.seed, found.check));
+        bar.suspend(|| print_text(json, &format!("{:<30} {:>5.1} s  {result:.40}", trial.name, trial.cpu_seconds)));
         trials.push(trial);
         bar.inc(1);
     }
     bar.finish_and_clear();
     let found = trials.iter().filter(|trial| trial.found.is_some()).count();
-    if json {
-        print(&serde_json::json!({ "found": found, "knock_outs": trials }).to_string());
-    } else {
-        print(&format!("{found} of {} found", trials.len()));
-    }
+    let text = format!("{found} of {} found", trials.len());
+    print_as(json, serde_json::json!({ "found": found, "knock_outs": trials }), &text);
     Ok(ExitCode::from(u8::from(found < trials.len())))
 }
 

@@ -140,3 +140,15 @@ fn print(line: &str) {
     use std::io::Write;
     let _ = writeln!(std::io::stdout(), "{line}");
 }
+
+/// Prints a result in the form that was asked for.
+fn print_as(is_json: bool, json: serde_json::Value, text: &str) {
+    if is_json { print(&json.to_string()) } else { print(text) }
+}
+
+/// Prints a line that `--json` leaves out.
+fn print_text(is_json: bool, line: &str) {
+    if !is_json {
+        print(line);
+    }
+}

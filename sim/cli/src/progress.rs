@@ -23,3 +23,12 @@ pub(crate) fn spinner(is_json: bool, template: &str) -> ProgressBar {
     }
     bar
 }
+
+/// A bar for work that learns its length late, and the function that takes its position and length.
+pub(crate) fn steps(is_json: bool) -> (ProgressBar, impl Fn(usize, usize)) {
+    let bar = bar(is_json, Some(0), "{wide_bar} {pos}/{len}");
+    (bar.clone(), move |done, all| {
+        bar.set_length(all as u64);
+        bar.set_position(done as u64);
+    })
+}

@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::json;
 use stormglass_tools::replica_sets::{Rule, Scope, explore, handover};
 
-use crate::{print, progress};
+use crate::{print, print_text, progress};
 
 #[derive(Debug, Args)]
 #[command(
@@ -45,15 +45,11 @@ pub(crate) fn replica_sets(arguments: &ReplicaSets, json: bool) -> ExitCode {
         match explored {
             Ok(explored) => {
                 scopes.push(json!({ "scope": name, "states": explored.states, "steps": explored.steps }));
-                if !json {
-                    print(&format!("holds   {name}: {} states, {seconds:.1} s", explored.states));
-                }
+                print_text(json, &format!("holds   {name}: {} states, {seconds:.1} s", explored.states));
             }
             Err(story) => {
                 scopes.push(json!({ "scope": name, "broken": story }));
-                if !json {
-                    print(&format!("BROKEN  {name}\n{story}"));
-                }
+                print_text(json, &format!("BROKEN  {name}\n{story}"));
             }
         }
     }

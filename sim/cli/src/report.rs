@@ -18,7 +18,7 @@ use stormglass_runner::scenario::Window;
 use stormglass_tools::campaign::ProbeCounts;
 
 use self::shards::Merged;
-use crate::{Failed, failed_at, named, print, results};
+use crate::{Failed, failed_at, named, print, print_as, results};
 
 #[derive(Debug, Args)]
 pub(crate) struct Report {
@@ -99,13 +99,8 @@ fn run(arguments: &RunReport, json: bool) -> Result<ExitCode, Failed> {
         crate::run::with_progress(&plan, seed, Some(choice), crate::run::Shown { json, ..Default::default() })?;
     let page = reports::write_page(&arguments.out, &run.facts, &detail).map_err(Failed::environment)?;
     let verdict = run.facts.verdict;
-    if json {
-        let told = json!({ "page": page, "verdict": verdict.word(), "trace": run.facts.trace, "seed": seed });
-        print(&told.to_string());
-    } else {
-        print(&format!("{verdict}  {}", run.facts.scenario));
-        print(&page.display().to_string());
-    }
+    let told = json!({ "page": page, "verdict": verdict.word(), "trace": run.facts.trace, "seed": seed });
+    print_as(json, told, &format!("{verdict}  {}\n{}", run.facts.scenario, page.display()));
     Ok(crate::run::exit_code_of(&plan, verdict))
 }
 

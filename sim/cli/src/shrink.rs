@@ -138,16 +138,9 @@ pub(crate) fn told(before: &Size, after: &Size) -> String {
 fn show(shrunk: &Minimized, out: &Path, took: Duration, fails: bool, json: bool) {
     let Minimized { scenario, signature, signature_before, before, after, runs, bounded } = shrunk;
     if json {
-        let size = |size: &Size| {
-            let Size { faults, operations, nodes, clients, keys, duration_micros } = size;
-            json!({
-                "faults": faults, "operations": operations, "nodes": nodes, "clients": clients, "keys": keys,
-                "duration_micros": duration_micros,
-            })
-        };
         let told = json!({
             "file": out.display().to_string(), "seed": scenario.seed, "signature": signature.to_string(),
-            "signature_before": signature_before.to_string(), "before": size(before), "after": size(after), "runs": runs,
+            "signature_before": signature_before.to_string(), "before": before, "after": after, "runs": runs,
             "seconds": took.as_secs_f64(), "bounded": bounded, "fails_in_another_process": fails,
         });
         return print(&told.to_string());

@@ -84,22 +84,24 @@ struct OfIsolation {
     tally: Tally,
     operations: u64,
     /// Per anomaly: the seeds that showed it, its total count, and whether the isolation level forbids it.
-    anomalies: BTreeMap<String, (u64, u64, bool)>,
+    anomalies: BTreeMap<String, Occurrences>,
     skewed: u64,
 }
 
+#[derive(Debug, Serialize)]
+struct Occurrences {
+    seeds: u64,
+    count: u64,
+    forbidden: bool,
+}
+
+#[derive(Serialize)]
 struct Failure {
     seed: u64,
     isolation: String,
-    complaint: String,
+    what: String,
     sub_history: Vec<String>,
-}
-
-impl Failure {
-    fn replay(&self) -> String {
-        let Self { seed, isolation, .. } = self;
-        format!("storm transactions --seeds {seed} --isolation {isolation} --history seed-{seed}.jsonl")
-    }
+    replay: String,
 }
 
 /// What a seed's line of `results.jsonl` adds.
@@ -123,13 +125,17 @@ impl Found {
         of.seeds += 1;
         of.tally.add(&tally);
         of.operations += operations;
-        for (name, (count, is_forbidden)) in anomalies {
-            let (seeds, total, _) = of.anomalies.entry(name).or_insert((0, 0, is_forbidden));
-            *seeds += 1;
-            *total += count;
+        for (name, (count, forbidden)) in anomalies {
+            let total = of.anomalies.entry(name).or_insert(Occurrences { seeds: 0, count: 0, forbidden });
+            total.seeds += 1;
+            total.count += count;
         }
         of.skewed += u64::from(has_write_skew);
-        self.failures.extend(complaint.map(|complaint| Failure { seed, isolation, complaint, sub_history }));
+        if let Some(what) = complaint {
+            let replay =
+                format!("storm transactions --seeds {seed} --isolation {isolation} --history seed-{seed}.jsonl");
+            self.failures.push(Failure { seed, isolation, what, sub_history, replay });
+        }
     }
 
     /// Why the campaign is vacuous, if it is.
@@ -255,9 +261,9 @@ fn show(found: &Found, resumed: u64, elapsed: Duration, jobs: usize, json: bool)
         return print(&summary(found, seconds).to_string());
     }
     for failure in &found.failures {
-        print(&format!("seed {} ({}): {}", failure.seed, failure.isolation, failure.complaint));
+        print(&format!("seed {} ({}): {}", failure.seed, failure.isolation, failure.what));
         failure.sub_history.iter().for_each(|line| print(&format!("    {line}")));
-        print(&format!("    replay: {}", failure.replay()));
+        print(&format!("    replay: {}", failure.replay));
     }
     for (isolation, of) in &found.by_isolation {
         let OfIsolation { seeds, tally, operations, anomalies, .. } = of;
@@ -268,8 +274,8 @@ fn show(found: &Found, resumed: u64, elapsed: Duration, jobs: usize, json: bool)
             tally.transactions(),
             unknown + given_up,
         ));
-        for (name, (seeds, count, is_forbidden)) in anomalies {
-            let allowed = if *is_forbidden { "forbidden" } else { "allowed" };
+        for (name, Occurrences { seeds, count, forbidden }) in anomalies {
+            let allowed = if *forbidden { "forbidden" } else { "allowed" };
             print(&format!("    {count} {name} in {seeds} seeds, {allowed}"));
         }
         if anomalies.is_empty() {
@@ -287,32 +293,15 @@ fn show(found: &Found, resumed: u64, elapsed: Duration, jobs: usize, json: bool)
 }
 
 fn summary(found: &Found, seconds: f64) -> serde_json::Value {
-    let by_isolation: BTreeMap<&str, serde_json::Value> = found
-        .by_isolation
-        .iter()
-        .map(|(isolation, of)| {
-            let anomalies: BTreeMap<&String, serde_json::Value> = of
-                .anomalies
-                .iter()
-                .map(|(name, (seeds, count, forbidden))| {
-                    (name, json!({ "seeds": seeds, "count": count, "forbidden": forbidden }))
-                })
-                .collect();
-            let value = json!({
-                "seeds": of.seeds, "transactions": of.tally.transactions(), "operations": of.operations, "tally": of.tally,
-                "anomalies": anomalies,
-            });
-            (isolation.as_str(), value)
-        })
-        .collect();
-    let failures = found.failures.iter().map(|failure| {
-        json!({
-            "seed": failure.seed, "isolation": failure.isolation, "what": failure.complaint,
-            "sub_history": failure.sub_history, "replay": failure.replay(),
-        })
-    });
+    let mut by_isolation = json!({});
+    for (isolation, OfIsolation { seeds, tally, operations, anomalies, .. }) in &found.by_isolation {
+        by_isolation[isolation] = json!({
+            "seeds": seeds, "transactions": tally.transactions(), "operations": operations, "tally": tally,
+            "anomalies": anomalies,
+        });
+    }
     json!({
         "seeds": found.seeds, "failed": found.failures.len(), "vacuous": found.vacuous(), "seconds": seconds,
-        "by_isolation": by_isolation, "failures": failures.collect::<Vec<_>>(),
+        "by_isolation": by_isolation, "failures": found.failures,
     })
 }

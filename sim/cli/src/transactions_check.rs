@@ -5,7 +5,6 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::thread;
 use std::time::Instant;
 
 use clap::Args;
@@ -80,7 +79,7 @@ fn model_named(name: &str) -> TransactionModel {
 pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     let file = arguments.history.display();
     let level = Level::named(&arguments.isolation).expect("clap rejects other values");
-    let jobs = thread::available_parallelism().map_or(1, usize::from);
+    let jobs = crate::campaign::jobs(None);
     let started = Instant::now();
     let history = if arguments.history == Path::new("-") {
         read_transactions(std::io::stdin().lock())

@@ -110,7 +110,7 @@ fn within(file: &str, root: &Path) -> Option<String> {
 
 /// Shortens a path to `Type::name` without generics. Also returns whether it is a closure, which includes async function bodies.
 fn short(path: &str) -> (String, bool) {
-    let mut parts = parts(path);
+    let mut parts = split_outside_brackets(path, "::");
     let body = parts.iter().position(|part| part.starts_with('{'));
     parts.truncate(body.unwrap_or(parts.len()));
     // Angle brackets enclose a type only in the first segment; later ones are generic arguments.
@@ -125,40 +125,30 @@ fn short(path: &str) -> (String, bool) {
 /// The type of `Type as Trait>`.
 fn of_type(part: &str) -> &str {
     let inner = part.strip_suffix('>').unwrap_or(part);
-    let mut depth = 0_i32;
-    for (at, letter) in inner.char_indices() {
-        match letter {
-            '<' | '(' | '[' => depth += 1,
-            '>' if !inner[..at].ends_with('-') => depth -= 1,
-            ')' | ']' => depth -= 1,
-            ' ' if depth == 0 && inner[at..].starts_with(" as ") => return &inner[..at],
-            _ => {}
-        }
-    }
-    inner
+    split_outside_brackets(inner, " as ")[0]
 }
 
 /// The last segment of a type's path, ignoring `&`, `mut` and `dyn`.
 fn last(path: &str) -> &str {
     let path = path.trim_start_matches('&').trim_start_matches("mut ").trim_start_matches("dyn ");
-    parts(path).into_iter().rfind(|part| !part.starts_with('<')).map_or("", bare)
+    split_outside_brackets(path, "::").into_iter().rfind(|part| !part.starts_with('<')).map_or("", bare)
 }
 
 fn bare(part: &str) -> &str {
     part.split('<').next().unwrap_or(part)
 }
 
-/// Splits a path at each `::` outside brackets.
-fn parts(path: &str) -> Vec<&str> {
+/// Splits a path at each `separator` outside brackets.
+fn split_outside_brackets<'p>(path: &'p str, separator: &str) -> Vec<&'p str> {
     let (mut parts, mut began, mut depth) = (Vec::new(), 0, 0_i32);
     for (at, letter) in path.char_indices() {
         match letter {
             '<' | '(' | '[' => depth += 1,
             '>' if !path[..at].ends_with('-') => depth -= 1,
             ')' | ']' => depth -= 1,
-            ':' if depth == 0 && path[at..].starts_with("::") => {
+            _ if depth == 0 && path[at..].starts_with(separator) => {
                 parts.push(&path[began..at]);
-                began = at + 2;
+                began = at + separator.len();
             }
             _ => {}
         }

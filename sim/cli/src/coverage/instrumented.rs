@@ -48,15 +48,10 @@ pub(super) fn program(folder: &Path) -> PathBuf {
 pub(super) fn build(root: &Path, folder: &Path, is_quiet: bool) -> Result<PathBuf, Failed> {
     let wrapper = folder.join("rustc");
     // Cargo treats a rewritten wrapper as a new compiler, and rebuilds.
-    if fs::read(&wrapper).is_ok_and(|there| there == WRAPPER.as_bytes()) {
-        return compile(root, folder, &wrapper, is_quiet);
+    if !fs::read(&wrapper).is_ok_and(|there| there == WRAPPER.as_bytes()) {
+        fs::create_dir_all(folder).and_then(|()| fs::write(&wrapper, WRAPPER)).map_err(failed_at(&wrapper))?;
+        executable(&wrapper).map_err(failed_at(&wrapper))?;
     }
-    fs::create_dir_all(folder).and_then(|()| fs::write(&wrapper, WRAPPER)).map_err(failed_at(&wrapper))?;
-    executable(&wrapper).map_err(failed_at(&wrapper))?;
-    compile(root, folder, &wrapper, is_quiet)
-}
-
-fn compile(root: &Path, folder: &Path, wrapper: &Path, is_quiet: bool) -> Result<PathBuf, Failed> {
     let target = folder.join(BUILD);
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.args(["build", "--profile", PROFILE, "--locked", "--package", "sim", "--bin", "storm"]);

@@ -14,7 +14,7 @@ mod tools;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use clap::Args;
@@ -23,7 +23,7 @@ use serde_json::json;
 
 use self::campaign::{Campaign, Ran};
 use self::export::Function;
-use self::tools::{Tools, printed};
+use self::tools::Tools;
 use crate::arguments::parse_seeds;
 use crate::{Failed, failed_at, named, print, progress, results};
 
@@ -139,10 +139,8 @@ fn functions(tools: &Tools, root: &Path, storm: &Path, counts: &Path) -> Result<
     let mut export = Command::new(&tools.cov);
     export.args(["export", "--skip-branches", "--skip-expansions", "--instr-profile"]).arg(&merged).arg(storm);
     export.args(["engine", "cluster"].map(|folder| root.join(folder)));
-    let ended = export.stdin(Stdio::null()).output();
-    let ended = ended.map_err(failed_at(&tools.cov))?;
-    let json = printed("llvm-cov", ended)?;
-    export::functions(&json, root).map_err(|error| Failed::environment(format!("llvm-cov: {error}")))
+    let json = tools::asked(&mut export)?;
+    export::functions(json.as_bytes(), root).map_err(|error| Failed::environment(format!("llvm-cov: {error}")))
 }
 
 /// The raw profile files.

@@ -64,10 +64,7 @@ pub(super) fn judge(functions: &[Function], reasons: &[Reason]) -> (Vec<Function
             reason: reason_of(function).filter(|_| !function.is_reached()),
         })
         .collect();
-    facts.sort_by(|one, other| {
-        let place = |fact: &FunctionFact| (fact.file.clone(), fact.line);
-        other.unreached.cmp(&one.unreached).then_with(|| place(one).cmp(&place(other)))
-    });
+    facts.sort_by_key(|fact| (std::cmp::Reverse(fact.unreached), fact.file.clone(), fact.line));
     let lines = reasons.iter().flat_map(|reason| &reason.code);
     let stale = lines.filter_map(|line| {
         let meant: Vec<&Function> = functions.iter().filter(|function| means(line, function)).collect();

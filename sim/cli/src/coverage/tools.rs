@@ -5,7 +5,7 @@
 //! ```
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
 use crate::Failed;
 
@@ -68,13 +68,8 @@ pub(super) fn asked(command: &mut Command) -> Result<String, Failed> {
     let name = command.get_program().to_string_lossy().into_owned();
     let ended = command.stdin(Stdio::null()).output();
     let ended = ended.map_err(|error| Failed::environment(format!("{name}: {error}")))?;
-    printed(&name, ended).map(|output| String::from_utf8_lossy(&output).into_owned())
-}
-
-/// A program's standard output, or an error if it failed.
-pub(super) fn printed(name: &str, ended: Output) -> Result<Vec<u8>, Failed> {
     if ended.status.success() {
-        return Ok(ended.stdout);
+        return Ok(String::from_utf8_lossy(&ended.stdout).into_owned());
     }
     let errors = String::from_utf8_lossy(&ended.stderr);
     Err(Failed::environment(format!("{name} failed ({}): {}", ended.status, errors.trim())))

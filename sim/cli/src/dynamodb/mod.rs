@@ -27,7 +27,7 @@ use self::report::{Failure, Report};
 use self::trial::Trial;
 use crate::arguments::parse_seeds;
 use crate::signals::cancel_on_signals;
-use crate::{Failed, named, print, progress};
+use crate::{Failed, named, print, print_as, progress};
 
 const HEALTHY: &str = "name: dynamodb\nabout: Three healthy nodes.\n\
     cluster: { nodes: 3, replication: 3, metadata: true }\nexpect: { converged: true }";
@@ -106,10 +106,8 @@ fn serve(setting: &Setting<'_>) -> Result<ExitCode, Failed> {
     let session = Session::start(&setting.plan(seed)?, seed, arguments.faults.clone());
     let show = move |exchange: &_| report::hits(exchange).for_each(|hit| print(&hit.line(json)));
     let listener = Listener::start(&setting.runtime, arguments.port.unwrap_or(USUAL_PORT), session, show)?;
-    print(&match json {
-        true => serde_json::json!({ "endpoint": listener.url, "seed": seed }).to_string(),
-        false => format!("DynamoDB endpoint at {}, seed {seed}; Ctrl-C ends it", listener.url),
-    });
+    let text = format!("DynamoDB endpoint at {}, seed {seed}; Ctrl-C ends it", listener.url);
+    print_as(json, serde_json::json!({ "endpoint": listener.url, "seed": seed }), &text);
     while !setting.cancel.load(Ordering::Relaxed) && !listener.has_failed() {
         std::thread::sleep(Duration::from_millis(50));
     }

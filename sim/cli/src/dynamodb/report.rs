@@ -178,9 +178,7 @@ impl Report {
         let failing = Vec::from_iter(self.failures.iter().map(|failure| failure.seed.to_string()));
         lines.push(match self.verdict() {
             Verdict::Fails => format!("FAILS for seeds: {}", failing.join(" ")),
-            Verdict::Holds => "HOLDS".to_string(),
-            Verdict::Vacuous => "VACUOUS".to_string(),
-            Verdict::Undecided => "UNDECIDED".to_string(),
+            verdict => verdict.word().to_uppercase(),
         });
         lines.join("\n")
     }

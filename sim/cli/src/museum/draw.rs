@@ -14,7 +14,7 @@ use super::Museum;
 use super::anchor::Files;
 use super::generated::Score;
 use super::mutant::Mutant;
-use crate::{Failed, print};
+use crate::{Failed, print_as};
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Draw {
@@ -55,11 +55,7 @@ pub(super) fn selected(
     mutants.retain(|number, _| !labelled.contains(number));
     let harmless = count - mutants.len();
     let text = format!("{count} of {} sites drawn; {harmless} left out as harmless", sites.len());
-    print(&if is_json {
-        json!({ "sites": sites.len(), "drawn": count, "harmless": harmless }).to_string()
-    } else {
-        text
-    });
+    print_as(is_json, json!({ "sites": sites.len(), "drawn": count, "harmless": harmless }), &text);
     Ok(mutants.into_values().cloned().collect())
 }
 
@@ -87,12 +83,12 @@ pub(super) fn list(mutants: &[Mutant], files: &Files, context: usize, is_json: b
         let mark = |index| if (first..=last).contains(&index) { '>' } else { ' ' };
         let code: String = lines.map(|(index, line)| format!("{} {line}\n", mark(index))).collect();
         let fields = json!({ "name": name, "number": number, "title": definition.title, "code": code });
-        print(&if is_json { fields.to_string() } else { format!("{name}  {}\n{code}", definition.title) });
+        print_as(is_json, fields, &format!("{name}  {}\n{code}", definition.title));
     }
 }
 
-/// The survivors, and the shares that were found within 10 and 100 CPU seconds and within `limit`.
-pub(super) fn summary(mut scored: Vec<(&Mutant, Score)>, limit: f64, is_json: bool) -> String {
+/// Prints the survivors, and the shares that were found within 10 and 100 CPU seconds and within `limit`.
+pub(super) fn print_summary(mut scored: Vec<(&Mutant, Score)>, limit: f64, is_json: bool) {
     scored.sort_by_key(|(mutant, score)| (score.reached > 0, score.differed > 0, &mutant.definition.title));
     let mut lines = Vec::new();
     let mut survivors = Vec::new();
@@ -112,9 +108,5 @@ pub(super) fn summary(mut scored: Vec<(&Mutant, Score)>, limit: f64, is_json: bo
         let [share, low, high] = [share, low, high].map(|share| (share * 100.0).round());
         lines.push(format!("within {seconds} CPU s: {found} of {all}, {share}% (95% interval {low}% to {high}%)"));
     }
-    if is_json {
-        json!({ "bugs": all, "within": within, "survivors": survivors }).to_string()
-    } else {
-        lines.join("\n")
-    }
+    print_as(is_json, json!({ "bugs": all, "within": within, "survivors": survivors }), &lines.join("\n"));
 }

@@ -264,21 +264,19 @@ impl Finders {
 
     /// Piece number `number` of a finder's work, from 0.
     fn slice(&self, finder: Finder, first_seed: u64, number: u64) -> Slice {
-        let words = |words: &[&str]| words.iter().map(ToString::to_string).collect();
-        let in_a_row = |command: &[&str], seeds: u64| {
-            let first = first_seed + number * seeds;
-            let range = format!("{first}..{}", first + seeds - 1);
-            let arguments = words(&[command, &["--seeds", &range, "--jobs", "1", "--json"]].concat());
+        let slice = |command: String, seeds| {
+            let arguments = command.split(' ').chain(["--json"]).map(String::from).collect();
             Slice { arguments, seeds, failing: None }
         };
+        let in_a_row = |command: &str, seeds: u64| {
+            let first = first_seed + number * seeds;
+            slice(format!("{command} --seeds {first}..{} --jobs 1", first + seeds - 1), seeds)
+        };
+        let seed = first_seed + number;
+        let crashes = |only| format!("crashes --only {only} --seed {seed} --seeds 1 --violations 1 --jobs 1 --time 1h");
         match finder {
-            Finder::Crashes | Finder::Faults => {
-                let seed = (first_seed + number).to_string();
-                let only = if finder == Finder::Crashes { "states" } else { "faults" };
-                let of_seed = ["crashes", "--only", only, "--seed", &seed, "--seeds", "1", "--violations", "1"];
-                let arguments = words(&[&of_seed[..], &["--jobs", "1", "--time", "1h", "--json"]].concat());
-                Slice { arguments, seeds: 1, failing: None }
-            }
+            Finder::Crashes => slice(crashes("states"), 1),
+            Finder::Faults => slice(crashes("faults"), 1),
             Finder::Library => {
                 let scenarios = self.scenarios.len().max(1) as u64;
                 // Shuffle per search, so that no scenario is favored and similar ones are not adjacent.
@@ -286,17 +284,13 @@ impl Finders {
                 order.sort_by_cached_key(|name| xxh3_64_with_seed(name.as_bytes(), first_seed));
                 let scenario = order.get((number % scenarios) as usize).map_or("scenarios", |name| name.as_str());
                 let seed = first_seed + number / scenarios;
-                let arguments = words(&["run", scenario, "--seed", &seed.to_string(), "--json"]);
+                let arguments = ["run", scenario, "--seed", &seed.to_string(), "--json"].map(String::from).to_vec();
                 Slice { arguments, seeds: 1, failing: Some(Failing { scenario: scenario.to_string(), seed }) }
             }
-            Finder::Swarm => in_a_row(&["fuzz", SWARM, "--no-shrink"], SCENARIOS_A_SLICE),
-            Finder::Transactions => in_a_row(&["transactions"], HISTORIES_A_SLICE),
-            Finder::Consensus => in_a_row(&["consensus"], LIVES_A_SLICE),
-            Finder::Threads => {
-                let seed = (first_seed + number).to_string();
-                let arguments = words(&["threads", "--seed", &seed, "--time", THREADS_A_SLICE, "--json"]);
-                Slice { arguments, seeds: 1, failing: None }
-            }
+            Finder::Swarm => in_a_row(&format!("fuzz {SWARM} --no-shrink"), SCENARIOS_A_SLICE),
+            Finder::Transactions => in_a_row("transactions", HISTORIES_A_SLICE),
+            Finder::Consensus => in_a_row("consensus", LIVES_A_SLICE),
+            Finder::Threads => slice(format!("threads --seed {seed} --time {THREADS_A_SLICE}"), 1),
         }
     }
 }
@@ -350,13 +344,9 @@ fn told(line: &Value) -> Option<(String, String, Option<String>)> {
         return (!unmet.is_empty()).then(|| (names.join(", "), words.collect::<Vec<_>>().join("; "), None));
     }
     // From campaigns: failures with their reasons. A reason starts with the check's name.
-    let first = |list: &str| line.get(list).and_then(Value::as_array).and_then(|list| list.first());
-    let failure = first("broken").or_else(|| first("failures"))?;
+    let failure = line["broken"].get(0).or(line["failures"].get(0))?;
     let why = text(failure, "why").or_else(|| text(failure, "what"))?;
-    let replay = text(failure, "replay").or_else(|| {
-        let seed = failure.get("seed").and_then(Value::as_u64)?;
-        Some(format!("seed {seed}"))
-    });
+    let replay = text(failure, "replay").or_else(|| Some(format!("seed {}", failure["seed"].as_u64()?)));
     Some((check_of_campaign(&why), why, replay))
 }
 

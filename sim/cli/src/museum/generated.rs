@@ -22,7 +22,7 @@ use super::programs::Programs;
 use super::switch::COUNTING;
 use super::trial::{self, Trial};
 use super::{Museum, draw, journal, progress_bar};
-use crate::{Failed, print};
+use crate::{Failed, print_as};
 
 /// The name of the scores, in the museum and in the output directory.
 pub(super) const FILE: &str = "generated.jsonl";
@@ -96,15 +96,15 @@ pub(super) fn run(
             }
         };
         journal::append(&file, [&score])?;
-        bar.suspend(|| print(&if is_json { json!(score).to_string() } else { score.text() }));
+        bar.suspend(|| print_as(is_json, json!(score), &score.text()));
         bar.inc(1);
         Ok((*mutant, score))
     })?;
     bar.finish_and_clear();
     let totals = Totals::of(scored.iter().map(|(_, score)| score));
-    print(&if is_json { json!(totals).to_string() } else { totals.text() });
+    print_as(is_json, json!(totals), &totals.text());
     if !arguments.draw.is_empty() {
-        print(&draw::summary(scored, arguments.time.as_secs_f64(), is_json));
+        draw::print_summary(scored, arguments.time.as_secs_f64(), is_json);
     }
     if let Some(Trial { seed, .. }) = baseline.iter().find(|trial| trial.failure.is_some()) {
         return Err(Failed { code: 1, message: format!("the control fails: storm run swarm --seed {seed}") });

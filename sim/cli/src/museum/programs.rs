@@ -82,7 +82,7 @@ pub(super) struct Programs {
     contents: Contents,
     /// The compiler's errors for each mutant with its own build.
     own_errors: BTreeMap<u32, String>,
-    build_seconds: f64,
+    pub(super) build_seconds: f64,
 }
 
 impl Programs {
@@ -144,27 +144,22 @@ impl Programs {
         self.contents.mutants.contains_key(&mutant.number) && self.error(mutant).is_none()
     }
 
-    fn error(&self, mutant: &Mutant) -> Option<&String> {
+    /// The compiler's error, if the mutant does not compile.
+    pub(super) fn error(&self, mutant: &Mutant) -> Option<&String> {
         self.contents.rejected.get(&mutant.number).or(self.own_errors.get(&mutant.number))
     }
 
-    /// The campaigns of a program with this mutant active and the seconds that building took, or else the compiler's error.
-    pub(super) fn finders(&self, mutant: &Mutant) -> Result<Result<(Finders, f64), String>, Failed> {
-        if let Some(error) = self.error(mutant) {
-            return Ok(Err(error.clone()));
+    /// The campaigns of a program with this mutant active. Fails if the mutant does not compile.
+    pub(super) fn compiled(&self, mutant: &Mutant) -> Result<Finders, Failed> {
+        if let Some(why) = self.error(mutant) {
+            return Err(Failed::usage(format!("{} does not compile:\n{why}", mutant.name)));
         }
         let own = self.mutations.separate.get(&mutant.number);
         let branches = self.mutations.branches.iter().filter(|branch| branch.number == mutant.number);
         let mut files: Vec<&str> = branches.map(|branch| branch.file.as_str()).collect();
         files.extend(own.into_iter().flatten().map(|site| site.file.as_str()));
         let storm = self.scratch.program(own.map_or(0, |_| mutant.number));
-        Ok(Ok((Finders::of(storm, mutant.number, self.scratch.source(), &files)?, self.build_seconds)))
-    }
-
-    /// Like `finders`, for a mutant that must compile.
-    pub(super) fn compiled(&self, mutant: &Mutant) -> Result<Finders, Failed> {
-        let finders = self.finders(mutant)?.map(|(finders, _)| finders);
-        finders.map_err(|why| Failed::usage(format!("{} does not compile:\n{why}", mutant.name)))
+        Finders::of(storm, mutant.number, self.scratch.source(), &files)
     }
 
     /// Prints the result of `--build`, which fails if a hand-written mutant does not compile.

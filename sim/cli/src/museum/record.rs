@@ -23,7 +23,7 @@ pub(super) struct Budget {
 }
 
 /// The results of the searches for one mutant.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 pub(super) struct Record {
     pub(super) name: String,
     pub(super) title: String,
@@ -160,17 +160,9 @@ pub(crate) mod tests {
     }
 
     pub(in crate::museum) fn record(name: &str, searches: &[(f64, bool)]) -> Record {
-        Record {
-            name: name.to_string(),
-            title: "t".to_string(),
-            patch: "p".to_string(),
-            source: "s".to_string(),
-            build_seconds: 1.0,
-            searches: searches.iter().map(|(seconds, is_found)| search(*seconds, *is_found)).collect(),
-            shrunk: None,
-            directed: None,
-            budget: Some(Budget { runs: 1, seconds: 20.0 }),
-        }
+        let searches = searches.iter().map(|(seconds, is_found)| search(*seconds, *is_found)).collect();
+        let budget = Some(Budget { runs: 1, seconds: 20.0 });
+        Record { name: name.to_string(), source: "s".to_string(), searches, budget, ..Record::default() }
     }
 
     #[test]
@@ -185,10 +177,8 @@ pub(crate) mod tests {
 
     #[test]
     fn searches_go_on_for_as_long_as_the_one_in_the_middle_is_open() {
-        let at_most = |ended: &[(f64, bool)], all| {
-            let ended: Vec<Search> = ended.iter().map(|(seconds, is_found)| search(*seconds, *is_found)).collect();
-            middle_at_most(&ended, all).map(|time| time.as_secs())
-        };
+        let at_most =
+            |ended: &[(f64, bool)], all| middle_at_most(&record("x", ended).searches, all).map(|time| time.as_secs());
         assert_eq!(at_most(&[], 3), None);
         assert_eq!(at_most(&[(9.0, true)], 3), None);
         assert_eq!(at_most(&[(9.0, true), (600.0, false)], 3), None);

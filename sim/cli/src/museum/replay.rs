@@ -10,7 +10,7 @@ use super::mutant::Mutant;
 use super::programs::Programs;
 use super::progress_bar;
 use super::record::{Record, Results};
-use crate::{Failed, print};
+use crate::{Failed, print_as};
 
 pub(super) fn run(
     mutants: &[Mutant],
@@ -27,20 +27,14 @@ pub(super) fn run(
         let Some(recorded) = recorded.filter(|found| !found.replay.is_empty()) else { continue };
         let fails = programs.compiled(mutant)?.fails_again(recorded)?;
         *(if fails { &mut failing } else { &mut passing }) += 1;
-        let line = match (is_json, fails) {
-            (true, _) => json!({ "name": name, "replay": recorded.replay, "fails": fails }).to_string(),
-            (false, true) => format!("found   {name}"),
-            (false, false) => format!("PASSES  {name}\n        {}", recorded.replay),
-        };
-        bar.suspend(|| print(&line));
+        let text =
+            if fails { format!("found   {name}") } else { format!("PASSES  {name}\n        {}", recorded.replay) };
+        bar.suspend(|| print_as(is_json, json!({ "name": name, "replay": recorded.replay, "fails": fails }), &text));
     }
     bar.finish_and_clear();
     let (all, unrecorded) = (mutants.len(), mutants.len() - failing - passing);
-    print(&match is_json {
-        true => json!({ "bugs": all, "found": failing, "passing": passing, "unrecorded": unrecorded }).to_string(),
-        false => {
-            format!("{failing} of {all} mutants found again; {passing} now pass; {unrecorded} have no recorded case")
-        }
-    });
+    let text =
+        format!("{failing} of {all} mutants found again; {passing} now pass; {unrecorded} have no recorded case");
+    print_as(is_json, json!({ "bugs": all, "found": failing, "passing": passing, "unrecorded": unrecorded }), &text);
     Ok(ExitCode::from(u8::from(passing > 0)))
 }

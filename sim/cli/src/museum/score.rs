@@ -12,7 +12,7 @@ use super::mutant::Mutant;
 use super::programs::Programs;
 use super::record::{self, Budget, Record, Results};
 use super::{Museum, directed, progress_bar, shrink};
-use crate::{Failed, print};
+use crate::{Failed, print, print_as};
 
 /// The distance between the first seeds of a mutant's searches.
 const SEEDS_APART: u64 = 1_000_000;
@@ -32,20 +32,17 @@ impl Scoring<'_> {
         for mutant in bar.wrap_iter(mutants.iter()) {
             bar.set_message(mutant.name.clone());
             let earlier = self.results.current(mutant, self.programs.source_hash());
-            let record = match earlier.filter(|record| record.answers(self.budget())) {
-                Some(record) => record.clone(),
-                None => match self.programs.finders(mutant)? {
-                    Ok((finders, build_seconds)) => {
-                        let record = self.look_for(mutant, &finders, build_seconds)?;
-                        self.results.add(record.clone())?;
-                        record
-                    }
-                    Err(why) => {
-                        bar.suspend(|| self.print_unbuildable(&mutant.name, &why));
-                        unbuildable.push(mutant.name.as_str());
-                        continue;
-                    }
-                },
+            let record = if let Some(record) = earlier.filter(|record| record.answers(self.budget())) {
+                record.clone()
+            } else if let Some(why) = self.programs.error(mutant) {
+                let text = format!("BROKEN  {}: it does not build:\n{why}", mutant.name);
+                bar.suspend(|| print_as(self.is_json, json!({ "name": mutant.name, "unbuildable": why }), &text));
+                unbuildable.push(mutant.name.as_str());
+                continue;
+            } else {
+                let record = self.look_for(mutant, &self.programs.compiled(mutant)?)?;
+                self.results.add(record.clone())?;
+                record
             };
             bar.suspend(|| self.print_record(&record));
             scored.push((mutant, record));
@@ -62,19 +59,16 @@ impl Scoring<'_> {
         Budget { runs: self.arguments.runs, seconds: self.arguments.time.as_secs_f64() }
     }
 
-    fn look_for(&self, mutant: &Mutant, finders: &Finders, build_seconds: f64) -> Result<Record, Failed> {
-        let searches = self.search(finders, mutant)?;
-        let (name, title, patch) = (mutant.name.clone(), mutant.definition.title.clone(), mutant.hash());
+    fn look_for(&self, mutant: &Mutant, finders: &Finders) -> Result<Record, Failed> {
         let mut record = Record {
-            name,
-            title,
-            patch,
+            name: mutant.name.clone(),
+            title: mutant.definition.title.clone(),
+            patch: mutant.hash(),
             source: self.programs.source_hash().to_string(),
-            build_seconds,
+            build_seconds: self.programs.build_seconds,
             budget: Some(self.budget()),
-            searches,
-            shrunk: None,
-            directed: None,
+            searches: self.search(finders, mutant)?,
+            ..Record::default()
         };
         if record.median().is_none() && !record.is_control() {
             let earlier = self.results.of(&mutant.name).and_then(Record::case);
@@ -137,13 +131,6 @@ impl Scoring<'_> {
             print(&format!("        shrunk to {shrunk}"));
         }
         print(&format!("        {}", found.replay));
-    }
-
-    fn print_unbuildable(&self, name: &str, why: &str) {
-        if self.is_json {
-            return print(&json!({ "name": name, "unbuildable": why }).to_string());
-        }
-        print(&format!("BROKEN  {name}: it does not build:\n{why}"));
     }
 
     /// Prints the score and returns the exit code.

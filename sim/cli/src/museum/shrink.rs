@@ -51,10 +51,7 @@ pub(super) fn shrink(finders: &Finders, failing: &Failing, to: &Path) -> Result<
 }
 
 fn read(line: &Value) -> Option<Shrunk> {
-    let of = |key: &str| {
-        let size = |when: &str| line.get(when)?.get(key)?.as_u64();
-        Some((size("before")?, size("after")?))
-    };
+    let of = |key: &str| line["before"][key].as_u64().zip(line["after"][key].as_u64());
     let fails_again = line.get("fails_in_another_process").and_then(Value::as_bool).unwrap_or(false);
     Some(Shrunk { faults: of("faults")?, operations: of("operations")?, nodes: of("nodes")?, fails_again })
 }

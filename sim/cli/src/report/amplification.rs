@@ -5,12 +5,10 @@
 //!   stormglass experiment filters | cache  ─▶ rows     this machine and its disk
 //! ```
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use clap::Args;
-use indicatif::ProgressBar;
 use reports::evidence::{CaseFact, EvidenceFacts, Experiment, OFF_MOST, evidence_summary};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -46,11 +44,7 @@ pub(super) struct AmplificationReport {
 pub(super) fn amplification(arguments: &AmplificationReport, json: bool) -> Result<ExitCode, Failed> {
     crate::results::folder(&arguments.out)?;
     let stormglass = arguments.stormglass.clone().map_or_else(beside, Ok)?;
-    let bar = if json || !std::io::stderr().is_terminal() { ProgressBar::hidden() } else { ProgressBar::new(0) };
-    let told = |done: usize, all: usize| {
-        bar.set_length(all as u64);
-        bar.set_position(done as u64);
-    };
+    let (bar, told) = crate::progress::steps(json);
     let engine_failed = |error| Failed::environment(format!("cannot measure the engine: {error}"));
     let facts = EvidenceFacts {
         filters: experiment(&stormglass, &FILTERS)?,

@@ -11,8 +11,7 @@ use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::{Mutex, PoisonError};
-use std::thread;
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use clap::Args;
@@ -60,14 +59,7 @@ pub(super) struct CapReport {
     resume: bool,
 }
 
-/// The first line of runs.jsonl.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct Made {
-    seed: u64,
-    duration_micros: u64,
-}
-
-/// Each later line of runs.jsonl.
+/// A line of runs.jsonl, after the first one with the [`Settings`].
 #[derive(Debug, Serialize, Deserialize)]
 struct RunLine {
     cell: String,
@@ -120,8 +112,7 @@ fn make(
 ) -> Result<Vec<Vec<CapRun>>, Failed> {
     // Rewrite the earlier runs, so that nothing is appended to a truncated last line.
     let mut file = File::create(path).map_err(failed_at(path))?;
-    let made = Made { seed: settings.seed, duration_micros: settings.duration_micros };
-    let mut text = serde_json::to_string(&made).expect("settings serialize to JSON") + "\n";
+    let mut text = serde_json::to_string(settings).expect("settings serialize to JSON") + "\n";
     for ((cell, run), measured) in done {
         let line = RunLine { cell: cell.clone(), run: *run, measured: measured.clone() };
         text.push_str(&(serde_json::to_string(&line).expect("measurements serialize to JSON") + "\n"));
@@ -133,23 +124,20 @@ fn make(
         "{bar:40} {pos}/{len} runs, {per_sec}, {eta} left",
     );
     // A run that cannot be recorded still goes into the report. The first write error is returned at the end.
-    let written: Mutex<(File, Option<std::io::Error>)> = Mutex::new((file, None));
+    let file = Mutex::new(file);
+    let first_error = OnceLock::new();
     let hear = |index: usize, run: u64, measured: &CapRun| {
         let line = RunLine { cell: chosen[index].to_string(), run, measured: measured.clone() };
         let line = serde_json::to_string(&line).expect("measurements serialize to JSON");
-        let (file, trouble) = &mut *written.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Err(error) = writeln!(file, "{line}") {
-            trouble.get_or_insert(error);
+        if let Err(error) = writeln!(file.lock().unwrap_or_else(PoisonError::into_inner), "{line}") {
+            first_error.get_or_init(|| error);
         }
         bar.inc(1);
     };
-    let jobs = arguments.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
+    let jobs = crate::campaign::jobs(arguments.jobs);
     let by_cell = survey_cases(chosen, settings, arguments.runs, jobs, done, &hear);
     bar.finish_and_clear();
-    match written.into_inner().unwrap_or_else(PoisonError::into_inner).1 {
-        Some(error) => Err(failed_at(path)(error)),
-        None => Ok(by_cell),
-    }
+    first_error.into_inner().map_or(Ok(by_cell), Err).map_err(failed_at(path))
 }
 
 /// Reads the runs of an interrupted survey, ignoring a truncated last line.
@@ -171,8 +159,8 @@ fn read_done(path: &Path, settings: &Settings) -> Result<Done, Failed> {
         }
         let is_whole = bytes.last() == Some(&b'\n');
         if number == 1 {
-            let made: Made = serde_json::from_slice(&bytes).map_err(|error| refused(1, &error.to_string()))?;
-            if made != (Made { seed: settings.seed, duration_micros: settings.duration_micros }) {
+            let made: Settings = serde_json::from_slice(&bytes).map_err(|error| refused(1, &error.to_string()))?;
+            if made != *settings {
                 let (seed, duration) = (made.seed, time_text(made.duration_micros));
                 return Err(refused(1, &format!("the saved runs used --seed {seed} --duration {duration}")));
             }
@@ -265,7 +253,7 @@ mod tests {
         assert!(read_done(&path, &settings).is_ok_and(|done| done.is_empty()));
         let cell = Case::all()[0];
         let measured = cell.measure(&settings, 0);
-        let head = serde_json::to_string(&Made { seed: 1, duration_micros: settings.duration_micros }).expect("JSON");
+        let head = serde_json::to_string(&settings).expect("JSON");
         let line = |measured: CapRun| {
             serde_json::to_string(&RunLine { cell: cell.to_string(), run: 0, measured }).expect("JSON")
         };

@@ -35,7 +35,7 @@ const SKEW_MICROS: u64 = 200_000;
 const CUT_OFF_MICROS: u64 = 300_000;
 
 /// What all cells have in common.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Settings {
     /// The base seed from which all run seeds are derived.
     pub seed: u64,
