@@ -1,34 +1,19 @@
 //! A worker pool that delivers results in input order.
 //!
 //! ```text
-//!   items ──▶ worker │ worker │ worker ──▶ reorder buffer ──▶ consumed in input order
+//!   items ──▶ worker │ worker │ worker ──▶ queue of slots ──▶ consumed in input order
 //!             at most WINDOW items ahead of the first unconsumed result
 //! ```
 //!
 //! Ordered delivery keeps the results file a prefix of the full campaign, which is all that resuming needs. The window bounds the
-//! buffer even if one run is slow. No other file in this module spawns threads.
+//! queue even if one run is slow. No other file in this module spawns threads.
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
 
 /// Maximum number of items that are running or finished but not yet consumed.
 const WINDOW: u64 = 1_024;
-
-/// What workers share.
-struct Queue<I, Item, Result> {
-    items: I,
-    /// The number of the next item.
-    next: u64,
-    /// The number of the next result to consume.
-    taken: u64,
-    finished: BTreeMap<u64, (Item, Result)>,
-    /// Number of items in flight.
-    in_flight: usize,
-    /// Whether workers must stop starting new items.
-    closed: bool,
-}
 
 /// Runs `make` on every item, `jobs` at a time, and passes the results to `take` in input order on the calling thread. Stops
 /// early if `take` breaks, or if `may_start` returns false before an item starts. In the latter case, in-flight results are delivered.
@@ -39,33 +24,26 @@ pub(super) fn for_each_in_order<Item: Copy + Send, Result: Send>(
     make: &(dyn Fn(Item) -> Result + Sync),
     mut take: impl FnMut(Item, Result) -> ControlFlow<()>,
 ) {
-    let queue = Queue { items, next: 0, taken: 0, finished: BTreeMap::new(), in_flight: 0, closed: false };
-    let queue = Mutex::new(queue);
-    let changed = Condvar::new();
+    let items = Mutex::new(items.take_while(|_| may_start()).fuse());
+    // Queues a slot for the next item's result, once the window has room. The lock keeps the slots in input order.
+    let claim = |slots: &mpsc::SyncSender<mpsc::Receiver<(Item, Result)>>| {
+        let mut items = items.lock().unwrap_or_else(PoisonError::into_inner);
+        let (sender, slot) = mpsc::sync_channel(1);
+        slots.send(slot).ok()?;
+        Some((items.next()?, sender))
+    };
     thread::scope(|scope| {
-        for _ in 0..jobs.max(1) {
-            scope.spawn(|| work(&queue, &changed, may_start, make));
-        }
-        // Releases the workers on every exit path.
-        let _closing = CloseOnDrop { queue: &queue, changed: &changed };
-        let mut state = lock(&queue);
-        loop {
-            let next = state.taken;
-            if let Some((item, result)) = state.finished.remove(&next) {
-                state.taken += 1;
-                drop(state);
-                changed.notify_all();
-                let flow = take(item, result);
-                state = lock(&queue);
-                if flow.is_break() {
-                    return;
+        // The slot that is being awaited has left the queue. Dropping the queue releases the workers.
+        let (slots, queue) = mpsc::sync_channel(WINDOW as usize - 1);
+        for slots in std::iter::repeat_n(slots, jobs.max(1)) {
+            scope.spawn(move || {
+                while let Some((item, sender)) = claim(&slots) {
+                    let _ = sender.send((item, make(item)));
                 }
-            } else if state.closed && state.in_flight == 0 {
-                return;
-            } else {
-                state = changed.wait(state).unwrap_or_else(PoisonError::into_inner);
-            }
+            });
         }
+        // A slot stays empty if no item was left for it, or if `make` panicked.
+        let _ = queue.into_iter().map_while(|slot| slot.recv().ok()).try_for_each(|(item, result)| take(item, result));
     });
 }
 
@@ -82,70 +60,6 @@ pub fn map_in_parallel<Item: Copy + Send, Result: Send>(
         ControlFlow::Continue(())
     });
     results
-}
-
-fn work<Item: Copy, Result>(
-    queue: &Mutex<Queue<impl Iterator<Item = Item>, Item, Result>>,
-    changed: &Condvar,
-    may_start: &(dyn Fn() -> bool + Sync),
-    make: &(dyn Fn(Item) -> Result + Sync),
-) {
-    loop {
-        let mut state = lock(queue);
-        while !state.closed && state.next >= state.taken + WINDOW {
-            state = changed.wait(state).unwrap_or_else(PoisonError::into_inner);
-        }
-        let item = if state.closed || !may_start() { None } else { state.items.next() };
-        let Some(item) = item else {
-            state.closed = true;
-            changed.notify_all();
-            return;
-        };
-        let number = state.next;
-        state.next += 1;
-        state.in_flight += 1;
-        drop(state);
-        // A panic in `make` must not leave the others waiting for its result.
-        let in_flight = InFlight { queue, changed };
-        let result = make(item);
-        lock(queue).finished.insert(number, (item, result));
-        drop(in_flight);
-    }
-}
-
-/// Stops workers from starting new items when dropped.
-struct CloseOnDrop<'d, I, Item, Result> {
-    queue: &'d Mutex<Queue<I, Item, Result>>,
-    changed: &'d Condvar,
-}
-
-impl<I, Item, Result> Drop for CloseOnDrop<'_, I, Item, Result> {
-    fn drop(&mut self) {
-        lock(self.queue).closed = true;
-        self.changed.notify_all();
-    }
-}
-
-/// Marks an item as finished and wakes waiters when dropped.
-struct InFlight<'d, I, Item, Result> {
-    queue: &'d Mutex<Queue<I, Item, Result>>,
-    changed: &'d Condvar,
-}
-
-impl<I, Item, Result> Drop for InFlight<'_, I, Item, Result> {
-    fn drop(&mut self) {
-        let mut state = lock(self.queue);
-        state.in_flight -= 1;
-        if thread::panicking() {
-            state.closed = true;
-        }
-        drop(state);
-        self.changed.notify_all();
-    }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
@@ -197,15 +111,11 @@ mod tests {
     #[test]
     fn nothing_is_delivered_after_a_break() {
         let mut taken = 0;
-        for_each_in_order(0..u64::MAX, 4, &|| true, &spin_little, |_, _| {
+        for_each_in_order(0..u64::MAX, 4, &|| true, &|_| spin(1), |_, _| {
             taken += 1;
             if taken == 10 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
         assert_eq!(taken, 10);
-    }
-
-    fn spin_little(_: u64) -> u64 {
-        spin(1)
     }
 
     #[test]
