@@ -104,33 +104,23 @@ impl Driver {
     pub fn run(
         &self,
         campaign: &impl Campaign,
-        folder: Option<&mut Folder>,
-        watch: &mut dyn FnMut(&Summary),
-    ) -> Result<Summary, FolderError> {
-        self.run_erased(campaign, self.work(campaign), folder, watch)
-    }
-
-    fn run_erased(
-        &self,
-        campaign: &dyn AnyCampaign,
-        work: Work,
         mut folder: Option<&mut Folder>,
         watch: &mut dyn FnMut(&Summary),
     ) -> Result<Summary, FolderError> {
-        let scenarios = campaign.scenario_names();
+        let scenarios = campaign.scenarios();
         let mut summary = Summary::default();
         let mut reached = BTreeSet::new();
-        let mut items = work.items();
+        let mut items = self.work(campaign).items();
         if let Some(folder) = &mut folder {
             folder.resume_records(&mut |_, record| {
-                let item = items.find(|item| campaign.is_selected(*item)).ok_or("the campaign has no more runs")?;
+                let item = items.find(|item| campaign.selects(*item)).ok_or("the campaign has no more runs")?;
                 let scenario = &scenarios[item.place];
                 if (scenario, item.seed) != (&record.outcome.scenario, record.outcome.seed) {
                     return Err(format!("expected the run of {scenario} seed {} here", item.seed));
                 }
                 reached.extend(record.outcome.new_states.iter().copied());
                 summary.add(item, &record.outcome);
-                campaign.consume(item, &record)
+                campaign.learn(item, &record)
             })?;
         }
         watch(&summary);
@@ -138,9 +128,8 @@ impl Driver {
         let mut stored = Ok(());
         let mut items = items.peekable();
         while stored.is_ok() && !has_enough(&summary) && !self.stop.is_due() && items.peek().is_some() {
-            let batch = items.by_ref().take(campaign.batch_length());
-            let execute =
-                |item: Item| campaign.is_selected(item).then(|| campaign.execute(item, &scenarios[item.place]));
+            let batch = items.by_ref().take(usize::try_from(campaign.lookahead().max(1)).unwrap_or(usize::MAX));
+            let execute = |item: Item| campaign.selects(item).then(|| execute(campaign, item, &scenarios[item.place]));
             for_each_in_order(batch, self.jobs, &|| !self.stop.is_due(), &execute, |item, record| {
                 let Some(mut record) = record else { return ControlFlow::Continue(()) };
                 record.outcome.new_states.retain(|state| reached.insert(*state));
@@ -148,7 +137,7 @@ impl Driver {
                 if stored.is_err() {
                     return ControlFlow::Break(());
                 }
-                campaign.consume(item, &record).expect("a campaign accepts the results of its own runs");
+                campaign.learn(item, &record).expect("a campaign accepts the results of its own runs");
                 summary.add(item, &record.outcome);
                 watch(&summary);
                 if has_enough(&summary) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
@@ -156,56 +145,25 @@ impl Driver {
         }
         stored?;
         if let Some(folder) = folder {
-            campaign.write_junit(folder, &summary)?;
+            junit::write(folder, &campaign.name(), &summary, &|scenario, seed| campaign.replay(scenario, seed))?;
         }
         Ok(summary)
     }
 }
 
-/// A campaign without its type of case, so that the driver is compiled once.
-trait AnyCampaign: Sync {
-    fn scenario_names(&self) -> Vec<String>;
-    fn batch_length(&self) -> usize;
-    fn is_selected(&self, item: Item) -> bool;
-    fn execute(&self, item: Item, scenario: &str) -> Record;
-    fn consume(&self, item: Item, record: &Record) -> Result<(), String>;
-    fn write_junit(&self, folder: &Folder, summary: &Summary) -> Result<(), FolderError>;
-}
-
-impl<C: Campaign> AnyCampaign for C {
-    fn scenario_names(&self) -> Vec<String> {
-        self.scenarios()
+/// Runs an item, twice if the campaign asks for that.
+fn execute(campaign: &impl Campaign, item: Item, scenario: &str) -> Record {
+    let started = Instant::now();
+    let case = campaign.generate(item);
+    let mut result = campaign.run(&case);
+    let is_repeated = campaign.repeats(item, &result);
+    if is_repeated {
+        let again = campaign.run(&case);
+        result.cpu_micros += again.cpu_micros;
+        result = result.compared_with(&again);
     }
-
-    fn is_selected(&self, item: Item) -> bool {
-        self.selects(item)
-    }
-
-    fn batch_length(&self) -> usize {
-        usize::try_from(self.lookahead().max(1)).unwrap_or(usize::MAX)
-    }
-
-    fn execute(&self, item: Item, scenario: &str) -> Record {
-        let started = Instant::now();
-        let case = self.generate(item);
-        let mut result = self.run(&case);
-        let is_repeated = self.repeats(item, &result);
-        if is_repeated {
-            let again = self.run(&case);
-            result.cpu_micros += again.cpu_micros;
-            result = result.compared_with(&again);
-        }
-        let wall_micros = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
-        result.into_record(scenario.to_string(), item.seed, is_repeated, wall_micros)
-    }
-
-    fn consume(&self, item: Item, record: &Record) -> Result<(), String> {
-        self.learn(item, record)
-    }
-
-    fn write_junit(&self, folder: &Folder, summary: &Summary) -> Result<(), FolderError> {
-        junit::write(folder, &self.name(), summary, &|scenario, seed| self.replay(scenario, seed))
-    }
+    let wall_micros = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
+    result.into_record(scenario.to_string(), item.seed, is_repeated, wall_micros)
 }
 
 /// A hash of the running executable, so that a directory never mixes the results of two builds.

@@ -5,6 +5,13 @@
 use reports::RunFacts;
 use reports::facts::{ExpectationFact, Held, Verdict};
 
+use super::{CaseResult, Outcome};
+
+/// A run of `a.yaml` that passed.
+pub(super) fn outcome(seed: u64) -> Outcome {
+    CaseResult::holds().into_record("a.yaml".to_string(), seed, false, 1_000).outcome
+}
+
 /// Run facts in which only the expectations matter. The run fails if there are any.
 pub(super) fn facts(expectations: Vec<ExpectationFact>) -> RunFacts {
     RunFacts {

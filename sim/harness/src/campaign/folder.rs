@@ -115,25 +115,16 @@ impl Folder {
     /// Checks `identity` against `campaign.json`, or creates that file.
     fn identify(&self, identity: &Identity) -> Result<(), FolderError> {
         let path = self.path.join("campaign.json");
+        let other = |difference| FolderError::OtherCampaign { folder: self.path.display().to_string(), difference };
         match fs::read_to_string(&path) {
             Ok(text) => {
-                let other = || FolderError::OtherCampaign {
-                    folder: self.path.display().to_string(),
-                    difference: "its campaign.json cannot be read".to_string(),
-                };
-                let found: Identity = serde_json::from_str(&text).map_err(|_| other())?;
-                match difference(identity, &found) {
-                    None => Ok(()),
-                    Some(difference) => {
-                        let folder = self.path.display().to_string();
-                        Err(FolderError::OtherCampaign { folder, difference })
-                    }
-                }
+                let found =
+                    serde_json::from_str(&text).map_err(|_| other("its campaign.json cannot be read".into()))?;
+                difference(identity, &found).map(other).map_or(Ok(()), Err)
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 if self.results.metadata().map_err(at(&path))?.len() > 0 {
-                    let difference = "it has results but no campaign.json".to_string();
-                    return Err(FolderError::OtherCampaign { folder: self.path.display().to_string(), difference });
+                    return Err(other("it has results but no campaign.json".into()));
                 }
                 let text = serde_json::to_string_pretty(identity).expect("serializes to JSON");
                 self.write_whole("campaign.json", |file| writeln!(file, "{text}"))
@@ -257,7 +248,7 @@ fn difference(wanted: &Identity, found: &Identity) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::campaign::Judgement;
+    use crate::campaign::fixtures::outcome;
 
     fn identity() -> Identity {
         Identity {
@@ -266,22 +257,6 @@ mod tests {
             fingerprint: "ff".to_string(),
             seeds: "1..9".to_string(),
             shard: "1/1".to_string(),
-        }
-    }
-
-    fn outcome(seed: u64) -> Outcome {
-        Outcome {
-            scenario: "a.yaml".to_string(),
-            seed,
-            verdict: Judgement::Holds,
-            trace: String::new(),
-            twice: false,
-            signature: None,
-            unmet: vec!["x".to_string()],
-            virtual_micros: 0,
-            wall_micros: 0,
-            cpu_micros: 0,
-            new_states: Vec::new(),
         }
     }
 

@@ -110,17 +110,11 @@ mod tests {
         {
             let outcome = Outcome {
                 scenario: nasty.to_string(),
-                seed,
                 verdict,
-                trace: String::new(),
-                twice: false,
                 signature: matches!(verdict, Judgement::Fails | Judgement::Undecided)
                     .then(|| Signature::single(format!("{nasty}{seed}"))),
                 unmet: vec![nasty.to_string()],
-                virtual_micros: 0,
-                wall_micros: 1_500,
-                cpu_micros: 1_000,
-                new_states: Vec::new(),
+                ..crate::campaign::fixtures::outcome(seed)
             };
             summary.add(Item { place: 0, seed }, &outcome);
             outcomes.push(outcome);

@@ -128,17 +128,11 @@ mod tests {
 
     fn outcome(seed: u64, verdict: Judgement, part: &str) -> Outcome {
         Outcome {
-            scenario: "a.yaml".to_string(),
-            seed,
             verdict,
-            trace: String::new(),
-            twice: false,
             signature: (verdict != Judgement::Holds).then(|| Signature::single(part)),
             unmet: vec![part.to_string()],
-            virtual_micros: 10,
-            wall_micros: 1,
-            cpu_micros: 1,
             new_states: vec![seed as u32],
+            ..crate::campaign::fixtures::outcome(seed)
         }
     }
 
