@@ -48,7 +48,8 @@ pub fn validate<Raw: DeserializeOwned, T>(
     tree: &Node,
     validate: impl FnOnce(&Raw) -> Result<T, Vec<Note>>,
 ) -> Result<T, Vec<Note>> {
-    let (raw, mut notes) = yaml::read(tree);
+    let mut notes = Vec::new();
+    let raw = yaml::value(tree, &FieldPath::root(), &mut notes);
     let plan = raw.map_or_else(|| Err(Vec::new()), |raw| validate(&raw));
     if let Err(more) = &plan {
         notes.extend(more.iter().cloned());

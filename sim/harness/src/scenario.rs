@@ -277,7 +277,7 @@ fn read_settings<'r>(
 ) -> BTreeMap<&'static str, &'static str> {
     let names: Vec<&str> = declared.settings.iter().map(|setting| setting.name).collect();
     let read = |(key, value): (&String, &Text)| {
-        checker.optional(&Some(value.clone()), |text| {
+        checker.parsed(value, |text| {
             let name = declared_word(key, &names, "a setting of this system, which has none")?;
             let values = declared.settings.iter().find(|setting| setting.name == name).map_or(&[][..], |it| it.values);
             let value = values.iter().find(|value| **value == text).ok_or_else(|| Flaw::UnknownWord {

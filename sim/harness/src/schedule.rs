@@ -68,7 +68,6 @@ pub fn schedule(faults: &[FaultEntry], nodes: &[NodeId], duration_micros: u64, r
         let planned = &faults[fault];
         let rng = &mut streams[fault];
         let lasts_micros = planned.lasts.map(|lasts| lasts.draw(rng));
-        let slot = Slot { at_micros, lasts_micros, end_micros: duration_micros, nodes };
         let when = match planned.times {
             Start::When(trigger) => Some(trigger),
             _ => None,
@@ -76,7 +75,8 @@ pub fn schedule(faults: &[FaultEntry], nodes: &[NodeId], duration_micros: u64, r
         // Which nodes are down when a trigger fires is only known at run time.
         let mut nobody = Claims::default();
         let claims = if when.is_some() { &mut nobody } else { &mut claims };
-        let Some((injection, lasts_micros)) = slot.resolve(&planned.action, claims, rng) else { continue };
+        let mut slot = Slot { at_micros, lasts_micros, end_micros: duration_micros, nodes, claims, rng };
+        let Some((injection, lasts_micros)) = slot.resolve(&planned.action) else { continue };
         let until_micros = lasts_micros.filter(|_| when.is_none()).map(|length| at_micros + length);
         scheduled.push(Occurrence {
             fault,
@@ -147,122 +147,110 @@ impl Claims {
     }
 }
 
-/// The time of an occurrence that is not resolved yet.
+/// An occurrence that is not resolved yet: its time, and what its choices are drawn from.
 struct Slot<'a> {
     at_micros: u64,
     lasts_micros: Option<u64>,
     end_micros: u64,
     nodes: &'a [NodeId],
+    claims: &'a mut Claims,
+    rng: &'a mut Rng,
 }
 
 impl Slot<'_> {
     /// The concrete injection and its duration; `None` if every candidate node is out of service.
-    fn resolve(&self, action: &Fault, claims: &mut Claims, rng: &mut Rng) -> Option<(ResolvedFault, Option<u64>)> {
+    fn resolve(&mut self, action: &Fault) -> Option<(ResolvedFault, Option<u64>)> {
         let injection = match action {
             Fault::Crash { victims, power, down, again } => {
-                let victims = self.victims(*victims, *down, *again, claims, rng);
+                let victims = self.victims(*victims, *down, *again);
                 let length_micros = victims.iter().map(Victim::outage_micros).max()?;
                 return Some((ResolvedFault::Crash { power: *power, victims }, Some(length_micros)));
             }
-            Fault::Wipe { node, down } => return self.replacement(*node, None, *down, claims, rng),
+            Fault::Wipe { node, down } => return self.replacement(*node, None, *down),
             Fault::RestoreBackup { node, taken_micros, down } => {
-                return self.replacement(*node, Some(*taken_micros), *down, claims, rng);
+                return self.replacement(*node, Some(*taken_micros), *down);
             }
             Fault::RollingRestart { power, down, between } => {
-                let turns = self.turns(*down, *between, claims, rng);
+                let turns = self.turns(*down, *between);
                 let length_micros = turns.last().map(|turn| turn.after_micros + turn.down_micros)?;
                 return Some((ResolvedFault::RollingRestart { power: *power, turns }, Some(length_micros)));
             }
-            Fault::Pause { node } => ResolvedFault::Pause { node: self.stood_still(*node, claims, rng)? },
-            Fault::Unmount { node } => ResolvedFault::Unmount { node: self.stood_still(*node, claims, rng)? },
-            Fault::Freeze { node } => ResolvedFault::Freeze { node: self.stood_still(*node, claims, rng)? },
-            action => action.settled(self.nodes, |choice| self.named(choice, rng))?,
+            Fault::Pause { node } => ResolvedFault::Pause { node: self.stood_still(*node)? },
+            Fault::Unmount { node } => ResolvedFault::Unmount { node: self.stood_still(*node)? },
+            Fault::Freeze { node } => ResolvedFault::Freeze { node: self.stood_still(*node)? },
+            action => action.settled(self.nodes, |choice| self.named(choice))?,
         };
         Some((injection, self.lasts_micros))
     }
 
     /// Picks and claims a node for a disk replacement.
     fn replacement(
-        &self,
+        &mut self,
         node: NodeChoice,
         taken_micros: Option<u64>,
         down: TimeRange,
-        claims: &mut Claims,
-        rng: &mut Rng,
     ) -> Option<(ResolvedFault, Option<u64>)> {
-        let down_micros = down.draw(rng);
-        let until_micros = self.at_micros + down_micros;
-        let node = self.in_service(node, until_micros, claims, rng)?;
-        claims.take(node, self.at_micros, until_micros);
+        let down_micros = down.draw(self.rng);
+        let node = self.claim(node, self.at_micros + down_micros)?;
         Some((ResolvedFault::ReplaceDisk { node, taken_micros, down_micros }, Some(down_micros)))
     }
 
     /// The steps of a rolling restart, skipping nodes that are out of service at their turn.
-    fn turns(&self, down: TimeRange, between: TimeRange, claims: &mut Claims, rng: &mut Rng) -> Vec<Turn> {
+    fn turns(&mut self, down: TimeRange, between: TimeRange) -> Vec<Turn> {
         let (mut turns, mut after_micros) = (Vec::new(), 0);
         for node in self.nodes {
-            let down_micros = down.draw(rng);
+            let down_micros = down.draw(self.rng);
             let (from, until) = (self.at_micros + after_micros, self.at_micros + after_micros + down_micros);
-            if claims.is_free(*node, from, until) {
-                claims.take(*node, from, until);
+            if self.claims.is_free(*node, from, until) {
+                self.claims.take(*node, from, until);
                 turns.push(Turn { node: *node, after_micros, down_micros });
             }
-            after_micros += down_micros + between.draw(rng);
+            after_micros += down_micros + between.draw(self.rng);
         }
         turns
     }
 
     /// Picks and claims a node for the duration of the fault.
-    fn stood_still(&self, node: NodeChoice, claims: &mut Claims, rng: &mut Rng) -> Option<NodeId> {
+    fn stood_still(&mut self, node: NodeChoice) -> Option<NodeId> {
         let until_micros = self.lasts_micros.map_or(self.end_micros, |lasts| self.at_micros + lasts);
-        let node = self.in_service(node, until_micros, claims, rng)?;
-        claims.take(node, self.at_micros, until_micros);
-        Some(node)
+        self.claim(node, until_micros)
     }
 
-    fn named(&self, choice: NodeChoice, rng: &mut Rng) -> Option<NodeId> {
+    fn named(&mut self, choice: NodeChoice) -> Option<NodeId> {
         match choice {
             NodeChoice::Named(node) => Some(node),
-            NodeChoice::Any => rng.pick(self.nodes).copied(),
+            NodeChoice::Any => self.rng.pick(self.nodes).copied(),
         }
     }
 
-    /// The named node or a random one, provided that it is in service until `until_micros`.
-    fn in_service(&self, choice: NodeChoice, until_micros: u64, claims: &Claims, rng: &mut Rng) -> Option<NodeId> {
-        let candidates: Vec<NodeId> = match choice {
+    /// Claims the named node or a random one, provided that it is in service until `until_micros`.
+    fn claim(&mut self, choice: NodeChoice, until_micros: u64) -> Option<NodeId> {
+        let mut candidates = match choice {
             NodeChoice::Named(node) => vec![node],
             NodeChoice::Any => self.nodes.to_vec(),
         };
-        let free: Vec<NodeId> =
-            candidates.into_iter().filter(|node| claims.is_free(*node, self.at_micros, until_micros)).collect();
-        rng.pick(&free).copied()
+        candidates.retain(|node| self.claims.is_free(*node, self.at_micros, until_micros));
+        let node = *self.rng.pick(&candidates)?;
+        self.claims.take(node, self.at_micros, until_micros);
+        Some(node)
     }
 
-    fn victims(
-        &self,
-        victims: Victims,
-        down: TimeRange,
-        again: Option<Again>,
-        claims: &mut Claims,
-        rng: &mut Rng,
-    ) -> Vec<Victim> {
+    fn victims(&mut self, victims: Victims, down: TimeRange, again: Option<Again>) -> Vec<Victim> {
         let choices = match victims {
             Victims::One(choice) => vec![choice],
             Victims::All => self.nodes.iter().copied().map(NodeChoice::Named).collect(),
         };
         let mut chosen = Vec::new();
         for choice in choices {
-            let down_micros = down.draw(rng);
+            let down_micros = down.draw(self.rng);
             let again = match again {
                 Some(again) => (0..again.times)
-                    .map(|_| Recrash { after_micros: again.after.draw(rng), down_micros: down.draw(rng) })
+                    .map(|_| Recrash { after_micros: again.after.draw(self.rng), down_micros: down.draw(self.rng) })
                     .collect(),
                 None => Vec::new(),
             };
             let mut victim = Victim { node: NodeId(0), down_micros, again };
-            let until_micros = self.at_micros + victim.outage_micros();
-            let Some(node) = self.in_service(choice, until_micros, claims, rng) else { continue };
-            claims.take(node, self.at_micros, until_micros);
+            let Some(node) = self.claim(choice, self.at_micros + victim.outage_micros()) else { continue };
             victim.node = node;
             chosen.push(victim);
         }

@@ -229,10 +229,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "Every disk operation takes `by` times as long.",
         form: Form::Fields(&[NODE, Field::required("by", "the slowdown factor, e.g. 50")]),
         example: "{ node: n1, by: 50 }",
-        read: |given| {
-            let node = given.node();
-            Some(Fault::SlowDisk { node, factor: given.factor() })
-        },
+        read: |given| Some(Fault::SlowDisk { node: given.node(), factor: given.factor() }),
         write: own!(Fault::SlowDisk { node: whose, factor } => map([node(whose), field("by", factor)])),
         label: own!(ResolvedFault::SlowDisk { node, factor } => {
             Label::of(format!("disk {factor} x slower"), node.to_string())
@@ -269,10 +266,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "A node loses power and restarts with an empty disk.",
         form: Form::Fields(&[NODE, DOWN]),
         example: "{ node: n1, down: 100ms }",
-        read: |given| {
-            let node = given.node();
-            Some(Fault::Wipe { node, down: given.range("down") })
-        },
+        read: |given| Some(Fault::Wipe { node: given.node(), down: given.range("down") }),
         write: own!(Fault::Wipe { node: whose, down } => map([node(whose), field("down", down)])),
         label: label_replacement,
         draw: in_turn(|dice| Fault::Wipe { node: dice.node(), down: dice.down() }),

@@ -8,11 +8,12 @@
 //! A fault that might never fire is rejected, because a run without it would be `vacuous`. A fault that overlaps itself is also
 //! rejected, because ending the first occurrence would end the second.
 
+use serde::Deserialize;
+
 use super::action::Fault;
 use super::declaration::{Declaration, Lasts};
 use super::given::Given;
-use super::trigger::Cue;
-use super::trigger::{Condition, WhenText};
+use super::trigger::{Condition, Cue, WhenText};
 use super::{all, trigger};
 use crate::yaml::{self, Checker, Contradiction, FieldPath, Node, Text, TimeRange, field, map, time_text, units};
 
@@ -68,13 +69,14 @@ impl Start {
 }
 
 /// The unparsed timing fields of an entry.
-#[derive(Default)]
+#[derive(Deserialize)]
 struct Timing {
     at: Option<Text>,
     every: Option<Text>,
     from: Option<Text>,
     until: Option<Text>,
     when: Option<WhenText>,
+    #[serde(rename = "for")]
     lasts: Option<Text>,
 }
 
@@ -98,7 +100,8 @@ impl Checker {
         let keys: Vec<&'static str> = OWN_KEYS.into_iter().chain(all().map(|declared| declared.key)).collect();
         let mut entries = yaml::entries(entry, path, &keys, &mut self.notes);
         entries.retain(|(_, value)| *value != Node::Null);
-        let timing = self.timing(&entries, path);
+        let own = entries.iter().copied().filter(|(key, _)| OWN_KEYS.contains(&key.as_str()));
+        let timing: Timing = yaml::value(&Node::Map(own.cloned().collect()), path, &mut self.notes)?;
         let times = self.times(&timing, path);
         let action = self.action(&entries, times, path);
         let lasts = self.optional(&timing.lasts, units::time_range);
@@ -125,26 +128,6 @@ impl Checker {
             _ => {}
         }
         Some(FaultEntry { times, lasts, action })
-    }
-
-    fn timing(&mut self, entries: &[&(String, Node)], path: &FieldPath) -> Timing {
-        let mut timing = Timing::default();
-        for (key, value) in entries {
-            let text = match key.as_str() {
-                "at" => &mut timing.at,
-                "every" => &mut timing.every,
-                "from" => &mut timing.from,
-                "until" => &mut timing.until,
-                "for" => &mut timing.lasts,
-                "when" => {
-                    timing.when = yaml::value(value, &path.key(key), &mut self.notes);
-                    continue;
-                }
-                _ => continue,
-            };
-            *text = yaml::value(value, &path.key(key), &mut self.notes);
-        }
-        timing
     }
 
     /// Parses the entry's single fault key.
@@ -201,12 +184,7 @@ impl Checker {
 
     fn times_every(&mut self, raw: &Timing, every_text: &Text) -> Option<Start> {
         let end_micros = self.duration_micros;
-        let every = self.optional(&raw.every, |text| {
-            let every = units::time_range(text)?;
-            let most = units::TIME_MICROS_MAX;
-            units::within_bounds(text, every.least_micros, EVERY_MICROS_LEAST, most, time_text)?;
-            Ok(every)
-        })?;
+        let every = self.optional(&raw.every, |text| units::time_range_from(text, EVERY_MICROS_LEAST))?;
         let from_micros = self.value(&raw.from, 0, units::time);
         let until_micros = self.value(&raw.until, end_micros, units::time);
         if let Some(until) = raw.until.as_ref().filter(|_| until_micros > end_micros) {

@@ -116,12 +116,7 @@ impl<'g> Given<'g> {
 
     /// Parses a duration range with a minimum.
     pub(super) fn range_from(&mut self, key: &'static str, least_micros: u64) -> TimeRange {
-        self.value(key, TimeRange::fixed(least_micros), |text| {
-            let range = units::time_range(text)?;
-            let most = units::TIME_MICROS_MAX;
-            units::within_bounds(text, range.least_micros, least_micros, most, units::time_text)?;
-            Ok(range)
-        })
+        self.value(key, TimeRange::fixed(least_micros), |text| units::time_range_from(text, least_micros))
     }
 
     /// Parses a duration with a minimum.
@@ -196,17 +191,15 @@ impl<'g> Given<'g> {
 
     /// Parses the mutually exclusive `share`, `nth` and `count`, which select among the matching operations or messages.
     pub(super) fn hit(&mut self) -> Hit {
-        let texts: [Option<Text>; 3] = [self.field("share"), self.field("nth"), self.field("count")];
-        if texts.iter().flatten().count() > 1 {
+        if ["share", "nth", "count"].into_iter().filter(|key| self.has(key)).count() > 1 {
             self.refuse(Contradiction::OneHit);
         }
-        let [share, nth, count] = texts;
-        let share = self.checker.optional(&share, |text| {
+        let share = self.optional("share", |text| {
             let ppm = units::share(text)?;
             units::within_bounds(text, u64::from(ppm), 1, u64::from(WHOLE_PPM), |ppm| units::share_text(ppm as u32))
         });
         let number = |text: &str| units::whole_number(text, 1, HITS_MAX);
-        match (share, self.checker.optional(&nth, number), self.checker.optional(&count, number)) {
+        match (share, self.optional("nth", number), self.optional("count", number)) {
             (Some(ppm), ..) => Hit::Share { ppm: ppm as u32 },
             (None, Some(number), _) => Hit::Nth { number },
             (None, None, Some(count)) => Hit::First { count },

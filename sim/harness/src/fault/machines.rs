@@ -40,10 +40,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "The wall clock jumps permanently.",
         form: Form::Fields(&[NODE, BY]),
         example: "{ node: n1, by: -300ms }",
-        read: |given| {
-            let node = given.node();
-            Some(Fault::ClockStep { node, by_micros: given.shift(units::time_signed) })
-        },
+        read: |given| Some(Fault::ClockStep { node: given.node(), by_micros: given.shift(units::time_signed) }),
         write: own!(Fault::ClockStep { node, by_micros } => moved(node, *by_micros)),
         label: own!(ResolvedFault::ClockStep { node, by_micros } => {
             let by = time_signed_text(*by_micros);
@@ -57,10 +54,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "The wall clock is offset until the fault ends.",
         form: Form::Fields(&[NODE, BY]),
         example: "{ node: n1, by: -100ms }",
-        read: |given| {
-            let node = given.node();
-            Some(Fault::ClockSkew { node, by_micros: given.shift(units::time_signed) })
-        },
+        read: |given| Some(Fault::ClockSkew { node: given.node(), by_micros: given.shift(units::time_signed) }),
         write: own!(Fault::ClockSkew { node, by_micros } => moved(node, *by_micros)),
         label: own!(ResolvedFault::ClockSkew { node, by_micros } => {
             Label::of(format!("clock {}", time_signed_text(*by_micros)), node.to_string())
@@ -178,10 +172,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         about: "The node's disk and network are `by` times slower.",
         form: Form::Fields(&[NODE, Field::required("by", "the slowdown factor, e.g. 50")]),
         example: "{ node: n1, by: 20 }",
-        read: |given| {
-            let node = given.node();
-            Some(Fault::SlowNode { node, factor: given.factor() })
-        },
+        read: |given| Some(Fault::SlowNode { node: given.node(), factor: given.factor() }),
         write: own!(Fault::SlowNode { node: whose, factor } => map([node(whose), field("by", factor)])),
         label: own!(ResolvedFault::SlowNode { node, factor } => Label::of(format!("{factor} x slower"), node.to_string())),
         draw: in_turn(|dice| Fault::SlowNode { node: dice.node(), factor: dice.one_of(&[2, 10]) }),

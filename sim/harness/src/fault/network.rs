@@ -182,10 +182,8 @@ pub(super) const DECLARED: &[Declaration] = &[
         example: "{ latency: 20ms, loss: 5%, duplicate: 5% }",
         read: |given| {
             let latency = given.latency("latency");
-            let loss = given.field("loss");
-            let duplicate = given.field("duplicate");
-            let loss_ppm = given.checker.optional(&loss, units::share);
-            let duplicate_ppm = given.checker.optional(&duplicate, units::share);
+            let loss_ppm = given.optional("loss", units::share);
+            let duplicate_ppm = given.optional("duplicate", units::share);
             if !["latency", "loss", "duplicate"].into_iter().any(|key| given.has(key)) {
                 given.refuse(Contradiction::ChangesNothing);
             }

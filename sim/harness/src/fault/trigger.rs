@@ -123,30 +123,21 @@ impl fmt::Display for Condition {
         match self.what {
             Cue::Operation { node, operation, file } => {
                 write!(formatter, "{operation}")?;
-                if let Some(file) = file {
-                    write!(formatter, " of a {file}")?;
-                }
-                if let Some(node) = node {
-                    write!(formatter, " on {node}")?;
-                }
+                clause(formatter, "of a", file)?;
+                clause(formatter, "on", node)?;
             }
             Cue::Message { message, from, to } => {
                 formatter.write_str(message.map_or("message", MessageClass::name))?;
-                if let Some(from) = from {
-                    write!(formatter, " from {from}")?;
-                }
-                if let Some(to) = to {
-                    write!(formatter, " to {to}")?;
-                }
+                clause(formatter, "from", from)?;
+                clause(formatter, "to", to)?;
             }
             Cue::Event(event) => write!(formatter, "{event}")?,
             Cue::Probe { probe, node } => {
-                write!(formatter, "probe `{probe}`{}", node.map(|node| format!(" on {node}")).unwrap_or_default())?;
+                write!(formatter, "probe `{probe}`")?;
+                clause(formatter, "on", node)?;
             }
         }
-        if let Some(after) = self.after {
-            write!(formatter, " after {after}")?;
-        }
+        clause(formatter, "after", self.after)?;
         if self.from_micros > 0 {
             write!(formatter, " from {} on", time_text(self.from_micros))?;
         }
@@ -292,29 +283,16 @@ fn causes(action: &Fault, event: Event) -> bool {
 /// Serializes a trigger, except for `from_micros`.
 pub(super) fn write(trigger: &Condition) -> String {
     let Condition { what, count, after, from_micros: _, delay_micros } = trigger;
-    let any = "any".to_string();
     let mut fields = match what {
         Cue::Operation { node, operation, file } => {
-            let node = node.map_or(any, |node| node.to_string());
-            let mut fields = vec![field("node", node), field("operation", operation)];
+            let mut fields = vec![or_any("node", node), field("operation", operation)];
             fields.extend(file.map(|file| field("file", file)));
             fields
         }
-        Cue::Message { message, from, to } => {
-            let member = |member: &Option<Member>| member.map_or("any".to_string(), |member| member.to_string());
-            let message = message.map_or(any, |message| message.to_string());
-            vec![field("message", message), field("from", member(from)), field("to", member(to))]
-        }
-        Cue::Probe { probe, node } => {
-            vec![
-                field("probe", serde_json::Value::from(*probe)),
-                field("node", node.map_or(any, |node| node.to_string())),
-            ]
-        }
+        Cue::Message { message, from, to } => vec![or_any("message", message), or_any("from", from), or_any("to", to)],
+        Cue::Probe { probe, node } => vec![field("probe", serde_json::Value::from(*probe)), or_any("node", node)],
         Cue::Event(Event::Heal) => vec![field("event", "heal")],
-        Cue::Event(Event::Restart { node }) => {
-            vec![field("event", "restart"), field("node", node.map_or(any, |node| node.to_string()))]
-        }
+        Cue::Event(Event::Restart { node }) => vec![field("event", "restart"), or_any("node", node)],
     };
     fields.push(field("count", count));
     fields.extend((*delay_micros > 0).then(|| field("delay", time_text(*delay_micros))));
@@ -323,6 +301,15 @@ pub(super) fn write(trigger: &Condition) -> String {
         Event::Restart { .. } => field("after", "restart"),
     }));
     map(fields)
+}
+
+fn or_any(key: &str, value: &Option<impl fmt::Display>) -> String {
+    value.as_ref().map_or_else(|| field(key, "any"), |value| field(key, value))
+}
+
+/// Writes ` on n2`, or nothing without a value.
+fn clause(formatter: &mut fmt::Formatter<'_>, words: &str, value: Option<impl fmt::Display>) -> fmt::Result {
+    value.map_or(Ok(()), |value| write!(formatter, " {words} {value}"))
 }
 
 /// A probe's name, which lives as long as those in the code.

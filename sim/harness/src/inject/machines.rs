@@ -51,10 +51,7 @@ impl<M: Machines> Injector<M> {
 
     /// Waits until the end; returns how many frames the node sent meanwhile.
     async fn sent_until(&self, node: NodeId, end: u64) -> u64 {
-        let machine = self.machines.machine(node);
-        let sent = machine.counters().messages_sent;
-        self.wait_until(end).await;
-        machine.counters().messages_sent - sent
+        self.count_until(node, end, |counters| counters.messages_sent).await
     }
 
     /// Crashes the victims simultaneously and restarts each on its own schedule.
@@ -184,9 +181,9 @@ impl<M: Machines> Injector<M> {
         let this = || Some(BTreeSet::from([Peer::Node(node)]));
         let rule =
             |from, to| NetworkRule { from, to, message: None, hit: Hit::All, verdict: NetworkVerdict::Slow(factor) };
-        self.multiply_slowness(node, factor);
+        self.change_slowness(node, |slowness| slowness * u64::from(factor));
         let frames = self.rules(None, vec![rule(this(), None), rule(None, this())], end).await;
-        self.divide_slowness(node, factor);
+        self.change_slowness(node, |slowness| slowness / u64::from(factor));
         frames.min(machine.counters().disk.operations() - before)
     }
 }

@@ -15,7 +15,7 @@ mod machines;
 mod network;
 mod tasks;
 
-use stormglass_runtime::{DiskCopy, Latency, Mark, SimulatedNode, Simulator, Watch, Watched};
+use stormglass_runtime::{DiskCopy, Latency, Mark, SeatCounters, SimulatedNode, Simulator, Watch, Watched};
 use stormglass_world::{ClientId, NodeId, Peer, Rng};
 
 pub use self::links::LinkChanges;
@@ -91,6 +91,14 @@ impl<M: Machines> Injector<M> {
     /// Waits until `micros` of the workload have passed.
     pub async fn wait_until(&self, micros: u64) {
         self.simulator.sleep_until_micros(self.zero + micros).await;
+    }
+
+    /// Waits until `end`, and returns how much one of a node's counters has grown meanwhile.
+    async fn count_until(&self, node: NodeId, end: u64, counter: fn(SeatCounters) -> u64) -> u64 {
+        let machine = self.machines.machine(node);
+        let before = counter(machine.counters());
+        self.wait_until(end).await;
+        counter(machine.counters()) - before
     }
 
     /// Microseconds since the workload started.

@@ -51,14 +51,12 @@ impl Checker {
 
     /// The value of a field; `None` where it is missing or wrong.
     pub fn optional<T>(&mut self, text: &Option<Text>, parse: impl FnOnce(&str) -> Result<T, Flaw>) -> Option<T> {
-        let text = text.as_ref()?;
-        match parse(&text.text) {
-            Ok(value) => Some(value),
-            Err(flaw) => {
-                self.refuse(text.path.clone(), flaw);
-                None
-            }
-        }
+        self.parsed(text.as_ref()?, parse)
+    }
+
+    /// The value of a text; `None` where it is wrong.
+    pub fn parsed<T>(&mut self, text: &Text, parse: impl FnOnce(&str) -> Result<T, Flaw>) -> Option<T> {
+        parse(&text.text).map_err(|flaw| self.refuse(text.path.clone(), flaw)).ok()
     }
 
     /// The text of a required field; empty if it is missing.
@@ -99,7 +97,7 @@ impl Checker {
     pub fn latency(&mut self, raw: &Option<TextOrMap<LatencyText>>, path: &FieldPath) -> Option<Latency> {
         let (median, p99) = match raw.as_ref()? {
             TextOrMap::Text(text) => {
-                let micros = self.optional(&Some(text.clone()), units::time)?;
+                let micros = self.parsed(text, units::time)?;
                 return Some(Latency { median_micros: micros, p99_micros: micros });
             }
             TextOrMap::Map(latency) => (&latency.median, &latency.p99),
@@ -118,7 +116,7 @@ impl Checker {
     /// A node's name; `None` where it is wrong.
     pub fn node(&mut self, text: &Text) -> Option<NodeId> {
         let count = self.node_count;
-        self.optional(&Some(text.clone()), |name| node_name(name, count))
+        self.parsed(text, |name| node_name(name, count))
     }
 
     /// Parses a required node name.
@@ -152,7 +150,7 @@ impl Checker {
 
     pub fn member(&mut self, text: &Text) -> Option<Member> {
         let (node_count, client_count) = (self.node_count, self.client_count);
-        self.optional(&Some(text.clone()), |name| member_name(name, node_count, client_count))
+        self.parsed(text, |name| member_name(name, node_count, client_count))
     }
 
     /// Senders and receivers, as two groups that do not overlap.

@@ -27,7 +27,7 @@ pub use link::{Latency, Member};
 pub use load::PlacedFlaw;
 pub use path::FieldPath;
 pub use text::{LatencyText, MapOrList, Text, TextMapOrList, TextOrList, TextOrMap};
-pub use tree::{Node, Note, entries, read, value};
+pub use tree::{Node, Note, entries, value};
 pub use units::decimal_text;
 pub use units::{TIME_MICROS_MAX, TimeRange, WHOLE_PPM, share_text, time_signed_text, time_text};
 pub use write::{field, list, map};

@@ -81,12 +81,6 @@ impl<'de> Visitor<'de> for AnyNode {
 /// An error and its location.
 pub type Note = (FieldPath, Flaw);
 
-/// Deserializes a `T` from the tree. The value may be `Some` despite errors, in which case it is incomplete.
-pub fn read<'de, T: Deserialize<'de>>(tree: &Node) -> (Option<T>, Vec<Note>) {
-    let mut notes = Vec::new();
-    (value(tree, &FieldPath::root(), &mut notes), notes)
-}
-
 /// Deserializes a `T` from the node at `path`. A node of the wrong type is recorded as an error and read as empty.
 pub fn value<'de, T: Deserialize<'de>>(node: &Node, path: &FieldPath, notes: &mut Vec<Note>) -> Option<T> {
     let taken = RefCell::new(Vec::new());
@@ -188,9 +182,7 @@ impl Node {
     fn described(&self) -> &'static str {
         match self {
             Self::Null => "nothing",
-            Self::Scalar(_) => "a single value",
-            Self::List(_) => "a list",
-            Self::Map(_) => "a map",
+            _ => shape_described(self.shape()),
         }
     }
 }

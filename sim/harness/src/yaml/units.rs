@@ -105,6 +105,12 @@ pub fn time_range(text: &str) -> Result<TimeRange, Flaw> {
     Ok(TimeRange { least_micros, most_micros })
 }
 
+/// A [`time_range`] that begins no earlier than `least_micros`.
+pub(crate) fn time_range_from(text: &str, least_micros: u64) -> Result<TimeRange, Flaw> {
+    let range = time_range(text)?;
+    within_bounds(text, range.least_micros, least_micros, TIME_MICROS_MAX, time_text).map(|_| range)
+}
+
 /// A share of a whole, in parts per million.
 pub fn share(text: &str) -> Result<u32, Flaw> {
     let ppm = with_unit(text, &SHARE_UNITS).ok_or_else(|| not_understood(text, SHARE))?;
