@@ -137,22 +137,16 @@ impl OperatorPlan {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Scenario;
+    use super::super::tests::{accepted, refused};
     use super::*;
-
-    fn parse(lines: &str) -> Result<Scenario, String> {
-        let text = format!("name: a\nabout: b\nexpect: {{ lost_writes: 0 }}\n{lines}");
-        Scenario::parse("x.yaml", &text).map_err(|error| error.to_string())
-    }
 
     #[test]
     fn the_keys_are_read_and_written() {
-        let scenario = parse(
+        let scenario = accepted(
             "cluster: { metadata: true, buggify: true, gc_grace: 5s }\nbuggify_sites: [a replica answers late]\n\
              keyspaces: [{ kind: wide }, { kind: lww, replication: 1 }]\noperator: { backups: true, accepts_loss: true }\n\
              models: [cells, keys]\ncomponents: [raft, engine]",
-        )
-        .unwrap();
+        );
         assert!(scenario.is_valid());
         assert_eq!(scenario.models, [DataModel::Keys, DataModel::Cells].into());
         assert_eq!(scenario.components, [Component::Engine, Component::Raft].into());
@@ -183,8 +177,7 @@ mod tests {
             ),
             ("operator: { accepts_loss: true }", "metadata group"),
         ] {
-            let error = parse(lines).unwrap_err();
-            assert!(error.contains(reason), "{lines}: {error}");
+            refused(lines, reason);
         }
     }
 }

@@ -50,75 +50,6 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// The worst that the scenario's faults can do, whatever the seed.
-    fn worst_case(plan: &Scenario) -> Self {
-        let mut nodes: BTreeMap<NodeId, Damage> = BTreeMap::new();
-        // Randomly chosen nodes may all be distinct and all in one replica set.
-        let (mut open_damaged, mut open_forgetful, mut is_filled) = (0, 0, false);
-        for fault in &plan.faults {
-            let Some(damage) = damage(plan, &fault.action) else { continue };
-            match fault.action.victims() {
-                Victims::One(NodeChoice::Named(node)) => note(&mut nodes, node, damage),
-                Victims::All => plan.cluster.nodes().for_each(|node| note(&mut nodes, node, damage)),
-                Victims::One(NodeChoice::Any) => {
-                    let count = times_at_most(fault.times).min(usize::from(plan.cluster.node_count));
-                    open_damaged += count;
-                    open_forgetful += if damage == Damage::Forgets { count } else { 0 };
-                    is_filled |= damage == Damage::Gone;
-                }
-            }
-        }
-        let mut budget = Self::with_damage(plan, &nodes);
-        budget.damaged = (budget.damaged + open_damaged).min(budget.copies);
-        budget.forgetful = (budget.forgetful + open_forgetful).min(budget.copies);
-        budget.is_filled |= is_filled;
-        budget
-    }
-
-    /// The budget for a given set of damaged nodes.
-    fn with_damage(plan: &Scenario, nodes: &BTreeMap<NodeId, Damage>) -> Self {
-        let copies = usize::from(plan.cluster.replication);
-        let members: Vec<NodeId> = plan.cluster.nodes().collect();
-        let placed = || {
-            let plain = Placement::new(1, &members, copies, plan.cluster.partition_count).ok()?;
-            plain.in_zones(plan.zones.clone()).ok()
-        };
-        // Without damage, placement is irrelevant. After a move, any nodes may share a partition.
-        let placement = if nodes.is_empty() || may_move_data(plan) { None } else { placed() };
-        let worst = |counts: &dyn Fn(Damage) -> bool| match &placement {
-            None => nodes.values().filter(|damage| counts(**damage)).count().min(copies),
-            Some(placement) => {
-                let hit = |node: &&NodeId| nodes.get(node).is_some_and(|damage| counts(*damage));
-                let of = |partition| placement.replicas(partition).iter().filter(hit).count();
-                placement.all().map(of).max().unwrap_or(0)
-            }
-        };
-        // For `local_quorum`, use the data centre with the fewest replicas.
-        let near = |placement: &Placement| {
-            let centres = |replicas: &[NodeId]| {
-                let mut centres: BTreeMap<&str, usize> = BTreeMap::new();
-                replicas.iter().for_each(|node| *centres.entry(plan.data_centre(*node)).or_default() += 1);
-                centres.into_values().min().unwrap_or(copies)
-            };
-            placement.all().map(|partition| centres(placement.replicas(partition))).min().unwrap_or(copies)
-        };
-        let level = |kind| {
-            let level = plan.workload.consistency.of(kind);
-            let of = if level == Level::LocalQuorum { placed().as_ref().map_or(copies, near) } else { copies };
-            level.required(of).unwrap_or(copies)
-        };
-        let sends_deletes = plan.workload.mix.of(OperationKind::Delete) > 0;
-        let write = level(OperationKind::Write);
-        Self {
-            copies,
-            damaged: worst(&|_| true),
-            forgetful: worst(&|damage| damage == Damage::Forgets),
-            is_filled: nodes.values().any(|damage| *damage == Damage::Gone),
-            read: level(OperationKind::Read),
-            write: if sends_deletes { write.min(level(OperationKind::Delete)) } else { write },
-        }
-    }
-
     /// Whether no acknowledged write may be lost.
     pub fn keeps(&self) -> bool {
         self.damaged < self.write
@@ -180,12 +111,71 @@ fn times_at_most(times: Start) -> usize {
 impl Scenario {
     /// The worst that its faults can do, whatever the seed.
     pub fn budget(&self) -> Budget {
-        Budget::worst_case(self)
+        let mut nodes: BTreeMap<NodeId, Damage> = BTreeMap::new();
+        // Randomly chosen nodes may all be distinct and all in one replica set.
+        let (mut open_damaged, mut open_forgetful, mut is_filled) = (0, 0, false);
+        for fault in &self.faults {
+            let Some(damage) = damage(self, &fault.action) else { continue };
+            match fault.action.victims() {
+                Victims::One(NodeChoice::Named(node)) => note(&mut nodes, node, damage),
+                Victims::All => self.cluster.nodes().for_each(|node| note(&mut nodes, node, damage)),
+                Victims::One(NodeChoice::Any) => {
+                    let count = times_at_most(fault.times).min(usize::from(self.cluster.node_count));
+                    open_damaged += count;
+                    open_forgetful += if damage == Damage::Forgets { count } else { 0 };
+                    is_filled |= damage == Damage::Gone;
+                }
+            }
+        }
+        let mut budget = self.budget_with(&nodes);
+        budget.damaged = (budget.damaged + open_damaged).min(budget.copies);
+        budget.forgetful = (budget.forgetful + open_forgetful).min(budget.copies);
+        budget.is_filled |= is_filled;
+        budget
     }
 
     /// The budget for a given set of damaged nodes.
     pub fn budget_with(&self, nodes: &BTreeMap<NodeId, Damage>) -> Budget {
-        Budget::with_damage(self, nodes)
+        let copies = usize::from(self.cluster.replication);
+        let members: Vec<NodeId> = self.cluster.nodes().collect();
+        let placed = || {
+            let plain = Placement::new(1, &members, copies, self.cluster.partition_count).ok()?;
+            plain.in_zones(self.zones.clone()).ok()
+        };
+        // Without damage, placement is irrelevant. After a move, any nodes may share a partition.
+        let placement = if nodes.is_empty() || may_move_data(self) { None } else { placed() };
+        let worst = |counts: &dyn Fn(Damage) -> bool| match &placement {
+            None => nodes.values().filter(|damage| counts(**damage)).count().min(copies),
+            Some(placement) => {
+                let hit = |node: &&NodeId| nodes.get(node).is_some_and(|damage| counts(*damage));
+                let of = |partition| placement.replicas(partition).iter().filter(hit).count();
+                placement.all().map(of).max().unwrap_or(0)
+            }
+        };
+        // For `local_quorum`, use the data centre with the fewest replicas.
+        let near = |placement: &Placement| {
+            let centres = |replicas: &[NodeId]| {
+                let mut centres: BTreeMap<&str, usize> = BTreeMap::new();
+                replicas.iter().for_each(|node| *centres.entry(self.data_centre(*node)).or_default() += 1);
+                centres.into_values().min().unwrap_or(copies)
+            };
+            placement.all().map(|partition| centres(placement.replicas(partition))).min().unwrap_or(copies)
+        };
+        let level = |kind| {
+            let level = self.workload.consistency.of(kind);
+            let of = if level == Level::LocalQuorum { placed().as_ref().map_or(copies, near) } else { copies };
+            level.required(of).unwrap_or(copies)
+        };
+        let sends_deletes = self.workload.mix.of(OperationKind::Delete) > 0;
+        let write = level(OperationKind::Write);
+        Budget {
+            copies,
+            damaged: worst(&|_| true),
+            forgetful: worst(&|damage| damage == Damage::Forgets),
+            is_filled: nodes.values().any(|damage| *damage == Damage::Gone),
+            read: level(OperationKind::Read),
+            write: if sends_deletes { write.min(level(OperationKind::Delete)) } else { write },
+        }
     }
 
     /// Whether all clocks stay accurate throughout the run, which last-write-wins depends on.
@@ -210,16 +200,11 @@ impl Scenario {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-
-    fn budget(lines: &str) -> Budget {
-        let text = format!("name: x\nabout: y\nexpect: {{ converged: true }}\n{lines}");
-        Scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}")).budget()
-    }
+    use super::super::tests::accepted;
 
     #[track_caller]
     fn promises(lines: &str, keeps: bool, is_fresh: bool, serves: bool) {
-        let budget = budget(lines);
+        let budget = accepted(lines).budget();
         assert_eq!((budget.keeps(), budget.is_fresh(), budget.serves()), (keeps, is_fresh, serves), "{budget:?}");
     }
 
@@ -258,7 +243,7 @@ mod tests {
     #[test]
     fn damaged_nodes_that_share_no_key_add_up_to_one_copy() {
         let apart = "cluster: { nodes: 2, replication: 1, partitions: 2 }\nfaults: [{ at: 1s, wipe: { node: n1 } }, { at: 5s, wipe: { node: n2 } }]";
-        assert_eq!(budget(apart).damaged, 1);
+        assert_eq!(accepted(apart).budget().damaged, 1);
     }
 
     #[test]
@@ -266,7 +251,8 @@ mod tests {
         let wipes = "faults: [{ at: 1s, wipe: { node: n1 } }, { at: 5s, wipe: { node: n3 } }]";
         let zones = "zones: { n1: a, n2: b, n3: a, n4: b }";
         let damaged = |buggify| {
-            budget(&format!("cluster: {{ nodes: 4, replication: 2, buggify: {buggify}, {zones} }}\n{wipes}")).damaged
+            let cluster = format!("cluster: {{ nodes: 4, replication: 2, buggify: {buggify}, {zones} }}");
+            accepted(&format!("{cluster}\n{wipes}")).budget().damaged
         };
         assert_eq!([damaged(false), damaged(true)], [1, 2]);
     }

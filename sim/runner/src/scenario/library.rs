@@ -46,7 +46,7 @@ pub fn library(folder: &Path) -> Result<Vec<Result<LibraryEntry, ScenarioError>>
         }
     }
     files.sort();
-    Ok(files.iter().map(|path| entry(path)).collect())
+    Ok(files.iter().map(|path| Scenario::load(path).map(LibraryEntry::of)).collect())
 }
 
 /// The scenarios in `./scenarios`, or the built-in ones if that directory does not exist.
@@ -103,10 +103,6 @@ fn unknown(name: Option<&str>) -> io::Error {
         |meant| format!("did you mean `{meant}`? `storm list` lists all scenarios"),
     );
     io::Error::new(io::ErrorKind::NotFound, format!("no such file or scenario: {hint}"))
-}
-
-fn entry(path: &Path) -> Result<LibraryEntry, ScenarioError> {
-    Scenario::load(path).map(LibraryEntry::of)
 }
 
 impl LibraryEntry {

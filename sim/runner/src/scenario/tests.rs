@@ -8,7 +8,7 @@ mod faults;
 mod schedule;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use cluster::world::NodeId;
 use engine::world::Rng;
@@ -17,14 +17,10 @@ use cluster::coordinator::Level;
 
 use super::*;
 
-fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios")
-}
-
-fn library_texts() -> Vec<(String, String)> {
-    let entries = library(&folder()).expect("the directory exists");
-    let files = entries.into_iter().map(|entry| entry.expect("every library scenario is valid").file);
-    files.map(|file| (file.clone(), std::fs::read_to_string(file).expect("readable"))).collect()
+/// The entries of the library in this checkout.
+pub(super) fn entries() -> Vec<LibraryEntry> {
+    let entries = library(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios")).expect("it exists");
+    entries.into_iter().map(|entry| entry.expect("every library scenario is valid")).collect()
 }
 
 /// The errors for a scenario text, without the file name.
@@ -43,8 +39,14 @@ fn with(lines: &str) -> String {
     format!("name: x\nabout: y\nexpect: {{ linearizable: true }}\n{lines}")
 }
 
+/// The valid scenario with these lines.
 #[track_caller]
-fn refused(lines: &str, complaint: &str) {
+pub(super) fn accepted(lines: &str) -> Scenario {
+    Scenario::parse("x.yaml", &with(lines)).unwrap_or_else(|error| panic!("{error}"))
+}
+
+#[track_caller]
+pub(super) fn refused(lines: &str, complaint: &str) {
     let complaints = complaints(&with(lines));
     assert!(complaints.iter().any(|line| line.contains(complaint)), "{complaint:?} is not in {complaints:#?}");
 }
@@ -224,7 +226,7 @@ fn omitted_keys_have_safe_defaults() {
 
 #[test]
 fn every_scenario_of_the_library_is_right_and_teaches() {
-    let entries: Vec<_> = library(&folder()).expect("there").into_iter().map(|entry| entry.expect("right")).collect();
+    let entries = entries();
     assert!(entries.len() >= 13, "{}", entries.len());
     let names: BTreeSet<&str> = entries.iter().map(|entry| entry.name.as_str()).collect();
     assert_eq!(names.len(), entries.len(), "two scenarios share a name");
@@ -480,7 +482,7 @@ const PIECES: [&str; 24] = [
 
 #[test]
 fn no_damage_to_a_scenario_makes_the_reader_panic_and_every_complaint_has_a_place_in_the_file() {
-    let mut texts: Vec<String> = library_texts().into_iter().map(|(_, text)| text).collect();
+    let mut texts: Vec<String> = entries().iter().map(|entry| std::fs::read_to_string(&entry.file).unwrap()).collect();
     texts.extend([MANUAL.to_string(), EVERYTHING.to_string(), faults::EVERY_FAULT.to_string()]);
     let mut rng = Rng::from_seed(11);
     let (mut right, mut wrong) = (0, 0);

@@ -57,23 +57,18 @@ mod tests {
     use cluster::metadata::CLUSTER_VERSION;
 
     use super::super::Scenario;
+    use super::super::tests::{accepted, refused};
     use super::*;
-
-    fn parse(lines: &str) -> Result<Scenario, String> {
-        let text = format!("name: a\nabout: b\nexpect: {{ lost_writes: 0 }}\n{lines}");
-        Scenario::parse("x.yaml", &text).map_err(|error| error.to_string())
-    }
 
     #[test]
     fn the_keys_are_read_and_written() {
-        let scenario =
-            parse("cluster: { metadata: true, version: 2, upgrades: [{ at: 1s, to: 3 }, { at: 2s }] }").unwrap();
+        let scenario = accepted("cluster: { metadata: true, version: 2, upgrades: [{ at: 1s, to: 3 }, { at: 2s }] }");
         let upgrades =
             vec![Upgrade { at_micros: 1_000_000, to: 3 }, Upgrade { at_micros: 2_000_000, to: CLUSTER_VERSION }];
         assert_eq!(scenario.version, Some(VersionPlan { start: 2, upgrades }));
         assert_eq!(Scenario::parse("x.yaml", &scenario.to_yaml(&[])).unwrap(), scenario);
         assert_eq!(Scenario::from(&scenario.to_plan()), scenario);
-        assert_eq!(parse("cluster: { metadata: true }").unwrap().version, None);
+        assert_eq!(accepted("cluster: { metadata: true }").version, None);
     }
 
     #[test]
@@ -91,9 +86,8 @@ mod tests {
             ("version: 2", "models: [keys]", "later cluster version"),
             ("version: 2, upgrades: [{ at: 1s }]", "operator: { access: true }", "`operator.access`"),
         ] {
-            let error = parse(&format!("cluster: {{ metadata: true, {keys} }}\n{rest}")).unwrap_err();
-            assert!(error.contains(reason), "{keys}: {error}");
+            refused(&format!("cluster: {{ metadata: true, {keys} }}\n{rest}"), reason);
         }
-        assert!(parse("cluster: { version: 3 }").unwrap_err().contains("metadata group"));
+        refused("cluster: { version: 3 }", "metadata group");
     }
 }

@@ -28,9 +28,7 @@ use super::plan::{
 use super::version::{Upgrade, VersionPlan};
 use super::workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, WorkloadSettings};
 use crate::history::OperationKind;
-use crate::yaml::{
-    Latency, Member, WHOLE_PPM, decimal_text, field, list, map, share_text, time_signed_text, time_text,
-};
+use crate::yaml::{Latency, WHOLE_PPM, decimal_text, field, list, map, share_text, time_signed_text, time_text};
 
 #[cfg(test)]
 mod tests;
@@ -263,7 +261,7 @@ fn cluster(
     map(fields)
 }
 
-pub(super) fn latency(latency: Latency) -> String {
+fn latency(latency: Latency) -> String {
     let Latency { median_micros, p99_micros } = latency;
     if median_micros == p99_micros {
         return time_text(median_micros);
@@ -272,11 +270,7 @@ pub(super) fn latency(latency: Latency) -> String {
 }
 
 /// The latency, loss and duplication fields that are set.
-pub(super) fn weather(
-    latency_given: Option<Latency>,
-    loss_ppm: Option<u32>,
-    duplicate_ppm: Option<u32>,
-) -> Vec<String> {
+fn weather(latency_given: Option<Latency>, loss_ppm: Option<u32>, duplicate_ppm: Option<u32>) -> Vec<String> {
     let fields = [
         latency_given.map(|given| field("latency", latency(given))),
         loss_ppm.map(|ppm| field("loss", share_text(ppm))),
@@ -285,20 +279,13 @@ pub(super) fn weather(
     fields.into_iter().flatten().collect()
 }
 
-pub(super) fn members(members: &[Member]) -> String {
-    list(members.iter().map(Member::to_string))
-}
-
-pub(super) fn ends(from: &[Member], to: &[Member]) -> Vec<String> {
-    vec![field("from", members(from)), field("to", members(to))]
-}
-
 fn network(network: &NetworkPlan) -> String {
     let NetworkPlan { latency, loss_ppm, duplicate_ppm, links } = network;
     let mut fields = weather(Some(*latency), Some(*loss_ppm), Some(*duplicate_ppm));
     if !links.is_empty() {
         let links = links.iter().map(|link| {
-            map(ends(&link.from, &link.to).into_iter().chain(weather(link.latency, link.loss_ppm, link.duplicate_ppm)))
+            let ends = [field("from", list(&link.from)), field("to", list(&link.to))];
+            map(ends.into_iter().chain(weather(link.latency, link.loss_ppm, link.duplicate_ppm)))
         });
         fields.push(field("links", list(links)));
     }

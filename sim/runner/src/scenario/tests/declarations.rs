@@ -8,7 +8,7 @@ use std::path::Path;
 use engine::world::Rng;
 
 use crate::fault::*;
-use crate::scenario::{Scenario, library};
+use crate::scenario::Scenario;
 
 /// Faults that no library scenario uses. Do not add names: write a scenario instead.
 const SHOWN_BY_NO_SCENARIO: [&str; 9] =
@@ -65,17 +65,8 @@ fn every_key_and_every_field_is_declared_once() {
 
 #[test]
 fn every_fault_is_shown_by_a_scenario() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
-    let entries = library(&folder).expect("the directory exists");
-    let shown: BTreeSet<&str> = entries
-        .into_iter()
-        .flat_map(|entry| {
-            crate::scenario::Scenario::load(Path::new(&entry.expect("the scenario is valid").file))
-                .expect("a plan")
-                .faults
-        })
-        .map(|fault| fault.action.declaration().key)
-        .collect();
+    let faults = super::entries().into_iter().flat_map(|entry| Scenario::load(Path::new(&entry.file)).unwrap().faults);
+    let shown: BTreeSet<&str> = faults.map(|fault| fault.action.declaration().key).collect();
     for declared in all() {
         let is_excused = SHOWN_BY_NO_SCENARIO.contains(&declared.key);
         let key = declared.key;

@@ -10,15 +10,9 @@ use engine::world::Rng;
 
 use crate::scenario::*;
 
-fn plan(faults: &str) -> Plan {
-    let text = format!(
-        "name: x\nabout: y\nexpect: {{ linearizable: true }}\ncluster: {{ nodes: 5 }}\nworkload: {{ duration: 30s }}\nfaults:\n{faults}"
-    );
-    parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"))
-}
-
 fn scheduled(faults: &str, seed: u64) -> Vec<ScheduledFault> {
-    schedule(&plan(faults), &Rng::from_seed(seed))
+    let lines = format!("cluster: {{ nodes: 5 }}\nworkload: {{ duration: 30s }}\nfaults:\n{faults}");
+    schedule(&super::accepted(&lines).to_plan(), &Rng::from_seed(seed))
 }
 
 /// The start and end of every outage of every node.

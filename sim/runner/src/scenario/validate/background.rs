@@ -35,11 +35,11 @@ impl Validator {
             self.refuse(FieldPath::root().key("models"), Contradiction::NoMetadataGroup);
         }
         let known = [&DataModel::ALL[..], &[DataModel::TABLES]].concat();
-        names.iter().filter_map(|name| self.optional(&Some(name.clone()), |text| word(text, &known))).collect()
+        names.iter().filter_map(|name| self.parsed(name, |text| word(text, &known))).collect()
     }
 
     pub(super) fn components(&mut self, names: &[Text]) -> BTreeSet<Component> {
-        names.iter().filter_map(|name| self.optional(&Some(name.clone()), |text| word(text, &Component::ALL))).collect()
+        names.iter().filter_map(|name| self.parsed(name, |text| word(text, &Component::ALL))).collect()
     }
 
     pub(super) fn gc_grace(&mut self, text: &Option<Text>, cluster: &ClusterPlan) -> Option<u64> {
@@ -58,7 +58,7 @@ impl Validator {
             self.refuse(FieldPath::root().key(key), Contradiction::MeansNothing { key, reason });
         }
         let known: Vec<_> = BUGGIFY_SITES.iter().map(|site| (*site, *site)).collect();
-        let sites = sites.iter().filter_map(|site| self.optional(&Some(site.clone()), |text| word(text, &known)));
+        let sites = sites.iter().filter_map(|site| self.parsed(site, |text| word(text, &known)));
         sites.map(String::from).collect()
     }
 

@@ -58,6 +58,7 @@ impl Validator {
         } else if partitions < nodes && self.notes.len() == flaws_before {
             self.refuse(path.key("partitions"), Contradiction::FewerPartitionsThanNodes { partitions, nodes });
         }
+        let size = |bounds: RangeInclusive<u64>| move |text: &str| units::bytes(text, *bounds.start(), *bounds.end());
         ClusterPlan {
             node_count: nodes as u16,
             replication: replication as u16,
@@ -65,15 +66,9 @@ impl Validator {
             durability: self.value(&raw.durability, Durability::Always, durability),
             max_clock_offset_micros: self.positive_time(&raw.max_clock_offset, MAX_CLOCK_OFFSET_MICROS_DEFAULT),
             coordinator_timeout_micros: self.positive_time(&raw.timeout, COORDINATOR_TIMEOUT_MICROS_DEFAULT),
-            wal_segment_bytes: self.value(&raw.wal_segment_bytes, WAL_SEGMENT_BYTES_DEFAULT, |text| {
-                units::bytes(text, *WAL_SEGMENT_BYTES.start(), *WAL_SEGMENT_BYTES.end())
-            }),
-            memtable_bytes: self.value(&raw.memtable_bytes, MEMTABLE_BYTES_DEFAULT, |text| {
-                units::bytes(text, *MEMTABLE_BYTES.start(), *MEMTABLE_BYTES.end())
-            }),
-            memory_bytes: self.value(&raw.memory_bytes, MEMORY_BYTES_DEFAULT, |text| {
-                units::bytes(text, *MEMTABLE_BYTES.start(), *MEMTABLE_BYTES.end())
-            }),
+            wal_segment_bytes: self.value(&raw.wal_segment_bytes, WAL_SEGMENT_BYTES_DEFAULT, size(WAL_SEGMENT_BYTES)),
+            memtable_bytes: self.value(&raw.memtable_bytes, MEMTABLE_BYTES_DEFAULT, size(MEMTABLE_BYTES)),
+            memory_bytes: self.value(&raw.memory_bytes, MEMORY_BYTES_DEFAULT, size(MEMTABLE_BYTES)),
             compaction: self.value(&raw.compaction, Compaction::Mixed, |text| word(text, &COMPACTIONS)),
             metadata: self.value(&raw.metadata, raw.zones.is_some(), truth),
             buggify: self.value(&raw.buggify, false, truth),
@@ -86,7 +81,7 @@ impl Validator {
         for (name, zone) in raw.zones.iter().flatten() {
             let node = node_name(name, self.node_count);
             let node = node.map_err(|flaw| self.refuse(path.key(name), flaw));
-            let zone = self.optional(&Some(zone.clone()), |text| match is_zone_name(text) {
+            let zone = self.parsed(zone, |text| match is_zone_name(text) {
                 true => Ok(text.to_string()),
                 false => Err(Flaw::NotUnderstood { text: text.to_string(), expected: "a zone, e.g. eu/a" }),
             });

@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use super::super::checks::{Check, Metric};
 use super::super::comparison::{Comparison, Selection, Unit};
 use super::super::raw;
-use super::super::workload::WorkloadSettings;
+use super::super::workload::{PerKind, WorkloadSettings};
 use super::Validator;
 use super::truth;
 use crate::history::OperationKind;
@@ -23,23 +23,23 @@ type Entries<'e> = [&'e (String, Node)];
 pub(in super::super) fn checks_of(lines: &str, workload: &WorkloadSettings) -> Vec<Check> {
     let mut validator = Validator::default();
     validator.0.node_count = u16::MAX;
-    yaml::load::tree(lines).map_or_else(|_| Vec::new(), |tree| validator.expect(&tree, workload))
+    yaml::load::tree(lines).map_or_else(|_| Vec::new(), |tree| validator.expect(&tree, workload.mix))
 }
 
 impl Validator {
-    pub(super) fn expect(&mut self, node: &Node, workload: &WorkloadSettings) -> Vec<Check> {
+    pub(super) fn expect(&mut self, node: &Node, mix: PerKind<u32>) -> Vec<Check> {
         let notes_before = self.notes.len();
         let path = FieldPath::root().key("expect");
         let entries = &yaml::entries(node, &path, &Check::keys(), &mut self.notes);
         let mut expect = Vec::new();
         let linearizable = self.entry(entries, "linearizable");
         let linearizable = self.optional(&linearizable, truth);
-        if linearizable == Some(false) && workload.mix.write == 0 && workload.mix.delete == 0 {
+        if linearizable == Some(false) && mix.write == 0 && mix.delete == 0 {
             self.refuse(path.key("linearizable"), Contradiction::NothingToViolate);
         }
         expect.extend(linearizable.map(Check::Linearizable));
         for metric in Metric::ALL {
-            expect.extend(self.bound(entries, *metric, linearizable == Some(true), workload));
+            expect.extend(self.bound(entries, *metric, linearizable == Some(true), mix));
         }
         let converged = self.entry(entries, "converged");
         match self.optional(&converged, truth) {
@@ -47,14 +47,25 @@ impl Validator {
             Some(false) => self.refuse(path.key("converged"), Contradiction::ConvergedFalse),
             None => {}
         }
-        let availability = self.entry(entries, "availability");
-        self.availability(&availability, workload, &mut expect);
+        match self.entry(entries, "availability") {
+            None => {}
+            Some(TextMapOrList::Text(text)) => {
+                let is = self.comparison(&Some(text), Unit::Share);
+                expect.extend(is.map(|is| Check::Availability { of: Selection::default(), is }));
+            }
+            Some(TextMapOrList::Map(raw)) => expect.extend(self.availability(&raw, &path.key("availability"), mix)),
+            Some(TextMapOrList::List(demands)) => {
+                for (position, raw) in demands.iter().enumerate() {
+                    expect.extend(self.availability(raw, &path.key("availability").index(position), mix));
+                }
+            }
+        }
         match self.entry(entries, "latency") {
             None => {}
-            Some(MapOrList::Map(demand)) => self.latency_demand(&demand, &path.key("latency"), workload, &mut expect),
+            Some(MapOrList::Map(raw)) => expect.extend(self.latency_demand(&raw, &path.key("latency"), mix)),
             Some(MapOrList::List(demands)) => {
-                for (position, demand) in demands.iter().enumerate() {
-                    self.latency_demand(demand, &path.key("latency").index(position), workload, &mut expect);
+                for (position, raw) in demands.iter().enumerate() {
+                    expect.extend(self.latency_demand(raw, &path.key("latency").index(position), mix));
                 }
             }
         }
@@ -78,13 +89,13 @@ impl Validator {
         entries: &Entries<'_>,
         metric: Metric,
         is_linearizable: bool,
-        workload: &WorkloadSettings,
+        mix: PerKind<u32>,
     ) -> Option<Check> {
         let declared = metric.declaration();
         let text: Text = self.entry(entries, declared.key)?;
         let check = Check::Bound(metric, self.comparison(&Some(text.clone()), declared.unit)?);
         for kind in declared.needs {
-            self.must_be_sent(*kind, &text.path, workload);
+            self.must_be_sent(*kind, &text.path, mix);
         }
         if is_linearizable && check.demands_anomalies() {
             self.refuse(text.path, Contradiction::AnomalyOfALinearizableRun { demand: check.to_string() });
@@ -92,50 +103,21 @@ impl Validator {
         Some(check)
     }
 
-    fn availability(
-        &mut self,
-        raw: &Option<TextMapOrList<raw::Availability>>,
-        workload: &WorkloadSettings,
-        expect: &mut Vec<Check>,
-    ) {
-        let path = FieldPath::root().key("expect").key("availability");
-        let (demands, indexed) = match raw {
-            None => return,
-            Some(TextMapOrList::Text(text)) => {
-                let is = self.comparison(&Some(text.clone()), Unit::Share);
-                expect.extend(is.map(|is| Check::Availability { of: Selection::default(), is }));
-                return;
-            }
-            Some(TextMapOrList::Map(demand)) => (std::slice::from_ref(demand), false),
-            Some(TextMapOrList::List(demands)) => (demands.as_slice(), true),
-        };
-        for (position, demand) in demands.iter().enumerate() {
-            let path = if indexed { path.index(position) } else { path.clone() };
-            let of = self.selection(&demand.kind, &demand.during, &demand.through, &path, workload);
-            if let Some(is) = self.comparison_required(&demand.is, Unit::Share, &path) {
-                expect.push(Check::Availability { of, is });
-            }
-        }
+    fn availability(&mut self, raw: &raw::Availability, path: &FieldPath, mix: PerKind<u32>) -> Option<Check> {
+        let of = self.selection(&raw.kind, &raw.during, &raw.through, path, mix);
+        Some(Check::Availability { of, is: self.comparison_required(&raw.is, Unit::Share, path)? })
     }
 
-    fn latency_demand(
-        &mut self,
-        raw: &raw::LatencyDemand,
-        path: &FieldPath,
-        workload: &WorkloadSettings,
-        expect: &mut Vec<Check>,
-    ) {
+    fn latency_demand(&mut self, raw: &raw::LatencyDemand, path: &FieldPath, mix: PerKind<u32>) -> Option<Check> {
         let purpose = "read, write or delete; their latencies are measured separately";
         self.refuse_if_missing(&raw.kind, path, "kind", purpose);
         let purpose = "the latency percentile, e.g. p99 or max";
         self.refuse_if_missing(&raw.percentile, path, "percentile", purpose);
-        let of = self.selection(&raw.kind, &raw.during, &raw.through, path, workload);
+        let of = self.selection(&raw.kind, &raw.during, &raw.through, path, mix);
         let percentile = self.optional(&raw.percentile, units::percentile);
         let includes_failed = self.optional(&raw.include_failed, truth).unwrap_or(false);
-        let is = self.comparison_required(&raw.is, Unit::Time, path);
-        if let (Some(percentile_ppm), Some(is)) = (percentile, is) {
-            expect.push(Check::Latency { of, percentile_ppm, includes_failed, is });
-        }
+        let is = self.comparison_required(&raw.is, Unit::Time, path)?;
+        Some(Check::Latency { of, percentile_ppm: percentile?, includes_failed, is })
     }
 
     fn selection(
@@ -144,11 +126,11 @@ impl Validator {
         during: &Option<Text>,
         through: &Option<Vec<Text>>,
         path: &FieldPath,
-        workload: &WorkloadSettings,
+        mix: PerKind<u32>,
     ) -> Selection {
         let named = self.kind(kind);
         if let (Some(named), Some(text)) = (named, kind) {
-            self.must_be_sent(named, &text.path, workload);
+            self.must_be_sent(named, &text.path, mix);
         }
         if through.as_ref().is_some_and(Vec::is_empty) {
             self.refuse(path.key("through"), Contradiction::GroupEmpty);
@@ -164,8 +146,8 @@ impl Validator {
         Selection { kind: named, during: self.window(during), through: nodes }
     }
 
-    fn must_be_sent(&mut self, kind: OperationKind, path: &FieldPath, workload: &WorkloadSettings) {
-        if workload.mix.of(kind) == 0 {
+    fn must_be_sent(&mut self, kind: OperationKind, path: &FieldPath, mix: PerKind<u32>) {
+        if mix.of(kind) == 0 {
             self.refuse(path.clone(), Contradiction::KindAbsent { kind: kind.name() });
         }
     }

@@ -74,13 +74,8 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     let at_least = raw.at_least.clone().unwrap_or_default();
     let at_least_recoveries = checker.at_least_recoveries(&at_least);
     let at_least = checker.at_least(&at_least, &workload);
-    let expect = match &raw.expect {
-        Some(expect) => checker.expect(expect, &workload),
-        None => {
-            checker.refuse(root, Flaw::Missing { key: "expect", purpose: EXPECT_PURPOSE });
-            Vec::new()
-        }
-    };
+    checker.refuse_if_missing(&raw.expect, &root, "expect", EXPECT_PURPOSE);
+    let expect = raw.expect.as_ref().map(|expect| checker.expect(expect, workload.mix)).unwrap_or_default();
 
     if !checker.notes.is_empty() {
         return Err(checker.0.notes);

@@ -6,8 +6,10 @@ use std::path::Path;
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
 use proptest::prelude::*;
+use proptest::sample::select;
 
 use super::super::*;
+use crate::history::OperationKind;
 
 const MICROS: std::ops::Range<u64> = 1..TIME_MICROS_MAX;
 
@@ -27,16 +29,8 @@ fn range(most: u64) -> impl Strategy<Value = TimeRange> {
 
 /// Two or more disjoint groups of nodes and clients.
 fn groups() -> impl Strategy<Value = Vec<Vec<Member>>> {
-    Just(vec![
-        Member::Node(NodeId(1)),
-        Member::Node(NodeId(2)),
-        Member::Node(NodeId(3)),
-        Member::Client(0),
-        Member::Client(2),
-        Member::Client(1),
-    ])
-    .prop_shuffle()
-    .prop_flat_map(|members| {
+    let members = (0..3).flat_map(|index| [Member::Node(NodeId(index + 1)), Member::Client(index.into())]);
+    Just(members.collect::<Vec<_>>()).prop_shuffle().prop_flat_map(|members| {
         (1..4_usize, 1..3_usize)
             .prop_map(move |(first, second)| vec![members[..first].to_vec(), members[first..first + second].to_vec()])
     })
@@ -101,18 +95,13 @@ fn comparison(unit: Unit) -> impl Strategy<Value = Comparison> {
         Unit::Time => TIME_MICROS_MAX,
         Unit::Size => crate::yaml::units::BYTES_MAX,
     };
-    let operator = prop_oneof![
-        Just(Operator::Equal),
-        Just(Operator::AtLeast),
-        Just(Operator::AtMost),
-        Just(Operator::MoreThan),
-        Just(Operator::LessThan),
-    ];
+    let operator =
+        select(vec![Operator::Equal, Operator::AtLeast, Operator::AtMost, Operator::MoreThan, Operator::LessThan]);
     (operator, 1..most).prop_map(move |(operator, bound)| Comparison { operator, bound, unit })
 }
 
 fn selection() -> impl Strategy<Value = Selection> {
-    let kind = prop::option::of(prop::sample::select(crate::history::OperationKind::ALL.to_vec()));
+    let kind = prop::option::of(select(OperationKind::ALL.to_vec()));
     let during = prop::option::of((0..1_000_000_000_u64, 1..1_000_000_000_u64)).prop_map(|window| {
         window.map(|(from_micros, length)| Window { from_micros, until_micros: from_micros + length })
     });
@@ -122,52 +111,34 @@ fn selection() -> impl Strategy<Value = Selection> {
 
 /// Expectations, in the order in which the parser reads them.
 fn expect() -> impl Strategy<Value = Vec<Expectation>> {
-    let count = || prop::option::of(comparison(Unit::Count));
+    let bound = |unit, expectation: fn(Comparison) -> Expectation| repeated(comparison(unit).prop_map(expectation), 1);
     let availability = (selection(), comparison(Unit::Share)).prop_map(|(of, is)| Expectation::Availability { of, is });
     let latency = (selection(), 1..=WHOLE_PPM, comparison(Unit::Time)).prop_map(|(of, percentile_ppm, is)| {
-        let kind = of.kind.or(Some(crate::history::OperationKind::Read));
+        let kind = of.kind.or(Some(OperationKind::Read));
         Expectation::Latency { of: Selection { kind, ..of }, percentile_ppm, is }
     });
-    let lists = (prop::collection::vec(availability, 0..3), prop::collection::vec(latency, 0..3));
-    let held_back = prop::option::of(comparison(Unit::Share).prop_map(Expectation::WritesHeldBack));
-    let memory = prop::option::of(comparison(Unit::Size).prop_map(Expectation::Memory));
-    let unhealed = prop::option::of(comparison(Unit::Count).prop_map(Expectation::Unhealed));
-    let missing = prop::option::of(comparison(Unit::Count).prop_map(Expectation::MissingRows));
-    let more = (count(), count(), count(), (held_back, memory, unhealed, missing));
-    (count(), count(), count(), count(), more, prop::option::of(Just(false)), any::<bool>(), lists).prop_map(
-        |(
-            lost,
-            stale,
-            monotonic,
-            own,
-            (risen, writes, causal, (held_back, memory, unhealed, missing)),
-            linearizable,
-            converged,
-            (availability, latency),
-        )| {
-            let mut expect: Vec<Expectation> = lost.map(Expectation::LostWrites).into_iter().collect();
-            expect.extend(stale.map(Expectation::StaleReads));
-            expect.extend(risen.map(Expectation::Resurrections));
-            expect.extend(monotonic.map(Expectation::MonotonicReads));
-            expect.extend(own.map(Expectation::ReadYourWrites));
-            expect.extend(writes.map(Expectation::MonotonicWrites));
-            expect.extend(causal.map(Expectation::WritesFollowReads));
-            expect.extend(linearizable.map(Expectation::Linearizable));
-            // A plan needs at least one expectation.
-            if converged || (expect.is_empty() && availability.is_empty() && latency.is_empty()) {
-                expect.push(Expectation::Converged);
-            }
-            expect
-                .into_iter()
-                .chain(availability)
-                .chain(latency)
-                .chain(held_back)
-                .chain(memory)
-                .chain(unhealed)
-                .chain(missing)
-                .collect()
-        },
-    )
+    let by_key = vec![
+        bound(Unit::Count, Expectation::LostWrites),
+        bound(Unit::Count, Expectation::StaleReads),
+        bound(Unit::Count, Expectation::Resurrections),
+        bound(Unit::Count, Expectation::MonotonicReads),
+        bound(Unit::Count, Expectation::ReadYourWrites),
+        bound(Unit::Count, Expectation::MonotonicWrites),
+        bound(Unit::Count, Expectation::WritesFollowReads),
+        repeated(Just(Expectation::Linearizable(false)), 1),
+        repeated(Just(Expectation::Converged), 1),
+        repeated(availability, 2),
+        repeated(latency, 2),
+        bound(Unit::Share, Expectation::WritesHeldBack),
+        bound(Unit::Size, Expectation::Memory),
+        bound(Unit::Count, Expectation::Unhealed),
+        bound(Unit::Count, Expectation::MissingRows),
+    ];
+    by_key.prop_map(|lists| lists.concat()).prop_filter("a plan expects something", |all| !all.is_empty())
+}
+
+fn repeated(one: impl Strategy<Value = Expectation> + 'static, most: usize) -> BoxedStrategy<Vec<Expectation>> {
+    prop::collection::vec(one, 0..=most).boxed()
 }
 
 /// Any valid name: not empty, and without surrounding whitespace.
@@ -178,46 +149,39 @@ fn text() -> impl Strategy<Value = String> {
         .prop_filter("not empty", |text| !text.is_empty())
 }
 
-fn cluster_plan() -> impl Strategy<Value = ClusterPlan> {
-    let durability = prop_oneof![
-        Just(Durability::Always),
-        Just(Durability::None),
-        MICROS.prop_map(|micros| Durability::Interval { micros }),
-    ];
-    let compaction =
-        prop::sample::select(vec![Compaction::Mixed, Compaction::Leveled, Compaction::Tiered, Compaction::LazyLeveled]);
-    // At least three nodes, so that every fault has a target.
-    (
-        (3..=100_u16, 1..=3_u16, 0..17_u32),
-        durability,
-        (MICROS, MICROS),
-        (65_536..1_u64 << 30, 65_536..1_u64 << 30, compaction),
-        any::<bool>(),
-    )
-        .prop_map(
-            |(
-                (node_count, replication, power),
-                durability,
-                (offset, timeout),
-                (segment, memtable, compaction),
-                buggify,
-            )| {
-                ClusterPlan {
-                    node_count,
-                    replication,
-                    partition_count: u32::from(node_count).next_power_of_two().max(1 << power),
-                    durability,
-                    max_clock_offset_micros: offset,
-                    coordinator_timeout_micros: timeout,
-                    wal_segment_bytes: segment,
-                    memtable_bytes: memtable,
-                    memory_bytes: segment,
-                    compaction,
-                    metadata: buggify,
-                    buggify,
-                }
-            },
-        )
+prop_compose! {
+    fn cluster_plan()(
+        // At least three nodes, so that every fault has a target.
+        node_count in 3..=100_u16,
+        replication in 1..=3_u16,
+        power in 0..17_u32,
+        durability in prop_oneof![
+            Just(Durability::Always),
+            Just(Durability::None),
+            MICROS.prop_map(|micros| Durability::Interval { micros }),
+        ],
+        max_clock_offset_micros in MICROS,
+        coordinator_timeout_micros in MICROS,
+        wal_segment_bytes in 65_536..1_u64 << 30,
+        memtable_bytes in 65_536..1_u64 << 30,
+        compaction in select(vec![Compaction::Mixed, Compaction::Leveled, Compaction::Tiered, Compaction::LazyLeveled]),
+        buggify in any::<bool>(),
+    ) -> ClusterPlan {
+        ClusterPlan {
+            node_count,
+            replication,
+            partition_count: u32::from(node_count).next_power_of_two().max(1 << power),
+            durability,
+            max_clock_offset_micros,
+            coordinator_timeout_micros,
+            wal_segment_bytes,
+            memtable_bytes,
+            memory_bytes: wal_segment_bytes,
+            compaction,
+            metadata: buggify,
+            buggify,
+        }
+    }
 }
 
 fn ground() -> impl Strategy<Value = (NetworkPlan, DiskPlan, Vec<ClockPlan>)> {
@@ -244,81 +208,66 @@ fn ground() -> impl Strategy<Value = (NetworkPlan, DiskPlan, Vec<ClockPlan>)> {
     (network, disk, clocks)
 }
 
-fn workload_plan() -> impl Strategy<Value = WorkloadPlan> {
-    let distribution = prop_oneof![
-        Just(KeyDistribution::Uniform),
-        (1..=5_000_u32).prop_map(|exponent_thousandths| KeyDistribution::Zipf { exponent_thousandths }),
-    ];
-    let level = || prop_oneof![Just(Level::Quorum), Just(Level::LocalQuorum), Just(Level::All), Just(Level::Number(1))];
-    let levels = (level(), level(), level()).prop_map(|(read, write, delete)| PerKind { read, write, delete });
-    let mix = (100..1_000_u32, 100..1_000_u32, 100..1_000_u32).prop_map(|(read, write, delete)| PerKind {
-        read,
-        write,
-        delete,
-    });
-    let coordinators = prop_oneof![Just(Coordinators::Any), Just(Coordinators::Owners)];
-    let read_by = prop_oneof![Just(ReadBy::Get), Just(ReadBy::Scan)];
-    (
-        (3..10_000_u32, 1..1_000_000_u64, MICROS, 1..1_000_000_u32),
-        distribution,
-        mix,
-        levels,
-        (16..1_000_u32, 0..1_000_u32),
-        (coordinators, read_by, 0..10_u32, any::<bool>(), any::<bool>()),
-    )
-        .prop_map(
-            |(
-                (clients, rate, timeout, keys),
-                distribution,
-                mix,
-                consistency,
-                (bytes, more),
-                (coordinators, read_by, read_all_one_in, compressible, remembers),
-            )| {
-                WorkloadPlan {
-                    client_count: clients,
-                    duration_micros: 3_600_000_000,
-                    operations_per_second: rate,
-                    client_timeout_micros: timeout,
-                    key_count: keys,
-                    distribution,
-                    mix,
-                    consistency,
-                    value_bytes_least: bytes,
-                    value_bytes_most: bytes + more,
-                    compressible,
-                    coordinators,
-                    target: Target::Rows,
-                    read_by,
-                    read_all_one_in,
-                    remembers,
-                    zones: BTreeMap::new(),
-                    operations: Vec::new(),
-                }
-            },
-        )
+fn per_kind<S: Strategy>(one: S) -> impl Strategy<Value = PerKind<S::Value>> {
+    prop::array::uniform3(one).prop_map(|[read, write, delete]| PerKind { read, write, delete })
+}
+
+prop_compose! {
+    fn workload_plan()(
+        client_count in 3..10_000_u32,
+        operations_per_second in 1..1_000_000_u64,
+        client_timeout_micros in MICROS,
+        key_count in 1..1_000_000_u32,
+        distribution in prop_oneof![
+            Just(KeyDistribution::Uniform),
+            (1..=5_000_u32).prop_map(|exponent_thousandths| KeyDistribution::Zipf { exponent_thousandths }),
+        ],
+        mix in per_kind(100..1_000_u32),
+        consistency in per_kind(select(vec![Level::Quorum, Level::LocalQuorum, Level::All, Level::Number(1)])),
+        value_bytes_least in 16..1_000_u32,
+        more_bytes in 0..1_000_u32,
+        compressible in any::<bool>(),
+        coordinators in select(vec![Coordinators::Any, Coordinators::Owners]),
+        read_by in select(vec![ReadBy::Get, ReadBy::Scan]),
+        read_all_one_in in 0..10_u32,
+        remembers in any::<bool>(),
+    ) -> WorkloadPlan {
+        WorkloadPlan {
+            client_count,
+            duration_micros: 3_600_000_000,
+            operations_per_second,
+            client_timeout_micros,
+            key_count,
+            distribution,
+            mix,
+            consistency,
+            value_bytes_least,
+            value_bytes_most: value_bytes_least + more_bytes,
+            compressible,
+            coordinators,
+            target: Target::Rows,
+            read_by,
+            read_all_one_in,
+            remembers,
+            zones: BTreeMap::new(),
+            operations: Vec::new(),
+        }
+    }
 }
 
 fn zones() -> impl Strategy<Value = BTreeMap<NodeId, String>> {
-    let zone = prop::sample::select(vec!["eu/a", "eu/b", "us", "null", "1"]).prop_map(str::to_string);
+    let zone = select(vec!["eu/a", "eu/b", "us", "null", "1"]).prop_map(str::to_string);
     prop::collection::btree_map(nodes(3), zone, 0..3)
 }
 
 fn listed() -> impl Strategy<Value = Vec<ListedOperation>> {
-    let kind = prop::sample::select(crate::history::OperationKind::ALL.to_vec());
+    let kind = select(OperationKind::ALL.to_vec());
     let operation = (0..3_600_000_000_u64, 0..3_u32, kind, 16..2_000_u32, prop::option::of(nodes(3)));
-    let operations = prop::collection::vec(operation, 1..20).prop_map(|drawn| {
-        let mut operations: Vec<ListedOperation> = drawn
-            .into_iter()
-            .map(|(at_micros, client, kind, bytes, through)| ListedOperation {
-                at_micros,
-                client,
-                kind,
-                key: 0,
-                value_bytes: if kind == crate::history::OperationKind::Write { bytes } else { 0 },
-                through,
-            })
-            .collect();
+    let operation = operation.prop_map(|(at_micros, client, kind, bytes, through)| {
+        let value_bytes = if kind == OperationKind::Write { bytes } else { 0 };
+        ListedOperation { at_micros, client, kind, key: 0, value_bytes, through }
+    });
+    let operations = prop::collection::vec(operation, 1..20).prop_map(|mut operations| {
         operations.sort_by_key(|operation| operation.at_micros);
         operations
     });
@@ -378,11 +327,10 @@ proptest! {
 
 #[test]
 fn every_scenario_of_the_library_loads_to_an_equal_plan_when_it_is_written() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
-    let entries = library(&folder).expect("the directory exists");
+    let entries = crate::scenario::tests::entries();
     assert!(entries.len() > 20);
     for entry in entries {
-        loads_equal(&load(Path::new(&entry.expect("right").file)).expect("right"), &[]);
+        loads_equal(&load(Path::new(&entry.file)).expect("right"), &[]);
     }
 }
 
