@@ -22,7 +22,7 @@ use cluster::world::NodeId;
 use engine::world::Rng;
 use xxhash_rust::xxh3::Xxh3;
 
-use super::group::{Effects, Node};
+use super::group::Node;
 use super::invariants::History;
 
 /// The bounds of an exploration: the group size and the maximum number of each event.
@@ -47,16 +47,13 @@ pub struct Scope {
 impl Scope {
     /// The built-in scopes, smallest first. Each takes seconds to explore.
     pub const ALL: [Self; 3] = [
-        Self { name: "an election and a proposal", ..Self::NOTHING }.with(1, 1, 0, 0),
-        Self { name: "a change of one voter of two", founders: 2, others: 1, ..Self::NOTHING }.with(1, 0, 0, 1),
-        Self { name: "an election, a proposal and a crash", ..Self::NOTHING }.with(1, 1, 1, 0),
+        Self { name: "an election and a proposal", proposals: 1, ..Self::ELECTION },
+        Self { name: "a change of one voter of two", founders: 2, others: 1, changes: 1, ..Self::ELECTION },
+        Self { name: "an election, a proposal and a crash", proposals: 1, crashes: 1, ..Self::ELECTION },
     ];
 
-    const NOTHING: Self = Self { name: "", founders: 3, others: 0, timeouts: 0, proposals: 0, crashes: 0, changes: 0 };
-
-    const fn with(self, timeouts: u8, proposals: u8, crashes: u8, changes: u8) -> Self {
-        Self { timeouts, proposals, crashes, changes, ..self }
-    }
+    const ELECTION: Self =
+        Self { name: "an election", founders: 3, others: 0, timeouts: 1, proposals: 0, crashes: 0, changes: 0 };
 }
 
 /// Successor states, each with the index of the node that changed and the event.
@@ -153,13 +150,6 @@ struct Happened {
     at_once: usize,
 }
 
-impl Happened {
-    fn new(node: Node, told: Effects, at_once: usize) -> Self {
-        let sent = told.messages.into_iter().map(|message| (hash(&message), Arc::new(message))).collect();
-        Self { node: Known::new(node), sent, at_once }
-    }
-}
-
 /// Memoized delivery results by (node hash, message hash); `None` if the delivery had no effect.
 type Deliveries = BTreeMap<(u128, u128), Option<Happened>>;
 
@@ -184,10 +174,11 @@ impl State {
     fn call(&self, place: usize, call: impl FnOnce(&mut Machine) -> Option<Outputs>) -> Option<Happened> {
         let mut node = Node::clone(&self.nodes[place].value);
         let outputs = call(node.machine.as_mut()?)?;
-        let mut told = node.take(outputs);
-        let at_once = told.messages.len();
-        told.messages.extend(node.sync().messages);
-        Some(Happened::new(node, told, at_once))
+        let mut messages = node.take(outputs);
+        let at_once = messages.len();
+        messages.extend(node.sync().messages);
+        let sent = messages.into_iter().map(|message| (hash(&message), Arc::new(message))).collect();
+        Some(Happened { node: Known::new(node), sent, at_once })
     }
 
     /// Adds the state after an event and, if the crash budget allows, the state in which the node crashed before syncing.
@@ -331,8 +322,7 @@ mod tests {
     /// `.ci/night` sets `THOROUGH`.
     #[test]
     fn the_papers_properties_hold_in_every_state_of_the_smallest_scopes() {
-        let election = Scope { name: "an election", ..Scope::NOTHING }.with(1, 0, 0, 0);
-        let explored = explore(election, &mut |_| ()).unwrap_or_else(|broken| panic!("{broken}"));
+        let explored = explore(Scope::ELECTION, &mut |_| ()).unwrap_or_else(|broken| panic!("{broken}"));
         assert!(explored.states > 100 && explored.led > 0 && explored.committed_most >= 1, "{explored:?}");
         for scope in Scope::ALL[..2].iter().filter(|_| std::env::var_os("THOROUGH").is_some()) {
             let explored = explore(*scope, &mut |_| ()).unwrap_or_else(|broken| panic!("{}: {broken}", scope.name));

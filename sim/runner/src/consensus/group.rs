@@ -21,7 +21,7 @@ pub(super) struct Node {
     pub(super) waiting: VecDeque<Outputs>,
 }
 
-/// The externally visible effects of a node.
+/// The externally visible effects of a sync.
 #[derive(Debug, Default)]
 pub(super) struct Effects {
     pub(super) messages: Vec<Message>,
@@ -30,27 +30,18 @@ pub(super) struct Effects {
     pub(super) reads: Vec<ReadReady>,
 }
 
-impl Effects {
-    fn and(&mut self, other: Self) {
-        self.messages.extend(other.messages);
-        self.persisted.extend(other.persisted);
-        self.committed = other.committed.or(self.committed);
-        self.reads.extend(other.reads);
-    }
-}
-
 impl Node {
     pub(super) fn new(id: NodeId, settings: Settings, disk: Stored) -> Self {
         Self { id, machine: Some(Machine::new(id, settings, disk.clone())), disk, waiting: VecDeque::new() }
     }
 
     /// Handles a call's outputs: returns the messages and queues the rest until the next sync.
-    pub(super) fn take(&mut self, mut outputs: Outputs) -> Effects {
+    pub(super) fn take(&mut self, mut outputs: Outputs) -> Vec<Message> {
         let messages = std::mem::take(&mut outputs.messages);
         if !outputs.is_empty() {
             self.waiting.push_back(outputs);
         }
-        Effects { messages, ..Effects::default() }
+        messages
     }
 
     /// Persists all queued state and releases the outputs that were waiting for it.
@@ -63,9 +54,10 @@ impl Node {
                 told.persisted.push(persist);
                 marked = self.machine.as_mut().expect("only a running node has work to do").persisted(mark);
             }
-            let committed = outputs.committed;
-            told.and(Effects { messages: outputs.replies, persisted: Vec::new(), committed, reads: outputs.reads });
-            told.and(self.take(marked));
+            told.messages.extend(outputs.replies);
+            told.messages.extend(self.take(marked));
+            told.committed = outputs.committed.or(told.committed);
+            told.reads.extend(outputs.reads);
         }
         told
     }
@@ -82,10 +74,11 @@ impl Node {
         self.machine = Some(Machine::new(self.id, settings, self.disk.clone()));
     }
 
-    /// Replaces the log up to `index` with a snapshot.
-    pub(super) fn compact(&mut self, index: u64, data: Bytes) {
+    /// Replaces the committed part of the log with a snapshot, whose data is `label` and the last index.
+    pub(super) fn compact(&mut self, label: &str) {
         let machine = self.machine.as_mut().expect("only a running node compacts its log");
-        self.disk.snapshot = machine.compact(index, data).clone();
+        let index = machine.status().committed;
+        self.disk.snapshot = machine.compact(index, Bytes::from(format!("{label} {index}"))).clone();
         self.disk.entries.retain(|entry| entry.index > index);
     }
 }

@@ -108,21 +108,14 @@ impl Stage {
             "lose" => self.wire.clear(),
             "cut" => self.cut(rest),
             "heal" => self.cut.clear(),
-            "crash" => {
-                let dead = self.nodes.get_mut(&node(0)).expect("the node is in the group");
-                dead.crash();
-            }
+            "crash" => self.nodes.get_mut(&node(0)).expect("the node is in the group").crash(),
             "start" => self.nodes.get_mut(&node(0)).expect("the node is in the group").restart(self.settings),
             "slow" => drop(self.slow.insert(node(0))),
             "sync" => {
                 self.slow.remove(&node(0));
                 self.call(node(0), None, |_| Ok(Outputs::default()));
             }
-            "compact" => {
-                let node = self.nodes.get_mut(&node(0)).expect("the node is in the group");
-                let index = node.machine.as_ref().expect("the node is running").status().committed;
-                node.compact(index, Bytes::from(format!("state after {index}")));
-            }
+            "compact" => self.nodes.get_mut(&node(0)).expect("the node is in the group").compact("state after"),
             "show" => self.show(),
             _ => panic!("unknown command `{command}`"),
         }
@@ -187,17 +180,17 @@ impl Stage {
         let (mut changes, mut told) = (Vec::new(), Effects::default());
         match call(machine) {
             Ok(outputs) => {
-                told = node.take(outputs);
+                let mut messages = node.take(outputs);
                 if !self.slow.contains(&id) {
-                    let synced = node.sync();
-                    told.messages.extend(synced.messages);
-                    (told.persisted, told.committed, told.reads) = (synced.persisted, synced.committed, synced.reads);
+                    told = node.sync();
+                    messages.append(&mut told.messages);
                 }
+                self.wire
+                    .extend(messages.into_iter().filter(|message| !self.cut.contains(&(message.from, message.to))));
             }
             Err(refusal) => changes.push(format!("refused: {refusal}")),
         }
         changes.extend(changed(&before, node.machine.as_ref().expect("the node is running"), &told));
-        self.wire.extend(told.messages.into_iter().filter(|message| !self.cut.contains(&(message.from, message.to))));
         let changes = if changes.is_empty() { String::new() } else { format!("{id}: {}", changes.join(", ")) };
         match (cause, changes.is_empty()) {
             (Some(cause), true) => self.trace += &format!("{cause}\n"),
@@ -319,16 +312,13 @@ fn message_text(message: &Message) -> String {
 fn play(script: &str) -> String {
     let mut stage = Stage::new();
     for line in script.lines() {
-        match line.strip_prefix("> ") {
-            Some(command) => {
-                let _ = writeln!(stage.trace, "{line}");
-                stage.command(command);
-            }
-            None if line.starts_with('#') || line.is_empty() => {
-                let _ = writeln!(stage.trace, "{line}");
-            }
-            // Skip the previously recorded output.
-            None => {}
+        let command = line.strip_prefix("> ");
+        // Other lines are the previously recorded output.
+        if command.is_some() || line.starts_with('#') || line.is_empty() {
+            let _ = writeln!(stage.trace, "{line}");
+        }
+        if let Some(command) = command {
+            stage.command(command);
         }
     }
     stage.trace

@@ -14,7 +14,7 @@ use cluster::world::NodeId;
 use engine::world::Rng;
 use stormglass_harness::panics::caught;
 
-use super::group::{Effects, Node};
+use super::group::Node;
 use super::invariants::History;
 
 const NODES: u16 = 5;
@@ -87,8 +87,7 @@ impl Walk {
     fn call(&mut self, place: usize, call: impl FnOnce(&mut Machine) -> Result<Outputs, Refusal>) {
         let before = self.nodes[place].machine.clone();
         let Some(Ok(outputs)) = self.nodes[place].machine.as_mut().map(call) else { return };
-        let told = self.nodes[place].take(outputs);
-        self.tell(told);
+        self.wire.extend(self.nodes[place].take(outputs));
         if self.rng.chance(3, 4) {
             let promised = self.nodes[place].disk.hard_state;
             self.sync(place);
@@ -108,9 +107,10 @@ impl Walk {
         }
     }
 
-    fn sync(&mut self, place: usize) {
-        let told = self.nodes[place].sync();
-        self.tell(told);
+    /// Ticks a node, with the random stream `label`.
+    fn tick(&mut self, place: usize, label: &str) {
+        let mut rng = self.rng.fork(label);
+        self.call(place, |machine| Ok(machine.tick(&mut rng)));
     }
 
     fn check(&mut self, before: Option<&Machine>) {
@@ -120,7 +120,8 @@ impl Walk {
         }
     }
 
-    fn tell(&mut self, told: Effects) {
+    fn sync(&mut self, place: usize) {
+        let told = self.nodes[place].sync();
         self.wire.extend(told.messages);
         self.committed = self.committed.max(told.committed.unwrap_or(0));
         for ready in told.reads {
@@ -142,10 +143,7 @@ impl Walk {
             return self.deliver();
         }
         match self.rng.below(42) {
-            0..=15 => {
-                let mut rng = self.rng.fork(&number.to_string());
-                self.call(place, |machine| Ok(machine.tick(&mut rng)));
-            }
+            0..=15 => self.tick(place, &number.to_string()),
             16..=23 => {
                 let command = Bytes::from(number.to_string());
                 self.call_leader(|machine| machine.propose(vec![command]).map(|(_, outputs)| outputs));
@@ -163,13 +161,7 @@ impl Walk {
                 let to = NodeId(self.rng.within(1..u64::from(NODES) + 1) as u16);
                 self.call_leader(|machine| machine.transfer(to));
             }
-            32 | 33 => {
-                if self.nodes[place].machine.is_some() {
-                    self.nodes[place].crash();
-                } else {
-                    self.nodes[place].restart(self.settings);
-                }
-            }
+            32 | 33 if self.nodes[place].machine.is_some() => self.nodes[place].crash(),
             34 => self.compact(place),
             35 => self.split(),
             36 => self.fall_silent(number),
@@ -227,8 +219,7 @@ impl Walk {
     fn fall_silent(&mut self, number: u64) {
         for tick in 0..2 * self.settings.election_ticks {
             for place in 0..self.nodes.len() {
-                let mut rng = self.rng.fork(&format!("silence {number} {tick} {place}"));
-                self.call(place, |machine| Ok(machine.tick(&mut rng)));
+                self.tick(place, &format!("silence {number} {tick} {place}"));
             }
         }
     }
@@ -250,8 +241,7 @@ impl Walk {
     fn compact(&mut self, place: usize) {
         if self.nodes[place].machine.is_some() {
             self.sync(place);
-            let index = self.nodes[place].machine.as_ref().expect("the node is running").status().committed;
-            self.nodes[place].compact(index, Bytes::from(format!("state {index}")));
+            self.nodes[place].compact("state");
         }
     }
 
@@ -264,8 +254,7 @@ impl Walk {
         }
         for round in 0..400 {
             for place in 0..self.nodes.len() {
-                let mut rng = self.rng.fork(&format!("settle {round} {place}"));
-                self.call(place, |machine| Ok(machine.tick(&mut rng)));
+                self.tick(place, &format!("settle {round} {place}"));
                 self.sync(place);
             }
             let mut most = 3_000;
