@@ -20,7 +20,9 @@ mod watches;
 use std::path::Path;
 
 use bytes::Bytes;
-use cluster::world::{ClientId, NodeId, Peer};
+use cluster::wire::{self, Body};
+use cluster::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
+use engine::world::{Access, Disk, DiskErrorKind, File, TaskHandle, World};
 
 use super::*;
 
@@ -41,8 +43,48 @@ fn path(text: &str) -> &Path {
     Path::new(text)
 }
 
-fn kind<T>(result: Result<T, engine::world::DiskError>) -> engine::world::DiskErrorKind {
+fn kind<T>(result: Result<T, engine::world::DiskError>) -> DiskErrorKind {
     result.map(|_value| ()).expect_err("it must fail").kind
+}
+
+/// A `replica_put` if `origin` is 1, and a `write_back` if it is 2.
+fn put(origin: u32) -> Bytes {
+    wire::encode(1, 1, Body::ReplicaPut(wire::ReplicaPut { key: Bytes::new(), row: Bytes::new(), origin }))
+}
+
+/// A disk whose every call takes a microsecond.
+fn quick() -> DiskSettings {
+    let fixed = Latency::fixed(1);
+    DiskSettings { read: fixed, append: fixed, sync: fixed, metadata: fixed, ..DiskSettings::default() }
+}
+
+/// Runs `body` with the node n1, which has this disk, and with the world of its first process.
+fn on_a_node<T: Send + 'static>(
+    seed: u64,
+    disk: DiskSettings,
+    body: impl AsyncFnOnce(Simulator, SimulatedNode, NodeWorld) -> T + Send + 'static,
+) -> T {
+    let run = run_sealed(seed, async move |simulator: Simulator| {
+        let node = simulator.node(N1, NodeSettings { disk, ..NodeSettings::default() });
+        let world = node.start(|world| async { world }).join().await.unwrap();
+        body(simulator, node, world).await
+    });
+    run.value
+}
+
+/// Creates a file with this text, and syncs nothing.
+async fn file(world: &NodeWorld, name: &str, text: &'static str) -> SimulatedFile {
+    let file = world.disk().create(path(name)).await.unwrap();
+    file.append(vec![frame(text)]).await.unwrap();
+    file
+}
+
+/// Returns every frame to its sender.
+async fn echo(world: NodeWorld) {
+    loop {
+        let (from, frame) = world.network().recv().await;
+        world.network().send(from, frame);
+    }
 }
 
 /// A client that measures and probes.

@@ -3,8 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use cluster::world::{ClusterWorld, Network};
-use engine::world::{Access, Clock, Disk, File, Tasks, World};
+use engine::world::{Clock, Tasks};
 
 use super::*;
 

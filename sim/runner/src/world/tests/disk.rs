@@ -1,12 +1,9 @@
 //! The disk: what a process sees, and what survives a kill or a power loss.
 
 use std::future::poll_fn;
-use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Mutex;
 use std::task::Poll;
-
-use engine::world::{Access, Disk, DiskErrorKind, File, TaskHandle, World};
 
 use super::*;
 
@@ -22,14 +19,11 @@ fn on_a_disk<T: Send + 'static>(
     .value
 }
 
-/// Polls a call once and drops it.
-async fn abandon<T>(call: impl Future<Output = T>) {
+/// Polls a call once and drops it. Pass a reference to go on with the call.
+async fn poll_once<T>(call: impl Future<Output = T>) {
     let mut call = pin!(call);
-    poll_fn(|context| {
-        assert!(call.as_mut().poll(context).is_pending(), "the call took no time");
-        Poll::Ready(())
-    })
-    .await;
+    let is_pending = poll_fn(|context| Poll::Ready(call.as_mut().poll(context).is_pending())).await;
+    assert!(is_pending, "the call took no time");
 }
 
 #[test]
@@ -83,7 +77,7 @@ fn a_lock_is_exclusive_until_it_is_dropped() {
         let lock = disk.lock(path("LOCK")).await.unwrap();
         assert_eq!(kind(disk.lock(path("LOCK")).await), DiskErrorKind::Locked);
         drop(lock);
-        abandon(disk.lock(path("LOCK"))).await;
+        poll_once(disk.lock(path("LOCK"))).await;
         disk.lock(path("LOCK")).await.unwrap();
     });
 }
@@ -92,7 +86,7 @@ fn a_lock_is_exclusive_until_it_is_dropped() {
 fn an_abandoned_write_takes_effect_and_poisons_its_handle() {
     on_a_disk(1, async |simulator, disk| {
         let file = disk.create(path("log")).await.unwrap();
-        abandon(file.append(vec![frame("half told")])).await;
+        poll_once(file.append(vec![frame("half told")])).await;
         assert_eq!(kind(file.append(vec![frame("x")]).await), DiskErrorKind::Poisoned);
         assert_eq!(kind(file.sync().await), DiskErrorKind::Poisoned);
         simulator.sleep_micros(1_000_000).await;
@@ -124,33 +118,26 @@ fn writes_of_one_file_are_reported_in_the_order_of_their_calls() {
 
 #[test]
 fn a_full_disk_refuses_and_reads_on_and_a_failing_one_says_so() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings::default());
+    on_a_node(1, DiskSettings::default(), async |_, node, world| {
         let control = node.disk();
-        let task = node.start(move |world| async move {
-            let file = world.disk().create(path("log")).await.unwrap();
-            file.append(vec![frame("12345")]).await.unwrap();
-            control.leave_room(3);
-            assert_eq!(world.disk().space(path("log")).await.unwrap().available_bytes, 3);
-            assert_eq!(kind(file.append(vec![frame("6789")]).await), DiskErrorKind::NoSpace);
-            assert_eq!(kind(file.append(vec![frame("6")]).await), DiskErrorKind::Poisoned);
-            assert_eq!(file.read_at(0, 9).await.unwrap(), frame("12345678"), "written until the disk was full");
-            control.set(DiskSettings { read_error_ppm: 1_000_000, ..control.settings() });
-            assert_eq!(kind(file.read_at(0, 9).await), DiskErrorKind::InputOutput);
-        });
-        task.join().await.unwrap();
+        let file = file(&world, "log", "12345").await;
+        control.leave_room(3);
+        assert_eq!(world.disk().space(path("log")).await.unwrap().available_bytes, 3);
+        assert_eq!(kind(file.append(vec![frame("6789")]).await), DiskErrorKind::NoSpace);
+        assert_eq!(kind(file.append(vec![frame("6")]).await), DiskErrorKind::Poisoned);
+        assert_eq!(file.read_at(0, 9).await.unwrap(), frame("12345678"), "written until the disk was full");
+        control.set(DiskSettings { read_error_ppm: 1_000_000, ..control.settings() });
+        assert_eq!(kind(file.read_at(0, 9).await), DiskErrorKind::InputOutput);
+
         assert_eq!(node.counters().disk.faults_injected, 2, "one out-of-space error and one failed read");
     });
 }
 
 #[test]
 fn a_slow_disk_takes_as_many_times_as_long() {
-    run_sealed(1, async |simulator: Simulator| {
-        let sync = Latency::fixed(100);
-        let disk = DiskSettings { sync, append: Latency::fixed(5), slow_factor: 50, ..DiskSettings::default() };
-        let node = simulator.node(N1, NodeSettings { disk, ..NodeSettings::default() });
-        let world = node.start(|world| async { world });
-        let world = world.join().await.unwrap();
+    let sync = Latency::fixed(100);
+    let disk = DiskSettings { sync, append: Latency::fixed(5), slow_factor: 50, ..DiskSettings::default() };
+    on_a_node(1, disk, async |simulator, _, world| {
         let file = world.disk().create(path("log")).await.unwrap();
         let before = simulator.now_micros();
         file.append(vec![frame("x")]).await.unwrap();
@@ -160,20 +147,16 @@ fn a_slow_disk_takes_as_many_times_as_long() {
 }
 
 /// Writes a synced and an unsynced part, ends the process with `end`, and returns what the next process reads.
-fn after(seed: u64, end: impl Fn(&SimulatedNode) + Send + 'static) -> (Option<Bytes>, Vec<String>) {
-    run_sealed(seed, async move |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings::default());
-        let write = node.start(|world| async move {
-            let disk = world.disk();
-            let log = disk.create(path("log")).await.unwrap();
-            log.append(vec![Bytes::from(vec![b's'; 600])]).await.unwrap();
-            log.sync().await.unwrap();
-            disk.sync_dir(path("/")).await.unwrap();
-            log.append(vec![Bytes::from(vec![b'u'; 1_400])]).await.unwrap();
-            disk.create(path("new")).await.unwrap();
-            disk.link(path("log"), path("log.2")).await.unwrap();
-        });
-        write.join().await.unwrap();
+fn after<T>(seed: u64, end: impl Fn(&SimulatedNode) -> T + Send + 'static) -> (Option<Bytes>, Vec<String>) {
+    on_a_node(seed, DiskSettings::default(), async move |_, node, world| {
+        let disk = world.disk();
+        let log = disk.create(path("log")).await.unwrap();
+        log.append(vec![Bytes::from(vec![b's'; 600])]).await.unwrap();
+        log.sync().await.unwrap();
+        disk.sync_dir(path("/")).await.unwrap();
+        log.append(vec![Bytes::from(vec![b'u'; 1_400])]).await.unwrap();
+        disk.create(path("new")).await.unwrap();
+        disk.link(path("log"), path("log.2")).await.unwrap();
         end(&node);
         let read = node.start(|world| async move {
             let names = world.disk().list(path("/")).await.unwrap();
@@ -186,15 +169,12 @@ fn after(seed: u64, end: impl Fn(&SimulatedNode) + Send + 'static) -> (Option<By
         });
         read.join().await.unwrap()
     })
-    .value
 }
 
 #[test]
 fn a_kill_keeps_every_byte_and_name_that_was_reported() {
     for seed in 0..20 {
-        let (content, names) = after(seed, |node| {
-            node.kill();
-        });
+        let (content, names) = after(seed, |node| node.kill());
         assert_eq!(content.unwrap(), [[b's'; 600].as_slice(), &[b'u'; 1_400]].concat());
         assert_eq!(names, ["log", "log.2", "new"]);
     }
@@ -204,9 +184,7 @@ fn a_kill_keeps_every_byte_and_name_that_was_reported() {
 fn a_power_loss_keeps_all_that_was_synced_and_any_part_of_the_rest() {
     let (mut whole, mut short, mut holes, mut lost_names, mut kept_names) = (0, 0, 0, 0, 0);
     for seed in 0..200 {
-        let (content, names) = after(seed, |node| {
-            node.power_loss(Survival::Random);
-        });
+        let (content, names) = after(seed, |node| node.power_loss(Survival::Random));
         let content = content.expect("a synced file with a synced name survives");
         assert!(content.len() >= 600 && content[..600].iter().all(|byte| *byte == b's'), "seed {seed}");
         whole += usize::from(content[600..] == [b'u'; 1_400]);
@@ -218,13 +196,9 @@ fn a_power_loss_keeps_all_that_was_synced_and_any_part_of_the_rest() {
     }
     assert!(whole > 0 && short > 0 && holes > 0, "{whole} {short} {holes}");
     assert!(lost_names > 0 && kept_names > 0);
-    let (content, names) = after(1, |node| {
-        node.power_loss(Survival::Nothing);
-    });
+    let (content, names) = after(1, |node| node.power_loss(Survival::Nothing));
     assert_eq!((content.unwrap().len(), names), (600, vec!["log".to_string()]));
-    let (content, names) = after(1, |node| {
-        node.power_loss(Survival::Everything);
-    });
+    let (content, names) = after(1, |node| node.power_loss(Survival::Everything));
     assert_eq!((content.unwrap().len(), names.len()), (2_000, 3));
 }
 
@@ -232,23 +206,17 @@ fn a_power_loss_keeps_all_that_was_synced_and_any_part_of_the_rest() {
 fn a_rename_that_was_not_synced_leaves_the_old_file_or_the_new_one_and_never_neither() {
     let mut seen = std::collections::BTreeSet::new();
     for seed in 0..60 {
-        let found = run_sealed(seed, async |simulator: Simulator| {
-            let node = simulator.node(N1, NodeSettings::default());
-            let write = node.start(|world| async move {
-                let disk = world.disk();
-                for (name, text) in [("CURRENT", "old"), ("CURRENT.new", "new")] {
-                    let file = disk.create(path(name)).await.unwrap();
-                    file.append(vec![frame(text)]).await.unwrap();
-                    file.sync().await.unwrap();
-                }
-                disk.sync_dir(path("/")).await.unwrap();
-                disk.rename(path("CURRENT.new"), path("CURRENT")).await.unwrap();
-            });
-            write.join().await.unwrap();
+        let found = on_a_node(seed, DiskSettings::default(), async |_, node, world| {
+            let disk = world.disk();
+            for (name, text) in [("CURRENT", "old"), ("CURRENT.new", "new")] {
+                file(&world, name, text).await.sync().await.unwrap();
+            }
+            disk.sync_dir(path("/")).await.unwrap();
+            disk.rename(path("CURRENT.new"), path("CURRENT")).await.unwrap();
             node.power_loss(Survival::Random);
             node.disk().content(path("CURRENT"))
         });
-        seen.insert(found.value.expect("one of the two"));
+        seen.insert(found.expect("one of the two"));
     }
     assert_eq!(seen.into_iter().collect::<Vec<_>>(), [frame("new"), frame("old")]);
 }
@@ -256,23 +224,19 @@ fn a_rename_that_was_not_synced_leaves_the_old_file_or_the_new_one_and_never_nei
 #[test]
 fn a_synced_folder_keeps_its_names_and_a_removed_one_does_not_come_back() {
     for seed in 0..40 {
-        run_sealed(seed, async |simulator: Simulator| {
-            let node = simulator.node(N1, NodeSettings::default());
-            let write = node.start(|world| async move {
-                let disk = world.disk();
-                disk.create_dir(path("a")).await.unwrap();
-                disk.create_dir(path("b")).await.unwrap();
-                disk.sync_dir(path("/")).await.unwrap();
-                disk.create(path("a/moved")).await.unwrap();
-                disk.create(path("b/gone")).await.unwrap();
-                disk.rename(path("a/moved"), path("b/here")).await.unwrap();
-                disk.remove(path("b/gone")).await.unwrap();
-                disk.sync_dir(path("b")).await.unwrap();
-                disk.create(path("b/late")).await.unwrap();
-            });
-            write.join().await.unwrap();
+        on_a_node(seed, DiskSettings::default(), async |_, node, world| {
+            let disk = world.disk();
+            disk.create_dir(path("a")).await.unwrap();
+            disk.create_dir(path("b")).await.unwrap();
+            disk.sync_dir(path("/")).await.unwrap();
+            disk.create(path("a/moved")).await.unwrap();
+            disk.create(path("b/gone")).await.unwrap();
+            disk.rename(path("a/moved"), path("b/here")).await.unwrap();
+            disk.remove(path("b/gone")).await.unwrap();
+            disk.sync_dir(path("b")).await.unwrap();
+            disk.create(path("b/late")).await.unwrap();
             node.power_loss(Survival::Random);
-            let content = |name: &str| node.disk().content(&PathBuf::from(name));
+            let content = |name: &str| node.disk().content(path(name));
             assert!(content("b/here").is_some() && content("a/moved").is_none() && content("b/gone").is_none());
         });
     }
@@ -280,22 +244,17 @@ fn a_synced_folder_keeps_its_names_and_a_removed_one_does_not_come_back() {
 
 #[test]
 fn after_a_failed_sync_a_later_one_says_ok_and_the_bytes_are_gone_at_the_next_power_loss() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings::default());
-        let control = node.disk();
-        let write = node.start(move |world| async move {
-            let file = world.disk().create(path("log")).await.unwrap();
-            world.disk().sync_dir(path("/")).await.unwrap();
-            file.append(vec![frame("doomed")]).await.unwrap();
-            control.fail_next_syncs(1);
-            assert_eq!(kind(file.sync().await), DiskErrorKind::InputOutput);
-            assert_eq!(kind(file.sync().await), DiskErrorKind::Poisoned);
-            let again = world.disk().open(path("log"), Access::Append).await.unwrap();
-            again.append(vec![frame("fine")]).await.unwrap();
-            again.sync().await.unwrap();
-            assert_eq!(again.read_at(0, 99).await.unwrap(), frame("doomedfine"));
-        });
-        write.join().await.unwrap();
+    on_a_node(1, DiskSettings::default(), async |_, node, world| {
+        let file = world.disk().create(path("log")).await.unwrap();
+        world.disk().sync_dir(path("/")).await.unwrap();
+        file.append(vec![frame("doomed")]).await.unwrap();
+        node.disk().fail_next_syncs(1);
+        assert_eq!(kind(file.sync().await), DiskErrorKind::InputOutput);
+        assert_eq!(kind(file.sync().await), DiskErrorKind::Poisoned);
+        let again = world.disk().open(path("log"), Access::Append).await.unwrap();
+        again.append(vec![frame("fine")]).await.unwrap();
+        again.sync().await.unwrap();
+        assert_eq!(again.read_at(0, 99).await.unwrap(), frame("doomedfine"));
         node.power_loss(Survival::Everything);
         assert_eq!(node.disk().content(path("log")).unwrap(), frame("\0\0\0\0\0\0fine"));
     });
@@ -303,23 +262,13 @@ fn after_a_failed_sync_a_later_one_says_ok_and_the_bytes_are_gone_at_the_next_po
 
 #[test]
 fn a_sync_covers_nothing_that_was_appended_after_it_was_called() {
-    on_a_power_loss_during(async |file| {
-        file.append(vec![frame("covered")]).await.unwrap();
-        let mut sync = pin!(file.sync());
-        let is_pending = poll_fn(|context| Poll::Ready(sync.as_mut().poll(context).is_pending())).await;
-        assert!(is_pending, "the sync took no time");
-        abandon(file.append(vec![frame(" late")])).await;
-        sync.await.unwrap();
-    });
-}
-
-fn on_a_power_loss_during(write: impl AsyncFnOnce(SimulatedFile) + Send + 'static) {
-    run_sealed(1, async move |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings::default());
-        let world = node.start(|world| async { world }).join().await.unwrap();
-        let file = world.disk().create(path("log")).await.unwrap();
+    on_a_node(1, DiskSettings::default(), async |_, node, world| {
+        let file = file(&world, "log", "covered").await;
         world.disk().sync_dir(path("/")).await.unwrap();
-        write(file).await;
+        let mut sync = pin!(file.sync());
+        poll_once(&mut sync).await;
+        poll_once(file.append(vec![frame(" late")])).await;
+        sync.await.unwrap();
         node.power_loss(Survival::Nothing);
         assert_eq!(node.disk().content(path("log")).unwrap(), frame("covered"));
     });
@@ -333,11 +282,7 @@ fn a_read_during_an_append_sees_its_first_half() {
         file.append(vec![frame("whole ")]).await.unwrap();
         {
             let mut append = pin!(file.append(vec![frame("half"), frame("half")]));
-            let seen = poll_fn(|context| {
-                assert!(append.as_mut().poll(context).is_pending(), "the call took no time");
-                Poll::Ready(())
-            });
-            seen.await;
+            poll_once(&mut append).await;
             // The read takes effect while the append is in progress.
             assert_eq!(reader.read_at(0, 100).await.unwrap(), frame("whole half"));
             assert_eq!(append.await.unwrap(), 6);

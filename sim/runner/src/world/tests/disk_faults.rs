@@ -1,6 +1,6 @@
 //! Faults injected into a running disk, and the post-crash states that its image allows at an I/O boundary.
 
-use engine::world::{Access, Disk, DiskErrorKind, File, Rng, TaskHandle, World};
+use engine::world::Rng;
 
 use super::*;
 
@@ -10,32 +10,18 @@ fn on_a_machine<T: Send + 'static>(
     settings: DiskSettings,
     body: impl AsyncFnOnce(NodeWorld, DiskControl) -> T + Send + 'static,
 ) -> (T, u64, u64) {
-    let run = run_sealed(1, async move |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings { disk: settings, ..NodeSettings::default() });
-        let world = node.start(|world| async { world }).join().await.unwrap();
+    on_a_node(1, settings, async move |simulator, node, world| {
         let before = simulator.now_micros();
         let value = body(world, node.disk()).await;
         (value, node.counters().disk.faults_injected, simulator.now_micros() - before)
-    });
-    run.value
-}
-
-fn quick() -> DiskSettings {
-    let fixed = Latency::fixed(1);
-    DiskSettings { read: fixed, append: fixed, sync: fixed, metadata: fixed, ..DiskSettings::default() }
-}
-
-async fn log(world: &NodeWorld, text: &'static str) -> SimulatedFile {
-    let file = world.disk().create(path("log")).await.unwrap();
-    file.append(vec![frame(text)]).await.unwrap();
-    file
+    })
 }
 
 #[test]
 fn the_append_that_is_to_fail_fails_and_any_part_of_it_has_landed() {
     let (length, faults, _) = on_a_machine(quick(), async |world, control| {
         control.fail_append_after(1);
-        let file = log(&world, "first").await;
+        let file = file(&world, "log", "first").await;
         assert_eq!(kind(file.append(vec![frame("second")]).await), DiskErrorKind::InputOutput);
         assert_eq!(kind(file.append(vec![frame("third")]).await), DiskErrorKind::Poisoned);
         let again = world.disk().open(path("log"), Access::Append).await.unwrap();
@@ -48,11 +34,9 @@ fn the_append_that_is_to_fail_fails_and_any_part_of_it_has_landed() {
 
 #[test]
 fn the_sync_that_is_to_fail_fails_and_its_bytes_are_gone_at_a_power_loss() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings::default());
-        let world = node.start(|world| async { world }).join().await.unwrap();
+    on_a_node(1, DiskSettings::default(), async |_, node, world| {
         node.disk().fail_sync_after(1);
-        let file = log(&world, "kept").await;
+        let file = file(&world, "log", "kept").await;
         world.disk().sync_dir(path("/")).await.unwrap();
         file.sync().await.unwrap();
         file.append(vec![frame("gone")]).await.unwrap();
@@ -80,10 +64,8 @@ fn appends_and_syncs_fail_at_their_rate() {
 
 #[test]
 fn a_bit_that_rots_is_read_wrong_and_stays_wrong_after_a_power_loss() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings::default());
-        let world = node.start(|world| async { world }).join().await.unwrap();
-        let file = log(&world, "rot").await;
+    on_a_node(1, DiskSettings::default(), async |_, node, world| {
+        let file = file(&world, "log", "rot").await;
         file.sync().await.unwrap();
         world.disk().sync_dir(path("/")).await.unwrap();
         assert!(node.disk().rot(path("log"), 1, 0x20));
@@ -97,7 +79,7 @@ fn a_bit_that_rots_is_read_wrong_and_stays_wrong_after_a_power_loss() {
 #[test]
 fn a_misdirected_append_lands_elsewhere_and_leaves_zeros_where_it_should_be() {
     let (contents, faults, _) = on_a_machine(quick(), async |world, control| {
-        let file = log(&world, "log").await;
+        let file = file(&world, "log", "log").await;
         let other = world.disk().create(path("other")).await.unwrap();
         other.append(vec![frame("0123456789")]).await.unwrap();
         assert!(control.misdirect_next_append(path("other"), 7));
@@ -117,7 +99,7 @@ fn reads_come_short_or_from_another_place_when_told_to() {
         (DiskSettings { misdirected_read_ppm: 500_000, ..quick() }, false),
     ] {
         let (wrong, faults, _) = on_a_machine(settings, async move |world, _control| {
-            let file = log(&world, text).await;
+            let file = file(&world, "log", text).await;
             let mut wrong = 0;
             for _ in 0..100 {
                 let read = file.read_at(4, 8).await.unwrap();
@@ -135,7 +117,7 @@ fn reads_come_short_or_from_another_place_when_told_to() {
 fn transfers_of_a_throttled_disk_wait_for_each_other_and_syncs_wait_for_them() {
     let throttled = DiskSettings { append_bytes_per_second: 1_000_000, read_bytes_per_second: 2_000_000, ..quick() };
     let append_and_sync = async |world: NodeWorld, _control: DiskControl| {
-        let (file, big) = (log(&world, "x").await, world.disk().create(path("big")).await.unwrap());
+        let (file, big) = (file(&world, "log", "x").await, world.disk().create(path("big")).await.unwrap());
         let bulk = vec![Bytes::from(vec![0; 50_000])];
         let (bulk, small) = tokio::join!(biased; big.append(bulk), async {
             file.append(vec![frame("y")]).await?;
@@ -153,7 +135,7 @@ fn transfers_of_a_throttled_disk_wait_for_each_other_and_syncs_wait_for_them() {
 #[test]
 fn a_stalled_disk_reports_nothing_until_it_is_over() {
     let (_, _, micros) = on_a_machine(quick(), async |world, control| {
-        let file = log(&world, "x").await;
+        let file = file(&world, "log", "x").await;
         control.stall_micros(5_000);
         file.sync().await.unwrap();
         file.sync().await.unwrap();
@@ -164,11 +146,8 @@ fn a_stalled_disk_reports_nothing_until_it_is_over() {
 #[test]
 fn a_lying_sync_says_ok_and_keeps_nothing() {
     for (sync_lies, sync_dir_lies) in [(true, false), (false, true)] {
-        run_sealed(1, async move |simulator: Simulator| {
-            let disk = DiskSettings { sync_lies, sync_dir_lies, ..quick() };
-            let node = simulator.node(N1, NodeSettings { disk, ..NodeSettings::default() });
-            let world = node.start(|world| async { world }).join().await.unwrap();
-            log(&world, "lost").await.sync().await.unwrap();
+        on_a_node(1, DiskSettings { sync_lies, sync_dir_lies, ..quick() }, async move |_, node, world| {
+            file(&world, "log", "lost").await.sync().await.unwrap();
             world.disk().sync_dir(path("/")).await.unwrap();
             node.power_loss(Survival::Nothing);
             assert_eq!(node.disk().content(path("log")), (!sync_dir_lies).then(|| frame("")));

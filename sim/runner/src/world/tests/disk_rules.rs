@@ -1,17 +1,11 @@
 //! Disk rules affect only matching operations, as often as configured. Also tests disk replacement.
 
-use engine::world::{Access, Disk, DiskErrorKind, File, Rng, TaskHandle, World};
+use engine::world::Rng;
 
 use super::*;
 
 const WAL: &str = "wal-00000000000000000001.log";
 const TABLE: &str = "table-00000000000000000001.sst";
-
-fn quick() -> NodeSettings {
-    let fixed = Latency::fixed(1);
-    let disk = DiskSettings { read: fixed, append: fixed, sync: fixed, metadata: fixed, ..DiskSettings::default() };
-    NodeSettings { disk, ..NodeSettings::default() }
-}
 
 /// Runs `body` as a process under a disk rule. Returns its result and the number of operations that the rule hit.
 fn under<T: Send + 'static>(
@@ -20,20 +14,11 @@ fn under<T: Send + 'static>(
     hit: Hit,
     body: impl AsyncFnOnce(NodeWorld, SimulatedNode) -> T + Send + 'static,
 ) -> (T, u64) {
-    run_sealed(1, async move |simulator: Simulator| {
-        let node = simulator.node(N1, quick());
-        let world = node.start(|world| async { world }).join().await.unwrap();
+    on_a_node(1, quick(), async move |simulator, node, world| {
         let rule = node.disk().put_up(DiskRule { fault, file, hit }, simulator.rng("rule"));
         let value = body(world, node.clone()).await;
         (value, node.disk().take_down(rule))
     })
-    .value
-}
-
-async fn file(world: &NodeWorld, name: &str, text: &'static str) -> SimulatedFile {
-    let file = world.disk().create(path(name)).await.unwrap();
-    file.append(vec![frame(text)]).await.unwrap();
-    file
 }
 
 fn failed<T>(result: Result<T, engine::world::DiskError>) -> bool {
@@ -126,9 +111,7 @@ fn syncs_of_files_and_of_folders_lie_when_told_to() {
 
 #[test]
 fn a_disk_mounted_for_reading_takes_no_change_and_forgets_what_was_not_synced() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, quick());
-        let world = node.start(|world| async { world }).join().await.unwrap();
+    on_a_node(1, quick(), async |_, node, world| {
         let (log, clean) = (file(&world, WAL, "kept").await, file(&world, TABLE, "clean").await);
         for synced in [&log, &clean] {
             synced.sync().await.unwrap();
@@ -150,9 +133,7 @@ fn a_disk_mounted_for_reading_takes_no_change_and_forgets_what_was_not_synced() 
 
 #[test]
 fn rot_flips_one_bit_in_each_of_so_many_bytes_of_a_kind_and_nowhere_else() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, quick());
-        let world = node.start(|world| async { world }).join().await.unwrap();
+    on_a_node(1, quick(), async |_, node, world| {
         let zeros = "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0";
         let (_log, _table) = (file(&world, WAL, zeros).await, file(&world, TABLE, zeros).await);
         let mut rng = Rng::from_seed(3);
@@ -168,9 +149,7 @@ fn rot_flips_one_bit_in_each_of_so_many_bytes_of_a_kind_and_nowhere_else() {
 
 #[test]
 fn a_disk_comes_back_as_its_copy_was_or_with_nothing_and_no_process_may_be_there() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, quick());
-        let world = node.start(|world| async { world }).join().await.unwrap();
+    on_a_node(1, quick(), async |_, node, world| {
         let log = file(&world, WAL, "old").await;
         let copy = node.disk().copy();
         log.append(vec![frame(" new")]).await.unwrap();
@@ -191,9 +170,5 @@ fn a_disk_comes_back_as_its_copy_was_or_with_nothing_and_no_process_may_be_there
 #[test]
 #[should_panic(expected = "is replaced while a process runs")]
 fn nobody_pulls_a_disk_from_under_a_process() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, quick());
-        let _world = node.start(|world| async { world }).join().await.unwrap();
-        node.disk().replace(None);
-    });
+    on_a_node(1, quick(), async |_, node, _world| node.disk().replace(None));
 }

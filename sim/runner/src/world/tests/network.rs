@@ -2,9 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use cluster::world::{ClusterWorld, Network};
-use engine::world::TaskHandle;
-
 use super::*;
 
 /// Receives frames until simulated time `until`, and counts them by sender.
@@ -23,12 +20,7 @@ async fn received(simulator: &Simulator, world: &NodeWorld, until: u64) -> BTree
 fn a_reply_reaches_the_identity_its_frame_came_from() {
     run_sealed(1, async |simulator: Simulator| {
         let node = simulator.node(N1, NodeSettings::default());
-        node.start(|world| async move {
-            loop {
-                let (from, frame) = world.network().recv().await;
-                world.network().send(from, frame);
-            }
-        });
+        node.start(echo);
         simulator.network().set_near_link(LinkSettings::reliable(Latency::fixed(70)));
         let client = simulator.client(ClientId(9), Some(N1));
         client.network().send(peer(N1), frame("hello"));

@@ -2,9 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use cluster::wire::{self, Body};
-use cluster::world::{ClusterWorld, Network};
-
 use super::*;
 
 /// Runs `body` with two clients on a constant-latency network and a rule on the link from one to the other.
@@ -65,10 +62,6 @@ fn the_frames_that_a_rule_is_about_are_dropped_doubled_or_late_and_the_others_pa
 
 #[test]
 fn only_the_named_message_is_dropped() {
-    let put = |origin| {
-        let put = wire::ReplicaPut { key: Bytes::new(), row: Bytes::new(), origin };
-        wire::encode(u64::from(origin), 1, Body::ReplicaPut(put))
-    };
     let arrived =
         under(NetworkVerdict::Drop, Some(MessageKind::WriteBack), Hit::All, async move |simulator, one, other, _id| {
             for frame in [put(1), put(2), frame("no message at all")] {

@@ -13,7 +13,6 @@ use std::path::Path;
 
 use engine::world::contract::random::{Answer, Name, Operation, perform};
 use engine::world::real::RealWorld;
-use engine::world::{Access, Disk, World};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestRng, TestRunner};
@@ -138,8 +137,12 @@ fn the_same_calls_give_the_same_answers_on_the_real_disk_and_on_both_simulated_o
     });
     held.unwrap_or_else(|failure| panic!("{failure}"));
     let seen = seen.into_inner();
-    let missing: Vec<_> = MET.iter().filter(|kind| !seen.contains_key(**kind)).collect();
-    assert!(missing.is_empty(), "no sequence covered {missing:?}: {seen:#?}");
+    for (call, errors) in MET {
+        assert!(seen.contains_key(call), "no sequence covered {call}: {seen:#?}");
+        for error in errors {
+            assert!(seen.contains_key(&format!("{call} {error}")), "no sequence covered {call} {error}: {seen:#?}");
+        }
+    }
 }
 
 /// Describes a call and its result.
@@ -153,63 +156,26 @@ fn kind_of(operation: &Operation, answer: &Answer) -> String {
 }
 
 /// Every call, and every error that it can return without a crash, a full disk or missing permissions.
-const MET: [&str; 58] = [
-    "Create",
-    "Create NotFound",
-    "Create AlreadyExists",
-    "Create NotADirectory",
-    "Open",
-    "Open NotFound",
-    "Open IsADirectory",
-    "Open NotADirectory",
-    "Rename",
-    "Rename NotFound",
-    "Rename IsADirectory",
-    "Rename NotADirectory",
-    "Link",
-    "Link NotFound",
-    "Link AlreadyExists",
-    "Link IsADirectory",
-    "Link NotADirectory",
-    "Remove",
-    "Remove NotFound",
-    "Remove IsADirectory",
-    "Remove NotADirectory",
-    "CreateDir",
-    "CreateDir NotFound",
-    "CreateDir AlreadyExists",
-    "CreateDir NotADirectory",
-    "List",
-    "List NotFound",
-    "List NotADirectory",
-    "SyncDir",
-    "SyncDir NotFound",
-    "SyncDir NotADirectory",
-    "Space",
-    "Space NotFound",
-    "Space NotADirectory",
-    "Lock",
-    "Lock NotFound",
-    "Lock IsADirectory",
-    "Lock NotADirectory",
-    "Lock Locked",
-    "Unlock",
-    "Unlock NotCalled",
-    "Close",
-    "Read",
-    "Append",
-    "Append ReadOnly",
-    "Length",
-    "Truncate",
-    "Truncate InputOutput",
-    "Truncate ReadOnly",
-    "Sync",
-    "Sync ReadOnly",
-    "DroppedAppend",
-    "DroppedAppend NotCalled",
-    "DroppedTruncate",
-    "DroppedSync",
-    "DroppedRename",
-    "Read NotCalled",
-    "Append NotCalled",
+const MET: [(&str, &[&str]); 21] = [
+    ("Create", &["NotFound", "AlreadyExists", "NotADirectory"]),
+    ("Open", &["NotFound", "IsADirectory", "NotADirectory"]),
+    ("Rename", &["NotFound", "IsADirectory", "NotADirectory"]),
+    ("Link", &["NotFound", "AlreadyExists", "IsADirectory", "NotADirectory"]),
+    ("Remove", &["NotFound", "IsADirectory", "NotADirectory"]),
+    ("CreateDir", &["NotFound", "AlreadyExists", "NotADirectory"]),
+    ("List", &["NotFound", "NotADirectory"]),
+    ("SyncDir", &["NotFound", "NotADirectory"]),
+    ("Space", &["NotFound", "NotADirectory"]),
+    ("Lock", &["NotFound", "IsADirectory", "NotADirectory", "Locked"]),
+    ("Unlock", &["NotCalled"]),
+    ("Close", &[]),
+    ("Read", &["NotCalled"]),
+    ("Append", &["ReadOnly", "NotCalled"]),
+    ("Length", &[]),
+    ("Truncate", &["InputOutput", "ReadOnly"]),
+    ("Sync", &["ReadOnly"]),
+    ("DroppedAppend", &["NotCalled"]),
+    ("DroppedTruncate", &[]),
+    ("DroppedSync", &[]),
+    ("DroppedRename", &[]),
 ];

@@ -5,8 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use cluster::world::{ClusterWorld, Network};
-use engine::world::{Access, Clock, Disk, DiskErrorKind, File, TaskEnd, TaskHandle, Tasks, World};
+use engine::world::{Clock, TaskEnd, Tasks};
 
 use super::*;
 
@@ -130,14 +129,9 @@ fn joining_a_task_of_a_killed_process_says_cancelled() {
 fn a_paused_process_does_nothing_while_time_and_frames_go_on() {
     run_sealed(1, async |simulator: Simulator| {
         let node = simulator.node(N1, NodeSettings::default());
-        simulator.network().set_default_link(LinkSettings::reliable(Latency::fixed(100)));
+        simulator.network().set_default_link(STEADY);
         let world = probe(&simulator, 1);
-        node.start(|world| async move {
-            loop {
-                let (from, frame) = world.network().recv().await;
-                world.network().send(from, frame);
-            }
-        });
+        node.start(echo);
         simulator.sleep_micros(10).await;
         node.pause();
         world.network().send(peer(N1), frame("are you there?"));
@@ -198,10 +192,9 @@ fn a_run_with_ballast(seed: u64) {
     run_sealed(seed, async |simulator: Simulator| {
         for id in [N1, N2, N3] {
             let node = simulator.node(id, NodeSettings::default());
-            let (completed, dead) = (Arc::new(AtomicU64::new(0)), Arc::new(Mutex::new(false)));
             node.start(move |world| async move {
                 let ballast = vec![1_u8; 1 << 20];
-                busy(world, completed, dead).await;
+                busy(world, Arc::default(), Arc::default()).await;
                 drop(ballast);
             });
         }
@@ -241,8 +234,7 @@ fn many_runs_end_at_the_memory_they_began_with() {
 #[should_panic(expected = "what the node says")]
 fn a_panic_of_a_process_comes_out_of_the_run_though_others_are_in_the_middle_of_their_calls() {
     run_sealed(1, async move |simulator: Simulator| {
-        let (completed, dead) = (Arc::new(AtomicU64::new(0)), Arc::new(Mutex::new(false)));
-        simulator.node(N1, NodeSettings::default()).start(move |world| busy(world, completed, dead));
+        simulator.node(N1, NodeSettings::default()).start(move |world| busy(world, Arc::default(), Arc::default()));
         let node = simulator.node(NodeId(2), NodeSettings::default());
         node.start(|world| async move {
             let _file = world.disk().create(path("open")).await.unwrap();

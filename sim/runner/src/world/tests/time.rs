@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use engine::world::{Clock, Instant, TaskEnd, TaskHandle, Tasks, World};
+use engine::world::{Clock, Instant, TaskEnd, Tasks};
 
 use super::*;
 
@@ -151,9 +151,7 @@ fn a_panic_in_any_task_comes_out_with_its_message() {
 
 #[test]
 fn the_clocks_of_a_frozen_machine_stand_still_and_its_timers_with_them() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings::default());
-        let world = node.start(|world| async { world }).join().await.unwrap();
+    on_a_node(1, DiskSettings::default(), async |simulator, node, world| {
         let begin = world.clock().now();
         let sleeper = world.clone();
         let sleep = world.tasks().spawn("sleeper", async move {

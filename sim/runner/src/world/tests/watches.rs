@@ -1,9 +1,5 @@
 //! Triggers fire once, at the specified moment, and ignore earlier and non-matching events.
 
-use cluster::wire::{self, Body};
-use cluster::world::{ClusterWorld, Network};
-use engine::world::{Disk, File, TaskHandle, World};
-
 use super::*;
 
 fn operation(operation: FileOperation, file: Option<FileKind>, count: u64, after: Option<Mark>) -> Watch {
@@ -12,9 +8,7 @@ fn operation(operation: FileOperation, file: Option<FileKind>, count: u64, after
 
 #[test]
 fn the_third_sync_of_a_log_fires_before_it_is_durable() {
-    run_sealed(1, async |simulator: Simulator| {
-        let node = simulator.node(N1, NodeSettings::default());
-        let world = node.start(|world| async { world }).join().await.unwrap();
+    on_a_node(1, DiskSettings::default(), async |simulator, node, world| {
         let watch = simulator.watch(operation(FileOperation::Sync, Some(FileKind::Wal), 3, None));
         let (machine, control) = (node.clone(), simulator.clone());
         let striker = simulator.spawn(async move {
@@ -39,10 +33,6 @@ fn the_third_sync_of_a_log_fires_before_it_is_durable() {
 
 #[test]
 fn a_message_is_counted_from_the_mark_on_and_only_between_those_named() {
-    let put = |origin| {
-        let put = wire::ReplicaPut { key: Bytes::new(), row: Bytes::new(), origin };
-        wire::encode(1, 1, Body::ReplicaPut(put))
-    };
     run_sealed(1, async move |simulator: Simulator| {
         let (one, other) = (probe(&simulator, 1), probe(&simulator, 2));
         let (from, to) = (one.network().identity(), other.network().identity());
