@@ -9,7 +9,7 @@
 //! Time that a WAL append spends queued behind flush and compaction output counts as delay: the meter counts WAL bytes,
 //! not queueing.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -26,41 +26,25 @@ const MEMTABLE_BYTES: usize = 256 * 1024;
 /// The longest that a write may be delayed by other work.
 const STALL_MICROS_MAX: u64 = 50_000;
 
-/// Accumulates the time spent in WAL I/O.
-#[derive(Debug, Clone)]
-struct Meter {
-    micros: Arc<AtomicU64>,
-    bytes_per_second: u64,
-}
-
-impl Meter {
-    fn micros(&self) -> u64 {
-        self.micros.load(Ordering::Relaxed)
-    }
-
-    fn add(&self, micros: u64) {
-        self.micros.fetch_add(micros, Ordering::Relaxed);
-    }
-}
-
-/// A world whose disk is metered.
+/// A world that is its own disk, and measures the time spent in WAL I/O.
 #[derive(Clone)]
 struct Metered<W: World> {
     inner: W,
-    disk: MeteredDisk<W>,
+    wal_micros: Arc<AtomicU64>,
+    bytes_per_second: u64,
 }
 
 impl<W: World> World for Metered<W> {
     type Clock = W::Clock;
-    type Disk = MeteredDisk<W>;
+    type Disk = Self;
     type Tasks = W::Tasks;
 
     fn clock(&self) -> &W::Clock {
         self.inner.clock()
     }
 
-    fn disk(&self) -> &MeteredDisk<W> {
-        &self.disk
+    fn disk(&self) -> &Self {
+        self
     }
 
     fn tasks(&self) -> &W::Tasks {
@@ -76,74 +60,69 @@ impl<W: World> World for Metered<W> {
     }
 }
 
-#[derive(Clone)]
-struct MeteredDisk<W: World> {
-    world: W,
-    meter: Meter,
-}
-
-impl<W: World> MeteredDisk<W> {
+impl<W: World> Metered<W> {
     fn file(&self, file: <W::Disk as Disk>::File, path: &Path) -> MeteredFile<W> {
-        MeteredFile { file, path: path.to_path_buf(), clock: self.world.clock().clone(), meter: self.meter.clone() }
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        MeteredFile { file, is_log: name.starts_with("wal-") && name.ends_with(".log"), world: self.clone() }
     }
 }
 
-impl<W: World> Disk for MeteredDisk<W> {
+impl<W: World> Disk for Metered<W> {
     type File = MeteredFile<W>;
     type Lock = <W::Disk as Disk>::Lock;
 
     async fn create(&self, path: &Path) -> Result<MeteredFile<W>, DiskError> {
-        Ok(self.file(self.world.disk().create(path).await?, path))
+        Ok(self.file(self.inner.disk().create(path).await?, path))
     }
 
     async fn open(&self, path: &Path, access: Access) -> Result<MeteredFile<W>, DiskError> {
-        Ok(self.file(self.world.disk().open(path, access).await?, path))
+        Ok(self.file(self.inner.disk().open(path, access).await?, path))
     }
 
     async fn rename(&self, from: &Path, to: &Path) -> Result<(), DiskError> {
-        self.world.disk().rename(from, to).await
+        self.inner.disk().rename(from, to).await
     }
 
     async fn link(&self, existing: &Path, link: &Path) -> Result<(), DiskError> {
-        self.world.disk().link(existing, link).await
+        self.inner.disk().link(existing, link).await
     }
 
     async fn remove(&self, path: &Path) -> Result<(), DiskError> {
-        self.world.disk().remove(path).await
+        self.inner.disk().remove(path).await
     }
 
     async fn create_dir(&self, path: &Path) -> Result<(), DiskError> {
-        self.world.disk().create_dir(path).await
+        self.inner.disk().create_dir(path).await
     }
 
     async fn list(&self, path: &Path) -> Result<Directory, DiskError> {
-        self.world.disk().list(path).await
+        self.inner.disk().list(path).await
     }
 
     async fn sync_dir(&self, path: &Path) -> Result<(), DiskError> {
-        self.world.disk().sync_dir(path).await
+        self.inner.disk().sync_dir(path).await
     }
 
     async fn space(&self, path: &Path) -> Result<Space, DiskError> {
-        self.world.disk().space(path).await
+        self.inner.disk().space(path).await
     }
 
     async fn lock(&self, path: &Path) -> Result<Self::Lock, DiskError> {
-        self.world.disk().lock(path).await
+        self.inner.disk().lock(path).await
     }
 }
 
 struct MeteredFile<W: World> {
     file: <W::Disk as Disk>::File,
-    path: PathBuf,
-    clock: W::Clock,
-    meter: Meter,
+    is_log: bool,
+    world: Metered<W>,
 }
 
 impl<W: World> MeteredFile<W> {
-    fn is_log(&self) -> bool {
-        self.path.extension().is_some_and(|extension| extension == "log")
-            && self.path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("wal-"))
+    fn count(&self, micros: u64) {
+        if self.is_log {
+            self.world.wal_micros.fetch_add(micros, Ordering::Relaxed);
+        }
     }
 }
 
@@ -155,9 +134,7 @@ impl<W: World> File for MeteredFile<W> {
     async fn append(&self, chunks: Vec<Bytes>) -> Result<u64, DiskError> {
         let bytes: u64 = chunks.iter().map(|chunk| chunk.len() as u64).sum();
         let appended = self.file.append(chunks).await;
-        if self.is_log() {
-            self.meter.add(bytes * 1_000_000 / self.meter.bytes_per_second);
-        }
+        self.count(bytes * 1_000_000 / self.world.bytes_per_second);
         appended
     }
 
@@ -170,39 +147,23 @@ impl<W: World> File for MeteredFile<W> {
     }
 
     async fn sync(&self) -> Result<(), DiskError> {
-        let began = self.clock.now();
+        let began = self.world.clock().now();
         let synced = self.file.sync().await;
-        if self.is_log() {
-            self.meter.add(self.clock.now().saturating_since(began).as_micros() as u64);
-        }
+        self.count(self.world.clock().now().saturating_since(began).as_micros() as u64);
         synced
     }
 }
 
-/// The measurements of one run.
-struct Met {
-    /// The latency of each write excluding WAL I/O, in ascending order.
-    stalls_micros: Vec<u64>,
-    memtable_bytes_most: u64,
-    flushes: u64,
-    compactions: u64,
-}
-
-fn write_for(seconds: u64, bytes_per_second: u64) -> Met {
+fn judge(bytes_per_second: u64, seconds: u64) {
     run_sealed(1, async move |simulator: Simulator| {
         let disk = DiskSettings { append_bytes_per_second: bytes_per_second, ..DiskSettings::default() };
         let node = simulator.node(NodeId(1), NodeSettings { disk, ..NodeSettings::default() });
-        let process = node.start(move |world| async move {
-            let meter = Meter { micros: Arc::default(), bytes_per_second };
-            let disk = MeteredDisk { world: world.clone(), meter: meter.clone() };
-            write(Metered { inner: world, disk }, meter, seconds).await
-        });
-        process.join().await.expect("the node is never killed")
-    })
-    .value
+        let metered = move |inner| Metered { inner, wal_micros: Arc::default(), bytes_per_second };
+        node.start(move |world| write_and_check(metered(world), seconds)).join().await.expect("it is never killed");
+    });
 }
 
-async fn write<W: World>(world: Metered<W>, meter: Meter, seconds: u64) -> Met {
+async fn write_and_check<W: World>(world: Metered<W>, seconds: u64) {
     let options = Options {
         durability: Durability::None,
         memtable_bytes: MEMTABLE_BYTES,
@@ -213,17 +174,20 @@ async fn write<W: World>(world: Metered<W>, meter: Meter, seconds: u64) -> Met {
     let until = world.clock().now() + Duration::from_secs(seconds);
     let memtable_bytes_most = Arc::new(AtomicU64::new(0));
     let writer = |number: u64| {
-        let (db, clock, meter, most) = (db.clone(), world.clock().clone(), meter.clone(), memtable_bytes_most.clone());
+        let db = db.clone();
+        let clock = world.clock().clone();
+        let wal_micros = world.wal_micros.clone();
+        let most = memtable_bytes_most.clone();
         let mut rng = world.rng(&format!("writer {number}"));
         world.tasks().spawn("writer", async move {
             let mut stalls = Vec::new();
             while clock.now() < until {
                 let key = format!("key {:06}", rng.below(20_000));
                 let value: Vec<u8> = (0..1024).map(|_| rng.below(256) as u8).collect();
-                let (began, own_before) = (clock.now(), meter.micros());
+                let (began, own_before) = (clock.now(), wal_micros.load(Ordering::Relaxed));
                 db.put(key, value).await.expect("a slow disk returns no errors");
                 let took = clock.now().saturating_since(began).as_micros() as u64;
-                stalls.push(took.saturating_sub(meter.micros() - own_before));
+                stalls.push(took.saturating_sub(wal_micros.load(Ordering::Relaxed) - own_before));
                 most.fetch_max(db.statistics().memtable_bytes, Ordering::Relaxed);
             }
             stalls
@@ -237,17 +201,12 @@ async fn write<W: World>(world: Metered<W>, meter: Meter, seconds: u64) -> Met {
     stalls_micros.sort_unstable();
     let (statistics, memtable_bytes_most) = (db.statistics(), memtable_bytes_most.load(Ordering::Relaxed));
     let (flushes, compactions) = (statistics.flushes.jobs, statistics.compactions.jobs);
-    Met { stalls_micros, memtable_bytes_most, flushes, compactions }
-}
-
-fn judge(bytes_per_second: u64, seconds: u64) {
-    let Met { stalls_micros, memtable_bytes_most, flushes, compactions } = write_for(seconds, bytes_per_second);
     let at = |thousandth: usize| stalls_micros[(stalls_micros.len() - 1) * thousandth / 1_000];
     let (p50, p99, most) = (at(500), at(990), at(1_000));
     println!(
         "{} MiB/s: {} writes, {flushes} flushes, {compactions} compactions; latency excluding WAL I/O: p50 {p50} us, \
          p99 {p99} us, max {most} us; peak memtable size {memtable_bytes_most} bytes",
-        bytes_per_second >> 20,
+        world.bytes_per_second >> 20,
         stalls_micros.len()
     );
     assert!(flushes > 10 && compactions > 0, "too little load: {flushes} flushes and {compactions} compactions");
