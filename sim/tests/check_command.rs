@@ -1,21 +1,6 @@
 //! The CLI contract of `storm check` and `storm generate`: exit codes, messages and output files.
 
-use std::path::Path;
-
-use crate::program::storm;
-
-/// Returns the exit code, stdout and stderr.
-fn checked(file: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
-    let output = storm(&[&["check", file.to_str().unwrap()], arguments].concat());
-    let text = |bytes| String::from_utf8(bytes).unwrap();
-    (output.status.code(), text(output.stdout), text(output.stderr))
-}
-
-fn written(folder: &Path, name: &str, text: &str) -> std::path::PathBuf {
-    let file = folder.join(name);
-    std::fs::write(&file, text).unwrap();
-    file
-}
+use crate::program::{Printed, storm, write};
 
 /// In the style of Porcupine's test data.
 const LEGAL: &str = "{:process 0, :type :invoke, :f :put, :key \"0\", :value \"a\"}
@@ -31,8 +16,8 @@ const LEGAL: &str = "{:process 0, :type :invoke, :f :put, :key \"0\", :value \"a
 #[test]
 fn a_linearizable_history_ends_with_zero_and_tells_both_times() {
     let folder = tempfile::tempdir().unwrap();
-    let (code, printed, errors) = checked(&written(folder.path(), "good.edn", LEGAL), &["--model", "kv"]);
-    assert_eq!((code, errors.as_str()), (Some(0), ""), "{printed}");
+    let Printed { stdout: printed, stderr } = storm(&["check", &write(&folder, "good.edn", LEGAL), "--model", "kv"], 0);
+    assert_eq!(stderr, "");
     assert!(printed.starts_with("LINEARIZABLE") && printed.contains("4 calls on 1 keys"), "{printed}");
     let last = printed.lines().last().unwrap();
     assert!(last.starts_with("read ") && last.contains(", checked in "), "{last}");
@@ -42,10 +27,11 @@ fn a_linearizable_history_ends_with_zero_and_tells_both_times() {
 fn a_non_linearizable_history_exits_with_one_and_names_and_draws_the_violation() {
     let folder = tempfile::tempdir().unwrap();
     let evil = LEGAL.replace("\"ab\"", "\"b<script>\"");
-    let file = written(folder.path(), "bad.edn", &evil);
+    let file = write(&folder, "bad.edn", &evil);
     let out = folder.path().join("out");
-    let (code, printed, errors) = checked(&file, &["--model", "kv", "--out", out.to_str().unwrap()]);
-    assert_eq!((code, errors.as_str()), (Some(1), ""), "{printed}");
+    let Printed { stdout: printed, stderr } =
+        storm(&["check", &file, "--model", "kv", "--out", out.to_str().unwrap()], 1);
+    assert_eq!(stderr, "");
     assert!(printed.starts_with("NOT LINEARIZABLE"), "{printed}");
     assert!(printed.contains("read b<script> of key 0 by process 0 (lines 7 and 8) cannot be linearized"), "{printed}");
     assert!(printed.contains("3 of 4 acknowledged calls") && printed.contains("✗ process 0"), "{printed}");
@@ -53,11 +39,8 @@ fn a_non_linearizable_history_exits_with_one_and_names_and_draws_the_violation()
     assert!(page.contains("<svg") && page.contains("b&lt;script&gt;") && !page.contains("<script"), "{page}");
     let facts: serde_json::Value = serde_json::from_slice(&std::fs::read(out.join("verdict.json")).unwrap()).unwrap();
     assert_eq!(facts["violations"][0]["key"], "key 0");
-    let (code, printed, _) = checked(&file, &["--model", "kv", "--json"]);
-    let facts: serde_json::Value = serde_json::from_str(&printed).unwrap();
-    assert_eq!((code, &facts["failed_keys"]), (Some(1), &serde_json::json!(1)));
-    let (code, _, errors) = checked(&file, &["--model", "kv", "--out", "/proc/nowhere/out"]);
-    assert_eq!(code, Some(3), "{errors}");
+    assert_eq!(storm(&["check", &file, "--model", "kv", "--json"], 1).json()["failed_keys"], 1);
+    storm(&["check", &file, "--model", "kv", "--out", "/proc/nowhere/out"], 3);
 }
 
 #[test]
@@ -78,16 +61,14 @@ fn what_cannot_be_read_ends_with_two_and_names_file_line_and_column() {
         (String::new(), "kv", ":1:1: the file contains no events"),
     ];
     for (text, model, complaint) in cases {
-        let file = written(folder.path(), "x.edn", &text);
-        let (code, printed, errors) = checked(&file, &["--model", model]);
-        assert_eq!(code, Some(2), "{printed}{errors}");
+        let file = write(&folder, "x.edn", &text);
+        let errors = storm(&["check", &file, "--model", model], 2).stderr;
         assert!(errors.contains("x.edn") && errors.contains(complaint), "{complaint}: {errors}");
-        assert!(!errors.contains("panicked"), "{errors}");
     }
     for arguments in [&["--model", "frobnicate"][..], &[], &["--model", "kv", "--memory", "much"]] {
-        assert_eq!(checked(&written(folder.path(), "x.edn", LEGAL), arguments).0, Some(2), "{arguments:?}");
+        storm(&[&["check", &write(&folder, "x.edn", LEGAL)], arguments].concat(), 2);
     }
-    assert_eq!(checked(Path::new("/no/such/history.edn"), &["--model", "kv"]).0, Some(2));
+    storm(&["check", "/no/such/history.edn", "--model", "kv"], 2);
 }
 
 #[test]
@@ -98,9 +79,8 @@ fn too_little_memory_ends_with_four_and_says_what_to_do() {
         text += &format!("{{\"process\":{process},\"type\":\"invoke\",\"f\":\"add\",\"value\":{}}}\n", 2 << process);
     }
     text += "{\"process\":99,\"type\":\"invoke\",\"f\":\"read\"}\n{\"process\":99,\"type\":\"ok\",\"f\":\"read\",\"value\":3}\n";
-    let file = written(folder.path(), "hard.jsonl", &text);
-    let (code, printed, _) = checked(&file, &["--model", "counter", "--memory", "1MiB"]);
-    assert_eq!(code, Some(4), "{printed}");
+    let file = write(&folder, "hard.jsonl", &text);
+    let printed = storm(&["check", &file, "--model", "counter", "--memory", "1MiB"], 4).stdout;
     assert!(printed.starts_with("UNDECIDED") && printed.contains("--memory"), "{printed}");
 }
 
@@ -115,15 +95,11 @@ fn generated_histories_get_their_intended_verdict() {
                 vec!["generate", "--model", model, "--operations", "3000", "--keys", "3", "--out", name];
             arguments.extend(["--format", format]);
             arguments.extend(illegal.then_some("--illegal"));
-            let output = storm(&arguments);
-            assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-            let printed = String::from_utf8(output.stdout).unwrap();
+            let printed = storm(&arguments, 0).stdout;
             assert_eq!(printed.contains("one violation, in line"), illegal, "{printed}");
-            let (code, printed, errors) = checked(&file, &["--model", model]);
-            assert_eq!(code, Some(i32::from(illegal)), "{printed}{errors}");
+            storm(&["check", name, "--model", model], i32::from(illegal));
         }
     }
-    let arguments =
-        ["generate", "--model", "register", "--operations", "10", "--illegal", "--seed", "3", "--keys", "100"];
-    assert_eq!(storm(&arguments).status.code(), Some(2), "there is no place for a violation");
+    // There is no place for a violation.
+    storm(&["generate", "--model", "register", "--operations", "10", "--illegal", "--seed", "3", "--keys", "100"], 2);
 }

@@ -2,15 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::program::cargo;
+use crate::program::{cargo, exits};
 
 /// The features of each package, by its name and version and by whether it is built for a build script or a macro.
 type Features = BTreeMap<(String, bool), BTreeSet<String>>;
 
 fn tree(arguments: &[&str]) -> String {
-    let output = cargo().args(["tree", "--offline", "--locked"]).args(arguments).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
+    exits(cargo().args(["tree", "--offline", "--locked"]).args(arguments), 0).stdout
 }
 
 fn features(selection: &[&str]) -> Features {

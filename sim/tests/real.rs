@@ -6,9 +6,11 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
+
+use crate::program::{exits, storm_command, write};
 
 /// One node is isolated, then another is killed. No expectation depends on the speed of the machine.
 const SCENARIO: &str = "name: three real nodes lose nothing
@@ -22,15 +24,10 @@ faults:
 expect: { lost_writes: 0, ever_lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 ";
 
-fn storm(scenario: &Path, temporary: &Path) -> Command {
-    let mut storm = Command::new(env!("CARGO_BIN_EXE_storm"));
+fn storm(scenario: &str, temporary: &Path) -> Command {
+    let mut storm = storm_command();
     storm.args(["--json", "run", "--real"]).arg(scenario).env("TMPDIR", temporary);
     storm
-}
-
-fn facts(output: &Output) -> serde_json::Value {
-    let printed = String::from_utf8_lossy(&output.stdout);
-    serde_json::from_str(&printed).unwrap_or_else(|_| panic!("{printed}{}", String::from_utf8_lossy(&output.stderr)))
 }
 
 fn is_empty(folder: &Path) -> bool {
@@ -41,12 +38,10 @@ fn is_empty(folder: &Path) -> bool {
 fn a_scenario_holds_with_real_nodes_and_leaves_nothing_behind() {
     crate::program::build_stormglass();
     let (folder, temporary) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let scenario = folder.path().join("real.yaml");
-    fs::write(&scenario, SCENARIO).unwrap();
+    let scenario = write(&folder, "real.yaml", SCENARIO);
 
-    let output = storm(&scenario, temporary.path()).output().unwrap();
-    let facts = facts(&output);
-    assert_eq!((output.status.code(), &facts["verdict"]), (Some(0), &"holds".into()), "{facts:#}");
+    let facts = exits(&mut storm(&scenario, temporary.path()), 0).json();
+    assert_eq!(facts["verdict"], "holds", "{facts:#}");
     let faults = facts["faults"].as_array().unwrap();
     assert!(faults.len() == 2 && faults.iter().all(|fault| fault["met"].as_u64() > Some(0)), "{faults:?}");
     let rows = facts["expectations"].as_array().unwrap();
@@ -73,13 +68,11 @@ fn documents_and_cells_have_real_clients() {
     crate::program::build_stormglass();
     let (folder, temporary) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     for target in ["documents", "cells"] {
-        let scenario = folder.path().join(format!("{target}.yaml"));
         let text = SCENARIO.replace("workload: {", &format!("workload: {{ target: {target},"));
         let text = text.replace("partitions: 16", "partitions: 16, metadata: true");
         // Cells have no single value to check for linearizability.
         let text = text.replace("linearizable: true, ", "");
-        fs::write(&scenario, text).unwrap();
-        let facts = facts(&storm(&scenario, temporary.path()).output().unwrap());
+        let facts = exits(&mut storm(&write(&folder, "real.yaml", text), temporary.path()), 0).json();
         assert_eq!(facts["verdict"], "holds", "{target}: {facts:#}");
     }
 }
@@ -88,22 +81,16 @@ fn documents_and_cells_have_real_clients() {
 fn a_loss_that_only_the_disks_could_show_is_undecided() {
     crate::program::build_stormglass();
     let folder = tempfile::tempdir().unwrap();
-    let scenario = folder.path().join("wiped.yaml");
     let text = "name: x\nabout: y\nat_least: { write: 1 }\n\
         workload: { duration: 4s, keys: { count: 1 }, mix: { write: 1 }, consistency: { write: one } }\n\
         faults: [{ at: 1s, wipe: { node: n1, down: 100ms } }]\nexpect: { ever_lost_writes: 0 }\n";
-    fs::write(&scenario, text).unwrap();
-    let output = storm(&scenario, folder.path()).output().unwrap();
-    assert_eq!(output.status.code(), Some(4), "{:#}", facts(&output));
+    exits(&mut storm(&write(&folder, "wiped.yaml", text), folder.path()), 4);
 }
 
 #[test]
 fn a_scenario_about_disks_that_lie_is_refused_before_it_begins() {
     let (folder, temporary) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let scenario = folder.path().join("lying.yaml");
     let lying = "name: x\nabout: y\nfaults: [{ at: 1s, lying_sync: { node: n1 } }]\nexpect: { lost_writes: 0 }\n";
-    fs::write(&scenario, lying).unwrap();
-    let output = storm(&scenario, temporary.path()).output().unwrap();
-    assert_eq!(output.status.code(), Some(2));
-    assert!(facts(&output)["error"].as_str().unwrap().contains("no real disk"));
+    let refusal = exits(&mut storm(&write(&folder, "lying.yaml", lying), temporary.path()), 2).json();
+    assert!(refusal["error"].as_str().unwrap().contains("no real disk"));
 }

@@ -2,9 +2,10 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::{Value, json};
+
+use crate::program::{exits, storm_command, write};
 
 /// Writes a finished shard of two, with one run. Both shards reach state 0.
 fn write_shard(directory: &Path, number: u64, verdict: &str, program: &str) {
@@ -12,10 +13,9 @@ fn write_shard(directory: &Path, number: u64, verdict: &str, program: &str) {
     let identity =
         json!({ "program": program, "scenarios": ["swarm"], "fingerprint": "0", "seeds": "1..2", "shard": shard });
     let run = json!({ "scenario": "swarm", "seed": number, "verdict": verdict, "new_states": [0, number] });
-    fs::create_dir_all(directory).unwrap();
-    fs::write(directory.join("campaign.json"), identity.to_string()).unwrap();
-    fs::write(directory.join("results.jsonl"), format!("{run}\n")).unwrap();
-    fs::write(directory.join("junit.xml"), "").unwrap();
+    write(directory, "campaign.json", identity.to_string());
+    write(directory, "results.jsonl", format!("{run}\n"));
+    write(directory, "junit.xml", "");
 }
 
 fn two_shards() -> tempfile::TempDir {
@@ -27,11 +27,8 @@ fn two_shards() -> tempfile::TempDir {
 
 #[track_caller]
 fn report(out: &Path, arguments: &str, exit_code: i32) -> Value {
-    let mut storm = Command::new(env!("CARGO_BIN_EXE_storm"));
-    let output =
-        storm.args(["report", "campaign", "--json"]).args(arguments.split(' ')).current_dir(out).output().unwrap();
-    assert_eq!(output.status.code(), Some(exit_code), "{output:?}");
-    serde_json::from_slice(&output.stdout).unwrap()
+    let arguments = ["report", "campaign", "--json"].into_iter().chain(arguments.split(' '));
+    exits(storm_command().args(arguments).current_dir(out), exit_code).json()
 }
 
 #[test]

@@ -1,23 +1,11 @@
 //! Runs the real binary under strace: no crash state of its system calls loses an acknowledged write. Requires strace
 //! (on Debian: apt-get install strace) and permission to trace. Without them the test reports a skip, or fails in CI.
 
-use std::process::Command;
-
-use crate::program::build_stormglass;
-
-fn can_trace() -> Result<(), String> {
-    match Command::new("strace").args(["-f", "-o", "/dev/null", "true"]).output() {
-        Err(error) => Err(format!("cannot run strace ({error}): install it (on Debian: apt-get install strace)")),
-        Ok(probe) if probe.status.success() => Ok(()),
-        Ok(probe) => {
-            Err(format!("strace is not permitted to trace here: {}", String::from_utf8_lossy(&probe.stderr).trim()))
-        }
-    }
-}
+use crate::program::{build_stormglass, cannot_trace, exits, storm_command};
 
 #[test]
 fn no_crash_state_of_the_real_programs_system_calls_loses_what_it_acknowledged() {
-    if let Err(reason) = can_trace() {
+    if let Some(reason) = cannot_trace("trace=all") {
         return crate::skip(&format!("no system call was recorded: {reason}"));
     }
     build_stormglass();
@@ -27,9 +15,7 @@ fn no_crash_state_of_the_real_programs_system_calls_loses_what_it_acknowledged()
     // Sample few crash states per crash point, so that the test covers a whole process lifetime and a recovery.
     let arguments =
         ["syscalls", "--seed", "1", "--states", &states, "--survivors", "4", "--time", "10m", "--json", "--out"];
-    let output = Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).arg(folder.path()).output().unwrap();
-    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(output.status.success(), "{printed}{}", String::from_utf8_lossy(&output.stderr));
+    let printed = exits(storm_command().args(arguments).arg(folder.path()), 0).stdout;
     let facts: serde_json::Value = serde_json::from_str(printed.lines().last().unwrap()).unwrap();
     let count = |name: &str| facts[name].as_u64().unwrap();
     assert_eq!(count("violations"), 0, "{facts}");

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Command;
 
 use serde_json::Value;
 use tempfile::TempDir;
@@ -37,10 +37,7 @@ fn kubernetes_job() -> Value {
 
 #[track_caller]
 fn stdout(command: &mut Command, exit_code: i32) -> String {
-    let Output { status, stdout, stderr } = command.output().unwrap();
-    let stdout = String::from_utf8(stdout).unwrap();
-    assert_eq!(status.code(), Some(exit_code), "{command:?}\n{stdout}{}", String::from_utf8_lossy(&stderr));
-    stdout
+    crate::program::exits(command, exit_code).stdout
 }
 
 /// A working directory with the templates, a library of one short scenario, and `bin/storm`.

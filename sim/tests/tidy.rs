@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use crate::program::{cargo, root};
+use crate::program::{cargo, exits, root};
 use crate::tidy_rules::packages::{self, Package};
 use crate::tidy_rules::source::Source;
 use crate::tidy_rules::{Violation, api, files, layers, words};
@@ -122,9 +122,7 @@ fn the_rules_find_the_sources_of_every_crate() {
 
 fn members() -> &'static [Package] {
     static ALL: LazyLock<Vec<Package>> = LazyLock::new(|| {
-        let output = cargo().args(["metadata", "--offline", "--no-deps", "--format-version=1"]).output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        let mut metadata: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+        let mut metadata = exits(cargo().args(["metadata", "--offline", "--no-deps", "--format-version=1"]), 0).json();
         serde_json::from_value(metadata["packages"].take()).unwrap()
     });
     &ALL

@@ -35,17 +35,6 @@ const OPERATIONS: usize = 400;
 /// Files that the metadata engine replaces when it reopens, even though its WAL is intact.
 const METADATA_RENAMES: usize = 3;
 
-/// Why this machine cannot trace; `None` when it can.
-fn cannot_trace() -> Option<String> {
-    match Command::new("strace").args(["-f", "-o", "/dev/null", "-e", TRACED, "true"]).output() {
-        Err(error) => Some(format!("cannot run strace ({error}): install it (on Debian: apt-get install strace)")),
-        Ok(probe) if probe.status.success() => None,
-        Ok(probe) => {
-            Some(format!("strace is not permitted to trace here: {}", String::from_utf8_lossy(&probe.stderr).trim()))
-        }
-    }
-}
-
 /// Starts a traced node, sends it puts from several clients, and stops it. Returns what the trace shows.
 fn traced_run(cluster: &Setup, name: &str) -> CheckedCalls {
     let existing = files(&cluster.data);
@@ -83,7 +72,7 @@ fn traced_run(cluster: &Setup, name: &str) -> CheckedCalls {
 
 #[test]
 fn no_acknowledgement_leaves_before_its_sync_and_nothing_depends_on_a_name_that_is_not_durable() {
-    if let Some(reason) = cannot_trace() {
+    if let Some(reason) = crate::program::cannot_trace(TRACED) {
         return crate::skip(&format!("the order of system calls was not checked: {reason}"));
     }
     crate::program::build_stormglass();

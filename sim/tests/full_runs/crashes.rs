@@ -25,37 +25,16 @@ fn explore_seeds(seeds: std::ops::Range<u64>, states: u64, disk: DiskSettings) -
     (seen, violations)
 }
 
-/// Every kind of disk mutation that the engine performs, with its file kind.
-const BOUNDARIES: [(FileKind, &str); 29] = [
-    (FileKind::Segment, "create"),
-    (FileKind::Segment, "append"),
-    (FileKind::Segment, "sync"),
-    (FileKind::Segment, "remove"),
-    (FileKind::Segment, "truncate"),
-    (FileKind::Tail, "create"),
-    (FileKind::Tail, "rename"),
-    (FileKind::Table, "create"),
-    (FileKind::Table, "append"),
-    (FileKind::Table, "sync"),
-    (FileKind::Table, "remove"),
-    (FileKind::Manifest, "create"),
-    (FileKind::Manifest, "append"),
-    (FileKind::Manifest, "sync"),
-    (FileKind::Manifest, "remove"),
-    (FileKind::Current, "create"),
-    (FileKind::Current, "append"),
-    (FileKind::Current, "sync"),
-    (FileKind::Current, "rename"),
-    (FileKind::Marker, "append"),
-    (FileKind::Marker, "rename"),
-    (FileKind::Folder, "sync_dir"),
-    (FileKind::Folder, "kill"),
-    (FileKind::Checkpoint, "create"),
-    (FileKind::Checkpoint, "link"),
-    (FileKind::Checkpoint, "append"),
-    (FileKind::Checkpoint, "sync"),
-    (FileKind::Checkpoint, "rename"),
-    (FileKind::Checkpoint, "sync_dir"),
+/// Every kind of disk mutation that the engine performs, by file kind.
+const BOUNDARIES: [(FileKind, &[&str]); 8] = [
+    (FileKind::Segment, &["create", "append", "sync", "remove", "truncate"]),
+    (FileKind::Tail, &["create", "rename"]),
+    (FileKind::Table, &["create", "append", "sync", "remove"]),
+    (FileKind::Manifest, &["create", "append", "sync", "remove"]),
+    (FileKind::Current, &["create", "append", "sync", "rename"]),
+    (FileKind::Marker, &["append", "rename"]),
+    (FileKind::Folder, &["sync_dir", "kill"]),
+    (FileKind::Checkpoint, &["create", "link", "append", "sync", "rename", "sync_dir"]),
 ];
 
 #[test]
@@ -72,8 +51,10 @@ fn no_crash_state_of_the_engine_loses_what_was_durable_or_holds_what_was_not_wri
     }
     assert!(states >= 2_000, "only {states} states");
     assert!(rotated > 0, "no manifest was rotated");
-    let missing: Vec<_> = BOUNDARIES.iter().filter(|boundary| !seen.contains(boundary)).collect();
-    assert!(missing.is_empty(), "power was never lost at {missing:?}");
+    for (file, operations) in BOUNDARIES {
+        let missing: Vec<_> = operations.iter().filter(|operation| !seen.contains(&(file, **operation))).collect();
+        assert!(missing.is_empty(), "power was never lost at {missing:?} of {file:?}");
+    }
 }
 
 #[test]

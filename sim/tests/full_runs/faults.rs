@@ -1,8 +1,10 @@
 //! Full runs with one fault each: every fault has hits, a fault without hits makes the run vacuous, and a node that
 //! refuses to start is reported instead of awaited.
 
-use reports::facts::{ExpectationFact, Held, Verdict};
+use reports::facts::{Held, Verdict};
 use sim::run::{Run, run};
+
+use super::row;
 
 fn run_of(lines: &str) -> Run {
     run_in("{ nodes: 5, memtable_bytes: 4096 }", lines)
@@ -16,11 +18,6 @@ fn run_in(cluster: &str, lines: &str) -> Run {
     );
     let plan = sim::scenario::parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"));
     run(&plan, 5)
-}
-
-fn expectation<'r>(run: &'r Run, name: &str) -> &'r ExpectationFact {
-    let found = run.facts.expectations.iter().find(|expectation| expectation.name == name);
-    found.unwrap_or_else(|| panic!("{name:?} is not in {:#?}", run.facts.expectations))
 }
 
 /// Fault variants that the example in the fault's declaration does not cover.
@@ -45,7 +42,7 @@ fn every_fault_has_hits_and_changes_the_trace() {
         let met: Vec<u64> = run.facts.faults.iter().map(|fault| fault.met).collect();
         assert!(met.len() == 1 && met[0] > 0, "{fault}: hits {met:?}; see its injection in sim/harness/src/inject/");
         assert_ne!(run.trace, calm, "{fault} had no effect; see its injection in sim/harness/src/inject/");
-        assert_eq!(expectation(&run, "phantom_reads").held, Held::Yes, "{fault}");
+        assert_eq!(row(&run.facts, "phantom_reads").held, Held::Yes, "{fault}");
         assert_eq!(run.facts.failure, None, "{fault}");
     }
 }
@@ -71,16 +68,10 @@ fn a_fault_waits_for_what_its_trigger_names_and_happens_at_that_moment() {
         fault.at_micros
     };
     assert!(at("disk 3 x slower") >= 1_500_000, "the first write-back after the heal");
-    let crashes: Vec<(String, u64)> = run
-        .facts
-        .faults
-        .iter()
-        .filter(|fault| fault.name == "power lost")
-        .map(|fault| (fault.targets.clone(), fault.at_micros))
-        .collect();
-    let [(first, at), (second, then)] = &crashes[..] else { panic!("{crashes:?}") };
-    assert_eq!((first.as_str(), second.as_str()), ("n3", "n4"));
-    assert_eq!(then - at, 100_000, "n4 crashes when n3 restarts");
+    let crashes: Vec<_> = run.facts.faults.iter().filter(|fault| fault.name == "power lost").collect();
+    let [first, second] = crashes[..] else { panic!("{crashes:?}") };
+    assert_eq!([&first.targets, &second.targets], ["n3", "n4"]);
+    assert_eq!(second.at_micros - first.at_micros, 100_000, "n4 crashes when n3 restarts");
 }
 
 #[test]
@@ -89,7 +80,7 @@ fn a_trigger_that_never_fires_and_a_rule_that_strikes_nothing_make_a_run_vacuous
                   { at: 1s, for: 1s, drop: { message: client_scan } }]\n";
     let run = run_of(faults);
     assert_eq!(run.facts.verdict, Verdict::Vacuous);
-    assert_eq!(expectation(&run, "enough happened").note, "faults[0] never fired; faults[1] met no traffic");
+    assert_eq!(row(&run.facts, "enough happened").note, "faults[0] never fired; faults[1] met no traffic");
 }
 
 #[test]
@@ -98,10 +89,10 @@ fn a_node_with_a_corrupt_current_file_refuses_to_start_and_is_reported_not_await
         "faults:\n  - { at: 1s, bit_rot: { node: n2, file: current, bytes: 20 } }\n  \
          - { at: 2s, crash: { node: n2, power: kept, down: 100ms } }\n",
     );
-    let rest = expectation(&run, "comes to rest");
+    let rest = row(&run.facts, "comes to rest");
     assert_eq!((rest.observed.as_str(), rest.held), ("yes, without n2", Held::Yes), "{}", rest.note);
     assert!(rest.note.starts_with("n2 does not start: "), "{}", rest.note);
-    let budget = expectation(&run, "within the fault budget");
+    let budget = row(&run.facts, "within the fault budget");
     assert_eq!(budget.observed, "1 of 3 copies damaged: n2 may lose data");
     assert_eq!(budget.held, Held::Yes);
 }
@@ -109,6 +100,6 @@ fn a_node_with_a_corrupt_current_file_refuses_to_start_and_is_reported_not_await
 #[test]
 fn a_node_that_stopped_writing_is_opened_again_when_the_faults_are_over() {
     let run = run_of("faults: [{ at: 1s, for: 1s, disk_error: { node: n2, operation: sync, file: wal, count: 1 } }]\n");
-    assert_eq!(expectation(&run, "comes to rest").observed, "yes");
+    assert_eq!(row(&run.facts, "comes to rest").observed, "yes");
     assert_eq!(run.facts.verdict, Verdict::Holds, "{:#?}", run.facts.expectations);
 }
