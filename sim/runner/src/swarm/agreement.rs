@@ -34,7 +34,7 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
     if !needs_group && rng.chance(if is_damaged { 20 } else { 1 }, 30) {
         return;
     }
-    let target = if rng.chance(1, 2) { WorkloadKind::Rows } else { one_of(rng, &WorkloadKind::ALL).1 };
+    let target = if rng.chance(1, 2) { WorkloadKind::Rows } else { one_of(rng, WorkloadKind::ALL).1 };
     set_target(plan, target);
     match target {
         WorkloadKind::Rows if rng.chance(2, 3) => return,

@@ -21,12 +21,14 @@ pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     plan.cluster.partition_count <<= rng.below(2);
     plan.cluster.coordinator_timeout_micros = SECOND / 2;
     plan.cluster.wal_segment_bytes = 64 << 10;
-    plan.cluster.memtable_bytes *= 2;
+    // Constant flushes would take most of the CPU time.
+    plan.cluster.memtable_bytes = one_of(rng, &[16 << 10, 64 << 10, 256 << 10, 256 << 10]);
+    plan.cluster.memory_bytes = 4 * plan.cluster.memtable_bytes;
     plan.network.loss_ppm = 0;
     plan.network.latency = latency(rng, &[100, 500]);
     plan.disk.latency = latency(rng, &[20, 80, 500]);
     let workload = &mut plan.workload;
-    workload.duration_micros = one_of(rng, if node_count > 3 { &[2] } else { &[3, 3, 3, 8] }) * SECOND;
+    workload.duration_micros = one_of(rng, if node_count > 3 { &[2] } else { &[2, 3, 3, 3, 3, 6] }) * SECOND;
     workload.operations_per_second = 4;
     workload.client_timeout_micros = SECOND;
     workload.burst = 1;

@@ -51,7 +51,7 @@ pub(super) fn lasting_fault(dice: &mut Dice<'_>) -> Fault {
     match dice.rng.below(10) {
         0..=2 => Fault::Metadata(dice.one_of(&MetadataFault::ALL).1),
         3 | 4 => Fault::Metadata(dice.one_of(&[MetadataFault::Rebalance, MetadataFault::Drain])),
-        5 => Fault::Wipe { node: NodeChoice::Named(dice.named_node()), down: TimeRange::fixed(SECOND / 10) },
+        5 | 8 => Fault::Wipe { node: NodeChoice::Named(dice.named_node()), down: TimeRange::fixed(SECOND / 10) },
         6 => Fault::Isolate { node: dice.node() },
         7 => dice.crash(),
         _ => faults::any_kind(dice.rng)(dice),

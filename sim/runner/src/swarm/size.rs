@@ -1,11 +1,11 @@
 //! Which size of world each seed generates. A larger one reaches more features, and a smaller one runs more often.
 //!
-//! Of 37 consecutive seeds, one is large, nine are long, six medium and twelve small. Two test Raft alone, and seven the engine.
+//! Of 53 consecutive seeds, one is large, 11 are long, 5 medium and 15 small. Two test Raft alone, and 19 the engine.
 
 use crate::scenario::Component;
 
 /// The sizes repeat after this many seeds. It is prime, so that every shard of a campaign gets its share.
-pub(super) const CYCLE: u64 = 37;
+pub(super) const CYCLE: u64 = 53;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Size {
@@ -20,10 +20,10 @@ impl Size {
     pub(super) fn of(seed: u64) -> Self {
         match seed % CYCLE {
             0 => Self::Large,
-            6 | 22 => Self::Component(Component::Raft),
-            place if place % 4 == 1 => Self::Long,
-            place if place % 4 == 2 => Self::Component(Component::Engine),
-            place if place % 4 == 3 && place % 3 != 0 => Self::Medium,
+            7 | 32 => Self::Component(Component::Raft),
+            place if matches!(place % 5, 2 | 4) => Self::Component(Component::Engine),
+            place if place % 5 == 1 => Self::Long,
+            place if place % 10 == 8 => Self::Medium,
             _ => Self::Small,
         }
     }

@@ -17,7 +17,8 @@ use crate::fault::Drawn;
 use crate::fault::dice::{Dice, latency, one_of};
 use crate::scenario::{
     ColdKeyspace, Condition, Coordinators, Cue, DataModel, Durability, Fault, FaultEntry, KeyDistribution,
-    KeyspaceKind, Member, MessageVerdict, MetadataFault, PerKind, ReadBy, Scenario, Start, TimeRange, WorkloadKind,
+    KeyspaceKind, Member, MessageVerdict, MetadataFault, NodeChoice, PerKind, ReadBy, Scenario, Start, TimeRange,
+    WorkloadKind,
 };
 use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageClass, MessageKind};
 
@@ -129,6 +130,7 @@ pub(super) fn any_fault(dice: &mut Dice<'_>) -> Fault {
         9 if dice.nodes.len() > 1 => Fault::Metadata(dice.one_of(&MetadataFault::ALL).1),
         10 => Fault::FullDisk { node: dice.node(), room_bytes: dice.one_of(&[0, 1 << 10, 8 << 10]) },
         12 if dice.nodes.len() > 2 => Fault::BitRot { node: dice.node(), file: Some(FileKind::Table), bytes: 3 },
+        13 if dice.nodes.len() > 2 => Fault::Wipe { node: NodeChoice::Named(dice.named_node()), down: dice.down() },
         11 => faults::kind("directory_error")(dice),
         _ => faults::any_kind(dice.rng)(dice),
     }
