@@ -177,13 +177,16 @@ impl Interceptor for AtNode {
             at_micros: self.judge.simulator.now_micros(),
             timeout_micros: timeout.as_micros() as u64,
             client,
-            names_missing_keyspace: operation.keyspace == MISSING_KEYSPACE || operation.keyspace.starts_with('/'),
+            names_missing_keyspace: command.and_then(Command::keyspace) == Some(MISSING_KEYSPACE)
+                || operation.keyspace == MISSING_KEYSPACE
+                || operation.keyspace.starts_with('/'),
             is_query: operation.name == "query",
             explains_a_key: matches!(request, Request::SystemTable(table) if table.table == "explain"),
             replication: command.and_then(replication_of),
             awaited: if let Request::AwaitTransaction(request) = request { Some(request.id) } else { None },
         };
         let mut log = self.judge.log();
+        let episode = episode_of(request).map(|_| log.episodes.len());
         log.episodes.extend(episode_of(request).map(|episode| (episode, arrival.at_micros..arrival.at_micros)));
         if let Some(Command::DrainNode { node }) = command {
             log.undrained.remove(node);
@@ -192,7 +195,7 @@ impl Interceptor for AtNode {
         let number = log.requests;
         log.open.insert(number, arrival);
         let substitute = self.judge.knock_out.and_then(|knock_out| knock_out.substitute(request, self.node));
-        Box::new(Open { judge: self.judge.clone(), number, substitute })
+        Box::new(Open { judge: self.judge.clone(), number, episode, substitute })
     }
 
     fn starts(&self, worker: WorkerKind) -> bool {
@@ -237,6 +240,8 @@ fn episode_of(request: &Request) -> Option<Episode> {
 struct Open {
     judge: Judge,
     number: u64,
+    /// The position of the episode that it began.
+    episode: Option<usize>,
     substitute: Option<Result<Reply, Error>>,
 }
 
@@ -254,6 +259,12 @@ impl InterceptedRequest for Open {
                 log.aborted.extend(arrival.awaited)
             }
             Ok(Reply::Transact(reply)) if reply.is_committed => log.committed.extend(reply.id),
+            // A refused command changes nothing, and so excuses nothing.
+            Err(error) if error.code.is_caller_error() => {
+                if let Some(episode) = self.episode {
+                    log.episodes[episode].1 = u64::MAX..u64::MAX;
+                }
+            }
             _ => {}
         }
         let errors = reply.map_or_else(|error| vec![error.clone()], errors_of_items);

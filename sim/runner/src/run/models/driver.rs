@@ -17,7 +17,7 @@ use super::reference::{Action, Definition, Outcome};
 use super::request::Request;
 use super::session::{Session, not_yet};
 use super::siblings::Siblings;
-use super::{PAUSE_MICROS, administration, invalid, restore};
+use super::{PAUSE_MICROS, administration, invalid, refusals, restore};
 use crate::fault::dice::one_of;
 
 /// The requests that a burst may add to its first one.
@@ -83,6 +83,9 @@ impl Driver {
         let number = session.rng.below(self.keyspaces.len() as u64) as usize;
         let keyspace = &mut self.keyspaces[number];
         if self.grammar.has(Rule::InvalidRequests) && session.rng.chance(1, 20) {
+            if session.rng.chance(1, 3) {
+                return refusals::send(session, keyspace).await;
+            }
             return invalid::send(session, keyspace, key_name(self.groups.len() - 1, 0)).await;
         }
         let result = match kind {
@@ -300,6 +303,9 @@ impl Driver {
             keyspace.check_local_indexes(session).await;
         }
         for keyspace in &mut self.keyspaces {
+            session
+                .insist("a change of the replication factor", async |session| keyspace.check_replication(session))
+                .await;
             if keyspace.is_unique && session.has_true_clocks {
                 session
                     .insist("the build of a unique index", async |session| unblock_build(session, keyspace).await)

@@ -36,10 +36,10 @@ const RULES: [(Rule, u64); 14] = [
     (Rule::InvalidRequests, 4),
     (Rule::LargeValues, 1),
     (Rule::Migrations, 4),
-    (Rule::ReplicationChanges, 2),
+    (Rule::ReplicationChanges, 3),
     (Rule::RoutedClient, 3),
     (Rule::Schemas, 3),
-    (Rule::Truncation, 2),
+    (Rule::Truncation, 3),
     (Rule::Ttls, 5),
     (Rule::UniqueIndexes, 4),
 ];
@@ -75,7 +75,7 @@ impl Grammar {
                 Kind::Transact if has_transactions => one_of(rng, &[1, 2, 8]),
                 Kind::Transact => 0,
                 Kind::ClusterBackup => u64::from(plan.keeps_single_replicas() && rng.chance(1, 2)),
-                Kind::Register if plan.models.contains(&DataModel::Counters) => 4,
+                Kind::Change | Kind::Register if plan.models.contains(&DataModel::Counters) => 4,
                 Kind::Cells | Kind::Metadata | Kind::Put | Kind::ReadPage | Kind::Register => one_of(rng, &[1, 2]),
                 _ => one_of(rng, &[0, 1, 1, 2]),
             };

@@ -6,7 +6,7 @@ use std::time::Duration;
 use stormglass_client::limits::{
     MAX_IDEMPOTENCY_KEY_BYTES, MAX_KEY_BYTES, MAX_REQUIREMENTS, MAX_SCAN_ROWS, MAX_TRANSACTION_ITEMS,
 };
-use stormglass_client::{Bytes, Comparison, ErrorCode, Item, Level, Requirement, cells};
+use stormglass_client::{Bytes, Comparison, ErrorCode, Item, Level, Patch, Requirement, cells};
 
 use super::super::judge::MISSING_KEYSPACE;
 use super::keyspace::Keyspace;
@@ -21,10 +21,11 @@ pub(super) async fn send(session: &mut Session, keyspace: &Keyspace, key: Bytes)
     let put = || client.put(&key, "{}");
     let get = || Item::get(&keyspace.name, key.clone());
     let transact = async |items: Vec<Item>| client.transact(items).detailed().await.err();
+    let malformed = Patch::Operations(Bytes::from_static(b"[{}]"));
     // At a limit, or one beyond.
     let excess = session.rng.below(2) as usize;
     let if_beyond = (excess > 0).then_some(InvalidRequest);
-    let case = session.rng.below(17);
+    let case = session.rng.below(20);
     let (expected, error) = match case {
         0 => (Some(KeyspaceNotFound), client.keyspace(MISSING_KEYSPACE).put(&key, "{}").await.err()),
         1 => (Some(InvalidConsistencyLevel), put().level(Level::Number(100)).await.err()),
@@ -60,6 +61,11 @@ pub(super) async fn send(session: &mut Session, keyspace: &Keyspace, key: Bytes)
             (Some(InvalidRequest), transact(vec![get().when(requirement)]).await)
         }
         15 => (Some(InvalidRequest), put().ttl(Duration::MAX).await.err()),
+        16 => (Some(InvalidDocument), transact(vec![Item::patch(&keyspace.name, key.clone(), malformed)]).await),
+        17 => (Some(InvalidDocument), client.patch(&key, malformed).await.err()),
+        18 if keyspace.has_documents => {
+            (Some(InvalidDocument), transact(vec![Item::put(&keyspace.name, key.clone(), "{")]).await)
+        }
         _ => (Some(InvalidRequest), transact(Vec::new()).await),
     };
     let is_expected = error.as_ref().map(|error| error.code) == expected;

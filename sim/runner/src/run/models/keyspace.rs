@@ -8,7 +8,7 @@ use cluster::metadata::command::Command;
 use cluster::metadata::{self, Conflict, KeyspaceSchema, Kind, MigrationStep};
 use engine::world::Rng;
 use serde_json::json;
-use stormglass_client::ErrorCode;
+use stormglass_client::{Error, ErrorCode};
 
 use super::follower::Follower;
 use super::reference::{Definition, Enforced};
@@ -198,7 +198,16 @@ impl Keyspace {
 
     pub(super) async fn change_replication(&mut self, session: &mut Session) {
         let replication = 1 + session.rng.below(session.cluster.nodes().count().min(5) as u64) as usize;
-        change_if_nodes_allow(session, Command::SetReplication { keyspace: self.name.clone(), replication }).await;
+        if change_if_nodes_allow(session, Command::SetReplication { keyspace: self.name.clone(), replication }).await {
+            self.replication = replication;
+        }
+    }
+
+    pub(super) fn check_replication(&self, session: &Session) -> Result<(), Error> {
+        match session.catalog().and_then(|catalog| Some(catalog.get(&self.name)?.replication)) {
+            Some(replication) if replication == self.replication => Ok(()),
+            other => Err(not_yet(format!("{} has {other:?} replicas instead of {}", self.name, self.replication))),
+        }
     }
 
     /// Truncates it or, if it has no definition to lose, drops it and creates another of its name. Returns whether it was emptied.
@@ -213,6 +222,8 @@ impl Keyspace {
         if !session.change(Command::DropKeyspace { name: name.clone() }).await {
             return false;
         }
+        // A node that has missed the drop may still write to it.
+        super::refusals::expect(session, self.create(), ErrorCode::InvalidState).await;
         for command in [Command::ReleaseName { keyspace: name, id }, self.create()] {
             loop {
                 if !session.pause(super::PAUSE_MICROS).await {

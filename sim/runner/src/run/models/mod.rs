@@ -4,7 +4,7 @@
 //!   grammar ─▶ driver ─┬─ keys: items ─▶ request ─┬─▶ possible ─▶ reference, structure
 //!                      ├─ listing ────────────────╯
 //!                      ├─ cells ─▶ columns; siblings
-//!                      ╰─ keyspace, follower, restore, administration, invalid
+//!                      ╰─ keyspace, follower, restore, administration, invalid, refusals
 //! ```
 //!
 //! The scenario key `models` chooses its keyspaces. It runs beside the workload and its faults, at quorum. The DynamoDB endpoint has its
@@ -22,6 +22,7 @@ mod keyspace;
 mod listing;
 mod possible;
 mod reference;
+mod refusals;
 mod request;
 mod restore;
 mod session;
