@@ -6,7 +6,7 @@ use std::ops::{Bound, Range, RangeBounds};
 
 use bytes::Bytes;
 use engine::world::invariant;
-use engine::{Change, ChangeKind, Db, Keyspace, Sequence};
+use engine::{Change, ChangeKind, Db, Keyspace, Sequence, Statistics};
 
 use super::Storage;
 use super::draw::parts_of;
@@ -66,6 +66,39 @@ pub(super) fn check_isolated(
         changed.or_else(deleted).map_or(Ok(()), |(key, _)| {
             Err(format!("key {} changed between sequences {} and {}", key.escape_ascii(), began.0, committed.0))
         })
+    });
+}
+
+/// A transaction that began at `began`, and has made one write, has scanned `range`.
+pub(super) fn check_own_scan(
+    db: &Db<NodeWorld>,
+    began: Sequence,
+    range: &(Bound<Bytes>, Bound<Bytes>),
+    (key, value): (Bytes, Option<Bytes>),
+    mut found: Vec<(Bytes, Bytes)>,
+) {
+    let Some(mut expected) = lasting(db, began) else { return };
+    expected.retain(|(other, _)| *other != key);
+    expected.extend(value.map(|value| (key, value)));
+    expected.retain(|(key, _)| range.contains(key));
+    expected.sort_unstable();
+    found.retain(|(_, value)| never_expires(value));
+    invariant("an engine's transaction reads its snapshot and its own writes", || {
+        require(found == expected, || format!("a scan of {range:?} at sequence {} differs", began.0))
+    });
+}
+
+/// An engine that was opened at `opened` has been closed.
+pub(super) fn check_statistics(opened: &Statistics, closed: &Statistics) {
+    invariant("an engine's statistics agree with each other", || {
+        let written = closed.sequence.0 - opened.sequence.0;
+        let of_writes =
+            [closed.batches_committed, closed.wal_appends, closed.wal_bytes_written, closed.user_bytes_written];
+        let agree = closed.operations_committed - opened.operations_committed == written
+            && (written == 0 || !of_writes.contains(&0))
+            && closed.gets_found <= closed.gets
+            && [&closed.flushes, &closed.compactions].iter().all(|merges| merges.entries_dropped <= merges.entries_in);
+        require(agree, || format!("{closed:?} after {written} writes"))
     });
 }
 

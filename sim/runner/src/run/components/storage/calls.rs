@@ -57,7 +57,7 @@ const CALLS: [(Call, usize); 14] = [
     (Call::Sync, 3),
     (Call::Maintain, 3),
     (Call::Reclaim, 4),
-    (Call::Copy, 1),
+    (Call::Copy, 2),
 ];
 
 pub(super) struct Client {
@@ -71,18 +71,33 @@ pub(super) struct Client {
     /// Each with the wall-clock time at which it was taken.
     snapshots: Vec<(Arc<Snapshot>, Range<u64>)>,
     stream: Option<Changes<NodeWorld>>,
+    /// The number of a backup that it has made.
+    backup: Option<u32>,
 }
 
 impl Client {
     pub(super) fn new(storage: Arc<Storage>, world: NodeWorld, db: Db<NodeWorld>, durability: Durability) -> Self {
         let rng = storage.rng();
-        Self { storage, world, whole: db.clone(), db, durability, rng, snapshots: Vec::new(), stream: None }
+        Self {
+            storage,
+            world,
+            whole: db.clone(),
+            db,
+            durability,
+            rng,
+            snapshots: Vec::new(),
+            stream: None,
+            backup: None,
+        }
     }
 
     /// Makes calls until that time, or until the engine must be reopened.
     pub(super) async fn run(mut self, until_micros: u64) {
         let chosen = CALLS.into_iter().filter(|(call, _)| *call == Call::Write || self.rng.chance(1, 2));
-        let calls: Vec<Call> = chosen.flat_map(|(call, weight)| std::iter::repeat_n(call, weight)).collect();
+        let mut calls: Vec<Call> = chosen.flat_map(|(call, weight)| std::iter::repeat_n(call, weight)).collect();
+        // Some states take many calls of one kind, such as overlapping range deletions.
+        let (favourite, weight) = one_of(&mut self.rng, &CALLS);
+        calls.extend(std::iter::repeat_n(favourite, 6 * weight));
         while self.storage.simulator.now_micros() < until_micros {
             self.storage.lock().calls += 1;
             let call = one_of(&mut self.rng, &calls);
@@ -112,6 +127,10 @@ impl Client {
             }
             Call::Conditional => self.write_conditionally().await,
             Call::Transact => self.transact().await,
+            Call::Get if self.rng.chance(1, 10) => {
+                let key = self.key();
+                self.db.explain(&key).await.map(drop)
+            }
             Call::Get => self.get().await,
             Call::Snapshot => {
                 let snapshot = self.new_snapshot();
@@ -214,7 +233,7 @@ impl Client {
         self.write(batch).await
     }
 
-    /// Reads a key and a range, and a moment later writes another key.
+    /// Reads a key, writes another and reads a range, and commits a moment later.
     async fn transact(&mut self) -> Result<(), Error> {
         let isolation = one_of(&mut self.rng, &[Isolation::Snapshot, Isolation::Serializable]);
         let before = self.wall();
@@ -227,18 +246,24 @@ impl Client {
         self.storage.check_read(&self.whole, &read, began, wall, found.as_ref());
         let alone = |key: &Bytes| (Bound::Included(key.clone()), Bound::Included(key.clone()));
         let mut depends_on = vec![alone(&read)];
+        let key = self.key();
+        let number = self.storage.next_number();
+        let value = self.rng.chance(3, 4).then(|| Bytes::from(draw::value(number, 0, &mut self.rng)));
+        match &value {
+            Some(value) => transaction.put(&key, value),
+            None => transaction.delete(&key),
+        }
         if self.rng.chance(1, 2) {
             let range = draw::range(&self.storage.keys, &mut self.rng);
-            transaction.scan(range.clone(), usize::MAX).await?;
+            let found = transaction.scan(range.clone(), usize::MAX).await?;
+            answers::check_own_scan(&self.whole, began, &range, (key.clone(), value), found);
             depends_on.push(range);
         }
         if isolation == Isolation::Snapshot {
             depends_on.clear();
         }
-        let key = self.key();
         depends_on.push(alone(&key));
-        let number = self.storage.next_number();
-        transaction.put(key, draw::value(number, 0, &mut self.rng));
+        self.pause().await;
         let committed = transaction.commit().await;
         let committed = self.note(committed, vec![number])?;
         depends_on.iter().for_each(|range| answers::check_isolated(&self.whole, range, began, committed));
@@ -327,6 +352,12 @@ impl Client {
             self.whole.checkpoint(&directory).await?
         } else {
             let made = backup::backup(&self.whole, backups).await?;
+            if self.rng.chance(1, 2)
+                && let Some(older) = self.backup.replace(made.backup.number)
+            {
+                // They share tables.
+                backup::remove(self.world.disk(), backups, older).await?;
+            }
             backup::restore(self.world.disk(), backups, Some(made.backup.number), &directory).await?.sequence
         };
         let options = Options { memory_bytes: 1 << 20, memtable_bytes: 1 << 16, ..Options::default() };

@@ -85,7 +85,10 @@ pub(super) fn range(keys: &[Bytes], rng: &mut Rng) -> (Bound<Bytes>, Bound<Bytes
 /// A value begins with its number and its expiry, which is 0 for none.
 pub(super) fn value(number: u64, expires_micros: u64, rng: &mut Rng) -> Vec<u8> {
     let mut value = [number.to_be_bytes(), expires_micros.to_be_bytes()].concat();
-    value.resize(one_of(rng, &[16, 16, 40, 100, 100, 600]), b'.');
+    let is_compressible = rng.chance(2, 3);
+    value.resize_with(one_of(rng, &[16, 16, 40, 100, 100, 600]), || {
+        if is_compressible { b'.' } else { rng.next_u64() as u8 }
+    });
     value
 }
 

@@ -134,6 +134,7 @@ impl Storage {
         let options = draw::options(&mut rng);
         let durability = options.durability;
         let db = self.open(world, options).await?;
+        let opened = db.statistics();
         let lasts = Duration::from_micros(rng.within(20_000..600_000));
         let until_micros = self.until_micros.min(self.simulator.now_micros() + lasts.as_micros() as u64);
         let spawn = |_| {
@@ -154,7 +155,7 @@ impl Storage {
         }
         match db.check_writable() {
             Err(Error::Closed) => closed,
-            _ => self.close(&db).await,
+            _ => self.close(&db).await.map(|()| answers::check_statistics(&opened, &db.statistics())),
         }
     }
 
@@ -209,7 +210,30 @@ impl Storage {
             verify(world.disk(), directory, |_, _| ()).await
         };
         let report = report.await.map_err(|error| error.to_string())?;
-        report.problems.first().map_or(Ok(()), |problem| Err(format!("{}: {}", problem.file.display(), problem.what)))
+        report
+            .problems
+            .first()
+            .map_or(Ok(()), |problem| Err(format!("{}: {}", problem.file.display(), problem.what)))?;
+        self.rot_a_table(world).await
+    }
+
+    /// Every byte of a table is under a checksum.
+    async fn rot_a_table(&self, world: &NodeWorld) -> Result<(), String> {
+        let directory = Path::new(DIRECTORY);
+        let mut rng = self.rng();
+        let (db, _) = Db::open_read_only(world.clone(), directory, draw::options(&mut rng))
+            .await
+            .map_err(|error| error.to_string())?;
+        let Some(number) = rng.pick(&db.live_tables()).map(|table| table.number) else { return Ok(()) };
+        let path = directory.join(format!("table-{number:020}.sst"));
+        let offset = rng.below(self.machine.disk().content(&path).ok_or("a live table is missing")?.len() as u64);
+        self.machine.disk().rot(&path, offset, 1);
+        match verify(world.disk(), directory, |_, _| ()).await {
+            Ok(report) if report.is_sound() => {
+                Err(format!("`verify` misses a wrong byte at {offset} in {}", path.display()))
+            }
+            verified => verified.map(drop).map_err(|error| error.to_string()),
+        }
     }
 
     /// A failing disk may cause errors, but only a damaged one causes corruption or loses a file.
