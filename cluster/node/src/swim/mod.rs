@@ -135,8 +135,15 @@ impl Swim {
     /// Handles a SWIM message and returns the messages to send.
     pub(crate) fn hear(&mut self, said: &[u8], now: Instant) -> Vec<(NodeId, Bytes)> {
         let mut runtime = AccumulatingRuntime::new();
+        let identity = *self.foca.identity();
         // Ignore invalid messages; gossip will repeat the information.
         let _ = self.foca.handle_data(said, &mut runtime);
+        if *self.foca.identity() != identity {
+            // Foca now stops probing until it gets a message for its new identity. Peers that renew theirs too would never send one.
+            // An empty update resumes the probes, and an announcement is accepted under any identity.
+            let _ = self.foca.apply_many(std::iter::empty(), false, &mut runtime);
+            self.announce(self.there(), &mut runtime);
+        }
         self.done(runtime, now)
     }
 
@@ -145,10 +152,17 @@ impl Swim {
         self.known.retain(|node| members.contains(node));
         let (mut runtime, there) = (AccumulatingRuntime::new(), self.there());
         let own = self.foca.identity().node;
-        for member in members.iter().filter(|member| member.0 != own && !there.contains(member)) {
-            let _ = self.foca.announce(Life { node: member.0, began_micros: 0, renewed: 0 }, &mut runtime);
-        }
+        self.announce(
+            members.iter().copied().filter(|member| member.0 != own && !there.contains(member)),
+            &mut runtime,
+        );
         self.done(runtime, now)
+    }
+
+    fn announce(&mut self, to: impl IntoIterator<Item = NodeId>, runtime: &mut AccumulatingRuntime<Life>) {
+        for node in to {
+            let _ = self.foca.announce(Life { node: node.0, began_micros: 0, renewed: 0 }, &mut *runtime);
+        }
     }
 
     /// The time of the next timer.
@@ -247,6 +261,27 @@ mod tests {
         group.nodes[2] = Swim::new(NodeId(3), 1, &mut Rng::from_seed(4));
         group.run(60, None);
         assert_eq!(group.gone(), NOBODY);
+    }
+
+    #[test]
+    fn nodes_that_renew_their_identities_at_once_go_on_probing() {
+        use foca::Codec;
+        let mut group = Group::new();
+        group.run(5, None);
+        let src = *group.nodes[2].foca.identity();
+        for node in &mut group.nodes[..2] {
+            let header = foca::Header {
+                src,
+                src_incarnation: 0,
+                dst: *node.foca.identity(),
+                message: foca::Message::TurnUndead,
+            };
+            let mut message = Vec::new();
+            PostcardCodec.encode_header(&header, &mut message).unwrap();
+            node.hear(&message, group.now);
+        }
+        group.run(15, Some(3));
+        assert_eq!(group.gone(), [vec![3], vec![3], vec![1, 2]]);
     }
 
     #[test]
