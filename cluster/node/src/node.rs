@@ -183,6 +183,12 @@ impl<W: ClusterWorld> Node<W> {
         self.parts.serve().await;
     }
 
+    /// The requests of clients and of other nodes that hold a slot.
+    #[doc(hidden)]
+    pub fn requests_in_progress(&self) -> usize {
+        self.parts.admission.in_progress()
+    }
+
     /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.
     /// [`Node::serve`] must keep running meanwhile, because it receives the other replicas' replies.
     pub async fn finish_requests(&self) -> usize {

@@ -79,6 +79,7 @@ impl Calm<'_> {
             self.within(10, &format!("{node} becomes ready"), async || serving.check_ready(TIMEOUT).await.is_ok())
                 .await?;
         }
+        self.await_free_slots().await?;
         self.cluster.judge.begin_calm();
         for node in self.cluster.nodes() {
             let client = self.session.client_of(node, "");
@@ -99,6 +100,14 @@ impl Calm<'_> {
         }
         if has_drills && (has_all_requests || !self.plan.cluster.metadata) {
             Box::pin(drills::run(self)).await?;
+        }
+        Ok(())
+    }
+
+    /// A slot outlasts its reply while replicas are still written, but none may leak.
+    async fn await_free_slots(&self) -> Outcome {
+        for (node, serving) in self.cluster.serving() {
+            self.within(10, &format!("{node} frees its slots"), async || serving.requests_in_progress() == 0).await?;
         }
         Ok(())
     }

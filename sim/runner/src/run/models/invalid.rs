@@ -64,7 +64,7 @@ pub(super) async fn send(session: &mut Session, keyspace: &Keyspace, key: Bytes)
         16 => (Some(InvalidDocument), transact(vec![Item::patch(&keyspace.name, key.clone(), malformed)]).await),
         17 => (Some(InvalidDocument), client.patch(&key, malformed).await.err()),
         18 if keyspace.has_documents => {
-            (Some(InvalidDocument), transact(vec![Item::put(&keyspace.name, key.clone(), "{")]).await)
+            (Some(InvalidDocument), client.transact([Item::put(&keyspace.name, key.clone(), "{")]).await.err())
         }
         _ => (Some(InvalidRequest), transact(Vec::new()).await),
     };
