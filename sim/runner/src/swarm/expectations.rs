@@ -23,6 +23,7 @@ use crate::scenario::{
     Budget, Check, Comparison, Coordinators, Durability, Fault, KeyspaceKind, Metric, Operator, ReadBy, Scenario, Unit,
     near_node,
 };
+use crate::world::DiskFault;
 
 const NONE: Comparison = Comparison { operator: Operator::Equal, bound: 0, unit: Unit::Count };
 
@@ -92,9 +93,15 @@ fn guarantees(plan: &Scenario) -> Vec<Check> {
     // Scan pages carry no session token.
     let remembers = plan.workload.remembers && plan.workload.read_by == ReadBy::Get;
     let are_cells = kind == Some(KeyspaceKind::Wide);
+    // After a failed sync, an acknowledged write may be in the page cache alone. The disks then cannot decide whether it was ever lost.
+    let fails_syncs =
+        |action: &Fault| matches!(action, Fault::Disk { fault: DiskFault::SyncError, .. } | Fault::ReadOnlyDisk { .. });
+    let failing = plan.faults.iter().filter(|fault| fails_syncs(&fault.action)).count();
+    let hides_writes =
+        plan.cluster.durability != Durability::Always && failing > 0 && failing + budget.damaged >= budget.write;
     let demands = [
         (keeps, Check::Bound(Metric::LostWrites, NONE)),
-        (keeps, Check::Bound(Metric::EverLostWrites, NONE)),
+        (keeps && !hides_writes, Check::Bound(Metric::EverLostWrites, NONE)),
         ((fresh && in_step) || locally_fresh, Check::Bound(Metric::StaleReads, NONE)),
         (fresh && in_step && deletes && !are_cells, Check::Bound(Metric::Resurrections, NONE)),
         ((writes_back || (keeps && remembers)) && in_step && !are_sets, Check::Bound(Metric::MonotonicReads, NONE)),
