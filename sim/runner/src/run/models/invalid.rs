@@ -64,7 +64,8 @@ pub(super) async fn send(session: &mut Session, keyspace: &Keyspace, key: Bytes)
         16 => (Some(InvalidDocument), transact(vec![Item::patch(&keyspace.name, key.clone(), malformed)]).await),
         17 => (Some(InvalidDocument), client.patch(&key, malformed).await.err()),
         18 if keyspace.has_documents => {
-            (Some(InvalidDocument), client.transact([Item::put(&keyspace.name, key.clone(), "{")]).await.err())
+            let reply = client.transact([Item::put(&keyspace.name, key.clone(), "{")]).detailed().await;
+            (Some(InvalidDocument), reply.map_or_else(Some, |done| done.items.first()?.reason.clone()))
         }
         _ => (Some(InvalidRequest), transact(Vec::new()).await),
     };
