@@ -62,8 +62,10 @@ pub(crate) fn knock_outs(arguments: &KnockOuts, json: bool) -> Result<ExitCode, 
     for knock_out in chosen {
         bar.set_message(knock_out.to_string());
         let trial = search(knock_out, arguments, &mut holding)?;
-        let result =
-            trial.found.as_ref().map_or("MISSED".to_string(), |found| format!("seed {}: {}", found.seed, found.check));
+        let result = trial
+            .found
+            .as_ref()
+            .map_or("MISSED".to_string(), |found| format!("seed {} fails: {}", found.seed, found.check));
         bar.suspend(|| print_text(json, &format!("{:<30} {:>5.1} s  {result:.40}", trial.name, trial.cpu_seconds)));
         trials.push(trial);
         bar.inc(1);

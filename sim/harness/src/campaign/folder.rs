@@ -241,7 +241,10 @@ fn difference(wanted: &Identity, found: &Identity) -> Option<String> {
         .or_else(|| differ("shard", shard, &wanted.shard))
         .or_else(|| differ("scenarios", &listed(scenarios), &listed(&wanted.scenarios)))
         .or_else(|| (scenarios != &wanted.scenarios).then(|| "other scenarios".to_string()))
-        .or_else(|| (fingerprint != &wanted.fingerprint).then(|| "its scenarios have changed since".to_string()))
+        .or_else(|| {
+            (fingerprint != &wanted.fingerprint)
+                .then(|| "its scenarios or their selection have changed since".to_string())
+        })
         .or_else(|| (program != &wanted.program).then(|| "it was run by another build".to_string()))
 }
 
