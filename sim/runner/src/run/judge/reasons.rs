@@ -99,15 +99,11 @@ const REASONS: &[Reason] = &[
         applies: |case| case.request.error.cause == Some(Cause::Saturation),
     },
     Reason {
-        name: "excused: buggify leaves few slots",
+        name: "excused: buggify leaves little room",
         codes: &[Unavailable, Overloaded],
-        applies: |case| case.request.error.cause == Some(Cause::Backlog) && case.has_site(|site| site == FEW_SLOTS),
-    },
-    Reason {
-        name: "excused: buggify leaves a small outbox",
-        codes: &[Overloaded],
         applies: |case| {
-            case.request.error.message.contains("change feed is behind") && case.has_site(|site| site == SMALL_OUTBOX)
+            case.request.error.cause == Some(Cause::Backlog)
+                && case.has_site(|site| [FEW_SLOTS, SMALL_OUTBOX].contains(&site))
         },
     },
     Reason {
