@@ -28,7 +28,7 @@ pub(super) fn draw(seed: u64, rng: &Rng) -> Scenario {
     plan.network.latency = latency(rng, &[100, 500]);
     plan.disk.latency = latency(rng, &[20, 80, 500]);
     let workload = &mut plan.workload;
-    workload.duration_micros = one_of(rng, if node_count > 3 { &[2] } else { &[2, 3, 3, 3, 3, 6] }) * SECOND;
+    workload.duration_micros = one_of(rng, if node_count > 3 { &[2] } else { &[3, 3, 2] }) * SECOND;
     workload.operations_per_second = 4;
     workload.client_timeout_micros = SECOND;
     workload.burst = 1;

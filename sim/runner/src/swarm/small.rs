@@ -191,4 +191,5 @@ fn draw_activities(plan: &mut Scenario, rng: &mut Rng) {
         let replication = rng.within(1..u64::from(plan.cluster.node_count) + 1) as u16;
         plan.keyspaces.push(ColdKeyspace { kind: one_of(rng, &KeyspaceKind::ALL).1, replication });
     }
+    plan.operator.access = rng.chance(1, 6);
 }
