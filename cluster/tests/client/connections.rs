@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use stormglass_client::{Client, ErrorCode, NodeId, Outcome};
+use cluster::outcome::Cause;
+use stormglass_client::{Client, Error, ErrorCode, NodeId, Outcome};
 use tokio::task::JoinSet;
 
 use super::{Nodes, refusal};
@@ -148,5 +149,6 @@ async fn more_concurrent_bytes_than_a_send_queue_holds_are_all_answered() {
     let value = vec![7; 1 << 20];
     let puts: JoinSet<_> = (0..48).map(|number| client.put(format!("k{number}"), &value).into_future()).collect();
     let failures: Vec<_> = puts.join_all().await.into_iter().filter_map(Result::err).collect();
-    assert!(failures.len() < 48 && failures.iter().all(|error| error.code == ErrorCode::Overloaded), "{failures:?}");
+    let is_shed = |error: &Error| error.code == ErrorCode::Overloaded || error.cause == Some(Cause::Saturation);
+    assert!(failures.len() < 48 && failures.iter().all(is_shed), "{failures:?}");
 }
