@@ -215,7 +215,7 @@ fn sample(cluster: &Cluster, at_micros: u64, skew_max: u64) -> Sample {
         let Some(serving) = member.serving() else { continue };
         voters.extend(serving.group().map(|group| group.view().status.voters.clone()).filter(|set| !set.is_empty()));
         let is_slowed = member.machine.disk().slowed_until_micros() > at_micros;
-        if !is_slowed && member.machine.clock().skew_micros().unsigned_abs() <= skew_max {
+        if !is_slowed && !member.lock().is_stopping && member.machine.clock().skew_micros().unsigned_abs() <= skew_max {
             running.insert(node, member.machine.starts());
         }
     }

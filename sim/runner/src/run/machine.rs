@@ -52,6 +52,8 @@ pub(super) struct Slot {
     pub(super) writes: EngineWrites,
     /// Whether the node is not a member: not yet added, or removed.
     pub(super) is_outside: bool,
+    /// Whether an operator is shutting its process down, so that it refuses requests.
+    pub(super) is_stopping: bool,
     /// How often it was started at another address.
     pub(super) moves: u16,
     /// Its address, in runs that route frames by address.
@@ -124,6 +126,7 @@ impl Machine {
         let (mut config, membership, slot) = (self.config.clone(), self.membership.clone(), self.slot.clone());
         let mut own = self.lock();
         (own.failure, own.is_corrupt, own.is_released) = (None, false, false);
+        own.is_stopping = false;
         own.faults_before = self.machine.counters().disk.faults_injected;
         let is_secured = own.is_secured;
         let judge = own.judge.clone();
