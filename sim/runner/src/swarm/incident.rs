@@ -83,6 +83,14 @@ impl<'p> Incident<'p> {
         }
     }
 
+    /// These steps, all at the first node.
+    pub(super) fn begin_with(&mut self, steps: &[Step]) {
+        for step in steps {
+            self.advance();
+            self.take(*step, 0);
+        }
+    }
+
     /// Each loss leaves time for a rebuild, so the ledger demands the data although the fault budget no longer does.
     pub(super) fn lose_disks_in_turn(&mut self) {
         for actor in 0..one_of(self.rng, &[2, 3]) {

@@ -56,6 +56,10 @@ fn prepare_incident(plan: &mut Scenario, rng: &mut Rng) {
     workload.mix = PerKind { read: 35, write: 60, delete: 5 };
     workload.value_bytes_most = workload.value_bytes_most.min(1_000);
     workload.consistency = setting::consistency(cluster.replication.into(), rng);
+    if rng.chance(1, 6) {
+        workload.consistency =
+            PerKind { read: one_of(rng, &[Level::ONE, Level::All]), write: Level::ONE, delete: Level::ONE };
+    }
     // The timing of an incident assumes that a request takes well under a second.
     plan.network.latency.median_micros = plan.network.latency.median_micros.min(5_000);
     plan.network.latency.p99_micros = plan.network.latency.p99_micros.min(25_000);
@@ -119,7 +123,14 @@ fn draw_incident(plan: &mut Scenario, rng: &mut Rng) {
         }
         other => {
             plan.operator.swaps_addresses = other == 9;
-            Incident::new(plan, rng).unfold(&Step::ALL);
+            // Below a majority, a node that is cut off has the only copy of some writes.
+            let budget = plan.budget();
+            let strands_writes = budget.write * 2 <= budget.copies && rng.chance(3, 4);
+            let mut incident = Incident::new(plan, rng);
+            if strands_writes {
+                incident.begin_with(&[Step::Split, Step::Move]);
+            }
+            incident.unfold(&Step::ALL);
         }
     }
 }
