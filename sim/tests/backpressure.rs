@@ -184,7 +184,8 @@ async fn write_and_check<W: World>(world: Metered<W>, seconds: u64) {
             while clock.now() < until {
                 let key = format!("key {:06}", rng.below(20_000));
                 let value: Vec<u8> = (0..1024).map(|_| rng.below(256) as u8).collect();
-                let (began, own_before) = (clock.now(), wal_micros.load(Ordering::Relaxed));
+                let began = clock.now();
+                let own_before = wal_micros.load(Ordering::Relaxed);
                 db.put(key, value).await.expect("a slow disk returns no errors");
                 let took = clock.now().saturating_since(began).as_micros() as u64;
                 stalls.push(took.saturating_sub(wal_micros.load(Ordering::Relaxed) - own_before));

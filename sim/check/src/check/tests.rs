@@ -432,7 +432,8 @@ fn stale_and_phantom_reads_are_those_of_the_definition() {
     let mut found = [0; 2];
     for _ in 0..5_000 {
         let history = Scribble::UNIQUE.draw(&mut rng);
-        let (mut stale, mut phantom) = (BTreeSet::new(), BTreeSet::new());
+        let mut stale = BTreeSet::new();
+        let mut phantom = BTreeSet::new();
         for read in history.operations.iter().filter(|operation| operation.kind == OperationKind::Read) {
             let Outcome::Ok { value } = &read.outcome else { continue };
             let seen = completed(read);

@@ -219,7 +219,8 @@ impl Sink for Recorder {
             Phase::Info => Outcome::Unknown { reason: reason() },
         };
         let id = self.in_flight(session).ok_or(LineFault::CompletionWithoutInvocation { process: session })?;
-        let (invoked, key) = (self.operation(id), fields.string("key"));
+        let invoked = self.operation(id);
+        let key = fields.string("key");
         let same_value = kind == OperationKind::Read || invoked.written == value;
         if invoked.kind != kind || invoked.key != key || !same_value {
             let spell = |kind, key: &str, value: Option<&str>| format!("{kind} {key} {}", value.unwrap_or("null"));

@@ -113,7 +113,9 @@ impl Scenario {
     pub fn budget(&self) -> Budget {
         let mut nodes: BTreeMap<NodeId, Damage> = BTreeMap::new();
         // Randomly chosen nodes may all be distinct and all in one replica set.
-        let (mut open_damaged, mut open_forgetful, mut is_filled) = (0, 0, false);
+        let mut open_damaged = 0;
+        let mut open_forgetful = 0;
+        let mut is_filled = false;
         for fault in &self.faults {
             let Some(damage) = damage(self, &fault.action) else { continue };
             match fault.action.victims() {

@@ -269,7 +269,8 @@ fn shortest_cycle(follows: &[Follows]) -> Option<Vec<Follows>> {
     let node = |value: u32| values.binary_search(&value).map_or(0, |place| place as u32);
     // The edge's `key` field holds the index into `follows`.
     let edge = |(place, follows): (u32, &Follows)| {
-        let (from, to) = (node(follows.before), node(follows.after));
+        let from = node(follows.before);
+        let to = node(follows.after);
         Edge { from, to, kind: EdgeKind::WriteWrite, key: place, before: follows.before, after: follows.after }
     };
     let edges = (0_u32..).zip(follows).map(edge).collect();

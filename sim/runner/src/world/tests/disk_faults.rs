@@ -117,7 +117,8 @@ fn reads_come_short_or_from_another_place_when_told_to() {
 fn transfers_of_a_throttled_disk_wait_for_each_other_and_syncs_wait_for_them() {
     let throttled = DiskSettings { append_bytes_per_second: 1_000_000, read_bytes_per_second: 2_000_000, ..quick() };
     let append_and_sync = async |world: NodeWorld, _control: DiskControl| {
-        let (file, big) = (file(&world, "log", "x").await, world.disk().create(path("big")).await.unwrap());
+        let file = file(&world, "log", "x").await;
+        let big = world.disk().create(path("big")).await.unwrap();
         let bulk = vec![Bytes::from(vec![0; 50_000])];
         let (bulk, small) = tokio::join!(biased; big.append(bulk), async {
             file.append(vec![frame("y")]).await?;
