@@ -98,6 +98,12 @@ impl Buggify {
         }
     }
 
+    /// Whether sites with a lasting effect must end it.
+    #[doc(hidden)]
+    pub fn is_stopped(&self) -> bool {
+        self.sites.as_ref().is_none_or(|sites| sites.is_stopped.load(Ordering::Relaxed))
+    }
+
     /// Whether `site` fires on this visit.
     #[inline]
     pub fn fires(&self, site: &'static str) -> bool {

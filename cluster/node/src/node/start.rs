@@ -126,7 +126,7 @@ impl Parts {
         group: Option<Group>,
     ) -> Self {
         let metrics = Arc::new(Metrics::default());
-        let admission = Arc::new(Admission::new(world.buggify().fires_one_in(2, "a node has room for few requests")));
+        let admission = Arc::new(Admission::new(world.buggify()));
         let disk = group.as_ref().map_or(0, |group| group.view().status.disk);
         let own = (config.node, disk);
         let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);

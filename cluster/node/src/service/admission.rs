@@ -6,6 +6,8 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use stormglass_world::Buggify;
+
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::rpc::{Slot, Slots};
@@ -34,12 +36,23 @@ pub(crate) struct Admission {
     clients: Slots,
     replicas: Slots,
     is_stopping: AtomicBool,
+    /// Set in a process that has few slots until buggify stops.
+    buggify: Option<Buggify>,
 }
 
 impl Admission {
-    pub(crate) fn new(has_few_slots: bool) -> Self {
-        let slots = |most| Slots::new(if has_few_slots { FEW_REQUESTS } else { most });
-        Self { clients: slots(CLIENT_REQUESTS_MAX), replicas: slots(REPLICA_REQUESTS_MAX), is_stopping: false.into() }
+    pub(crate) fn new(buggify: &Buggify) -> Self {
+        Self {
+            clients: Slots::new(CLIENT_REQUESTS_MAX),
+            replicas: Slots::new(REPLICA_REQUESTS_MAX),
+            is_stopping: false.into(),
+            buggify: buggify.fires_one_in(2, "a node has room for few requests").then(|| buggify.clone()),
+        }
+    }
+
+    fn take(&self, slots: &Slots) -> Option<Slot> {
+        let has_few = self.buggify.as_ref().is_some_and(|buggify| !buggify.is_stopped());
+        slots.take().filter(|_| !has_few || slots.taken() <= FEW_REQUESTS)
     }
 
     /// Rejects all further requests except those for the status.
@@ -67,9 +80,9 @@ impl Admission {
     /// Admits a request from another coordinator. `is_forced_out` simulates overload.
     pub(super) fn admit_replica(&self, is_forced_out: bool, metrics: &Metrics) -> Result<Slot, Error> {
         self.check_running()?;
-        self.replicas.take().filter(|_| !is_forced_out).ok_or_else(|| {
+        self.take(&self.replicas).filter(|_| !is_forced_out).ok_or_else(|| {
             Metrics::add(&metrics.replica_overloaded, 1);
-            let reason = format!("the replica is overloaded ({} requests in progress)", self.replicas.most());
+            let reason = format!("the replica is overloaded ({} requests in progress)", self.replicas.taken());
             Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog)
         })
     }
@@ -82,9 +95,9 @@ impl Admission {
     }
 
     pub(super) fn client_slot(&self) -> Result<Slot, Error> {
-        self.clients.take().ok_or_else(|| {
+        self.take(&self.clients).ok_or_else(|| {
             let reason =
-                format!("the node is overloaded ({} requests in progress); try again later", self.clients.most());
+                format!("the node is overloaded ({} requests in progress); try again later", self.clients.taken());
             Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog)
         })
     }
@@ -96,10 +109,11 @@ mod tests {
 
     #[test]
     fn status_requests_are_admitted_during_overload_and_shutdown() {
-        let admission = Admission::new(true);
+        let admission = Admission::new(Buggify::off());
         let metrics = Metrics::default();
         let code = |class| admission.admit(class, &metrics).err().map(|failure| failure.code);
-        let slots: Vec<_> = (0..FEW_REQUESTS).map(|_| admission.admit(Class::Limited, &metrics).unwrap()).collect();
+        let slots: Vec<_> =
+            (0..CLIENT_REQUESTS_MAX).map(|_| admission.admit(Class::Limited, &metrics).unwrap()).collect();
         let classes = [Class::Status, Class::Control, Class::Limited];
         assert_eq!(classes.map(code), [None, None, Some(ErrorCode::Overloaded)]);
         drop(slots);

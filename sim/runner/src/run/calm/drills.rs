@@ -66,7 +66,6 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
     // Consecutive seeds take the drills in turn.
     let turn = calm.plan.seed as usize;
     for (_, drill) in drills.into_iter().enumerate().filter(|(place, _)| place % 3 == turn % 3) {
-        calm.await_free_slots().await?;
         let members = calm.cluster.placement().members().to_vec();
         let node = one_of(&mut calm.session.rng, &members);
         let other = members.iter().copied().find(|other| *other != node);

@@ -21,8 +21,7 @@ const RECOVERY_MICROS: u64 = 4_000_000;
 /// The codes of a cluster that cannot serve a valid request now.
 const OUTAGE: &[ErrorCode] = &[Timeout, Unavailable, Overloaded, Conflict, NoCluster, KeyspaceNotFound, ClockSkew];
 
-/// These buggify sites last as long as their process, and so into the calm phase.
-const FEW_SLOTS: &str = "a node has room for few requests";
+/// This buggify site lasts as long as its process, and so into the calm phase.
 const SMALL_OUTBOX: &str = "changes in an outbox";
 
 struct Reason {
@@ -101,10 +100,7 @@ const REASONS: &[Reason] = &[
     Reason {
         name: "excused: buggify leaves little room",
         codes: &[Unavailable, Overloaded],
-        applies: |case| {
-            case.request.error.cause == Some(Cause::Backlog)
-                && case.has_site(|site| [FEW_SLOTS, SMALL_OUTBOX].contains(&site))
-        },
+        applies: |case| case.request.error.cause == Some(Cause::Backlog) && case.has_site(|site| site == SMALL_OUTBOX),
     },
     Reason {
         name: "excused: contention",
@@ -205,7 +201,7 @@ const REASONS: &[Reason] = &[
 
 /// Whether a buggify site makes a healthy node refuse a request, or holds one for a good part of a timeout.
 pub(crate) fn is_disruptive(site: &str) -> bool {
-    let refusing = [FEW_SLOTS, "a replica refuses although it has room", SMALL_OUTBOX];
+    let refusing = ["a node has room for few requests", "a replica refuses although it has room", SMALL_OUTBOX];
     site.contains(" stalls") || refusing.contains(&site)
 }
 
