@@ -38,7 +38,7 @@ use stormglass_protocol::wire::{self, GroupMessage, MetadataAsk, MetadataReply};
 use stormglass_raft::Stored;
 use stormglass_world::any::BoxFuture;
 use stormglass_world::{
-    AnyClusterWorld, AnyWorld, Clock, ClusterWorld, Instant, Network, NodeId, Peer, Tasks, World, probe,
+    AnyClusterWorld, AnyWorld, Clock, ClusterWorld, Delivery, Instant, Lane, Network, NodeId, Peer, Tasks, World, probe,
 };
 use tokio::sync::{Notify, mpsc, oneshot};
 
@@ -563,7 +563,11 @@ impl Group {
         let ask = MetadataAsk { request: encode_request(request.clone()), client: number.0, sequence: number.1, since };
         let header = Header::new(exchange.number(), (self.placement().cluster(), 0))
             .with_sender(self.shared.lineage.sender_state());
-        self.shared.world.network().send(Peer::Node(leader), Message::MetadataRequest(ask).encode(header));
+        self.shared.world.network().send_with(
+            Peer::Node(leader),
+            Message::MetadataRequest(ask).encode(header),
+            Delivery::new(Lane::Control),
+        );
         let clock = self.shared.world.clock();
         let deadline = clock.sleep_until(clock.now() + patience.max(PATIENCE));
         tokio::pin!(deadline);

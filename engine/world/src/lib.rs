@@ -23,6 +23,8 @@ pub mod observer;
 mod outcome;
 pub mod quantity;
 pub mod rng;
+#[doc(hidden)]
+pub mod send_queue;
 pub mod tasks;
 
 pub use any::{AnyClusterWorld, AnyWorld};
@@ -33,6 +35,8 @@ pub use network::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
 pub use observer::{Limit, invariant, probe};
 pub use outcome::Outcome;
 pub use rng::Rng;
+#[doc(hidden)]
+pub use send_queue::{Delivery, Lane};
 pub use tasks::{TaskEnd, TaskHandle, Tasks};
 
 /// The environment of one process. Cheap to clone; clones share state.

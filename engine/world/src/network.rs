@@ -14,6 +14,8 @@ use std::str::FromStr;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::send_queue::Delivery;
+
 /// The maximum frame size. The largest message carries one value of at most `limits::MAX_VALUE_BYTES`, with its key and header.
 pub const MAX_FRAME_BYTES: usize = 16 * 1024 * 1024;
 
@@ -93,6 +95,12 @@ impl FromStr for NodeId {
 #[derive(Default)]
 pub struct Reservation(#[expect(dead_code, reason = "it acts by being dropped")] Option<Box<dyn Send + Sync>>);
 
+impl fmt::Debug for Reservation {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Reservation")
+    }
+}
+
 impl Reservation {
     /// Dropping the reservation drops `permit`.
     pub fn new(permit: impl Send + Sync + 'static) -> Self {
@@ -117,6 +125,21 @@ pub trait Network: Clone + Send + Sync + 'static {
     /// Like `send`, to the node of this name at `address`, whatever its current address is. A network without addresses drops the frame.
     fn send_at(&self, _node: NodeId, _address: &str, _frame: Bytes) {}
 
+    /// Like `send`, with instructions for the send queue.
+    #[doc(hidden)]
+    fn send_with(&self, to: Peer, frame: Bytes, _delivery: Delivery) {
+        self.send(to, frame);
+    }
+    /// The bytes of the requests and replies that wait to be sent to a peer.
+    #[doc(hidden)]
+    fn queued_bytes(&self, _to: Peer) -> usize {
+        0
+    }
+    /// How many frames the send queues have dropped so far, because they were full or the frame had expired.
+    #[doc(hidden)]
+    fn frames_dropped(&self) -> u64 {
+        0
+    }
     /// A count that rises while parts of a large frame arrive from `node`. It tells a slow link from a silent node.
     #[doc(hidden)]
     fn partial_reads(&self, _node: NodeId) -> u64 {

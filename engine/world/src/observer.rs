@@ -41,6 +41,7 @@ pub trait Observer {
     fn of_directory(&self, directory: &Path, create: fn() -> Ghost) -> Ghost;
     fn is_disk_sound(&self) -> bool;
     fn is_durable(&self, file: &Path) -> bool;
+    fn engine_call(&self) {}
 }
 
 /// Replaces this thread's observer, and returns the previous one. For the simulator.
@@ -72,6 +73,14 @@ fn observer() -> Option<Rc<dyn Observer>> {
 pub fn probe(name: &'static str) {
     if let Some(observer) = observer() {
         observer.probe(name);
+    }
+}
+
+/// Marks a call of a storage engine, for which a simulated machine with cores charges CPU time.
+#[inline]
+pub fn engine_call() {
+    if let Some(observer) = observer() {
+        observer.engine_call();
     }
 }
 

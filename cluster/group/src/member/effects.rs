@@ -7,7 +7,7 @@ use stormglass_metadata::compat::decode_entry;
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::wire::{GroupMessage, StateHash};
 use stormglass_raft::{self as raft, Body, Persist};
-use stormglass_world::{ClusterWorld, Network, Peer, World, probe};
+use stormglass_world::{ClusterWorld, Delivery, Lane, Network, Peer, World, probe};
 
 use super::writer::Promised;
 use super::{Participant, Stopped};
@@ -70,10 +70,11 @@ impl Participant {
             let acknowledgements =
                 self.forks.add_hashes(local, &message, self.rollbacks.to_send(local, &message, to_disk));
             let header = Header::default().with_sender(self.forks.sender_state(&message));
-            local
-                .world
-                .network()
-                .send(Peer::Node(message.to), Message::Raft(Box::new(body), acknowledgements).encode(header));
+            local.world.network().send_with(
+                Peer::Node(message.to),
+                Message::Raft(Box::new(body), acknowledgements).encode(header),
+                Delivery::new(Lane::Control),
+            );
         }
     }
 

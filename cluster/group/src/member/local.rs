@@ -9,7 +9,9 @@ use stormglass_protocol::Feature;
 use stormglass_protocol::message::{Header, Message};
 use stormglass_protocol::wire::{Acknowledgements, GroupMessage, LogPosition, StateHash};
 use stormglass_raft::{Body, Machine, Outputs, Settings, Stored};
-use stormglass_world::{AnyClusterWorld, Clock, ClusterWorld, Instant, Network, NodeId, Peer, Rng, World};
+use stormglass_world::{
+    AnyClusterWorld, Clock, ClusterWorld, Delivery, Instant, Lane, Network, NodeId, Peer, Rng, World,
+};
 
 use crate::store::Identity;
 
@@ -73,7 +75,7 @@ impl Local {
     }
 
     pub(super) fn send(&self, to: NodeId, message: Message) {
-        self.world.network().send(Peer::Node(to), message.encode(Header::default()));
+        self.world.network().send_with(Peer::Node(to), message.encode(Header::default()), Delivery::new(Lane::Control));
     }
 
     /// Keeps an empty node of a member's name from bootstrapping, at an address that this node's other frames do not reach. Unlike a

@@ -17,9 +17,10 @@ use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use bytes::{BufMut as _, Bytes, BytesMut};
+use bytes::{BufMut as _, BytesMut};
 use rustix::net::sockopt;
 use stormglass_world::Peer;
+use stormglass_world::send_queue::Queued;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
@@ -161,11 +162,11 @@ async fn write_frames(mut writer: impl AsyncWrite + Unpin, outgoing: &Queue, coa
 async fn write_batch(
     writer: &mut (impl AsyncWrite + Unpin),
     batch: &mut BytesMut,
-    frames: &[Bytes],
+    frames: &[Queued],
 ) -> std::io::Result<()> {
     batch.clear();
     batch.reserve(HEADER_BYTES);
-    for frame in frames {
+    for Queued { frame, .. } in frames {
         batch.put_slice(&header(frame));
         if frame.len() <= COPIED_PAYLOAD_BYTES_MAX {
             batch.put_slice(frame);

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A frame counts against the budget while it is queued, and then for as long as the receiver keeps its reservation, which a node does
-//! until it has answered the request. Small frames that are passed on directly do not count: the limits on requests bound them.
+//! until it has answered a client. Small frames that are passed on directly do not count: the limits on requests bound them.
 //!
 //! Clients and nodes have separate byte budgets, so that requests waiting on other nodes cannot block those nodes' replies. Slow
 //! processing applies backpressure to the sender.

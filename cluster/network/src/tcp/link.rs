@@ -1,4 +1,4 @@
-//! The outbound link to one node: a send queue, and a task that maintains its connection.
+//! An outbound link to a node: a send queue, and a task that maintains its connection. Control and background have their own.
 //!
 //! ```text
 //!   first send ──▶ task: wait for a frame ──▶ dial, greet ──▶ drop stale frames ──▶ run the connection
@@ -14,6 +14,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use stormglass_world::send_queue::CONNECTIONS;
 use stormglass_world::{NodeId, Peer, Rng};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -58,7 +59,7 @@ impl Link {
         Self {
             node,
             address,
-            queue: Queue::new(shared.settings.queue),
+            queue: shared.new_queue(),
             started: AtomicBool::new(false),
             connected: AtomicBool::new(false),
             connections: AtomicU64::new(0),
@@ -67,7 +68,7 @@ impl Link {
         }
     }
 
-    pub(super) fn statistics(&self) -> LinkStatistics {
+    fn statistics(&self) -> LinkStatistics {
         LinkStatistics {
             address: self.address.clone(),
             connected: self.connected.load(Ordering::Relaxed),
@@ -114,6 +115,23 @@ impl Link {
         let ending = connection::run(channel, &self.queue, shared).await;
         self.connected.store(false, Ordering::Relaxed);
         ending
+    }
+}
+
+/// The links to one node, by `Lane::connection`.
+pub(super) type Links = [Arc<Link>; CONNECTIONS];
+
+/// Their statistics, as if they were one.
+pub(super) fn statistics(links: &Links) -> LinkStatistics {
+    let all = links.each_ref().map(|link| link.statistics());
+    let connected = all.iter().any(|link| link.connected);
+    LinkStatistics {
+        address: links[0].address.clone(),
+        connected,
+        connections: all.iter().map(|link| link.connections).sum(),
+        attempts_failed: all.iter().map(|link| link.attempts_failed).sum(),
+        last_ending: all.iter().find_map(|link| link.last_ending.clone()).filter(|_| !connected),
+        queue: all.into_iter().map(|link| link.queue).sum(),
     }
 }
 

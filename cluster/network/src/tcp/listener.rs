@@ -116,13 +116,13 @@ async fn serve_node(channel: Channel, node: NodeId, shared: &Shared) -> Ending {
     if !shared.settings.hears_strangers && !locked(&shared.links).contains_key(&node) {
         return Ending::UnknownNode(peer);
     }
-    let nothing = Queue::new(shared.settings.queue);
+    let nothing = shared.new_queue();
     connection::run(channel, &nothing, shared).await
 }
 
 async fn serve_client(channel: Channel, client: ClientId, shared: &Shared) -> Ending {
     let serial = shared.next_serial.fetch_add(1, Ordering::Relaxed);
-    let queue = Arc::new(Queue::new(shared.settings.queue));
+    let queue = Arc::new(shared.new_queue());
     let route = ClientRoute { serial, queue: Arc::clone(&queue) };
     if let Some(older) = locked(&shared.clients).insert(client, route) {
         older.queue.close();

@@ -7,7 +7,7 @@
 //!              recv          ◀── inbox ◀── every connection, outbound or inbound
 //! ```
 //!
-//! A pair of nodes uses two connections, one per direction; a client uses one for both. `send` never blocks or reports failure: a
+//! A pair of nodes uses up to three connections per direction; a client uses one for both. `send` never blocks or reports failure: a
 //! full queue, a missing route or a broken connection drops the frame, and a counter shows it. TCP preserves order within a
 //! connection, but callers must assume only datagram semantics.
 //!
@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_world::network::Reservation;
-use stormglass_world::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer, Rng};
+use stormglass_world::{ClientId, Delivery, MAX_FRAME_BYTES, Network, NodeId, Peer, Rng};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
@@ -31,9 +31,9 @@ use super::close_reason::{Ending, EventHook, NetworkEvent};
 use super::guard::{Channel, Guard, Handshake};
 use super::handshake::Greeting;
 use super::inbox::{Inbox, InboxSender, inbox};
-use super::link::{Link, LinkStatistics, dial};
+use super::link::{self, Link, LinkStatistics, Links, dial};
 use super::listener::{ClientRoute, accept};
-use super::queue::{QueueLimits, QueueStatistics, locked};
+use super::queue::{Queue, QueueLimits, QueueStatistics, locked};
 
 /// The settings of a [`TcpNetwork`]. [`TcpSettings::new`] returns the defaults.
 #[derive(Clone)]
@@ -110,14 +110,15 @@ pub(super) struct Shared {
     pub(super) settings: TcpSettings,
     pub(super) guard: Option<Arc<dyn Guard>>,
     pub(super) inbox: InboxSender,
-    pub(super) links: Mutex<BTreeMap<NodeId, Arc<Link>>>,
+    pub(super) links: Mutex<BTreeMap<NodeId, Links>>,
     /// For each node, the link that `send_at` used last.
-    side_links: Mutex<BTreeMap<NodeId, Arc<Link>>>,
+    side_links: Mutex<BTreeMap<NodeId, Links>>,
     pub(super) clients: Mutex<BTreeMap<ClientId, ClientRoute>>,
     pub(super) inbound: AtomicUsize,
     pub(super) next_serial: AtomicU64,
     endings: Mutex<BTreeMap<&'static str, u64>>,
     frames_unsent: AtomicU64,
+    queue_losses: Arc<AtomicU64>,
 }
 
 impl Shared {
@@ -134,15 +135,24 @@ impl Shared {
         }
     }
 
-    /// The node's link among `links`. One to another address is closed and replaced.
-    fn link_at(&self, links: &Mutex<BTreeMap<NodeId, Arc<Link>>>, node: NodeId, address: &str) -> Arc<Link> {
-        let new = || Arc::new(Link::new(node, address.to_string(), self));
+    pub(super) fn new_queue(&self) -> Queue {
+        Queue::new(self.settings.queue, Arc::clone(&self.queue_losses))
+    }
+
+    fn new_links(&self, node: NodeId, address: &str) -> Links {
+        std::array::from_fn(|_| Arc::new(Link::new(node, address.to_string(), self)))
+    }
+
+    /// The node's data link among `links`. One to another address is closed and replaced.
+    fn link_at(&self, links: &Mutex<BTreeMap<NodeId, Links>>, node: NodeId, address: &str) -> Arc<Link> {
         let mut links = locked(links);
-        let link = links.entry(node).or_insert_with(new);
-        if link.address != address {
-            std::mem::replace(link, new()).queue.close();
+        let links = links.entry(node).or_insert_with(|| self.new_links(node, address));
+        if links[0].address != address {
+            for link in std::mem::replace(links, self.new_links(node, address)) {
+                link.queue.close();
+            }
         }
-        Arc::clone(link)
+        Arc::clone(&links[0])
     }
 
     fn lose(&self) {
@@ -238,10 +248,10 @@ impl TcpNetwork {
             next_serial: AtomicU64::new(0),
             endings: Mutex::default(),
             frames_unsent: AtomicU64::new(0),
+            queue_losses: Arc::default(),
         };
         for (node, address) in targets {
-            let link = Arc::new(Link::new(node, address, &shared));
-            locked(&shared.links).insert(node, link);
+            locked(&shared.links).insert(node, shared.new_links(node, &address));
         }
         let tasks = Mutex::new(Some(JoinSet::new()));
         let end = End { shared: Arc::new(shared), inbox, listening, runtime: Handle::current(), tasks };
@@ -265,7 +275,7 @@ impl TcpNetwork {
         let link = {
             let mut links = locked(&shared.links);
             let known = links.entry(node);
-            Arc::clone(known.or_insert_with(|| Arc::new(Link::new(node, address.to_string(), shared))))
+            Arc::clone(&known.or_insert_with(|| shared.new_links(node, address))[0])
         };
         self.end.start(&link, Some(channel));
         Ok(node)
@@ -274,7 +284,7 @@ impl TcpNetwork {
     /// This endpoint's statistics.
     pub fn statistics(&self) -> NetworkStatistics {
         let shared = &self.end.shared;
-        let links = locked(&shared.links).iter().map(|(node, link)| (*node, link.statistics())).collect();
+        let links = locked(&shared.links).iter().map(|(node, links)| (*node, link::statistics(links))).collect();
         let client_queues: Vec<_> = locked(&shared.clients).values().map(|route| route.queue.statistics()).collect();
         NetworkStatistics {
             links,
@@ -311,20 +321,21 @@ impl End {
         }
     }
 
-    fn send_to_node(&self, node: NodeId, frame: Bytes) {
-        let link = locked(&self.shared.links).get(&node).cloned();
+    fn send_to_node(&self, node: NodeId, frame: Bytes, delivery: Delivery) {
+        let connection = if matches!(self.shared.identity, Peer::Node(_)) { delivery.lane.connection() } else { 0 };
+        let link = locked(&self.shared.links).get(&node).map(|links| Arc::clone(&links[connection]));
         match link {
             Some(link) => {
-                link.queue.push(frame);
+                link.queue.push(frame, delivery);
                 self.start(&link, None);
             }
             None => self.shared.lose(),
         }
     }
 
-    fn send_to_client(&self, client: ClientId, frame: Bytes) {
+    fn send_to_client(&self, client: ClientId, frame: Bytes, delivery: Delivery) {
         match locked(&self.shared.clients).get(&client) {
-            Some(route) => route.queue.push(frame),
+            Some(route) => route.queue.push(frame, delivery),
             None => self.shared.lose(),
         }
     }
@@ -352,11 +363,28 @@ impl Network for TcpNetwork {
             return shared.lose();
         }
         let link = shared.link_at(&shared.side_links, node, address);
-        link.queue.push(frame);
+        link.queue.push(frame, Delivery::default());
         self.end.start(&link, None);
     }
 
+    fn queued_bytes(&self, to: Peer) -> usize {
+        let shared = &self.end.shared;
+        let statistics = match to {
+            Peer::Node(node) => locked(&shared.links).get(&node).map(|links| links[0].queue.statistics()),
+            Peer::Client(client) => locked(&shared.clients).get(&client).map(|route| route.queue.statistics()),
+        };
+        statistics.map_or(0, |queue| queue.bytes_queued)
+    }
+
+    fn frames_dropped(&self) -> u64 {
+        self.end.shared.queue_losses.load(Ordering::Relaxed)
+    }
+
     fn send(&self, to: Peer, frame: Bytes) {
+        self.send_with(to, frame, Delivery::default());
+    }
+
+    fn send_with(&self, to: Peer, frame: Bytes, delivery: Delivery) {
         let shared = &self.end.shared;
         if frame.len() > MAX_FRAME_BYTES {
             shared.lose();
@@ -368,8 +396,8 @@ impl Network for TcpNetwork {
                     shared.lose();
                 }
             }
-            Peer::Node(node) => self.end.send_to_node(node, frame),
-            Peer::Client(client) => self.end.send_to_client(client, frame),
+            Peer::Node(node) => self.end.send_to_node(node, frame, delivery),
+            Peer::Client(client) => self.end.send_to_client(client, frame, delivery),
         }
     }
 

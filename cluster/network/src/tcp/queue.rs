@@ -1,36 +1,23 @@
-//! The send queue of one connection, bounded in frames, bytes and age.
-//!
-//! ```text
-//!   send ──▶ push: full? drop stale frames ── still full? ──▶ the frame is dropped and counted
-//!                │
-//!                ▼
-//!   small    [ oldest ... newest ]  ──▶ take: small ones, then at least one large: a batch for one write
-//!   large    [ oldest ... newest ]  ──▶
-//!                │
-//!                └── drop_stale on reconnect: these requests have already timed out
-//! ```
-//!
-//! Small frames have priority and their own capacity, so that megabytes of rows neither delay nor displace a leader's heartbeat.
-//! Receivers must tolerate reordering anyway.
-//!
+//! Shares the [`SendQueue`] of one connection between its senders and the task that writes.
 //! A frame is dequeued once. If its connection then breaks, it is lost and never resent.
 
-use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::iter::Sum;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
+use stormglass_world::send_queue::{Delivery, Queued, SendQueue};
 use tokio::time::Instant;
 
 /// The limits of a send queue.
 #[derive(Debug, Clone, Copy)]
 pub struct QueueLimits {
-    /// Maximum number of frames, for small and large frames each.
+    /// Maximum number of frames, for small replies, other small frames and large frames each.
     pub frames_max: usize,
-    /// Maximum total bytes, for small and large frames each.
+    /// Maximum total bytes, for small replies, other small frames and large frames each.
     pub bytes_max: usize,
     /// The age at which a frame is dropped on reconnect or when the queue is full.
     pub age_max: Duration,
@@ -38,28 +25,19 @@ pub struct QueueLimits {
 
 #[derive(Debug)]
 pub(super) struct Queue {
-    limits: QueueLimits,
+    created: Instant,
+    /// Counts the dropped and the expired frames of all queues of a network.
+    losses: Arc<AtomicU64>,
     waiting: Mutex<Waiting>,
 }
 
-/// The maximum size of a priority frame, in bytes.
-const SMALL_BYTES_MAX: usize = 16 * 1024;
-
 #[derive(Debug, Default)]
 struct Waiting {
-    small: Lane,
-    large: Lane,
+    frames: SendQueue,
     closed: bool,
     /// Woken when a frame is pushed or the queue is closed.
     consumer: Option<Waker>,
-    statistics: QueueStatistics,
-}
-
-/// A FIFO of frames.
-#[derive(Debug, Default)]
-struct Lane {
-    frames: VecDeque<(Instant, Bytes)>,
-    bytes: usize,
+    sent: u64,
 }
 
 /// The statistics of a send queue.
@@ -95,21 +73,28 @@ pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Queue {
-    pub(super) fn new(limits: QueueLimits) -> Self {
-        Self { limits, waiting: Mutex::default() }
+    pub(super) fn new(limits: QueueLimits, losses: Arc<AtomicU64>) -> Self {
+        let frames = SendQueue::new(limits.frames_max, limits.bytes_max, limits.age_max);
+        Self { created: Instant::now(), losses, waiting: Mutex::new(Waiting { frames, ..Waiting::default() }) }
+    }
+
+    /// Calls `change` with the time, and counts the frames that it loses.
+    fn update(&self, frames: &mut SendQueue, change: impl FnOnce(&mut SendQueue, stormglass_world::Instant)) {
+        let before = frames.dropped + frames.expired;
+        change(frames, stormglass_world::Instant::default() + self.created.elapsed());
+        let lost = frames.dropped + frames.expired - before;
+        if lost > 0 {
+            self.losses.fetch_add(lost, Ordering::Relaxed);
+        }
     }
 
     /// Adds a frame, or drops it if the queue is full or closed.
-    pub(super) fn push(&self, frame: Bytes) {
+    pub(super) fn push(&self, frame: Bytes, delivery: Delivery) {
         let mut waiting = locked(&self.waiting);
-        if !waiting.lane(&frame).has_room(&self.limits, frame.len()) {
-            waiting.drop_older_than(self.limits.age_max);
+        if waiting.closed {
+            return self.update(&mut waiting.frames, |frames, _| frames.dropped += 1);
         }
-        if waiting.closed || !waiting.lane(&frame).has_room(&self.limits, frame.len()) {
-            waiting.statistics.frames_dropped += 1;
-            return;
-        }
-        waiting.lane(&frame).push(frame);
+        self.update(&mut waiting.frames, |frames, now| frames.push(frame, delivery, now));
         wake(waiting);
     }
 
@@ -121,7 +106,7 @@ impl Queue {
     pub(super) async fn wait(&self) {
         poll_fn(|context| {
             let mut waiting = locked(&self.waiting);
-            if !waiting.is_empty() || waiting.closed {
+            if waiting.frames.frames() > 0 || waiting.closed {
                 return Poll::Ready(());
             }
             waiting.consumer = Some(context.waker().clone());
@@ -137,12 +122,12 @@ impl Queue {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        locked(&self.waiting).is_empty()
+        locked(&self.waiting).frames.frames() == 0
     }
 
-    /// Waits for frames and dequeues about `bytes` of the oldest, including at least one from each non-empty lane. Returns `None` once
+    /// Waits for frames and dequeues about `bytes` of them. Returns `None` once
     /// the queue is closed. Single consumer; cancel safe.
-    pub(super) async fn take(&self, bytes: usize) -> Option<Vec<Bytes>> {
+    pub(super) async fn take(&self, bytes: usize) -> Option<Vec<Queued>> {
         loop {
             self.wait().await;
             let mut waiting = locked(&self.waiting);
@@ -151,17 +136,15 @@ impl Queue {
             }
             let mut taken = Vec::new();
             let mut taken_bytes = 0;
-            let Waiting { small, large, .. } = &mut *waiting;
-            for lane in [small, large] {
-                let mut is_first = true;
-                while is_first || taken_bytes < bytes {
-                    let Some(frame) = lane.pop() else { break };
-                    taken_bytes += frame.len();
-                    taken.push(frame);
-                    is_first = false;
+            self.update(&mut waiting.frames, |frames, now| {
+                while taken_bytes < bytes
+                    && let Some(queued) = frames.pop(now)
+                {
+                    taken_bytes += queued.frame.len();
+                    taken.push(queued);
                 }
-            }
-            waiting.statistics.frames_sent += taken.len() as u64;
+            });
+            waiting.sent += taken.len() as u64;
             if !taken.is_empty() {
                 return Some(taken);
             }
@@ -170,7 +153,7 @@ impl Queue {
 
     /// Drops the frames that exceed the age limit.
     pub(super) fn drop_stale(&self) {
-        locked(&self.waiting).drop_older_than(self.limits.age_max);
+        self.update(&mut locked(&self.waiting).frames, SendQueue::drop_stale);
     }
 
     /// Closes the queue for both pushes and takes.
@@ -182,11 +165,12 @@ impl Queue {
 
     pub(super) fn statistics(&self) -> QueueStatistics {
         let waiting = locked(&self.waiting);
-        let Waiting { small, large, statistics, .. } = &*waiting;
         QueueStatistics {
-            frames_queued: small.frames.len() + large.frames.len(),
-            bytes_queued: small.bytes + large.bytes,
-            ..*statistics
+            frames_queued: waiting.frames.frames(),
+            bytes_queued: waiting.frames.bytes(),
+            frames_sent: waiting.sent,
+            frames_dropped: waiting.frames.dropped,
+            frames_stale: waiting.frames.expired,
         }
     }
 }
@@ -198,117 +182,21 @@ fn wake(mut waiting: MutexGuard<'_, Waiting>) {
     consumer.into_iter().for_each(Waker::wake);
 }
 
-impl Waiting {
-    fn lane(&mut self, frame: &Bytes) -> &mut Lane {
-        if frame.len() <= SMALL_BYTES_MAX { &mut self.small } else { &mut self.large }
-    }
-
-    fn is_empty(&self) -> bool {
-        self.small.frames.is_empty() && self.large.frames.is_empty()
-    }
-
-    fn drop_older_than(&mut self, age_max: Duration) {
-        let now = Instant::now();
-        for lane in [&mut self.small, &mut self.large] {
-            while lane.frames.front().is_some_and(|(since, _)| now.duration_since(*since) > age_max) {
-                lane.pop();
-                self.statistics.frames_stale += 1;
-            }
-        }
-    }
-}
-
-impl Lane {
-    /// An empty lane accepts any frame, so that the byte limit never blocks a valid one.
-    fn has_room(&self, limits: &QueueLimits, length: usize) -> bool {
-        let frames = self.frames.len();
-        frames == 0 || (frames < limits.frames_max && self.bytes + length <= limits.bytes_max)
-    }
-
-    fn push(&mut self, frame: Bytes) {
-        self.bytes += frame.len();
-        self.frames.push_back((Instant::now(), frame));
-    }
-
-    fn pop(&mut self) -> Option<Bytes> {
-        let (_, frame) = self.frames.pop_front()?;
-        self.bytes -= frame.len();
-        Some(frame)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn queue(frames_max: usize, bytes_max: usize, age_max: Duration) -> Queue {
-        Queue::new(QueueLimits { frames_max, bytes_max, age_max })
-    }
-
     #[tokio::test]
-    async fn a_full_queue_loses_the_newest_and_counts_it() {
-        let queue = queue(3, 10, Duration::from_secs(3_600));
-        for frame in ["aaaa", "bbbb", "cccc", "d", "e"] {
-            queue.push(Bytes::from_static(frame.as_bytes()));
-        }
-        let statistics = queue.statistics();
-        assert_eq!((statistics.frames_queued, statistics.bytes_queued, statistics.frames_dropped), (3, 9, 2));
-        assert_eq!(queue.take(100).await, Some(vec!["aaaa".into(), "bbbb".into(), "d".into()]));
-        assert_eq!(queue.statistics().bytes_queued, 0);
-    }
-
-    #[tokio::test]
-    async fn a_frame_longer_than_all_room_passes_alone() {
-        let queue = queue(3, 10, Duration::from_secs(3_600));
-        queue.push(Bytes::from_static(b"longer than ten"));
-        queue.push(Bytes::from_static(b"x"));
-        assert_eq!(queue.take(1).await, Some(vec![Bytes::from_static(b"longer than ten")]));
-        assert_eq!(queue.statistics().frames_dropped, 1);
-    }
-
-    #[tokio::test]
-    async fn stale_frames_make_room_for_new_ones() {
-        let queue = queue(2, 100, Duration::ZERO);
-        queue.push(Bytes::from_static(b"old"));
-        queue.push(Bytes::from_static(b"old too"));
-        while Instant::now().duration_since(locked(&queue.waiting).small.frames[1].0).is_zero() {}
-        queue.push(Bytes::from_static(b"new"));
-        assert_eq!(queue.take(100).await, Some(vec![Bytes::from_static(b"new")]));
-        assert_eq!((queue.statistics().frames_stale, queue.statistics().frames_dropped), (2, 0));
-    }
-
-    #[tokio::test]
-    async fn a_batch_ends_at_the_asked_size_and_the_next_goes_on() {
-        let queue = queue(10, 100, Duration::from_secs(3_600));
+    async fn a_batch_ends_at_the_asked_size_and_a_closed_queue_counts_what_it_drops() {
+        let queue = Queue::new(QueueLimits { frames_max: 10, bytes_max: 100, age_max: Duration::MAX }, Arc::default());
         for frame in ["aa", "bb", "cc"] {
-            queue.push(Bytes::from_static(frame.as_bytes()));
+            queue.push(frame.into(), Delivery::default());
         }
-        assert_eq!(queue.take(3).await, Some(vec!["aa".into(), "bb".into()]));
-        assert_eq!(queue.take(3).await, Some(vec!["cc".into()]));
-    }
-
-    #[tokio::test]
-    async fn small_frames_overtake_large_ones_and_do_not_starve_them() {
-        let queue = queue(10, 100_000, Duration::from_secs(3_600));
-        let large = |byte| Bytes::from(vec![byte; 60_000]);
-        queue.push(large(1));
-        queue.push(large(2));
-        for frame in ["aa", "bb", "cc"] {
-            queue.push(Bytes::from_static(frame.as_bytes()));
-        }
-        assert_eq!(queue.statistics().frames_dropped, 1, "the second large frame is dropped, the small ones fit");
-        assert_eq!(queue.take(3).await, Some(vec!["aa".into(), "bb".into(), large(1)]));
-        assert_eq!(queue.take(3).await, Some(vec!["cc".into()]));
-        assert_eq!(queue.statistics().bytes_queued, 0);
-    }
-
-    #[tokio::test]
-    async fn a_closed_queue_gives_and_takes_nothing() {
-        let queue = queue(10, 100, Duration::from_secs(3_600));
-        queue.push(Bytes::from_static(b"x"));
+        let taken = queue.take(3).await.unwrap();
+        assert!(taken.iter().map(|queued| &queued.frame).eq(["aa", "bb"]));
         queue.close();
-        assert_eq!(queue.take(1).await, None);
-        queue.push(Bytes::from_static(b"y"));
-        assert_eq!(queue.statistics().frames_dropped, 1);
+        assert!(queue.take(1).await.is_none());
+        queue.push("dd".into(), Delivery::default());
+        assert_eq!((queue.statistics().frames_dropped, queue.losses.load(Ordering::Relaxed)), (1, 1));
     }
 }

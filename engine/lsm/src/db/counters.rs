@@ -108,6 +108,7 @@ impl Counters {
 
     /// Counts a point read.
     pub(super) fn get(&self, found: bool, cost: &ReadCost) {
+        stormglass_world::observer::engine_call();
         let stripe = self.stripe();
         stripe.gets.fetch_add(1, Ordering::Relaxed);
         let add = |counter: &AtomicU64, count: u64| {

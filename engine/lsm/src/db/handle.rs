@@ -190,6 +190,7 @@ impl Handle {
     }
 
     fn plan(&self, range: (Bound<Bytes>, Bound<Bytes>), direction: Direction, at: Sequence, wall: WallTime) -> Plan {
+        stormglass_world::observer::engine_call();
         let (start, end) = self.keyspace.range(&range);
         Plan { start, end, direction, at, wall, settings: CursorSettings::default() }
     }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use super::{BoxFuture, downcast};
 use crate::network::Reservation;
-use crate::{Network, NodeId, Peer};
+use crate::{Delivery, Network, NodeId, Peer};
 
 /// A [`Network`] of any type.
 #[derive(Clone)]
@@ -45,6 +45,18 @@ impl Network for AnyNetwork {
         self.0.send_at(node, address, frame)
     }
 
+    fn send_with(&self, to: Peer, frame: Bytes, delivery: Delivery) {
+        self.0.send_with(to, frame, delivery)
+    }
+
+    fn queued_bytes(&self, to: Peer) -> usize {
+        self.0.queued_bytes(to)
+    }
+
+    fn frames_dropped(&self) -> u64 {
+        self.0.frames_dropped()
+    }
+
     fn partial_reads(&self, node: NodeId) -> u64 {
         self.0.partial_reads(node)
     }
@@ -72,6 +84,9 @@ trait DynNetwork: Send + Sync {
     fn know(&self, node: NodeId, address: &str);
     fn send(&self, to: Peer, frame: Bytes);
     fn send_at(&self, node: NodeId, address: &str, frame: Bytes);
+    fn send_with(&self, to: Peer, frame: Bytes, delivery: Delivery);
+    fn queued_bytes(&self, to: Peer) -> usize;
+    fn frames_dropped(&self) -> u64;
     fn partial_reads(&self, node: NodeId) -> u64;
     fn recv(&self) -> BoxFuture<'_, (Peer, Bytes)>;
     fn deliver_to(&self, receiver: Box<dyn Fn(Peer, Bytes) + Send + Sync>) -> BoxFuture<'_, ()>;
@@ -93,6 +108,18 @@ impl<N: Network> DynNetwork for N {
 
     fn send_at(&self, node: NodeId, address: &str, frame: Bytes) {
         Network::send_at(self, node, address, frame)
+    }
+
+    fn send_with(&self, to: Peer, frame: Bytes, delivery: Delivery) {
+        Network::send_with(self, to, frame, delivery)
+    }
+
+    fn queued_bytes(&self, to: Peer) -> usize {
+        Network::queued_bytes(self, to)
+    }
+
+    fn frames_dropped(&self) -> u64 {
+        Network::frames_dropped(self)
     }
 
     fn partial_reads(&self, node: NodeId) -> u64 {

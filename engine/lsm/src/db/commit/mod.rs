@@ -81,6 +81,7 @@ pub(super) struct Committer {
 
 /// Commits a batch that has passed the size checks.
 pub(super) fn write(core: &Arc<Core>, batch: Batch, encoded_bytes: usize) -> Result<Started<'_, Sequence>, Error> {
+    stormglass_world::observer::engine_call();
     if let Some(committer) = lone::claim(core, &batch) {
         return lone::write(core, committer, batch);
     }
