@@ -18,6 +18,7 @@
 //! advertise: db1.example:7101   # where other nodes reach this one                  (optional)
 //! durability: always            # always | interval 10ms | none                     (default always)
 //! wal_segment_bytes: 64MiB      # approximate size of a WAL segment                 (default 64MiB, at least 1024)
+//! memory_limit: 2GiB            # the whole process                                        (default: the cgroup's limit)
 //! memory_bytes: 256MiB          # memtables, cached blocks, filters and indexes together   (default 256MiB)
 //! memtable_bytes: 64MiB         # memtable flush threshold                                 (default 64MiB, at least 4096)
 //! compaction: leveled           # leveled | tiered | lazy-leveled                          (default leveled)
@@ -27,6 +28,7 @@
 //!
 //! The options of `stormglass serve` are keys too; see [`ServeConfig`].
 
+mod memory;
 mod raw;
 mod security;
 
@@ -113,6 +115,10 @@ pub struct ServeConfig {
     pub backups: Option<PathBuf>,
     /// The hint quota for each other node, in bytes.
     pub hints: Option<u64>,
+    /// The memory of the whole process, in bytes.
+    pub memory_limit: Option<usize>,
+    /// Whether `memory_bytes` or `memtable_bytes` is set.
+    has_engine_sizes: bool,
     /// Whether to shut down when standard input closes.
     pub end_with_input: bool,
     /// Whether the log is JSON.
@@ -227,8 +233,15 @@ impl ServeConfig {
             return Err(field("wal_segment_bytes", reason));
         }
         let defaults = Options::default();
-        let memory_bytes = raw.memory_bytes.map_or(defaults.memory_bytes, Size::in_memory);
-        let memtable_bytes = raw.memtable_bytes.map_or(defaults.memtable_bytes.min(memory_bytes), Size::in_memory);
+        let has_engine_sizes = raw.memory_bytes.is_some() || raw.memtable_bytes.is_some();
+        let memory_limit = raw.memory_limit.map(Size::in_memory);
+        let memory_bytes = raw.memory_bytes.map_or(memory::engine_share(memory_limit), Size::in_memory);
+        if let Some(limit) = memory_limit {
+            memory::check(limit, memory_bytes).map_err(|reason| field("memory_limit", reason))?;
+        }
+        let memtable_share =
+            if memory_limit.is_some() { (memory_bytes / 4).max(MEMTABLE_BYTES_MIN) } else { memory_bytes };
+        let memtable_bytes = raw.memtable_bytes.map_or(defaults.memtable_bytes.min(memtable_share), Size::in_memory);
         if memtable_bytes < MEMTABLE_BYTES_MIN || memtable_bytes > memory_bytes {
             let reason = format!(
                 "invalid size {memtable_bytes}: expected {MEMTABLE_BYTES_MIN} bytes to `memory_bytes` \
@@ -283,6 +296,8 @@ impl ServeConfig {
             dynamodb_key: raw.dynamodb_key.map(|file| folder.join(file)),
             backups: raw.backups.map(|backups| folder.join(backups)),
             hints: raw.hints.map(|size| size.0),
+            memory_limit,
+            has_engine_sizes,
             end_with_input: raw.end_with_input.unwrap_or(false),
             json: raw.json.unwrap_or(false),
             security: security.transpose().map_err(|(name, reason)| field(name, reason))?,

@@ -68,6 +68,7 @@ workers! {
     Publisher: "feed publisher",
     Scrubber: "scrubbing",
     SelfHealing: "healing",
+    SlowNodeDetector: "slow nodes",
     SpaceReclaimer: "reclaiming space",
     Streaming: "streaming",
     TimeWriter: "time record",

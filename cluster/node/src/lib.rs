@@ -11,7 +11,7 @@
 //!   features       backup, feed, healing, hints, repair: each with its rules, and its worker or handler
 //!   replication    replication (last-write-wins, siblings, CASPaxos, transactions), context (keyspaces, epoch retries),
 //!                  coordinator (quorums), replica (local rows), data_model and worker (the traits of kinds and jobs)
-//!   algorithms     register (CASPaxos), transfer (streaming plans), swim, witness (rollback detection)
+//!   algorithms     register (CASPaxos), transfer (streaming plans), swim, witness (rollback detection), flow (overload)
 //!   foundations    telemetry, config, documents (schemas)
 //! ```
 //!
@@ -35,6 +35,7 @@ mod data_model;
 pub mod documents;
 pub mod embedded;
 mod feed;
+mod flow;
 mod healing;
 mod hints;
 #[doc(hidden)]

@@ -172,6 +172,11 @@ impl<W: ClusterWorld> Node<W> {
         self.parts.workers.hints.keep_within(bytes);
     }
 
+    /// Lowers the memory for the values of requests in progress (default: 512 MiB). With their copies, they can take three times as much.
+    pub fn keep_requests_within(&self, bytes: usize) {
+        self.context().flow.budgets.reduce_to(bytes);
+    }
+
     /// Shows every request and worker to a simulator. Call before [`Node::serve`].
     #[doc(hidden)]
     pub fn intercept(&self, interceptor: Box<dyn Interceptor>) {

@@ -114,6 +114,8 @@ features! {
     CheckedFormat = 5, "checking the format of the metadata";
     /// Every request between nodes names its type, including those that older builds know only in their released encoding.
     TypedProtocol = 5, "the typed encoding of this request";
+    /// A node asks another about a request before it repeats it, and tells it which nodes are slow.
+    Inquiries = 5, "asking about a request";
 }
 
 impl Feature {

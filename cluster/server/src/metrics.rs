@@ -283,6 +283,11 @@ pub(crate) fn of<W: ClusterWorld>(
     ];
     let mut all = of_vitals(vitals);
     all.extend([
+        gauge(
+            "slow_nodes",
+            "Nodes that have lost their roles because they are much slower than the others.",
+            one(node.slow_nodes().len() as f64),
+        ),
         gauge("is_metadata_leader", "1 if this node is the metadata Raft leader.", flag(node.is_leader())),
         Metric {
             name: "request_seconds".to_string(),
@@ -359,7 +364,7 @@ pub(crate) fn of<W: ClusterWorld>(
     ]);
     all.extend(of_requests(vitals, &node.operations(), responses));
     all.extend(of_security(vitals, security));
-    let counters = node.metrics().described().into_iter();
+    let counters = node.metrics().described().into_iter().chain(node.flow_counters());
     all.extend(counters.map(|(name, help, value)| counter(name, help, one(value as f64))));
     all
 }

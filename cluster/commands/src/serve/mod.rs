@@ -8,6 +8,7 @@
 //! After a disk failure, `reopen.rs` repeats this from the port on. All messages go to the log, including startup errors.
 
 pub(crate) mod arguments;
+mod cgroup;
 mod check;
 mod descriptors;
 mod former_cluster;
@@ -125,7 +126,7 @@ async fn open(
     socket = network::own_address(listen) => socket?,
     };
     check::stranded(file, socket.ip()).into_iter().for_each(|warning| tracing::warn!("{warning}"));
-    let world = network::listen(&config, (socket, connections_max), security.clone()).await?;
+    let world = network::listen(file, (socket, connections_max), security.clone()).await?;
     let mut listeners = [None, None];
     for (listener, address) in listeners.iter_mut().zip([&file.http, &file.dynamodb]) {
         let Some(address) = address else { continue };
@@ -142,6 +143,14 @@ async fn open(
     let _attached = security.as_ref().map(|security| security.attach(&node));
     file.backups.iter().for_each(|folder| node.keep_backups_in(folder));
     file.hints.into_iter().for_each(|bytes| node.keep_hints_within(bytes));
+    node.keep_requests_within(file.request_memory_bytes());
+    if let Some(limit) = file.memory_limit {
+        let [limit, engine, requests] =
+            [limit, file.node.memory_bytes, file.request_memory_bytes()].map(|bytes| bytes >> 20);
+        tracing::info!(
+            "the memory limit is {limit} MiB: the engine gets {engine} MiB, and the values of requests {requests} MiB"
+        );
+    }
     node.set_initial_members(file.initial_members.keys().copied().collect());
     node.set_reopenings(opening.reopenings);
     if file.is_advertised {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use engine::world::World;
 use engine::world::real::RealWorld;
-use stormglass_node::config::NodeConfig;
+use stormglass_node::config::ServeConfig;
 use stormglass_node::world::real::{Ending, Guard, NetworkEvent, RealClusterWorld, TcpNetwork, TcpSettings};
 use stormglass_node::world::{NodeId, Peer};
 use stormglass_server::security::NodeSecurity;
@@ -56,7 +56,7 @@ pub(super) fn is_local(ip: IpAddr) -> bool {
 
 /// A node's world: listens on `address`, and knows its peers.
 pub(crate) async fn listen(
-    config: &NodeConfig,
+    file: &ServeConfig,
     (socket, connections_max): (SocketAddr, usize),
     security: Option<Arc<NodeSecurity>>,
 ) -> Result<RealClusterWorld, Failed> {
@@ -66,10 +66,14 @@ pub(crate) async fn listen(
     let mut settings = TcpSettings::new(0, world.rng("reconnect"));
     settings.hears_strangers = true;
     settings.connections_max = connections_max;
+    settings.inbox_bytes_max = file.request_memory_bytes() / 16;
+    // Admitted requests and their replies fit.
+    settings.queue.bytes_max = (file.request_memory_bytes() / 4).max(settings.queue.bytes_max);
+    settings.queue.frames_max *= 4;
     let log = EndingLog::default();
     settings.on_event = Some(Arc::new(move |event| log.record(event)));
     let guard = security.map(|security| security as Arc<dyn Guard>);
-    let network = TcpNetwork::listen_guarded(config.node, socket, config.nodes.clone(), settings, guard)
+    let network = TcpNetwork::listen_guarded(file.node.node, socket, file.node.nodes.clone(), settings, guard)
         .await
         .map_err(refused)?;
     Ok(RealClusterWorld::new(world, network))

@@ -32,6 +32,9 @@ impl Settings {
             Some(file) => load_serve_config(file)?,
             None => parse_serve_config(Path::new("the default configuration"), LOCAL_NODE)?,
         };
+        if let Some(limit) = super::cgroup::memory_limit() {
+            config.default_memory_limit(limit);
+        }
         config.http = serve.http.clone().or(config.http);
         config.dynamodb = serve.dynamodb.clone().or(config.dynamodb);
         config.dynamodb_key = serve.dynamodb_key.clone().or(config.dynamodb_key);

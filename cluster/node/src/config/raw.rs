@@ -15,7 +15,7 @@ use super::security::{self, RawSecurity};
 /// The prefix of the environment variables that override keys.
 pub const VARIABLE_PREFIX: &str = "STORMGLASS_SERVE_";
 
-const KEYS: [&str; 24] = [
+const KEYS: [&str; 25] = [
     "node",
     "data",
     "cluster",
@@ -27,6 +27,7 @@ const KEYS: [&str; 24] = [
     "durability",
     "wal_segment_bytes",
     "memory_bytes",
+    "memory_limit",
     "memtable_bytes",
     "compaction",
     "max_clock_offset",
@@ -61,6 +62,7 @@ pub(super) struct RawConfig {
     pub(super) durability: Option<String>,
     pub(super) wal_segment_bytes: Option<Size>,
     pub(super) memory_bytes: Option<Size>,
+    pub(super) memory_limit: Option<Size>,
     pub(super) memtable_bytes: Option<Size>,
     pub(super) compaction: Option<String>,
     pub(super) max_clock_offset: Option<String>,
@@ -105,7 +107,7 @@ impl RawConfig {
         crate::text::check_yaml(&text)?;
         let other: Self = serde_yaml::from_str(&text).map_err(|error| crate::text::yaml_fault(&text, &error).1)?;
         overlay!(self, other, node data cluster listen advertise nodes replication partitions durability wal_segment_bytes);
-        overlay!(self, other, memory_bytes memtable_bytes compaction max_clock_offset request_timeout);
+        overlay!(self, other, memory_bytes memory_limit memtable_bytes compaction max_clock_offset request_timeout);
         overlay!(self, other, http http_origins dynamodb dynamodb_key backups hints end_with_input json);
         if let Some(other) = other.security {
             let own = self.security.get_or_insert_default();

@@ -22,10 +22,11 @@ pub(crate) use self::epochs::{FollowUp, FollowUpRunner, Operation, Outcome};
 pub(crate) use self::handler::{Call, Handler};
 use self::keyspaces::Coordinators;
 pub(crate) use self::keyspaces::{Access, ModelFactory, Route, Target};
-pub(crate) use self::peers::Sent;
+pub(crate) use self::peers::{Sent, lane_of};
 pub(crate) use self::transactions::{Running, Transactions};
 use crate::config::NodeConfig;
 use crate::coordinator::Coordinator;
+use crate::flow::Flow;
 use crate::interceptor::Interceptor;
 use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::message::{EncodedReply, SenderState};
@@ -44,6 +45,7 @@ pub(crate) struct NodeContext {
     /// The source of epochs; `None` with static membership.
     pub(crate) group: Option<Group>,
     pub(crate) metrics: Arc<Metrics>,
+    pub(crate) flow: Arc<Flow>,
     pub(crate) down: Arc<DownNodes>,
     pub(crate) access: access::Access,
     pub(crate) witness: Witness,
@@ -77,6 +79,7 @@ impl NodeContext {
             config,
             group,
             metrics: coordinator.metrics().clone(),
+            flow: coordinator.flow().clone(),
             down: coordinator.gone().clone(),
             access: access::Access::default(),
             witness: Witness::default(),

@@ -6,9 +6,9 @@ use std::marker::PhantomData;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use stormglass_world::{Clock, World};
+use stormglass_world::{Clock, Delivery, Lane, World};
 
-use crate::api::{Encoding, Reply, Request, Rpc};
+use crate::api::{Encoding, Kind, Reply, Request, Rpc};
 use crate::context::NodeContext;
 use crate::message::{EncodedReply, Header, Message};
 use crate::outcome::Reported;
@@ -23,11 +23,20 @@ pub(crate) struct Sent<R> {
 }
 
 impl<R: Rpc> Sent<R> {
+    pub(crate) fn number(&self) -> u64 {
+        self.exchange.number()
+    }
+
     pub(crate) fn poll_reply(&mut self, context: &mut Context<'_>) -> Poll<Reported<R::Reply>> {
         self.exchange
             .poll_reply(context)
             .map(|(_, reply)| Reply::decode(R::KIND, self.encoding, reply).and_then(R::from_reply))
     }
+}
+
+/// The lane for a request between nodes, or for its reply. Silence after some requests is taken for the death of a node.
+pub(crate) fn lane_of(kind: Kind, usual: Lane) -> Lane {
+    if matches!(kind, Kind::AwaitTransaction | Kind::BackupHold | Kind::ExchangeMarks) { Lane::Control } else { usual }
 }
 
 impl NodeContext {
@@ -56,7 +65,11 @@ impl NodeContext {
         let encoded = request.encode(encoding, (timeout.as_micros() as u64).max(1));
         let encoding = Encoding::of(&encoded);
         let header = Header::new(exchange.number(), self.cluster_and_epoch()).with_sender(self.sender_state());
-        self.world.network().send(Peer::Node(node), Message::Request(encoded).encode(header));
+        self.world.network().send_with(
+            Peer::Node(node),
+            Message::Request(encoded).encode(header),
+            Delivery::expiring(lane_of(R::KIND, Lane::Request), timeout),
+        );
         Sent { exchange, encoding, request: PhantomData }
     }
 }

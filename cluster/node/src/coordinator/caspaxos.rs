@@ -19,6 +19,7 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World, probe};
 
 use super::fail_fast::{Wanted as Asked, in_vain};
+use super::inquiries::INTERVAL_MAX;
 use super::leaderships::Led;
 use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
 use super::vote_failures::{hidden_by_other_writes, not_its_turn, refused, timed_out};
@@ -57,7 +58,7 @@ pub(crate) struct Agreement {
     pub(super) beaten: u32,
     /// How long the last ballot took.
     took: Duration,
-    /// The current retransmission timeout. It doubles each time that it expires.
+    /// How long a ballot waits before its first inquiry. It doubles with each ballot that ends in silence.
     pub(super) silence: Duration,
 }
 
@@ -93,7 +94,7 @@ pub(super) struct Prepared {
 
 impl Prepared {
     /// From the votes of a majority that has promised `ballot`.
-    pub(super) fn of(ballot: Ballot, votes: &Votes, asking: &Asking) -> Self {
+    pub(super) fn of(ballot: Ballot, votes: &Votes<'_>, asking: &Asking) -> Self {
         // The remaining replicas might show that the row is chosen, but re-proposing it is harmless.
         let (newest, is_chosen) = Proposer::look(&votes.held, (asking.configuration(), asking.required), ballot.epoch)
             .unwrap_or_else(|| (Proposer::newest(&votes.held).cloned(), false));
@@ -257,7 +258,7 @@ impl Coordinator {
 
     /// How long a request with this timeout waits for votes before it asks again.
     pub(crate) fn retransmission_timeout(&self, request_timeout: Duration) -> Duration {
-        self.vote_latency.retransmission_timeout(request_timeout)
+        self.vote_latency.retransmission_timeout(request_timeout).min(INTERVAL_MAX)
     }
 
     /// Records a reply from another node, even a late one.
@@ -307,7 +308,7 @@ impl Coordinator {
                     place.queue.set_contended(Some(clock.now() + self.vote_latency.contention_timeout()));
                     agreement.beaten += 1;
                 }
-                Round::Silence => agreement.silence *= 2,
+                Round::Silence => agreement.silence = (2 * agreement.silence).min(4 * INTERVAL_MAX),
                 round => {
                     if let Round::NewerEpoch(epoch) = round {
                         turn.newer_epoch = epoch;
@@ -343,7 +344,11 @@ impl Coordinator {
         let clock = self.world.clock();
         let counted = (asking.configuration(), asking.required);
         let look = ReplicaRequest::Vote(ReplicaVote { key: agreement.key.clone(), ..Default::default() });
-        let mut votes = Votes::ask(self, (asking, asking.required), &look, agreement.timeout());
+        let allowance = match self.reserve(look.clone(), asking.nodes.len(), agreement.deadline).await {
+            Ok(allowance) => allowance,
+            Err(failure) => return Some(Round::Failed(failure)),
+        };
+        let mut votes = Votes::ask(self, (asking, asking.required), look, agreement, Some(allowance));
         let mut patience = None;
         let mut silence = clock.now() + agreement.silence;
         loop {
@@ -356,10 +361,10 @@ impl Coordinator {
                 // A ballot settles a disagreement, and gives a replica that refused another chance.
                 Ok(false) if patience.is_some() || votes.held.values().any(Option::is_none) => return None,
                 Ok(false) => {
-                    probe("paxos: a read asks silent acceptors again");
-                    votes.ask_again(self, asking, &look);
-                    agreement.silence *= 2;
-                    silence = clock.now() + agreement.silence;
+                    silence = match votes.inquire(self, asking, agreement, report) {
+                        Ok(next) => next,
+                        Err(round) => return Some(round),
+                    };
                     continue;
                 }
                 Err(round) => return Some(round),

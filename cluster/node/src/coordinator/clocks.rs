@@ -170,7 +170,7 @@ impl Coordinator {
         let mut silent: Vec<NodeId> = members.iter().copied().filter(|member| *member != self.node).collect();
         let mut exchange = self.exchanges.open();
         let asked = clock.now();
-        self.ask(&exchange, &silent, &ReplicaRequest::Probe);
+        self.ask(&exchange, &silent, &ReplicaRequest::Probe, until);
         while !is_enough(silent.is_empty()) {
             let (from, reply) = tokio::select! {
                 biased;

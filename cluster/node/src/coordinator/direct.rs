@@ -9,12 +9,13 @@ use std::pin::pin;
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World};
 
+use super::allowance::Allowance;
 use super::{Answer, ConsistencyReport, Coordinator, Level, NewWrite, Said, Tried};
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::outcome::Reported;
 use crate::replica::{Origin, serve_replica};
 use crate::versioning::{ReadRow, Stamp};
-use crate::wire::{ReplicaGet, ReplicaPut};
+use crate::wire::ReplicaPut;
 
 /// How far the direct path has taken a request.
 pub(super) enum Direct<T> {
@@ -29,15 +30,19 @@ impl Coordinator {
         &self,
         key: &Bytes,
         level: Level,
-        (started, deadline): (Instant, Instant),
+        started: Instant,
+        allowance: &Allowance<'_>,
     ) -> Direct<Option<ReadRow>> {
         if !self.is_sole_replica(key, level) {
             return Direct::NotAsked;
         }
-        let reply = self.serve_until(ReplicaRequest::Get(ReplicaGet { key: key.clone() }), deadline).await;
-        let found = reply.as_ref().filter(|reply| reply.refused.is_none()).map(|reply| reply.row.clone());
+        let reply = self.serve_until(allowance.request.clone(), allowance.deadline, allowance.bytes).await;
+        let found = reply
+            .as_ref()
+            .filter(|reply| allowance.suffices(reply) && reply.refused.is_none())
+            .map(|reply| reply.row.clone());
         match found.map(|row| row.map(ReadRow::decode).transpose()) {
-            Some(Ok(row)) if self.world.clock().now() <= deadline => {
+            Some(Ok(row)) if self.world.clock().now() <= allowance.deadline => {
                 row.iter().for_each(|row| self.replica.check_returned(key, row, level));
                 let said = Said::Holds(row.as_ref().map(|row| row.row.stamp));
                 Direct::Done(self.answered_alone(row, said, level, started))
@@ -52,7 +57,7 @@ impl Coordinator {
             return Direct::NotAsked;
         }
         let put = ReplicaPut { key: write.key.clone(), row: write.row.clone(), origin: Origin::New.to_wire() };
-        match self.serve_until(ReplicaRequest::Put(put), write.started + write.timeout).await {
+        match self.serve_until(ReplicaRequest::Put(put), write.started + write.timeout, 0).await {
             Some(reply) if reply.refused.is_none() && reply.version == Some(write.stamp.into()) => {
                 self.replica.check_written(&write.key, || ReadRow::decode(write.row.clone()).ok(), write.level);
                 Direct::Done(self.answered_alone(write.stamp, Said::Applied, write.level, write.started))
@@ -74,10 +79,15 @@ impl Coordinator {
             && self.replica.epochs().lineage().divergence().is_none()
     }
 
-    pub(super) async fn serve_until(&self, request: ReplicaRequest, deadline: Instant) -> Option<ReplicaReply> {
+    pub(super) async fn serve_until(
+        &self,
+        request: ReplicaRequest,
+        deadline: Instant,
+        reply_bytes_max: usize,
+    ) -> Option<ReplicaReply> {
         // The timer is allocated only if the replica waits. `select!` would copy a future that is not pinned.
         let timer = pin!(async { self.world.clock().sleep_until(deadline).await });
-        let serving = pin!(serve_replica(&self.replica, request));
+        let serving = pin!(serve_replica(&self.replica, request, reply_bytes_max));
         tokio::select! {
             biased;
             reply = serving => Some(reply),

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::{Clock, Instant, World, probe};
+use stormglass_world::{Clock, Instant, Lane, World, probe};
 
+use super::allowance::Allowance;
 use super::direct::Direct;
 use super::fail_fast::{Wanted, in_vain};
 use super::hedging::Hedge;
@@ -174,7 +175,12 @@ impl Coordinator {
         token: Option<Stamp>,
     ) -> (Tried<Option<ReadRow>>, Option<LateAnswers>) {
         let started = self.world.clock().now();
-        let direct = match self.get_directly(&key, level, (started, started + timeout)).await {
+        let request = ReplicaRequest::Get(ReplicaGet { key: key.clone() });
+        let mut allowance = match self.reserve(request, self.placement.replication(), started + timeout).await {
+            Ok(allowance) => allowance,
+            Err(failure) => return (Tried::refused(failure), None),
+        };
+        let direct = match self.get_directly(&key, level, started, &allowance).await {
             Direct::Done(tried) => return (tried, None),
             direct => direct,
         };
@@ -193,9 +199,9 @@ impl Coordinator {
         let hedge = self.hedge(&replicas, (&counted, required), timeout);
         let operation = ReadOperation::new(report, counted).after(token);
         let exchange = self.exchanges.open();
-        self.ask_unless_asked(direct, &exchange, hedge.first(), &ReplicaRequest::Get(ReplicaGet { key: key.clone() }));
+        self.ask_unless_asked(direct, &exchange, || allowance.ask(&exchange, hedge.first()));
         let mut late = LateAnswers { operation, exchange, hedge, key, deadline: started + timeout };
-        let result = self.drive_read(&mut late, started).await;
+        let result = self.drive_read(&mut late, &mut allowance, started).await;
         result.iter().flatten().for_each(|row| self.replica.check_returned(&late.key, row, level));
         let unfinished = result.is_ok() && (late.awaits_answers() || !late.operation.stale().is_empty());
         let kept = &mut late.operation.report;
@@ -208,12 +214,12 @@ impl Coordinator {
         (tried, unfinished.then_some(late))
     }
 
-    fn ask_the_rest(&self, read: &mut LateAnswers) {
-        let rest = self.widen(&mut read.hedge);
-        self.ask(&read.exchange, &rest, &ReplicaRequest::Get(ReplicaGet { key: read.key.clone() }));
-    }
-
-    async fn drive_read(&self, read: &mut LateAnswers, started: Instant) -> Result<Option<ReadRow>, Error> {
+    async fn drive_read(
+        &self,
+        read: &mut LateAnswers,
+        allowance: &mut Allowance<'_>,
+        started: Instant,
+    ) -> Result<Option<ReadRow>, Error> {
         let clock = self.world.clock();
         let mut timer = std::pin::pin!(clock.sleep_until(read.hedge.due().unwrap_or(read.deadline)));
         let mut write_back: Option<(Exchange, Stamp)> = None;
@@ -226,11 +232,15 @@ impl Coordinator {
                         probe("coordinator: a read meets a newer epoch");
                         return Err(read.operation.on_newer_epoch(reply.newer_epoch));
                     }
+                    if !allowance.suffices(&reply) {
+                        Box::pin(allowance.ask_again(&read.exchange, from, &reply)).await?;
+                        continue;
+                    }
                     self.note_answer(&mut read.hedge, from);
                     let is_refusal = reply.refused.is_some();
                     let step = read.operation.on_answer(from, read_answer(reply), self.micros_since(started));
                     if step.is_none() && (is_refusal || read.hedge.is_exhausted()) {
-                        self.ask_the_rest(read);
+                        allowance.ask(&read.exchange, &self.widen(&mut read.hedge));
                     }
                     step
                 }
@@ -245,7 +255,7 @@ impl Coordinator {
                     if clock.now() >= read.deadline {
                         return Err(read.operation.on_deadline());
                     }
-                    self.ask_the_rest(read);
+                    allowance.ask(&read.exchange, &self.widen(&mut read.hedge));
                     timer.set(clock.sleep_until(read.deadline));
                     None
                 }
@@ -267,16 +277,37 @@ impl Coordinator {
                     }
                     let exchange = self.exchanges.open();
                     let stamp = row.row.stamp;
-                    self.ask(&exchange, &to, &repair(read.key.clone(), &row));
+                    self.ask(&exchange, &to, &repair(read.key.clone(), &row), read.deadline);
                     write_back = Some((exchange, stamp));
                 }
             }
         }
     }
 
-    /// After the reply, waits briefly for the remaining replicas and removes those that store the write from `missed`.
+    /// After the reply, waits for the remaining replicas and removes those that store the write from `missed`. A hint for a write that is
+    /// still on its way would send it twice.
     pub(crate) async fn await_late(&self, late: &mut LateWrite) {
-        let deadline = self.world.clock().sleep_until(late.deadline.min(self.world.clock().now() + LATE));
+        let clock = self.world.clock();
+        let deadline = late.deadline;
+        self.hear_late(late, clock.sleep_until(deadline.min(clock.now() + LATE))).await;
+        if late.awaited.is_empty() {
+            return;
+        }
+        let awaited = late.awaited.clone();
+        let number = late.exchange.number();
+        let lost = async {
+            for node in awaited {
+                tokio::select! {
+                    biased;
+                    () = clock.sleep_until(deadline) => return,
+                    () = self.until_lost(node, number, Lane::Request) => {}
+                }
+            }
+        };
+        Box::pin(self.hear_late(late, lost)).await;
+    }
+
+    async fn hear_late(&self, late: &mut LateWrite, deadline: impl Future<Output = ()>) {
         tokio::pin!(deadline);
         while late.awaited.iter().any(|node| !self.gone.has(*node)) {
             let (from, reply) = tokio::select! {
@@ -314,12 +345,16 @@ impl Coordinator {
         }
     }
 
+    /// Sends a read repair, and ignores the replies.
+    pub(crate) fn send_repair(&self, to: &[NodeId], repair: &ReplicaRequest) {
+        self.ask(&self.exchanges.open(), to, repair, self.world.clock().now() + LATE);
+    }
+
     fn repair_one(&self, read: &LateAnswers, node: NodeId) {
         if let Some(row) = read.operation.repair_of(node) {
             probe("coordinator: a late read repair is sent");
             Metrics::add(&self.metrics.read_repairs_late, 1);
-            // Fire and forget: the exchange is dropped immediately.
-            self.ask(&self.exchanges.open(), &[node], &repair(read.key.clone(), row));
+            self.send_repair(&[node], &repair(read.key.clone(), row));
         }
     }
 }

@@ -122,8 +122,8 @@ impl Coordinator {
         }
         let mut refused = BTreeMap::<_, String>::new();
         let mut exchange = self.exchanges.open();
-        self.ask(&exchange, &asked, &ReplicaRequest::Probe);
         let began = self.world.clock().now();
+        self.ask(&exchange, &asked, &ReplicaRequest::Probe, began + patience);
         let deadline = self.world.clock().sleep_until(began + patience);
         tokio::pin!(deadline);
         while !tally.is_complete() {

@@ -9,6 +9,7 @@
 //! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. Reads request full rows instead
 //! of digests, so a disagreement costs no second read.
 
+mod allowance;
 mod availability;
 mod caspaxos;
 mod clocks;
@@ -17,6 +18,7 @@ mod drive;
 mod fail_fast;
 mod health;
 mod hedging;
+mod inquiries;
 mod last_replies;
 mod leaderships;
 mod outbox;
@@ -46,8 +48,9 @@ use bytes::Bytes;
 use stormglass_world::{AnyClusterWorld, Clock, Instant, WallTime, World};
 
 use crate::data_model::DataModel;
+use crate::flow::Flow;
 use crate::limits;
-use crate::message::{ReplicaReply, ReplicaRequest};
+use crate::message::ReplicaRequest;
 use crate::metrics::Metrics;
 pub use crate::outcome::{
     Answer, Completed, ConsistencyReport, Failure, FailureKind, Level, LevelError, Said, majority,
@@ -66,6 +69,7 @@ use direct::Direct;
 pub(crate) use drive::{Late, LateWrite};
 use fail_fast::{Wanted, in_vain};
 pub(crate) use health::Obstacles;
+pub(crate) use inquiries::Inquiries;
 use outbox::Outbox;
 use quorum::Counted;
 pub(crate) use quorum::wanted;
@@ -230,6 +234,10 @@ impl Coordinator {
         &self.metrics
     }
 
+    pub(crate) fn flow(&self) -> &Arc<Flow> {
+        self.replica.flow()
+    }
+
     pub(crate) fn replica(&self) -> &Replica {
         &self.replica
     }
@@ -303,7 +311,9 @@ impl Coordinator {
         }
         let (mut operation, mut exchange) = (write::WriteOperation::new(report, counted), self.exchanges.open());
         let put = ReplicaPut { key: write.key.clone(), row: write.row.clone(), origin: Origin::New.to_wire() };
-        self.ask_unless_asked(direct, &exchange, &replicas, &ReplicaRequest::Put(put));
+        self.ask_unless_asked(direct, &exchange, || {
+            self.ask(&exchange, &replicas, &ReplicaRequest::Put(put), write.started + write.timeout)
+        });
         let result = self.drive_write(&mut operation, &mut exchange, write).await;
         if result.is_ok() {
             self.replica.check_written(&write.key, || ReadRow::decode(write.row.clone()).ok(), write.level);
@@ -384,34 +394,16 @@ impl Coordinator {
     }
 
     /// Sends `request` to every node in `to`; the replies arrive in `exchange`. The local replica is served concurrently.
-    pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], request: &ReplicaRequest) {
-        self.outbox.send(exchange.number(), to, request);
+    pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], request: &ReplicaRequest, deadline: Instant) {
+        self.outbox.send(exchange.number(), to, request, deadline, 0);
     }
 
-    /// Like `ask`, after the direct path.
-    fn ask_unless_asked<T>(&self, direct: Direct<T>, exchange: &Exchange, to: &[NodeId], request: &ReplicaRequest) {
+    /// Calls `ask`, unless the direct path has asked the own replica.
+    fn ask_unless_asked<T>(&self, direct: Direct<T>, exchange: &Exchange, ask: impl FnOnce()) {
         match direct {
             Direct::Asked(Some(reply)) => _ = self.exchanges.deliver(exchange.number(), self.node, reply),
             Direct::Asked(None) | Direct::Done(_) => {}
-            Direct::NotAsked => self.ask(exchange, to, request),
-        }
-    }
-
-    /// Sends a request to one node and waits for the reply; `None` on timeout.
-    pub(crate) async fn ask_one(
-        &self,
-        node: NodeId,
-        request: &ReplicaRequest,
-        patience: Duration,
-    ) -> Option<ReplicaReply> {
-        let mut exchange = self.exchanges.open();
-        self.ask(&exchange, &[node], request);
-        let deadline = self.world.clock().sleep_until(self.world.clock().now() + patience);
-        tokio::pin!(deadline);
-        tokio::select! {
-            biased;
-            (_, reply) = exchange.reply() => Some(reply),
-            () = &mut deadline => None,
+            Direct::NotAsked => ask(),
         }
     }
 

@@ -10,9 +10,10 @@ use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
+use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::{Tasks, World, linger, probe};
+use stormglass_world::{Clock, Delivery, Instant, Lane, Tasks, World, linger, probe};
 
 use crate::Feature;
 use crate::message::{BATCH_WRITES_MAX, Header, Message, ReplicaRequest};
@@ -28,8 +29,14 @@ pub(super) struct Outbox {
     node: NodeId,
     replica: Replica,
     exchanges: Exchanges,
-    /// By replica. A task has been started for them unless there are none.
-    waiting: Mutex<BTreeMap<NodeId, Vec<(u64, ReplicaRequest)>>>,
+    waiting: Mutex<Waiting>,
+}
+
+/// The writes that are about to be sent. A task has been started for them unless there are none.
+#[derive(Default)]
+struct Waiting {
+    by_replica: BTreeMap<NodeId, Vec<(u64, ReplicaRequest)>>,
+    last_deadline: Instant,
 }
 
 impl Outbox {
@@ -37,26 +44,45 @@ impl Outbox {
         Arc::new(Self { node, replica, exchanges, waiting: Mutex::default() })
     }
 
-    /// The replies arrive in the exchange with this number.
-    pub(super) fn send(self: &Arc<Self>, number: u64, to: &[NodeId], request: &ReplicaRequest) {
+    /// The replies arrive in the exchange with this number. `reply_bytes_max` is 0 for any size.
+    pub(super) fn send(
+        self: &Arc<Self>,
+        number: u64,
+        to: &[NodeId],
+        request: &ReplicaRequest,
+        deadline: Instant,
+        reply_bytes_max: usize,
+    ) {
         // The others would accept this node's hints and repairs as soon as they reach the same epoch number.
         if to.is_empty() || self.replica.epochs().lineage().divergence().is_some() {
             return;
         }
         if request.is_batchable() && self.replica.placement().supports(Feature::ReplicaBatches) {
-            return self.enqueue(number, to, request);
+            return self.enqueue(number, to, request, deadline);
         }
+        let lifetime = deadline.saturating_since(self.replica.world().clock().now());
+        let header = || Header {
+            timeout_millis: u32::try_from(lifetime.as_millis() + 1).unwrap_or(0),
+            reply_bytes_max: reply_bytes_max as u32,
+            ..self.header(number, request.is_write())
+        };
         let mut frame = None;
         let is_reordered = self.replica.world().buggify().fires("replicas are asked in another order");
         let first = if is_reordered { to.len() / 2 } else { 0 };
         for node in to[first..].iter().chain(&to[..first]) {
             if *node == self.node {
-                self.start_own_part(number, request.clone());
+                self.start_own_part(number, request.clone(), reply_bytes_max);
             } else {
-                let encode = || Message::Replica(request.clone()).encode(self.header(number, request.is_write()));
-                self.transmit(*node, frame.get_or_insert_with(encode));
+                let encode = || Message::Replica(request.clone()).encode(header());
+                self.transmit(*node, frame.get_or_insert_with(encode), request.lane(), lifetime);
             }
         }
+    }
+
+    /// Sends a request that changes nothing to another node, with instructions of its own.
+    pub(super) fn send_as(&self, number: u64, to: NodeId, request: &ReplicaRequest, delivery: Delivery) {
+        let frame = Message::Replica(request.clone()).encode(self.header(number, false));
+        self.replica.world().network().send_with(Peer::Node(to), frame, delivery);
     }
 
     fn header(&self, number: u64, is_write: bool) -> Header {
@@ -65,30 +91,31 @@ impl Outbox {
         Header { mark, ..header.with_sender(self.replica.epochs().lineage().sender_state()) }
     }
 
-    fn transmit(&self, node: NodeId, frame: &Bytes) {
+    fn transmit(&self, node: NodeId, frame: &Bytes, lane: Lane, lifetime: Duration) {
         let world = self.replica.world();
-        world.network().send(Peer::Node(node), frame.clone());
+        world.network().send_with(Peer::Node(node), frame.clone(), Delivery::expiring(lane, lifetime));
         if world.buggify().fires("a replica is asked twice") {
-            world.network().send(Peer::Node(node), frame.clone());
+            world.network().send_with(Peer::Node(node), frame.clone(), Delivery::expiring(lane, lifetime));
         }
     }
 
-    fn start_own_part(self: &Arc<Self>, number: u64, request: ReplicaRequest) {
+    fn start_own_part(self: &Arc<Self>, number: u64, request: ReplicaRequest, reply_bytes_max: usize) {
         let is_brief = is_point_read(&request);
         let outbox = self.clone();
         let own_part = async move {
             linger(outbox.replica.world(), "a node does its own part late").await;
-            let reply = serve_replica(&outbox.replica, request).await;
+            let reply = serve_replica(&outbox.replica, request, reply_bytes_max).await;
             outbox.exchanges.deliver(number, outbox.node, reply);
         };
         let tasks = self.replica.world().tasks();
         if is_brief { tasks.spawn_eager("own replica", own_part) } else { drop(tasks.spawn("own replica", own_part)) }
     }
 
-    fn enqueue(self: &Arc<Self>, number: u64, to: &[NodeId], request: &ReplicaRequest) {
+    fn enqueue(self: &Arc<Self>, number: u64, to: &[NodeId], request: &ReplicaRequest, deadline: Instant) {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_first = waiting.is_empty();
-        to.iter().for_each(|node| waiting.entry(*node).or_default().push((number, request.clone())));
+        let is_first = waiting.by_replica.is_empty();
+        waiting.last_deadline = waiting.last_deadline.max(deadline);
+        to.iter().for_each(|node| waiting.by_replica.entry(*node).or_default().push((number, request.clone())));
         drop(waiting);
         if is_first {
             drop(self.replica.world().tasks().spawn("replica writes", self.clone().flush()));
@@ -102,11 +129,12 @@ impl Outbox {
         }
         linger(world, "writes wait to share a frame").await;
         let mut waiting = std::mem::take(&mut *self.waiting.lock().unwrap_or_else(PoisonError::into_inner));
-        let own = waiting.remove(&self.node);
-        for (node, mut writes) in waiting {
+        let own = waiting.by_replica.remove(&self.node);
+        let lifetime = waiting.last_deadline.saturating_since(world.clock().now());
+        for (node, mut writes) in waiting.by_replica {
             while !writes.is_empty() {
                 let rest = writes.split_off(writes.len().min(BATCH_WRITES_MAX));
-                self.transmit(node, &self.frame(std::mem::replace(&mut writes, rest)));
+                self.transmit(node, &self.frame(std::mem::replace(&mut writes, rest)), Lane::Request, lifetime);
             }
         }
         let Some(mut own) = own else { return };

@@ -47,6 +47,13 @@ impl Coordinator {
         if placement.is_moving() || !partitions.into_iter().all(is_held) {
             return None;
         }
-        self.serve_until(request, self.world.clock().now() + timeout).await.filter(|reply| reply.refused.is_none())
+        let mut allowance = self.reserve(request, 1, self.world.clock().now() + timeout / 2).await.ok()?;
+        loop {
+            let reply = self.serve_until(allowance.request.clone(), allowance.deadline, allowance.bytes).await?;
+            if allowance.suffices(&reply) {
+                return reply.refused.is_none().then_some(reply);
+            }
+            allowance.enlarge(&reply).await.ok()?;
+        }
     }
 }

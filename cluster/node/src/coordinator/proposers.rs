@@ -1,4 +1,4 @@
-//! Which node proposes for a partition: its first serving replica that is neither down nor suspected.
+//! Which node proposes for a partition: its first serving replica that is not down, suspected or slow.
 //!
 //! The ring spreads first replicas evenly. A coordinator suspects a proposer that leaves a request and a probe unanswered, long before
 //! the failure detector reports it. Nodes need not agree on the proposer; if they do not, writes take more round trips.
@@ -11,7 +11,6 @@ use stormglass_world::{Clock, World};
 
 use super::vote_latency::VoteLatency;
 use super::{Coordinator, Instant};
-use crate::message::ReplicaRequest;
 use crate::ring::PartitionId;
 use crate::rpc::Numbered;
 use crate::versioning::Stamp;
@@ -61,7 +60,8 @@ impl Coordinator {
             let is_avoided = || failed.contains(node) || self.is_avoided(*node);
             !is_rebuilt && (*node == self.node || !is_avoided())
         };
-        self.placement.replicas(partition).iter().copied().find(is_candidate)
+        let mut candidates = self.placement.replicas(partition).iter().copied().filter(is_candidate);
+        candidates.clone().find(|node| !self.flow().slow_nodes.has(*node)).or_else(|| candidates.next())
     }
 
     pub(crate) fn suspect(&self, node: NodeId) {
@@ -84,11 +84,6 @@ impl Coordinator {
     /// A number that changes whenever the node replies to this one.
     pub(crate) fn last_reply_of(&self, node: NodeId) -> u64 {
         self.last_replies.mark(node)
-    }
-
-    /// Asks a node for any reply.
-    pub(crate) fn ping(&self, node: NodeId) {
-        self.ask(&self.exchanges.open(), &[node], &ReplicaRequest::Probe);
     }
 
     /// How long a forwarded request with this timeout usually takes at most.

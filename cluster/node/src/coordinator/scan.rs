@@ -20,6 +20,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use stormglass_world::{Clock, Instant, Limit, World, probe};
 
+use super::allowance::Allowance;
 use super::quorum::wanted;
 use super::read::ReadOperation;
 use super::scan_quorum::Through;
@@ -214,7 +215,9 @@ impl Coordinator {
             wanted(&self.placement, self.placement.replicas(partition), level, self.node)?;
         }
         let started = self.world.clock().now();
-        let pages = self.gather(listing, through, timeout, newer_epoch).await?;
+        let replicas = (listing.partitions(&self.placement).count() * replication).min(self.placement.members().len());
+        let mut allowance = self.reserve(listing.ask(), replicas, started + timeout).await?;
+        let pages = self.gather(listing, through, &mut allowance, newer_epoch).await?;
         let (merged, mut next) = merge(through, &pages, listing);
         let sent = pages.values().map(|page| page.rows.len()).sum();
         let mut rows = BTreeMap::new();
@@ -310,7 +313,7 @@ impl Coordinator {
         &self,
         listing: &Listing,
         through: Through<'_>,
-        timeout: Duration,
+        allowance: &mut Allowance<'_>,
         newer_epoch: &mut Option<u64>,
     ) -> Result<BTreeMap<NodeId, NodePage>, Error> {
         let mut exchange = self.exchanges.open();
@@ -324,8 +327,8 @@ impl Coordinator {
         if members.is_empty() && partitions.clone().next().is_none() {
             return Ok(BTreeMap::new());
         }
-        self.ask(&exchange, &members, &listing.ask());
-        let deadline = self.world.clock().sleep_until(self.world.clock().now() + timeout);
+        allowance.ask(&exchange, &members);
+        let deadline = self.world.clock().sleep_until(allowance.deadline);
         tokio::pin!(deadline);
         let mut heard = Heard::default();
         loop {
@@ -346,6 +349,10 @@ impl Coordinator {
                 *newer_epoch = Some(reply.newer_epoch);
                 let reason = format!("the coordinator has not received epoch {} yet; try again", reply.newer_epoch);
                 return Err(Error::not_applied(ErrorCode::Unavailable, reason));
+            }
+            if !allowance.suffices(&reply) {
+                allowance.ask_again(&exchange, node, &reply).await?;
+                continue;
             }
             heard.hear(node, decode_page(reply));
             if partitions.clone().all(|partition| through.covers(partition, &heard.pages)) {

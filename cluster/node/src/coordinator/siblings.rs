@@ -60,7 +60,9 @@ impl Coordinator {
         let mut candidates: Vec<NodeId> = replicas.iter().copied().filter(is_candidate).collect();
         // The failure detector takes seconds, during which every write would time out on a dead replica. The keys are cached
         // because replies arrive during the sort.
-        candidates.sort_by_cached_key(|node| (*node != self.node, self.last_replies.is_silent_among(*node, &replicas)));
+        candidates.sort_by_cached_key(|node| {
+            (self.flow().slow_nodes.has(*node), *node != self.node, self.last_replies.is_silent_among(*node, &replicas))
+        });
         let mut refused = Vec::new();
         let mut invalid = None;
         let mut cause = None;

@@ -1,19 +1,24 @@
 //! Sends one phase of CASPaxos to a key's replicas, and collects their votes.
 //!
 //! ```text
-//!   ask all ─▶ enough votes ─▶ done        silence ─▶ ask again, unless that would reuse a promise        a higher ballot ─▶ preempted
+//!   ask all ─▶ enough votes ─▶ done        lost ─▶ ask again, unless that would reuse a promise        a higher ballot ─▶ preempted
 //! ```
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::future::poll_fn;
+use std::task::Poll;
 
-use stormglass_world::{Clock, Instant, World, probe};
+use stormglass_world::{Clock, Instant, Lane, World, probe};
 
+use super::allowance::Allowance;
 use super::caspaxos::{Agreement, Asking, MOMENT, Round};
+use super::fail_fast::{self, in_vain};
 use super::hedging::Hedge;
 use super::vote_failures::{refused, timed_out};
-use super::{ConsistencyReport, Coordinator, Said};
+use super::{ConsistencyReport, Coordinator, Inquiries, Said};
+use crate::Feature;
 use crate::message::{ReplicaReply, ReplicaRequest};
+use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error};
 use crate::register::{Standing, Tally, Vote, Wanted};
 use crate::replica_set::Configuration;
@@ -30,43 +35,37 @@ impl Coordinator {
         agreement: &mut Agreement,
         (asking, required): (&Asking, usize),
         report: &mut ConsistencyReport,
-    ) -> Result<Votes, Round> {
+    ) -> Result<Votes<'_>, Round> {
         *report = self.report_of(agreement, asking);
         let clock = self.world.clock();
-        let mut votes = Votes::ask(self, (asking, required), &ask, agreement.timeout());
-        let asked = clock.now();
-        let mut sent = asked;
+        let mut votes = Votes::ask(self, (asking, required), ask, agreement, None);
+        let asked = votes.began;
         let mut silence = asked + agreement.silence;
         loop {
             if !self.next_vote(&mut votes, agreement, report, silence.min(agreement.deadline)).await? {
-                match is_repeatable(&ask) {
-                    _ if clock.now() >= agreement.deadline => break,
-                    false => {
-                        probe("paxos: a prepare times out and is retried");
-                        return Err(Round::Silence);
-                    }
-                    // The silent replicas may be down, leaving no quorum without those that promised a higher ballot.
-                    true if votes.is_beaten => return Err(Round::Beaten),
-                    true => {
-                        probe("paxos: an accept is sent again");
-                        votes.ask_again(self, asking, &ask)
-                    }
+                if clock.now() >= agreement.deadline {
+                    break;
                 }
-                agreement.silence *= 2;
-                sent = clock.now();
-                silence = sent + agreement.silence;
+                // The silent replicas may be down, leaving no quorum without those that have refused.
+                if !is_repeatable(&votes.request) && votes.held.values().any(Option::is_none) {
+                    return Err(Round::Silence);
+                }
+                if votes.is_beaten {
+                    return Err(Round::Beaten);
+                }
+                silence = votes.inquire(self, asking, agreement, report)?;
                 continue;
             }
             match votes.tally((asking.configuration(), required)).standing() {
                 Standing::Enough => {
                     votes.trim(report);
-                    self.vote_latency.note(clock.now().saturating_since(sent));
+                    self.vote_latency.note(clock.now().saturating_since(votes.sent));
                     return Ok(votes);
                 }
                 Standing::InVain if votes.is_beaten => return Err(Round::Beaten),
                 Standing::InVain if report.silent().is_empty() => {
                     probe("paxos: too many acceptors refuse");
-                    let is_stored_nowhere = votes.first.is_none() && !votes.may_be_stored;
+                    let is_stored_nowhere = votes.resent.is_empty() && !votes.may_be_stored;
                     return Err(Round::Refused(refused(report, votes.cause), is_stored_nowhere));
                 }
                 // The rest may be down while the other proposer advances, so wait only as long again.
@@ -79,7 +78,9 @@ impl Coordinator {
             }
         }
         probe("paxos: a ballot reaches its deadline");
-        self.vote_latency.note_timeout(agreement.timeout());
+        if !self.placement.supports(Feature::Inquiries) {
+            self.vote_latency.note_timeout(agreement.timeout());
+        }
         let failure = timed_out(report);
         // A promise alone changes nothing.
         let proposer = &agreement.pending.state().proposer;
@@ -90,32 +91,35 @@ impl Coordinator {
     /// Handles the next reply; `false` on timeout.
     pub(super) async fn next_vote(
         &self,
-        votes: &mut Votes,
+        votes: &mut Votes<'_>,
         agreement: &mut Agreement,
         report: &mut ConsistencyReport,
         until: Instant,
     ) -> Result<bool, Round> {
         let clock = self.world.clock();
         // The caller wants another vote, so those that it has do not suffice.
-        if votes
-            .hedge
-            .as_ref()
-            .is_some_and(|(hedge, _)| hedge.is_exhausted() || votes.held.values().any(Option::is_none))
-        {
+        if votes.hedge.as_ref().is_some_and(|hedge| hedge.is_exhausted() || votes.held.values().any(Option::is_none)) {
             votes.ask_the_rest(self);
         }
         let (from, reply) = loop {
-            let due = votes.hedge.as_ref().and_then(|(hedge, _)| hedge.due()).filter(|due| *due < until);
+            let due = votes.hedge.as_ref().and_then(|hedge| hedge.due()).filter(|due| *due < until);
             tokio::select! {
                 biased;
-                reply = votes.reply() => break reply,
+                (from, reply) = next_reply(&mut votes.exchange, &mut votes.resent) => match &mut votes.allowance {
+                    Some(allowance) if !allowance.suffices(&reply) => {
+                        Box::pin(allowance.enlarge(&reply)).await.map_err(Round::Failed)?;
+                        votes.ask_again(self, from);
+                    }
+                    _ => break (from, reply),
+                },
+                node = votes.inquiries.lost() => votes.on_lost(self, node)?,
                 () = clock.sleep_until(due.unwrap_or(until)) => match due {
                     Some(_) => votes.ask_the_rest(self),
                     None => return Ok(false),
                 },
             }
         };
-        votes.hedge.iter_mut().for_each(|(hedge, _)| self.note_answer(hedge, from));
+        votes.hedge.iter_mut().for_each(|hedge| self.note_answer(hedge, from));
         // After a process pause, the reply may be stale.
         if clock.now() > agreement.deadline {
             return Ok(false);
@@ -144,85 +148,146 @@ impl Coordinator {
 /// No ballot is promised twice, so a request for a new promise cannot be sent again.
 fn is_repeatable(request: &ReplicaRequest) -> bool {
     match request {
-        ReplicaRequest::Vote(vote) => vote.row.is_some(),
+        ReplicaRequest::Vote(vote) => vote.row.is_some() || vote.ballot.is_none(),
         ReplicaRequest::Claim(claim) => !claim.is_first,
         _ => false,
     }
 }
 
 /// A request to all replicas of a key and their votes. A refusal is recorded as `None`.
-pub(super) struct Votes {
+pub(super) struct Votes<'c> {
+    request: ReplicaRequest,
+    /// Set for a read that proposes nothing.
+    allowance: Option<Allowance<'c>>,
+    began: Instant,
+    /// The time of the last transmission.
+    sent: Instant,
+    deadline: Instant,
+    inquiries: Inquiries,
     pub(super) exchange: Exchange,
-    /// The exchange before the first retransmission, whose replies may only be slow.
-    first: Option<Exchange>,
+    /// Each retransmission has an exchange of its own, because replicas drop a repeated request number.
+    resent: Vec<(NodeId, Exchange)>,
     pub(super) held: BTreeMap<NodeId, Option<Vote>>,
     /// Whether a replica reported a higher ballot.
     is_beaten: bool,
     /// Set for a request that only reads, and so goes to as few replicas as possible.
-    hedge: Option<(Hedge, ReplicaRequest)>,
+    hedge: Option<Hedge>,
     /// Whether any reply was not a definite refusal.
     may_be_stored: bool,
     /// The greatest cause among the refusals.
     pub(super) cause: Option<Cause>,
 }
 
-impl Votes {
+impl<'c> Votes<'c> {
     pub(super) fn ask(
         coordinator: &Coordinator,
         (asking, required): (&Asking, usize),
-        ask: &ReplicaRequest,
-        timeout: Duration,
+        request: ReplicaRequest,
+        agreement: &Agreement,
+        allowance: Option<Allowance<'c>>,
     ) -> Self {
-        let only_reads = !ask.is_write() || matches!(ask, ReplicaRequest::Claim(claim) if !claim.is_first);
-        let hedge =
-            only_reads.then(|| (coordinator.hedge(&asking.nodes, (&asking.counted, required), timeout), ask.clone()));
-        let exchange = coordinator.exchanges.open();
-        coordinator.ask(&exchange, hedge.as_ref().map_or(&asking.nodes, |(hedge, _)| hedge.first()), ask);
-        Self {
-            exchange,
-            first: None,
+        let only_reads = !request.is_write() || matches!(&request, ReplicaRequest::Claim(claim) if !claim.is_first);
+        let began = coordinator.world.clock().now();
+        let votes = Self {
+            request,
+            allowance,
+            began,
+            sent: began,
+            deadline: agreement.deadline,
+            inquiries: Inquiries::default(),
+            exchange: coordinator.exchanges.open(),
+            resent: Vec::new(),
             held: BTreeMap::new(),
             is_beaten: false,
-            hedge,
+            hedge: only_reads
+                .then(|| coordinator.hedge(&asking.nodes, (&asking.counted, required), agreement.timeout())),
             may_be_stored: false,
             cause: None,
+        };
+        votes.send(coordinator, &votes.exchange, votes.hedge.as_ref().map_or(&asking.nodes, Hedge::first));
+        votes
+    }
+
+    fn send(&self, coordinator: &Coordinator, exchange: &Exchange, to: &[NodeId]) {
+        match &self.allowance {
+            Some(allowance) => allowance.ask(exchange, to),
+            None => coordinator.ask(exchange, to, &self.request, self.deadline),
         }
     }
 
     fn ask_the_rest(&mut self, coordinator: &Coordinator) {
-        if let Some((hedge, ask)) = &mut self.hedge {
-            coordinator.ask(&self.exchange, &coordinator.widen(hedge), ask);
+        if let Some(rest) = self.hedge.as_mut().map(|hedge| coordinator.widen(hedge)) {
+            self.send(coordinator, &self.exchange, &rest);
         }
     }
 
     /// Removes the replicas that were not asked from a report.
     pub(super) fn trim(&self, report: &mut ConsistencyReport) {
-        self.hedge.iter().for_each(|(hedge, _)| hedge.trim(report));
+        self.hedge.iter().for_each(|hedge| hedge.trim(report));
     }
 
-    /// Resends the request to the replicas that have not responded.
-    pub(super) fn ask_again(&mut self, coordinator: &Coordinator, asking: &Asking, ask: &ReplicaRequest) {
-        let silent: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !self.held.contains_key(node)).collect();
-        self.hedge.iter_mut().for_each(|(hedge, _)| drop(coordinator.widen(hedge)));
-        // Replicas drop a repeated request id.
-        self.first.get_or_insert(std::mem::replace(&mut self.exchange, coordinator.exchanges.open()));
-        coordinator.ask(&self.exchange, &silent, ask);
-    }
-
-    async fn reply(&mut self) -> (NodeId, ReplicaReply) {
-        let Some(first) = &mut self.first else { return self.exchange.reply().await };
-        tokio::select! {
-            biased;
-            reply = first.reply() => reply,
-            reply = self.exchange.reply() => reply,
+    /// Asks the silent replicas about the request, and returns when to do so again. Fails if their votes can no longer help.
+    pub(super) fn inquire(
+        &mut self,
+        coordinator: &Coordinator,
+        asking: &Asking,
+        agreement: &Agreement,
+        report: &mut ConsistencyReport,
+    ) -> Result<Instant, Round> {
+        if let Some(epoch) = coordinator.replica.newer_epoch() {
+            return Err(Round::NewerEpoch(epoch));
         }
+        if let Some(failure) = in_vain(report, &asking.counted, fail_fast::Wanted::Write, &coordinator.gone.load()) {
+            return Err(Round::Failed(failure));
+        }
+        let is_asked = |node: NodeId| self.hedge.as_ref().is_none_or(|hedge| hedge.is_asked(node));
+        for node in asking.nodes.iter().filter(|node| !self.held.contains_key(node) && is_asked(**node)) {
+            let last = self.resent.iter().find(|(to, _)| to == node).map_or(&self.exchange, |(_, exchange)| exchange);
+            self.inquiries.ask(coordinator, *node, last.number(), Lane::Request);
+        }
+        Ok(coordinator.world.clock().now() + coordinator.inquiry_interval(agreement.silence, self.began))
     }
 
-    pub(super) fn tally<'c>(&self, (configuration, required): (&'c Configuration, usize)) -> Tally<'c> {
+    fn on_lost(&mut self, coordinator: &Coordinator, node: NodeId) -> Result<(), Round> {
+        if self.held.contains_key(&node) {
+            return Ok(());
+        }
+        Metrics::add(&coordinator.flow().counters.requests_resent, 1);
+        if !is_repeatable(&self.request) {
+            probe("paxos: a prepare times out and is retried");
+            return Err(Round::Silence);
+        }
+        if self.request.is_write() {
+            probe("paxos: an accept is sent again");
+        } else {
+            probe("paxos: a read asks silent acceptors again");
+        }
+        self.ask_again(coordinator, node);
+        Ok(())
+    }
+
+    fn ask_again(&mut self, coordinator: &Coordinator, node: NodeId) {
+        let exchange = coordinator.exchanges.open();
+        self.send(coordinator, &exchange, &[node]);
+        self.sent = coordinator.world.clock().now();
+        self.inquiries.forget(node);
+        self.resent.retain(|(to, _)| *to != node);
+        self.resent.push((node, exchange));
+    }
+
+    pub(super) fn tally<'t>(&self, (configuration, required): (&'t Configuration, usize)) -> Tally<'t> {
         let mut tally = Tally::new(configuration, required);
         self.held.iter().for_each(|(node, vote)| tally.note(*node, vote.is_some()));
         tally
     }
+}
+
+async fn next_reply(first: &mut Exchange, resent: &mut [(NodeId, Exchange)]) -> (NodeId, ReplicaReply) {
+    poll_fn(|context| {
+        let exchanges = std::iter::once(&mut *first).chain(resent.iter_mut().map(|(_, exchange)| exchange));
+        exchanges.map(|exchange| exchange.poll_reply(context)).find(Poll::is_ready).unwrap_or(Poll::Pending)
+    })
+    .await
 }
 
 enum Answer {

@@ -9,12 +9,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use stormglass_group::Group;
-use stormglass_world::{Clock, Tasks, World};
+use stormglass_world::{Clock, Delivery, Lane, Tasks, World};
 
 use crate::access::Credential;
 use crate::api::Encoding;
 use crate::context::NodeContext;
-use crate::message::{Header, Message, ReplicaReply};
+use crate::message::{Header, Message, ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::rpc::{Duplicates, RecentRequests};
 use crate::service::{Incoming, ReplicaService, ReplyTo, Service};
@@ -34,12 +34,13 @@ pub(super) struct Inbox {
 }
 
 impl Inbox {
-    /// `held` is the frame's share of the receive budget. A client's request or a replica request keeps it until it is answered.
+    /// `held` is the frame's share of the receive budget. A client's request keeps it until it is answered. A node's does not,
+    /// because replies arrive on the same connection: the replica and the service refuse what exceeds their own budgets.
     pub(super) fn receive(&self, from: Peer, frame: Bytes, held: Reservation) {
         let Ok((header, message)) = Message::decode(frame) else { return self.count_malformed() };
         match from {
             Peer::Client(client) => self.receive_from_client(client, header, message, held),
-            Peer::Node(node) => self.receive_from_node(node, header, message, held),
+            Peer::Node(node) => self.receive_from_node(node, header, message),
         }
     }
 
@@ -72,7 +73,7 @@ impl Inbox {
         self.service.submit((client, header.request), &origin, incoming, ReplyTo::Client(encoding, held));
     }
 
-    fn receive_from_node(&self, node: NodeId, header: Header, message: Message, held: Reservation) {
+    fn receive_from_node(&self, node: NodeId, header: Header, message: Message) {
         let context = &self.context;
         let cluster = if let Message::Raft(raft, _) = &message { raft.cluster } else { header.cluster };
         if context.group.as_ref().is_some_and(|group| group.lineage().contradicts(cluster, header.sender)) {
@@ -85,8 +86,11 @@ impl Inbox {
         header.mark.into_iter().for_each(|mark| context.witness.marks().note(node, mark));
         let is_ours = || context.observe_epoch(node, header.cluster, header.epoch);
         match (message, &context.group) {
-            (Message::Replica(request), _) => self.replicas.submit(node, header, request, held),
-            (Message::ReplicaBatch(writes), _) => self.replicas.submit_batch(node, header, writes, held),
+            (Message::Replica(ReplicaRequest::Inquiry(inquiry)), _) if is_ours() => {
+                self.replicas.answer(node, header.request, &inquiry)
+            }
+            (Message::Replica(request), _) => self.replicas.submit(node, header, request),
+            (Message::ReplicaBatch(writes), _) => self.replicas.submit_batch(node, header, writes),
             (Message::ReplicaReply(reply), _) => self.deliver_replies(node, is_ours(), [(header.request, reply)]),
             (Message::ReplicaReplies(replies), _) => self.deliver_replies(node, is_ours(), replies),
             (Message::Gossip(gossip), _) => {
@@ -101,10 +105,9 @@ impl Inbox {
                 if !self.is_first_from(node, header.request) {
                     return Metrics::add(&context.metrics.client_duplicates, 1);
                 }
-                // It waits for other nodes, whose replies need the same budget. The sender's budget for clients covers it.
-                drop(held);
+                let _working = context.flow.working.begin(node, vec![header.request]);
                 let number = (ClientId(u64::from(node.0)), header.request);
-                let reply_to = ReplyTo::Node { node, encoding: Encoding::of(&request), epoch: header.epoch };
+                let reply_to = ReplyTo::Node { node, encoding: Encoding::of(&request), epoch: header.epoch, _working };
                 self.service.submit(number, &Credential::Node.into(), Incoming::Encoded(request), reply_to);
             }
             (Message::Reply(reply), _) => {
@@ -159,7 +162,7 @@ impl Inbox {
         let answering = async move {
             let response = Message::MetadataResponse(group.answer(request).await);
             let header = Header::new(header.request, (header.cluster, 0)).with_sender(group.lineage().sender_state());
-            context.world.network().send(Peer::Node(node), response.encode(header));
+            context.world.network().send_with(Peer::Node(node), response.encode(header), Delivery::new(Lane::Control));
         };
         drop(self.context.world.tasks().spawn("metadata for another node", answering));
     }

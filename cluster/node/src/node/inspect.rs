@@ -17,7 +17,7 @@ use crate::metrics::Metrics;
 use crate::system::{LatencyHistogram, OperationCount};
 use crate::transfer::Progress;
 use crate::versioning::{ReadRow, Row};
-use crate::world::{ClusterWorld, NodeId};
+use crate::world::{ClusterWorld, Network, NodeId};
 
 impl<W: ClusterWorld> Node<W> {
     /// The result of the engine's recovery at startup.
@@ -28,6 +28,21 @@ impl<W: ClusterWorld> Node<W> {
     /// The node's counters.
     pub fn metrics(&self) -> &Metrics {
         &self.context().metrics
+    }
+
+    /// The counters of flow control, each with its name and description.
+    pub fn flow_counters(&self) -> Vec<(&'static str, &'static str, u64)> {
+        self.context().flow.counters.described(self.context().world.network().frames_dropped())
+    }
+
+    /// The nodes that have lost their roles because they are much slower than the others. This node may be one.
+    pub fn slow_nodes(&self) -> Vec<NodeId> {
+        self.context().flow.slow_nodes.all().iter().copied().collect()
+    }
+
+    /// The figure of [`Node::keep_requests_within`].
+    pub fn request_memory_bytes(&self) -> usize {
+        self.context().flow.budgets.total()
     }
 
     /// Engine statistics since it was opened.
@@ -49,7 +64,7 @@ impl<W: ClusterWorld> Node<W> {
             let engine::Statistics { memtable_bytes, cache, .. } = db.statistics();
             memtable_bytes + cache.resident_bytes
         });
-        in_engines.sum::<u64>() + (coordinator.replica().load().bytes() + self.parts.service.memory_bytes()) as u64
+        in_engines.sum::<u64>() + self.context().flow.budgets.bytes() as u64
     }
 
     /// Reads a key's row from the local replica only, for tests and tools that inspect individual replicas. `keyspace` is empty for the
@@ -116,9 +131,10 @@ impl<W: ClusterWorld> Node<W> {
         self.parts.local_cells(keyspace, selection).await
     }
 
-    /// Adds a sample to the last hour's metrics. Call it every five seconds.
+    /// Adds a sample to the last hour's metrics, and logs what was refused or dropped. Call it every five seconds.
     pub fn take_sample(&self) {
         self.parts.service.handlers.monitor.take_sample(self.memory_bytes());
+        self.context().flow.counters.log(self.context().world.network().frames_dropped());
     }
 
     /// How close the engine is to throttling writes, by cause.

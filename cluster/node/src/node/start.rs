@@ -126,7 +126,6 @@ impl Parts {
         group: Option<Group>,
     ) -> Self {
         let metrics = Arc::new(Metrics::default());
-        let admission = Arc::new(Admission::new(world.buggify()));
         let disk = group.as_ref().map_or(0, |group| group.view().status.disk);
         let own = (config.node, disk);
         let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);
@@ -141,6 +140,7 @@ impl Parts {
         );
         let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
         let context = NodeContext::new(config, group, coordinator, kinds::model_of);
+        let admission = Arc::new(Admission::new(context.flow.budgets.requests.clone(), context.world.buggify()));
         let workers = WorkerStatus::new(&context);
         let migrations = Arc::<Migrations>::default();
         let service = Arc::new(Service::new(context.clone(), admission.clone(), &workers, migrations.clone()));

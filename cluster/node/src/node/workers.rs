@@ -11,7 +11,7 @@ use crate::repair::AntiEntropy;
 use crate::worker::spawn;
 use crate::workers::{
     Agenda, Builder, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, MarkExchange,
-    MarkWriter, PrincipalCheck, Streaming, TimeWriter, WorkerStatus,
+    MarkWriter, PrincipalCheck, SlowNodeDetector, Streaming, TimeWriter, WorkerStatus,
 };
 
 impl Parts {
@@ -47,6 +47,7 @@ impl Parts {
         }
         spawn(node, AntiEntropy { context: context(), repairs: repairs.clone() });
         spawn(node, FailureDetector::new(context(), inbox.gossip.clone()));
+        spawn(node, SlowNodeDetector::new(context()));
         spawn(node, ClockComparison::new(context()));
         spawn(node, TimeWriter::new(context()));
         spawn(node, HintWriter { context: context(), hints: hints.clone() });

@@ -27,10 +27,6 @@ use crate::outcome::Cause;
 use crate::rpc::{Slot, Slots};
 use crate::versioning::Stamp;
 
-/// Limits on the requests in progress and on the size of their rows.
-const REQUESTS_MAX: usize = 16_384;
-const BYTES_MAX: usize = 32 << 20;
-
 /// A write in progress for longer than this is late and triggers load shedding.
 const YOUNG: Duration = Duration::from_millis(100);
 
@@ -62,7 +58,6 @@ const LEAST: u64 = ALL / 64;
 /// Shared by all epochs and keyspaces of a node's replica.
 #[derive(Debug, Clone)]
 pub(crate) struct Load {
-    slots: Slots,
     metrics: Arc<Metrics>,
     share: Arc<Mutex<Share>>,
 }
@@ -125,7 +120,7 @@ pub(crate) struct Taken {
 
 impl Load {
     pub(crate) fn new(metrics: Arc<Metrics>) -> Self {
-        Self { slots: Slots::within(REQUESTS_MAX, BYTES_MAX), metrics, share: Arc::default() }
+        Self { metrics, share: Arc::default() }
     }
 
     fn reject(&self, cause: Cause, reason: &str) -> Refusal {
@@ -134,14 +129,9 @@ impl Load {
     }
 
     /// Reserves a slot and `bytes` of memory for a request, or rejects it.
-    pub(crate) fn hold(&self, bytes: usize) -> Result<Slot, Refusal> {
+    pub(crate) fn hold(&self, budget: &Slots, bytes: usize) -> Result<Slot, Refusal> {
         let full = || self.reject(Cause::Backlog, "the replica is overloaded: too many requests in progress");
-        self.slots.take_with(bytes).ok_or_else(full)
-    }
-
-    /// The bytes held by requests in progress.
-    pub(crate) fn bytes(&self) -> usize {
-        self.slots.bytes()
+        budget.take_with(bytes).ok_or_else(full)
     }
 
     /// Admits a write, unless the disk is overloaded and the write is outside the admitted share.

@@ -49,6 +49,7 @@ use stormglass_world::{AnyClusterWorld, AnyWorld, Clock, WallTime, World, probe}
 
 use crate::Feature;
 use crate::data_model::{DataModel, KeyValue};
+use crate::flow::Flow;
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, ErrorCode};
 use crate::replica_set::{Admission, Disk, Request, admit};
@@ -195,6 +196,7 @@ pub(crate) struct Parts {
     max_clock_offset: Duration,
     failures: Arc<Failures>,
     load: Load,
+    flow: Arc<Flow>,
     watermarks: Arc<GcWatermarks>,
     time: Arc<NodeTime>,
     /// The newest hybrid time that a client has written here in a keyspace with covering tombstones.
@@ -236,6 +238,7 @@ impl Replica {
             max_clock_offset,
             failures: Arc::default(),
             load: Load::new(metrics.clone()),
+            flow: Arc::default(),
             watermarks: Arc::new(watermarks),
             time: Arc::new(time),
             newest_write: Arc::default(),
@@ -273,6 +276,10 @@ impl Replica {
     /// Admission control state.
     pub(crate) fn load(&self) -> &Load {
         &self.load
+    }
+
+    pub(crate) fn flow(&self) -> &Arc<Flow> {
+        &self.flow
     }
 
     /// The tombstone GC watermarks.

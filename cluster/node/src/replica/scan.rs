@@ -55,17 +55,19 @@ impl Replica {
     }
 
     /// One page of a range of keys.
-    pub(crate) async fn scan(&self, request: &ScanRequest) -> Result<ReplicaPage, Refusal> {
+    pub(crate) async fn scan(&self, request: &ScanRequest, reply_bytes_max: usize) -> Result<ReplicaPage, Refusal> {
         let ScanRequest { from, until, order, .. } = request;
         let limit = request.limit as usize;
         self.check_page(limit)?;
         let page_bytes = self.page_bytes();
-        let mut page = Merged::new(limit, page_bytes, *order);
+        // Enough to show that the page exceeds what may be returned.
+        let read_bytes = page_bytes.min(reply_bytes_max.saturating_mul(2));
+        let mut page = Merged::new(limit, read_bytes, *order);
         let snapshot = self.db.snapshot();
         let is_held = |partition: &_| self.placement.replicas(*partition).contains(&self.node);
         let held = self.placement.of_range(from, until).filter(is_held);
         // All partitions together fill about one page; each gives at least one row.
-        let bytes = (page_bytes / held.clone().count().max(1)).max(1);
+        let bytes = (page_bytes / held.clone().count().max(1)).clamp(1, read_bytes);
         for partition in held {
             let limits = ScanLimits { entries: limit, bytes };
             let (from, until) = order.up_to((from.clone(), until.clone()), page.complete_until());

@@ -10,9 +10,9 @@ use engine::world::{Clock, World};
 
 use super::admission::DEFERRAL;
 use super::merkle_tree::Missing;
-use super::{Origin, Refusal, Replica, ReplicaPage};
+use super::{Origin, PAGE_BYTES, Refusal, Replica, ReplicaPage};
 use crate::message::{Claim, ReplicaReply, ReplicaRequest};
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::register::{Refused, Vote};
 use crate::versioning::{Readings, Stamp};
 use crate::wire::{
@@ -35,7 +35,9 @@ pub(crate) fn is_point_read(request: &ReplicaRequest) -> bool {
 /// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
 ///
 /// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
-pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest) -> ReplicaReply {
+/// Rows above `reply_bytes_max` are answered with their size, unless that is 0.
+pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest, reply_bytes_max: usize) -> ReplicaReply {
+    let reply_bytes_max = if reply_bytes_max == 0 { usize::MAX } else { reply_bytes_max };
     let own = replica.placement().epoch();
     let serving = replica.begin_check(&request);
     let mut answer = Ok(ReplicaReply::default());
@@ -49,8 +51,8 @@ pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest) ->
             ReplicaRequest::Vote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
             _ => 0,
         };
-        answer = match (replica.load().hold(held), replica.enter().await) {
-            (Ok(_held), Ok(())) => answer_once_admitted(replica, request).await,
+        answer = match (replica.load().hold(&replica.flow().budgets.replica, held), replica.enter().await) {
+            (Ok(_held), Ok(())) => answer_once_admitted(replica, request, reply_bytes_max).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
         if is_write && answer.is_ok() {
@@ -70,8 +72,19 @@ pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest) ->
         ReplicaReply { refused: Some(error), ..Default::default() }
     });
     serving.iter().for_each(|serving| replica.check_reply(serving, &reply));
+    let reply = if reply.row_bytes() > reply_bytes_max { size_only(&reply) } else { reply };
     let Readings { wall, guarded } = replica.time().read(replica.world().clock());
     ReplicaReply { wall_micros: guarded.micros, unguarded_micros: is_probe.then_some(wall.micros), ..reply }
+}
+
+/// Replaces a reply for which its coordinator has reserved too little.
+fn size_only(reply: &ReplicaReply) -> ReplicaReply {
+    let bytes = reply.row_bytes();
+    // The page may have ended early for lack of that memory.
+    let needed = if reply.complete_until.is_empty() { bytes } else { (4 * bytes).min(PAGE_BYTES).max(bytes) };
+    let refusal = Error::not_applied(ErrorCode::Overloaded, "the rows exceed the memory reserved for them")
+        .with_cause(Cause::Backlog);
+    ReplicaReply { refused: Some(refusal), needed_bytes: needed as u32, ..Default::default() }
 }
 
 /// Serves concurrent writes in one task and one group commit. `reply` gets those that have finished together.
@@ -82,7 +95,7 @@ pub(crate) async fn serve_batch(
     writes: Vec<(u64, ReplicaRequest)>,
     mut reply: impl FnMut(Vec<(u64, ReplicaReply)>),
 ) {
-    let serve = |(number, write)| (number, Box::pin(serve_replica(replica, write)));
+    let serve = |(number, write)| (number, Box::pin(serve_replica(replica, write, 0)));
     let mut pending: Vec<_> = writes.into_iter().map(serve).collect();
     poll_fn(|context| {
         let mut replies = Vec::new();
@@ -104,14 +117,18 @@ pub(crate) async fn serve_batch(
 }
 
 /// Repeats a write for as long as admission control defers it. A deferred write has changed nothing, and all its checks run again.
-async fn answer_once_admitted(replica: &Replica, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
+async fn answer_once_admitted(
+    replica: &Replica,
+    request: ReplicaRequest,
+    reply_bytes_max: usize,
+) -> Result<ReplicaReply, Refusal> {
     let may_be_deferred =
         matches!(request, ReplicaRequest::Put(_) | ReplicaRequest::Update(_) | ReplicaRequest::Vote(_));
     let clock = replica.world().clock();
     let mut attempt = request;
     loop {
         let repetition = may_be_deferred.then(|| attempt.clone());
-        match (answer_replica(replica, attempt).await, repetition) {
+        match (answer_replica(replica, attempt, reply_bytes_max).await, repetition) {
             (Err(refusal), Some(repetition)) if refusal.is_deferral => {
                 clock.sleep_until(clock.now() + DEFERRAL).await;
                 if replica.newer_epoch().is_some() {
@@ -124,7 +141,11 @@ async fn answer_once_admitted(replica: &Replica, request: ReplicaRequest) -> Res
     }
 }
 
-async fn answer_replica(replica: &Replica, request: ReplicaRequest) -> Result<ReplicaReply, Refusal> {
+async fn answer_replica(
+    replica: &Replica,
+    request: ReplicaRequest,
+    reply_bytes_max: usize,
+) -> Result<ReplicaReply, Refusal> {
     match request {
         ReplicaRequest::Get(get) => {
             replica.get(&get.key).await.map(|row| ReplicaReply { row: row.map(|row| row.stored), ..Default::default() })
@@ -152,14 +173,14 @@ async fn answer_replica(replica: &Replica, request: ReplicaRequest) -> Result<Re
             let promise = promise.and_then(|promise| Stamp::try_from(promise).ok()).ok_or_else(no_ballot)?;
             Ok(Box::pin(replica.claim(&key, promise, is_first)).await?.map_or_else(preempted, holds))
         }
-        ReplicaRequest::Probe => {
+        ReplicaRequest::Probe | ReplicaRequest::Inquiry(_) => {
             replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| ReplicaReply::default())
         }
         // Boxed to keep the future of every read small.
         ReplicaRequest::Scan(scan) => {
             let page = match &scan.index {
-                Some(range) => Box::pin(replica.scan_index(range, &scan)).await,
-                None => Box::pin(replica.scan(&scan)).await,
+                Some(range) => Box::pin(replica.scan_index(range, &scan, reply_bytes_max)).await,
+                None => Box::pin(replica.scan(&scan, reply_bytes_max)).await,
             };
             page.map(page_reply)
         }

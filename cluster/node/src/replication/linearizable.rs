@@ -84,7 +84,9 @@ pub(crate) async fn execute_forwarded(
     target: &Target,
     command: RegisterCommand,
 ) -> Outcome<RegisterReply> {
-    execute_as(context, target, command, Role { may_lead: true, is_coordinator: false }).await
+    let may_lead = !context.flow.slow_nodes.has(context.config.node)
+        || target.coordinator.remote_proposer(&command.key, &[]).is_none();
+    execute_as(context, target, command, Role { may_lead, is_coordinator: false }).await
 }
 
 /// In which capacity this node proposes.

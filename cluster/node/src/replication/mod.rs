@@ -13,6 +13,7 @@
 mod forwarding;
 mod last_write_wins;
 mod linearizable;
+mod liveness;
 mod routing;
 mod siblings;
 mod store;

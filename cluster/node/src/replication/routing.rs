@@ -1,8 +1,8 @@
 //! Takes a linearizable request to the proposer of its partition, and to the next one if that fails (from cluster version 4 on).
 //!
 //! ```text
-//!   attempt 0 ─▶ n1 ─▶ no reply, but n1 answers a probe ─▶ attempt 1 ─▶ n1
-//!                      no reply, nor to the probe ───────▶ attempt 1 ─▶ n2, which claims the partition ─▶ ... ─▶ this node
+//!   attempt 0 ─▶ n1 ─▶ no reply, and n1 is not working ──▶ attempt 1 ─▶ n1
+//!                      no reply, nor to a probe ─────────▶ attempt 1 ─▶ n2, which claims the partition ─▶ ... ─▶ this node
 //! ```
 //!
 //! Receipts make a write apply once, however many attempts are under way (`versioning/receipts.rs`). Any attempt may report that it was
@@ -11,14 +11,18 @@
 //! A read first asks the replicas itself, and goes to the proposer only if they disagree.
 
 use std::future::poll_fn;
+use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use stormglass_world::{Clock, Instant, World, probe};
+use stormglass_world::{Clock, Instant, Lane, World, probe};
 
 use super::linearizable::{Role, execute_as, look};
+use super::liveness::until_dead;
 use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
 use crate::context::{NodeContext, Outcome, Sent, Target};
+use crate::coordinator::Inquiries;
+use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::rpc::Numbered;
 use crate::versioning::RequestId;
@@ -40,6 +44,14 @@ struct Routed<'a> {
     id: Option<RequestId>,
     /// The attempts that may have been applied, with the time at which each was sent. The last is the latest.
     attempts: Vec<(Option<Sent<Box<RegisterRequest>>>, Instant)>,
+}
+
+/// What interrupts the wait for a proposer.
+#[derive(PartialEq, Eq)]
+enum Event {
+    Dead,
+    Lost,
+    Check,
 }
 
 /// What to do after trying one proposer.
@@ -109,56 +121,69 @@ impl Routed<'_> {
     }
 
     async fn try_proposer(&mut self, node: NodeId) -> Next {
-        let (clock, coordinator) = (self.context.world.clock(), &self.target.coordinator);
-        let (began, timeout) = (clock.now(), self.target.timeout);
-        let deadline = self.started + timeout + (timeout / 32).min(GRACE_MAX);
-        let mut patience = coordinator.forwarding_timeout(timeout);
+        let clock = self.context.world.clock();
+        let coordinator = &self.target.coordinator;
+        let began = clock.now();
+        let timeout = self.target.timeout;
+        let deadline = self.started + timeout;
+        let patience = coordinator.forwarding_timeout(timeout);
         let interval = if coordinator.knows_latency() { patience.min(CHECK_INTERVAL_MAX) } else { CHECK_INTERVAL_MAX };
-        let (mut sent, mut check, mut is_probed) = (began, began + interval, false);
-        let mut last_reply = coordinator.last_reply_of(node);
+        let mut check = began + coordinator.inquiry_interval(patience, began);
+        let mut inquiries = Inquiries::default();
+        let mut dead = pin!(until_dead(coordinator, node, &self.command.key, interval));
         coordinator.note_forwarding(node);
         self.send(node, began);
         if self.context.world.buggify().fires_one_in(2, "a write is forwarded twice at once") {
             self.send(node, began);
         }
         loop {
-            tokio::select! {
+            let event = tokio::select! {
                 biased;
                 (attempt, completed) = first_reply(&mut self.attempts) => match self.on_reply(node, attempt, completed) {
                     Some(next) => return next,
                     None => continue,
                 },
-                () = clock.sleep_until(check.min(deadline)) => {}
-            }
+                () = &mut dead => Event::Dead,
+                _ = inquiries.lost() => Event::Lost,
+                () = clock.sleep_until(check.min(deadline)) => Event::Check,
+            };
             let now = clock.now();
-            if now >= deadline {
-                // A timeout below the interval leaves no time for the checks that follow.
-                if timeout <= 2 * interval && coordinator.is_stuck(node) {
-                    coordinator.suspect(node);
-                }
-                let reason = format!("timed out waiting for {node}, which proposes for this key");
-                return Next::Reply(Reported::new(Err(Error::unknown(ErrorCode::Timeout, reason)), None));
-            }
-            if now >= self.started + timeout {
-                check = deadline;
-                continue;
-            }
-            let is_silent = std::mem::replace(&mut last_reply, coordinator.last_reply_of(node)) == last_reply;
-            let is_stuck = now.saturating_since(began) >= timeout / 2 && coordinator.is_stuck(node);
-            if (is_silent && is_probed) || is_stuck {
-                // An error, in contrast, may concern only this request, and is no reason to displace the proposer.
+            // An error, in contrast, may concern only this request, and is no reason to displace the proposer.
+            let has_failed =
+                event == Event::Dead || (now.saturating_since(began) >= timeout / 2 && coordinator.is_stuck(node));
+            if has_failed {
                 coordinator.suspect(node);
+            }
+            if now >= deadline {
+                return Box::pin(self.await_last_reply(node, deadline + (timeout / 32).min(GRACE_MAX))).await;
+            }
+            if has_failed || coordinator.gone().has(node) {
                 return Next::OtherProposer;
             }
-            if is_silent {
-                coordinator.ping(node);
-            } else if now.saturating_since(sent) >= 2 * patience {
+            if event == Event::Lost {
                 probe("forwarding: a request is sent again");
+                Metrics::add(&self.context.flow.counters.requests_resent, 1);
                 self.send(node, now);
-                (sent, patience) = (now, 2 * patience);
+            } else if let Some((Some(sent), _)) = self.attempts.last() {
+                inquiries.ask(coordinator, node, sent.number(), Lane::Request);
             }
-            (check, is_probed) = (now + interval, is_silent);
+            check = now + coordinator.inquiry_interval(patience, began);
         }
+    }
+
+    async fn await_last_reply(&mut self, node: NodeId, until: Instant) -> Next {
+        loop {
+            let (attempt, completed) = tokio::select! {
+                biased;
+                reply = first_reply(&mut self.attempts) => reply,
+                () = self.context.world.clock().sleep_until(until) => break,
+            };
+            if let Some(next) = self.on_reply(node, attempt, completed) {
+                return next;
+            }
+        }
+        let reason = format!("timed out waiting for {node}, which proposes for this key");
+        Next::Reply(Reported::new(Err(Error::unknown(ErrorCode::Timeout, reason)), None))
     }
 
     /// `None` to keep waiting.

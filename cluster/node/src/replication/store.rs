@@ -15,13 +15,17 @@ use crate::outcome::{Cause, Error, ErrorCode, Level};
 use crate::register::{Condition, Upkeep};
 use crate::versioning::Stamp;
 
+/// The time for one step of background work. It suffices for the largest row on a slow link, where a step that timed out would be
+/// repeated for ever. A lost message or a dead node does not take this long to notice.
+const BACKGROUND_TIMEOUT_MICROS: u64 = 60_000_000;
+
 /// Boxed, because an operation that meets an intent runs further ones.
 type Running<'a> = Pin<Box<dyn Future<Output = Result<RegisterReply, Error>> + Send + 'a>>;
 
 pub(crate) struct Store<'a> {
     pub(super) context: &'a NodeContext,
     pub(crate) target: Target,
-    /// `None` gives each operation the default timeout.
+    /// `None` is for background work.
     deadline: Option<Instant>,
 }
 
@@ -62,7 +66,11 @@ impl<'a> Store<'a> {
 
     pub(crate) fn run(&self, mut command: RegisterCommand) -> Running<'_> {
         Box::pin(async move {
-            let timeout = time_left(self.context, self.deadline);
+            let timeout = if self.deadline.is_some() {
+                time_left(self.context, self.deadline)
+            } else {
+                self.context.timeout(BACKGROUND_TIMEOUT_MICROS)
+            };
             if timeout.is_zero() {
                 return Err(out_of_time());
             }

@@ -12,8 +12,7 @@ use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::rpc::{Slot, Slots};
 
-/// Maximum concurrent requests from clients, and from other coordinators.
-const CLIENT_REQUESTS_MAX: usize = 4_096;
+/// Maximum concurrent requests from other coordinators.
 const REPLICA_REQUESTS_MAX: usize = 16_384;
 
 /// Replaces both limits when buggify injects overload.
@@ -41,18 +40,18 @@ pub(crate) struct Admission {
 }
 
 impl Admission {
-    pub(crate) fn new(buggify: &Buggify) -> Self {
+    pub(crate) fn new(clients: Slots, buggify: &Buggify) -> Self {
         Self {
-            clients: Slots::new(CLIENT_REQUESTS_MAX),
+            clients,
             replicas: Slots::new(REPLICA_REQUESTS_MAX),
             is_stopping: false.into(),
             buggify: buggify.fires_one_in(2, "a node has room for few requests").then(|| buggify.clone()),
         }
     }
 
-    fn take(&self, slots: &Slots) -> Option<Slot> {
+    fn take(&self, slots: &Slots, bytes: usize) -> Option<Slot> {
         let has_few = self.buggify.as_ref().is_some_and(|buggify| !buggify.is_stopped());
-        slots.take().filter(|_| !has_few || slots.taken() <= FEW_REQUESTS)
+        slots.take_with(bytes).filter(|_| !has_few || slots.taken() <= FEW_REQUESTS)
     }
 
     /// Rejects all further requests except those for the status.
@@ -65,14 +64,14 @@ impl Admission {
     }
 
     /// Admits a client request. Any slot must be held until the reply is sent.
-    pub(super) fn admit(&self, class: Class, metrics: &Metrics) -> Result<Option<Slot>, Error> {
+    pub(super) fn admit(&self, class: Class, bytes: usize, metrics: &Metrics) -> Result<Option<Slot>, Error> {
         if class != Class::Status {
             self.check_running()?;
         }
         if class != Class::Limited {
             return Ok(None);
         }
-        let slot = self.client_slot();
+        let slot = self.client_slot(bytes);
         Metrics::add(if slot.is_ok() { &metrics.client_requests } else { &metrics.client_overloaded }, 1);
         slot.map(Some)
     }
@@ -80,7 +79,7 @@ impl Admission {
     /// Admits a request from another coordinator. `is_forced_out` simulates overload.
     pub(super) fn admit_replica(&self, is_forced_out: bool, metrics: &Metrics) -> Result<Slot, Error> {
         self.check_running()?;
-        self.take(&self.replicas).filter(|_| !is_forced_out).ok_or_else(|| {
+        self.take(&self.replicas, 0).filter(|_| !is_forced_out).ok_or_else(|| {
             Metrics::add(&metrics.replica_overloaded, 1);
             let reason = format!("the replica is overloaded ({} requests in progress)", self.replicas.taken());
             Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog)
@@ -94,8 +93,8 @@ impl Admission {
         }
     }
 
-    pub(super) fn client_slot(&self) -> Result<Slot, Error> {
-        self.take(&self.clients).ok_or_else(|| {
+    pub(super) fn client_slot(&self, bytes: usize) -> Result<Slot, Error> {
+        self.take(&self.clients, bytes).ok_or_else(|| {
             let reason =
                 format!("the node is overloaded ({} requests in progress); try again later", self.clients.taken());
             Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog)
@@ -109,11 +108,10 @@ mod tests {
 
     #[test]
     fn status_requests_are_admitted_during_overload_and_shutdown() {
-        let admission = Admission::new(Buggify::off());
+        let admission = Admission::new(Slots::new(2), Buggify::off());
         let metrics = Metrics::default();
-        let code = |class| admission.admit(class, &metrics).err().map(|failure| failure.code);
-        let slots: Vec<_> =
-            (0..CLIENT_REQUESTS_MAX).map(|_| admission.admit(Class::Limited, &metrics).unwrap()).collect();
+        let code = |class| admission.admit(class, 0, &metrics).err().map(|failure| failure.code);
+        let slots: Vec<_> = (0..2).map(|_| admission.admit(Class::Limited, 0, &metrics).unwrap()).collect();
         let classes = [Class::Status, Class::Control, Class::Limited];
         assert_eq!(classes.map(code), [None, None, Some(ErrorCode::Overloaded)]);
         drop(slots);

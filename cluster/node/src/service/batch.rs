@@ -31,15 +31,11 @@ use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Level};
 use crate::register::Condition;
 use crate::replication::transactions::{self, Idempotency};
-use crate::rpc::{Slot, Slots};
+use crate::rpc::Slot;
 use crate::wire::{ClientDelete, ClientGet, ClientPut, SiblingValues, Version};
 
 /// The items of one batch that run at the same time.
 const TASKS_MAX: Limit<usize> = Limit::new("items of a batch run concurrently", 64, 1);
-
-/// Limits on the batches in progress. A batch of gets counts as a full reply.
-const BATCHES_MAX: usize = 256;
-const BATCHES_BYTES_MAX: usize = 128 << 20;
 
 /// Limits on the messages of one item, so that the reply always fits in a frame.
 const MESSAGE_BYTES_MAX: usize = 400;
@@ -50,7 +46,6 @@ const VALUE_OVERHEAD_BYTES: usize = 8;
 
 pub(super) struct Batches {
     shared: Arc<Shared>,
-    slots: Slots,
 }
 
 struct Shared {
@@ -82,7 +77,7 @@ impl Batches {
         statistics: Arc<RequestStatistics>,
     ) -> Self {
         let shared = Arc::new(Shared { context, admission, data, follow_ups, statistics });
-        Self { shared, slots: Slots::within(BATCHES_MAX, BATCHES_BYTES_MAX) }
+        Self { shared }
     }
 
     /// Reserves memory, and looks the keyspace up once for all items. Returns the reservation and the deadline.
@@ -94,7 +89,7 @@ impl Batches {
     ) -> Result<(Slot, Instant), Error> {
         let context = &self.shared.context;
         let deadline = context.world.clock().now() + call.timeout;
-        let slot = self.slots.take_with(bytes).ok_or_else(|| {
+        let slot = context.flow.budgets.batches.take_with(bytes).ok_or_else(|| {
             Metrics::add(&context.metrics.client_overloaded, 1);
             Error::not_applied(ErrorCode::Overloaded, "too many batches are in progress; try again later")
         })?;
@@ -131,7 +126,7 @@ impl Batches {
         let mut results: Vec<_> = items.iter().map(|_| None).collect();
         let chains = chains(items);
         // The first task uses the slot of the batch itself. A busy node grants fewer of the others.
-        let more_slots = std::iter::repeat_with(|| self.shared.admission.client_slot().ok()).map_while(|slot| slot);
+        let more_slots = std::iter::repeat_with(|| self.shared.admission.client_slot(0).ok()).map_while(|slot| slot);
         let slots: Vec<_> =
             [None].into_iter().chain(more_slots.map(Some)).take(chains.len().min(TASKS_MAX.get())).collect();
         let run =

@@ -1,7 +1,7 @@
 //! Handles requests for keys, scans and cells.
 //!
 //! ```text
-//!   resolve the keyspace ─▶ validate, or reserve memory for the responses ─▶ replication protocol ─▶ convert to the schema version
+//!   resolve the keyspace ─▶ validate ─▶ replication protocol ─▶ convert to the schema version
 //! ```
 
 use std::num::NonZeroU64;
@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_world::{Clock, World};
-use tokio::sync::SemaphorePermit;
 
 use super::statistics::RequestStatistics;
 use super::transactions::idempotency;
@@ -31,7 +30,7 @@ use crate::outcome::{Error, ErrorCode, Level};
 use crate::register::Condition;
 use crate::replication::transactions::{self, Idempotency};
 use crate::replication::{self, Read, Write};
-use crate::rpc::{MemoryBudget, RequestNumbers};
+use crate::rpc::RequestNumbers;
 use crate::versioning::{Expiry, RequestId, Stamp, Tagged, is_context_of_other_key};
 use crate::wire::{
     CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, Version,
@@ -44,41 +43,12 @@ const DEADLINE_SLACK: Duration = Duration::from_secs(10);
 pub(super) struct DataService {
     context: Arc<NodeContext>,
     pub(super) statistics: Arc<RequestStatistics>,
-    /// Memory for the replicas' responses to reads, and to scans.
-    rows: MemoryBudget,
-    pages: MemoryBudget,
     stale: StaleReads,
 }
 
 impl DataService {
     pub(super) fn new(context: Arc<NodeContext>, statistics: Arc<RequestStatistics>) -> Self {
-        Self {
-            context,
-            statistics,
-            rows: MemoryBudget::default(),
-            pages: MemoryBudget::default(),
-            stale: StaleReads::default(),
-        }
-    }
-
-    /// The memory reserved by reads in progress.
-    pub(super) fn bytes(&self) -> usize {
-        self.rows.bytes() + self.pages.bytes()
-    }
-
-    /// Reserves memory for `count` responses within the request's timeout.
-    async fn reserve<'a>(
-        &self,
-        target: &mut Target,
-        budget: &'a MemoryBudget,
-        count: usize,
-    ) -> Result<SemaphorePermit<'a>, Error> {
-        let Some((permit, took)) = budget.hold(count, target.timeout, self.context.world.clock()).await else {
-            let reason = "large values have exhausted the memory budget for reads; try again later";
-            return Err(Error::not_applied(ErrorCode::Overloaded, reason));
-        };
-        target.spend(took);
-        Ok(permit)
+        Self { context, statistics, stale: StaleReads::default() }
     }
 
     /// Checks that the keyspace supports a write's options, and turns a TTL into a time, which retries and forwarding then keep.
@@ -211,17 +181,12 @@ impl Handler<ClientGet> for DataService {
     async fn handle(&self, call: Call, get: ClientGet) -> Result<Outcome<GetReply>, Error> {
         let ClientGet { key, level, keyspace, token, .. } = get;
         let read = Read { key: key.clone(), token: session_token(token)? };
-        let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
-        let replicas = target.coordinator.placement().replication();
-        let _memory = self.reserve(&mut target, &self.rows, replicas).await?;
+        let target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         self.statistics.record_access(&target, &key, Access::Read);
         let outcome = match may_be_stale(&target) {
             true => Box::pin(self.stale.read(&self.context, &target, read)).await,
             false => replication::read(&self.context, &target, read).await,
         };
-        if let Ok(found @ GetReply { version: Some(_), .. }) = &outcome.completed.result {
-            self.rows.note(found.bytes());
-        }
         Ok(outcome)
     }
 }
@@ -274,7 +239,7 @@ impl Handler<ClientScan> for DataService {
 impl Handler<ReadPage> for DataService {
     async fn handle(&self, call: Call, request: ReadPage) -> Result<Outcome<Page>, Error> {
         let ReadPage { from, until, limit, level, keyspace, query, is_descending } = request;
-        let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
+        let target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         if is_descending {
             require(&target, Feature::DescendingScans)?;
         }
@@ -294,8 +259,6 @@ impl Handler<ReadPage> for DataService {
             order: Order::descending_if(is_descending),
             rewrites: false,
         };
-        let members = target.coordinator.placement().members().len();
-        let _memory = self.reserve(&mut target, &self.pages, members).await?;
         let outcome = match may_be_stale(&target) {
             true => Box::pin(self.stale.scan(&self.context, &target, &listing)).await,
             false => replication::scan(&self.context, &target, &listing).await,
@@ -308,7 +271,6 @@ impl Handler<ReadPage> for DataService {
                 PageRow { key, value: rules.serve(value), expires_micros, version: Some(version.into()) }
             };
             let rows = Vec::from_iter(page.rows.into_iter().map(serve));
-            self.pages.note(rows.iter().map(|row| row.key.len() + row.value.len()).sum());
             Page { rows, next: page.next, cost }
         }))
     }
@@ -318,14 +280,11 @@ impl Handler<Box<ClientCells>> for DataService {
     async fn handle(&self, call: Call, request: Box<ClientCells>) -> Result<Outcome<Box<CellsPage>>, Error> {
         let ClientCells { selection, level, keyspace, .. } = *request;
         let selection = selection.unwrap_or_default();
-        let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
-        let members = target.coordinator.placement().members().len();
-        let _memory = self.reserve(&mut target, &self.pages, members).await?;
+        let target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         if selection.starts_at_a_row() {
             self.statistics.record_access(&target, &selection.from, Access::Read);
         }
         Ok(read_cells(&self.context, &target, &selection).await.map(|CellsFound { cells, next, costs }| {
-            self.pages.note(cells.iter().map(|(key, value)| key.len() + value.len()).sum());
             let cells = cells.into_iter().map(|(key, value)| KeyValue { key, value }).collect();
             Box::new(CellsPage { cells, next, costs: costs.into_values().collect() })
         }))

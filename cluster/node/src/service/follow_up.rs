@@ -5,18 +5,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use stormglass_world::{Limit, Tasks, World};
+use stormglass_world::{Tasks, World};
 
 use crate::context::{FollowUp, FollowUpRunner, NodeContext};
 use crate::coordinator::{Coordinator, Late, LateWrite, majority};
 use crate::hints::{Hint, Hints};
 use crate::metrics::Metrics;
-use crate::rpc::Slots;
 use crate::world::NodeId;
-
-/// Limits on the requests that still wait for slow replicas. Beyond them, read repair is left to the next read.
-const WAITING_MAX: Limit<usize> = Limit::new("requests awaiting late replies", 1_024, 1);
-const WAITING_BYTES_MAX: Limit<usize> = Limit::new("bytes of requests awaiting late replies", 16 << 20, 1);
 
 /// How often an under-replicated row is forwarded. The partition may move again during a replay.
 const PASSES: u32 = 2;
@@ -24,7 +19,6 @@ const PASSES: u32 = 2;
 pub(super) struct FollowUps {
     context: Arc<NodeContext>,
     hints: Arc<Hints>,
-    slots: Slots,
 }
 
 impl FollowUpRunner for FollowUps {
@@ -36,19 +30,13 @@ impl FollowUpRunner for FollowUps {
 
 impl FollowUps {
     pub(super) fn new(context: Arc<NodeContext>, hints: Arc<Hints>) -> Arc<Self> {
-        let slots = Slots::within(WAITING_MAX.get(), WAITING_BYTES_MAX.get());
-        let follow_ups = Arc::new(Self { context, hints, slots });
+        let follow_ups = Arc::new(Self { context, hints });
         follow_ups.context.follow_ups.get_or_init(|| Arc::downgrade(&follow_ups) as _);
         follow_ups
     }
 
-    /// The memory held by follow-ups in progress.
-    pub(super) fn bytes(&self) -> usize {
-        self.slots.bytes()
-    }
-
     pub(super) async fn run(&self, FollowUp { coordinator, late }: FollowUp) {
-        let slot = self.slots.take_with(late.bytes());
+        let slot = self.context.flow.budgets.follow_ups.take_with(late.bytes());
         match late {
             Late::Read(late) => {
                 if slot.is_some() && !self.context.world.buggify().fires("a read leaves late repairs to the next") {

@@ -34,11 +34,13 @@ mod rules;
 mod statistics;
 mod system_tables;
 mod transactions;
+mod weight;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use stormglass_world::{Clock, Tasks, World};
+use stormglass_world::send_queue::SMALL_BYTES_MAX;
+use stormglass_world::{Clock, Delivery, Lane, Tasks, World, probe};
 use tokio::sync::oneshot;
 
 pub(crate) use self::admission::Admission;
@@ -47,11 +49,12 @@ pub(crate) use self::replicas::ReplicaService;
 use self::router::Handlers;
 use crate::access::{Caller, Origin};
 use crate::api::{Encoding, Reply, Request};
-use crate::context::{Call, NodeContext, Outcome};
+use crate::context::{Call, NodeContext, Outcome, lane_of};
+use crate::flow::{Ending, InProgress, SLOW_MIN};
 use crate::kinds::documents::Migrations;
 use crate::message::{EncodedRequest, Header, Message};
 use crate::metrics::Metrics;
-use crate::outcome::{Error, Reported};
+use crate::outcome::{Cause, Error, ErrorCode, Reported};
 use crate::workers::WorkerStatus;
 use crate::world::network::Reservation;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
@@ -74,6 +77,7 @@ pub(crate) enum ReplyTo {
         node: NodeId,
         encoding: Encoding,
         epoch: u64,
+        _working: InProgress,
     },
     InProcess(oneshot::Sender<Reported<Reply>>),
 }
@@ -125,7 +129,7 @@ impl Service {
             if !is_forwarded {
                 rules::check_no_internal_keyspace(&decoded)?;
             }
-            let slot = self.admission.admit(rules::class(&decoded), &self.context.metrics)?;
+            let slot = self.admission.admit(rules::class(&decoded), weight::bytes(&decoded), &self.context.metrics)?;
             Ok((decoded, Call { caller, client, request, timeout, is_forwarded, sender_epoch }, slot))
         });
         let (decoded, call, slot) = match admitted {
@@ -135,10 +139,11 @@ impl Service {
                 if let Some(intercepted) = intercepted {
                     intercepted.end(Err(&error));
                 }
-                return self.reply((client, request), Reported::new(Err(error), None), reply_to);
+                return self.reply((client, request), Reported::new(Err(error), None), reply_to, Lane::Reply);
             }
         };
         let action = self.context.access.security.get().and_then(|_| audit::action(&decoded));
+        let lane = lane_of(decoded.kind(), Lane::Reply);
         let service = self.clone();
         let audited = action.map(|action| Box::new((call.caller.clone(), action)));
         // A read that the local replica can answer never waits.
@@ -148,7 +153,7 @@ impl Service {
                 if let Some(substitute) = intercepted.as_mut().and_then(|request| request.substitute()) {
                     break 'handled Outcome::of(substitute);
                 }
-                service.handlers.call(call, decoded).await
+                service.execute(call, decoded).await
             };
             if let Some(intercepted) = intercepted {
                 intercepted.end(reply.result.as_ref());
@@ -161,7 +166,7 @@ impl Service {
             if let Some(started) = started {
                 service.handlers.monitor.statistics.end(&service.context, started, &reply);
             }
-            service.reply((client, request), reply, reply_to);
+            service.reply((client, request), reply, reply_to, lane);
             drop(slot);
             if let Some(follow_up) = follow_up {
                 service.follow_ups.run(follow_up).await;
@@ -171,6 +176,47 @@ impl Service {
             true => self.context.world.tasks().spawn_eager("coordinator", serving),
             false => drop(self.context.world.tasks().spawn("coordinator", serving)),
         }
+    }
+
+    /// Runs a request once its class has room.
+    async fn execute(&self, mut call: Call, request: Request) -> Outcome<Reply> {
+        let NodeContext { flow, metrics, world, .. } = &*self.context;
+        let arrived = world.clock().now();
+        let mut pass = None;
+        if let Some(work) = weight::work(&request, &call) {
+            pass = flow.gate.try_enter(work, arrived);
+            if pass.is_none() {
+                Metrics::add(&flow.counters.requests_queued, 1);
+                pass = Box::pin(flow.gate.enter(work, world.clock())).await;
+            }
+            let Some(pass) = &pass else { return Outcome::of(Err(self.shed())) };
+            call.timeout = call.timeout.saturating_sub(pass.began.saturating_since(arrived));
+        }
+        let is_timed = pass.is_some() || matches!(request, Request::Metadata(_));
+        let late_replies = metrics.replies_late.load(Ordering::Relaxed);
+        let outcome = self.handlers.call(call, request).await;
+        let now = world.clock().now();
+        if is_timed && now.saturating_since(arrived) >= SLOW_MIN {
+            flow.slow_nodes.bell.notify_one();
+        }
+        if let Some(pass) = pass {
+            let ending = match &outcome.completed.result {
+                Ok(_) => Ending::Succeeded,
+                Err(error) if error.code != ErrorCode::Timeout => Ending::Failed,
+                Err(_) if metrics.replies_late.load(Ordering::Relaxed) > late_replies => Ending::TooSlow,
+                Err(_) => Ending::Unanswered,
+            };
+            pass.end(ending, now);
+        }
+        outcome
+    }
+
+    fn shed(&self) -> Error {
+        probe("admission: a request is refused");
+        Metrics::add(&self.context.flow.counters.requests_shed, 1);
+        Metrics::add(&self.context.metrics.client_overloaded, 1);
+        let reason = "the cluster is overloaded: earlier requests leave no time for this one; try again later";
+        Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Saturation)
     }
 
     /// Returns the caller, the request and its timeout in microseconds, if the credential is valid.
@@ -194,12 +240,7 @@ impl Service {
         Ok(())
     }
 
-    /// The memory held by requests in progress and their follow-ups.
-    pub(crate) fn memory_bytes(&self) -> usize {
-        self.follow_ups.bytes() + self.handlers.data.bytes()
-    }
-
-    fn reply(&self, (client, request): (ClientId, u64), reply: Reported<Reply>, reply_to: ReplyTo) {
+    fn reply(&self, (client, request): (ClientId, u64), reply: Reported<Reply>, reply_to: ReplyTo, lane: Lane) {
         // The node that the client called counts a forwarded request.
         if !matches!(reply_to, ReplyTo::Node { .. }) {
             self.count(reply.result.as_ref().err());
@@ -212,7 +253,12 @@ impl Service {
         };
         let sender = if matches!(peer, Peer::Node(_)) { self.context.sender_state() } else { None };
         let header = Header::new(request, self.context.cluster_and_epoch()).with_sender(sender);
-        self.context.world.network().send(peer, Message::Reply(Reply::encode(reply, encoding)).encode(header));
+        let frame = Message::Reply(Reply::encode(reply, encoding)).encode(header);
+        let mut delivery = Delivery::new(lane);
+        if frame.len() > SMALL_BYTES_MAX && matches!(peer, Peer::Client(_)) {
+            delivery.reservation = Some(Reservation::new(self.context.flow.budgets.replies.overdraw(frame.len())));
+        }
+        self.context.world.network().send_with(peer, frame, delivery);
     }
 
     fn count(&self, error: Option<&Error>) {

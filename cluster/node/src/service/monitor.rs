@@ -144,6 +144,10 @@ impl Monitor {
         let jump =
             || Fact { name: "clock_jump".to_string(), value: format!("{:+.1} s, ignored", ignored as f64 / 1e6) };
         facts.extend((ignored != 0).then(jump));
+        let slow: Vec<_> = context.flow.slow_nodes.all().iter().copied().collect();
+        if !slow.is_empty() {
+            facts.push(Fact { name: "slow_nodes".to_string(), value: crate::coordinator::join(&slow) });
+        }
         let reopenings = self.reopenings.load(Ordering::Relaxed);
         facts.extend((reopenings > 0).then(|| Fact { name: "reopenings".to_string(), value: reopenings.to_string() }));
         facts
@@ -197,7 +201,7 @@ impl Monitor {
     async fn obstacles(&self, keyspaces: &Keyspaces, space: Option<Space>, timeout: Duration) -> Obstacles {
         let only = |failure: Error| Obstacles { own: vec![failure.message.to_string()], ..Obstacles::default() };
         // Take a request slot as a write would: without one, writes are rejected.
-        let _slot = match self.admission.check_running().and_then(|()| self.admission.client_slot()) {
+        let _slot = match self.admission.check_running().and_then(|()| self.admission.client_slot(0)) {
             Ok(slot) => slot,
             Err(failure) => return only(failure),
         };

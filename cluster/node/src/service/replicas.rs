@@ -11,19 +11,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use stormglass_group::Group;
-use stormglass_world::{Clock, Tasks, World, linger};
+use stormglass_world::{Clock, Delivery, Lane, Tasks, World, linger};
 
 use super::Admission;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::message::{Header, Message, ReplicaReply, ReplicaRequest};
+use crate::message::{Header, Inquiry, Message, ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
-use crate::outcome::{Error, ErrorCode};
+use crate::outcome::{Cause, Error, ErrorCode};
 use crate::repair::Repairs;
 use crate::replica::{is_point_read, outdated, serve_batch, serve_replica};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::rpc::{RecentRequests, Slot};
-use crate::world::network::Reservation;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// How long a request waits for this node to learn of the cluster, the keyspace or the epoch that it names.
@@ -43,30 +42,38 @@ impl ReplicaService {
     }
 
     /// Starts a request in its own task, or rejects it at once. A duplicate of a write gets no reply.
-    pub(crate) fn submit(self: &Arc<Self>, from: NodeId, header: Header, request: ReplicaRequest, held: Reservation) {
+    pub(crate) fn submit(self: &Arc<Self>, from: NodeId, header: Header, request: ReplicaRequest) {
         use ReplicaRequest::{Claim, Put, Update, Vote};
         Metrics::add(&self.context.metrics.replica_requests, 1);
         if matches!(request, Put(_) | Update(_) | Vote(_) | Claim(_)) && !self.is_first(from, &header) {
             return;
         }
-        let slot = match self.admit() {
+        let lane = if request.lane() == Lane::Request { Lane::Reply } else { request.lane() };
+        let slot = match self.check_link(from, &header).and_then(|()| self.admit()) {
             Ok(slot) => slot,
-            Err(failure) => return self.reply(from, vec![(header.request, self.refusal(failure))], false),
+            Err(failure) => {
+                return self.reply(from, vec![(header.request, self.refusal(failure))], false, Delivery::new(lane));
+            }
         };
         let service = self.clone();
         let is_brief = is_point_read(&request);
         let is_write = request.is_write();
+        let working = (!is_brief).then(|| self.context.flow.working.begin(from, vec![header.request]));
+        let mut delivery = Delivery::new(lane);
+        // Even a late acknowledgement saves a hint.
+        delivery.lifetime =
+            (header.timeout_millis > 0 && !is_write).then(|| Duration::from_millis(header.timeout_millis.into()));
         let serving = async move {
             let reply = match service.coordinator(from, &header, &request).await {
                 Ok(coordinator) => {
-                    let reply = serve_replica(coordinator.replica(), request).await;
+                    let reply = serve_replica(coordinator.replica(), request, header.reply_bytes_max as usize).await;
                     linger(&service.context.world, "a replica answers late").await;
                     reply
                 }
                 Err(refusal) => *refusal,
             };
-            service.reply(from, vec![(header.request, reply)], is_write);
-            drop((slot, held));
+            service.reply(from, vec![(header.request, reply)], is_write, delivery);
+            drop((slot, working));
         };
         match is_brief {
             true => self.context.world.tasks().spawn_eager("replica", serving),
@@ -75,13 +82,7 @@ impl ReplicaService {
     }
 
     /// Like `submit`, for a batch of writes. It takes one task and one slot.
-    pub(crate) fn submit_batch(
-        self: &Arc<Self>,
-        from: NodeId,
-        header: Header,
-        writes: Vec<(u64, ReplicaRequest)>,
-        held: Reservation,
-    ) {
+    pub(crate) fn submit_batch(self: &Arc<Self>, from: NodeId, header: Header, writes: Vec<(u64, ReplicaRequest)>) {
         Metrics::add(&self.context.metrics.replica_requests, writes.len() as u64);
         if !self.is_first(from, &header) {
             return;
@@ -91,16 +92,48 @@ impl ReplicaService {
             Err(failure) => return self.refuse_all(from, &writes, &self.refusal(failure)),
         };
         let service = self.clone();
+        let working = self.context.flow.working.begin(from, writes.iter().map(|(number, _)| *number).collect());
         let serving = async move {
             match service.coordinator(from, &header, &writes[0].1).await {
                 Ok(coordinator) => {
-                    serve_batch(coordinator.replica(), writes, |replies| service.reply(from, replies, true)).await
+                    serve_batch(coordinator.replica(), writes, |replies| {
+                        service.reply(from, replies, true, Delivery::new(Lane::Reply))
+                    })
+                    .await
                 }
                 Err(refusal) => service.refuse_all(from, &writes, &refusal),
             }
-            drop((slot, held));
+            drop((slot, working));
         };
         drop(self.context.world.tasks().spawn("replica", serving));
+    }
+
+    /// Answers an inquiry at once, behind any reply that it may be about.
+    pub(crate) fn answer(&self, from: NodeId, number: u64, inquiry: &Inquiry) {
+        let context = &self.context;
+        let mut reply = ReplicaReply::default();
+        if let Some(about) = inquiry.about {
+            reply.is_working = context.flow.working.has(from, about);
+        } else {
+            context.flow.slow_nodes.hear(from, &inquiry.slow, context.config.node, context.world.clock().now());
+            let of_metadata = context.group.as_ref().map(|group| group.db().stalled_for()).unwrap_or_default();
+            reply.disk_micros =
+                u32::try_from(context.db().stalled_for().max(of_metadata).as_micros()).unwrap_or(u32::MAX);
+        }
+        let mut delivery = Delivery::new(if inquiry.is_background { Lane::Background } else { Lane::Reply });
+        delivery.is_ordered = inquiry.about.is_some();
+        self.reply(from, vec![(number, reply)], false, delivery);
+    }
+
+    /// Refuses a read while its sender has not taken the replies to earlier ones. Other replicas have probably answered those.
+    fn check_link(&self, from: NodeId, header: &Header) -> Result<(), Error> {
+        let budget = self.context.flow.budgets.total() / 8;
+        if header.reply_bytes_max > 0 && self.context.world.network().queued_bytes(Peer::Node(from)) > budget {
+            Metrics::add(&self.context.metrics.replica_overloaded, 1);
+            return Err(Error::not_applied(ErrorCode::Overloaded, format!("its link to {from} is full"))
+                .with_cause(Cause::Backlog));
+        }
+        Ok(())
     }
 
     fn is_first(&self, from: NodeId, header: &Header) -> bool {
@@ -117,7 +150,12 @@ impl ReplicaService {
     }
 
     fn refuse_all(&self, to: NodeId, writes: &[(u64, ReplicaRequest)], refusal: &ReplicaReply) {
-        self.reply(to, writes.iter().map(|(number, _)| (*number, refusal.clone())).collect(), false);
+        self.reply(
+            to,
+            writes.iter().map(|(number, _)| (*number, refusal.clone())).collect(),
+            false,
+            Delivery::new(Lane::Reply),
+        );
     }
 
     /// The coordinator whose replica serves the header's keyspace and epoch, or the reply if there is none.
@@ -198,7 +236,7 @@ impl ReplicaService {
         ReplicaReply { refused: Some(failure), wall_micros, ..Default::default() }
     }
 
-    fn reply(&self, to: NodeId, mut replies: Vec<(u64, ReplicaReply)>, is_write: bool) {
+    fn reply(&self, to: NodeId, mut replies: Vec<(u64, ReplicaReply)>, is_write: bool, delivery: Delivery) {
         let (cluster, epoch) = self.context.cluster_and_epoch();
         // Advertise a newer epoch, so that the coordinator fetches its placement and retries.
         let epoch = replies.iter().map(|(_, reply)| reply.newer_epoch).fold(epoch, u64::max);
@@ -208,10 +246,11 @@ impl ReplicaService {
             1 => Message::ReplicaReply(replies.remove(0).1),
             _ => Message::ReplicaReplies(replies),
         };
-        self.context
-            .world
-            .network()
-            .send(Peer::Node(to), message.encode(header.with_sender(self.context.sender_state())));
+        self.context.world.network().send_with(
+            Peer::Node(to),
+            message.encode(header.with_sender(self.context.sender_state())),
+            delivery,
+        );
     }
 }
 

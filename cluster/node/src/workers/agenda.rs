@@ -18,6 +18,7 @@ use stormglass_world::{Clock, Instant, Limit, World, probe};
 
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
+use crate::flow::SLOW_MIN;
 use crate::interceptor::WorkerKind;
 use crate::internal_keys;
 use crate::metadata::{Feed, TRANSACTIONS};
@@ -43,6 +44,10 @@ const AT_ONCE: usize = 32;
 const RECORD_PASSES: u32 = 1;
 const ROW_PASSES: u32 = 4;
 
+/// A large row is left to them for longer, and so is every row while takeovers are slow.
+const BYTES_PER_PASS: usize = 32 << 10;
+const BACKOFF_MAX: u32 = 3;
+
 /// The rows that one pass takes over from others. It keeps a backlog of the publisher from causing further load.
 const TAKEN_OVER_MAX: usize = 128;
 
@@ -58,6 +63,8 @@ pub(crate) struct Agenda {
     seen: BTreeMap<Row, (Stamp, u32)>,
     /// When the retention of each keyspace's feed was last applied.
     retained: BTreeMap<u32, Instant>,
+    /// How often the wait before a takeover has doubled.
+    backoff: u32,
 }
 
 /// What one pass has found.
@@ -72,7 +79,7 @@ struct Pass {
 
 impl Agenda {
     pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
-        Self { context, group, seen: BTreeMap::new(), retained: BTreeMap::new() }
+        Self { context, group, seen: BTreeMap::new(), retained: BTreeMap::new(), backoff: 0 }
     }
 
     async fn scan(&self, coordinator: &Coordinator, pass: &mut Pass) {
@@ -84,7 +91,7 @@ impl Agenda {
             let is_own = coordinator.proposes_for(partition);
             let due = replica.due(partition, now_micros, ROWS_MAX).await.unwrap_or_default();
             pass.has_more |= is_own && due.len() == ROWS_MAX && due.iter().any(|due| due.is_expiry);
-            for Due { key, stamp, is_expiry } in due {
+            for Due { key, stamp, bytes, is_expiry } in due {
                 let row = (placement.keyspace(), key);
                 let passes = self.seen.get(&row).filter(|seen| seen.0 == stamp).map_or(0, |seen| seen.1 + 1);
                 if is_own && is_expiry {
@@ -94,7 +101,13 @@ impl Agenda {
                 if is_own && !has_records {
                     coordinator.note_unpublished(&row.1);
                 }
-                if passes >= if has_records { RECORD_PASSES } else { ROW_PASSES } {
+                if passes
+                    >= if has_records {
+                        RECORD_PASSES
+                    } else {
+                        (ROW_PASSES << self.backoff) + (bytes / BYTES_PER_PASS) as u32
+                    }
+                {
                     pass.lingering.push((passes, row.clone()));
                 }
                 pass.seen.insert(row, (stamp, passes));
@@ -155,6 +168,10 @@ impl Worker for Agenda {
         for rows in rows.chunks(AT_ONCE) {
             let results = together(rows.iter().map(|row| Box::pin(self.attend(row))).collect()).await;
             has_failed |= results.iter().any(Result::is_err);
+        }
+        if !rows.is_empty() || self.seen.is_empty() {
+            let is_slow = !rows.is_empty() && context.world.clock().now().saturating_since(began) > scanning + SLOW_MIN;
+            self.backoff = if is_slow { (self.backoff + 1).min(BACKOFF_MAX) } else { 0 };
         }
         let pause = Duration::from_millis(PAUSE_MILLIS.get());
         Next::Sleep(if pass.has_more && !has_failed { pause / 8 } else { pause.max(scanning * THROTTLE) })

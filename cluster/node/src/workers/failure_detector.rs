@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::{Clock, Instant, World};
+use stormglass_world::{Clock, Delivery, Instant, Lane, World};
 use tokio::sync::Mutex;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
@@ -92,7 +92,7 @@ impl Worker for FailureDetector {
         let header = Header::new(0, context.cluster_and_epoch());
         for (node, said) in send {
             let frame = Message::Gossip(said).encode(header);
-            context.world.network().send(Peer::Node(node), frame);
+            context.world.network().send_with(Peer::Node(node), frame, Delivery::new(Lane::Control));
         }
         Next::Continue
     }

@@ -3,6 +3,7 @@
 //! | worker | job |
 //! |---|---|
 //! | `failure_detector.rs` | SWIM gossip |
+//! | `slow_nodes.rs` | finds nodes that are much slower than the others |
 //! | `streaming.rs` | rebuilds this node's replicas, and receives moving partitions |
 //! | `placement_record.rs`, `release.rs` | persists each epoch; deletes partitions that were handed over |
 //! | `disk_check.rs` | detects a stale copy of the disk at startup |
@@ -26,6 +27,7 @@ mod maintenance;
 pub(crate) mod placement_record;
 mod principal_check;
 mod release;
+mod slow_nodes;
 mod streaming;
 mod timekeeping;
 mod witness;
@@ -40,6 +42,7 @@ pub(crate) use self::failure_detector::{FailureDetector, GossipInbox};
 pub(crate) use self::maintenance::Maintenance;
 pub(crate) use self::placement_record::EpochKeeper;
 pub(crate) use self::principal_check::PrincipalCheck;
+pub(crate) use self::slow_nodes::SlowNodeDetector;
 pub(crate) use self::streaming::{Streaming, StreamingStatus};
 pub(crate) use self::timekeeping::{ClockComparison, TimeWriter};
 pub(crate) use self::witness::{MarkExchange, MarkWriter, begin_run};

@@ -37,7 +37,7 @@ pub(crate) fn into_body(message: Message) -> Option<Body> {
 
 fn replica_body(request: ReplicaRequest) -> Option<Body> {
     Some(match request {
-        ReplicaRequest::Claim(_) => return None,
+        ReplicaRequest::Claim(_) | ReplicaRequest::Inquiry(_) => return None,
         ReplicaRequest::Get(get) => Body::ReplicaGet(get),
         ReplicaRequest::Put(put) => Body::ReplicaPut(put),
         ReplicaRequest::Update(update) => Body::ReplicaUpdate(update),
@@ -145,6 +145,7 @@ impl From<wire::ReplicaReply> for ReplicaReply {
             compared: reply.compared,
             voted: reply.voted,
             cells_cost: reply.cells_cost,
+            ..Self::default()
         }
     }
 }

@@ -11,7 +11,8 @@ use prost::Message as _;
 use stormglass_model::order::Order;
 
 use super::{
-    Call, Claim, EncodedReply, EncodedRequest, Header, Message, ReplicaRequest, Return, SenderState, batch, compat,
+    Call, Claim, EncodedReply, EncodedRequest, Header, Inquiry, Message, ReplicaRequest, Return, SenderState, batch,
+    compat,
 };
 use crate::outcome::Cause;
 use crate::wire::{
@@ -57,6 +58,8 @@ struct Envelope {
     /// The typed form of the request in `released`. A build that has tag 47 but not the request's own would refuse it there.
     #[prost(message, optional, boxed, tag = "53")]
     offered_call: Option<Box<Call>>,
+    #[prost(message, optional, boxed, tag = "54")]
+    inquiry: Option<Box<Inquiry>>,
     #[prost(fixed64, tag = "100")]
     responds_to_disk: u64,
     #[prost(string, tag = "101")]
@@ -86,13 +89,33 @@ struct Envelope {
     /// Of the failure in a released body.
     #[prost(uint32, tag = "113")]
     cause: u32,
+    #[prost(uint32, tag = "114")]
+    timeout_millis: u32,
+    #[prost(uint32, tag = "115")]
+    reply_bytes_max: u32,
+    #[prost(uint32, tag = "116")]
+    needed_bytes: u32,
+    #[prost(bool, tag = "117")]
+    is_working: bool,
+    #[prost(uint32, tag = "118")]
+    disk_micros: u32,
 }
 
 impl Message {
     /// The frame of this message.
     #[doc(hidden)]
     pub fn encode(self, header: Header) -> Bytes {
-        let Header { request, cluster, epoch, keyspace, sender, mark, protocol_version: _ } = header;
+        let Header {
+            request,
+            cluster,
+            epoch,
+            keyspace,
+            sender,
+            mark,
+            timeout_millis,
+            reply_bytes_max,
+            protocol_version: _,
+        } = header;
         let (keyspace, replication) = keyspace.unwrap_or_default();
         let mut envelope = Envelope {
             version: SPEAK_VERSION,
@@ -104,6 +127,8 @@ impl Message {
             sender_state: sender.map(|sender| sender.state),
             is_sender_detached: sender.is_some_and(|sender| sender.is_detached),
             mark,
+            timeout_millis,
+            reply_bytes_max,
             is_descending: matches!(&self, Self::Replica(ReplicaRequest::Scan(scan)) if scan.order == Order::Descending),
             cause: Cause::to_wire(match &self {
                 Self::Reply(EncodedReply::Released(_, cause)) => *cause,
@@ -123,6 +148,13 @@ impl Message {
             }
             Self::Reply(EncodedReply::Typed(returned)) => envelope.returned = Some(returned),
             Self::Replica(ReplicaRequest::Claim(claim)) => envelope.claim = Some(Box::new(claim)),
+            Self::Replica(ReplicaRequest::Inquiry(inquiry)) => envelope.inquiry = Some(Box::new(inquiry)),
+            Self::ReplicaReply(reply) => {
+                envelope.needed_bytes = reply.needed_bytes;
+                envelope.is_working = reply.is_working;
+                envelope.disk_micros = reply.disk_micros;
+                envelope.released = compat::into_body(Self::ReplicaReply(reply));
+            }
             Self::ReplicaBatch(writes) => envelope.writes = batch::encode_writes(writes),
             Self::ReplicaReplies(replies) => envelope.replies = batch::encode_replies(replies),
             Self::Raft(message, acknowledgements) => {
@@ -165,12 +197,17 @@ impl Message {
             keyspace: (envelope.keyspace != 0).then_some((envelope.keyspace, envelope.replication as usize)),
             sender: envelope.sender_state.map(|state| SenderState { state, is_detached: envelope.is_sender_detached }),
             mark: envelope.mark,
+            timeout_millis: envelope.timeout_millis,
+            reply_bytes_max: envelope.reply_bytes_max,
         };
         if let Some(call) = envelope.call.or(envelope.offered_call) {
             return Ok((header, Self::Request(EncodedRequest::Typed(call))));
         }
         if let Some(returned) = envelope.returned {
             return Ok((header, Self::Reply(EncodedReply::Typed(returned))));
+        }
+        if let Some(inquiry) = envelope.inquiry {
+            return Ok((header, Self::Replica(ReplicaRequest::Inquiry(*inquiry))));
         }
         let mut message = match envelope.released {
             Some(body) => compat::from_body(body),
@@ -199,7 +236,12 @@ impl Message {
             }
             Self::Replica(ReplicaRequest::Scan(scan)) => scan.order = Order::descending_if(envelope.is_descending),
             Self::Reply(EncodedReply::Released(_, cause)) => *cause = Cause::from_wire(envelope.cause),
-            Self::ReplicaReply(reply) => reply.set_cause(Cause::from_wire(envelope.cause)),
+            Self::ReplicaReply(reply) => {
+                reply.set_cause(Cause::from_wire(envelope.cause));
+                reply.needed_bytes = envelope.needed_bytes;
+                reply.is_working = envelope.is_working;
+                reply.disk_micros = envelope.disk_micros;
+            }
             _ => {}
         }
         Ok((header, message))

@@ -19,7 +19,7 @@ use bytes::Bytes;
 
 pub use self::batch::BATCH_WRITES_MAX;
 pub use self::call::{Call, EncodedReply, EncodedRequest, Return};
-pub use self::replica::{Claim, IndexRange, ReplicaReply, ReplicaRequest, ScanRequest};
+pub use self::replica::{Claim, IndexRange, Inquiry, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::ring::{DATA_KEYSPACE, Placement};
 use crate::wire::{
     Acknowledgements, GroupMessage, IdentityReply, Mark, MetadataAsk, MetadataReply, Responder, StateHash,
@@ -74,6 +74,10 @@ pub struct Header {
     pub sender: Option<SenderState>,
     /// With a write or its acknowledgement: how far the sender's own replica has come.
     pub mark: Option<Mark>,
+    /// With a replica request: how much longer its sender waits. 0 if that is unknown. Older builds ignore this field and the next.
+    pub timeout_millis: u32,
+    /// With a read: the size of the rows for which its sender has reserved memory. 0 for any.
+    pub reply_bytes_max: u32,
 }
 
 impl Header {

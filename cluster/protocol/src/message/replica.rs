@@ -3,6 +3,7 @@
 
 use bytes::Bytes;
 use stormglass_model::order::Order;
+use stormglass_world::Lane;
 
 use crate::outcome::{Cause, Error};
 use crate::wire::{
@@ -29,6 +30,8 @@ pub enum ReplicaRequest {
     Cells(Box<ReplicaCells>),
     /// Asks whether the replica can serve reads and writes. `unguarded_micros`, or a refusal.
     Probe,
+    /// `is_working` and `disk_micros`.
+    Inquiry(Inquiry),
     /// `rows`, `complete_until` and `compared`.
     Fill(ReplicaFill),
     /// Lists the ranges that have rows, from this one on. `rows` and `complete_until`.
@@ -43,7 +46,36 @@ pub enum ReplicaRequest {
     Hints(ReplicaHints),
 }
 
+/// Asks a node about an earlier request, or only for a sign of life. It waits behind all earlier frames of its connection, and so does
+/// its answer. A request that is not being worked on, and whose reply has not arrived before that answer, is therefore probably lost.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Inquiry {
+    /// The number of that request.
+    #[prost(fixed64, optional, tag = "1")]
+    pub about: Option<u64>,
+    #[prost(bool, tag = "2")]
+    pub is_background: bool,
+    /// The nodes that the sender finds slow.
+    #[prost(uint32, repeated, tag = "3")]
+    pub slow: Vec<u32>,
+}
+
 impl ReplicaRequest {
+    pub fn lane(&self) -> Lane {
+        match self {
+            Self::Probe => Lane::Control,
+            Self::Inquiry(inquiry) if !inquiry.is_background => Lane::Request,
+            Self::Get(_)
+            | Self::Put(_)
+            | Self::Update(_)
+            | Self::Vote(_)
+            | Self::Claim(_)
+            | Self::Scan(_)
+            | Self::Cells(_) => Lane::Request,
+            _ => Lane::Background,
+        }
+    }
+
     /// Whether the reply acknowledges something that the replica has stored.
     pub fn is_write(&self) -> bool {
         match self {
@@ -114,9 +146,21 @@ pub struct ReplicaReply {
     pub compared: Option<Box<ReplicaCompared>>,
     pub voted: Option<Box<ReplicaVoted>>,
     pub cells_cost: Option<Box<CellsCost>>,
+    /// With the refusal of a read: its rows have at least this size, which exceeds `Header::reply_bytes_max`.
+    pub needed_bytes: u32,
+    /// Whether the request that an inquiry is about is in progress.
+    pub is_working: bool,
+    /// How long the node's disk has recently taken for a write.
+    pub disk_micros: u32,
 }
 
 impl ReplicaReply {
+    /// The size of its rows.
+    pub fn row_bytes(&self) -> usize {
+        self.row.as_ref().map_or(0, Bytes::len)
+            + self.rows.iter().map(|row| row.key.len() + row.row.len()).sum::<usize>()
+    }
+
     /// The cause of its refusal. The released reply has no field for it, so it travels beside that.
     pub fn cause(&self) -> Option<Cause> {
         self.refused.as_ref()?.cause

@@ -24,7 +24,7 @@ use tokio::time::timeout;
 
 use super::connection::Connection;
 use super::origin::guard;
-use super::{BODIES_BYTES_MAX, Listener, accept};
+use super::{Listener, accept, bodies_bytes_max};
 use crate::security::{AccessKeys, NodeSecurity, Signature};
 
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -53,10 +53,10 @@ pub async fn serve_dynamodb<W: ClusterWorld>(
 ) {
     let security = site.security.clone();
     let served = Arc::new(Served {
+        bodies: Semaphore::new(bodies_bytes_max(node.request_memory_bytes())),
         node,
         endpoint: Endpoint::default(),
         security: security.clone().map(|security| (security, keys.expect("a secured endpoint has a key"))),
-        bodies: Semaphore::new(BODIES_BYTES_MAX),
     });
     let own = served.clone();
     let routes = get(async || "healthy: dynamodb.us-east-1.amazonaws.com ").post(move |request: Request| async move {
@@ -96,7 +96,8 @@ impl<W: ClusterWorld> Served<W> {
         let length = body.size_hint().exact().unwrap_or(BODY_BYTES_MAX as u64);
         let length = usize::try_from(length).ok().filter(|length| *length <= BODY_BYTES_MAX).ok_or_else(too_long)?;
         let read = async {
-            let memory = self.bodies.acquire_many((length * MEMORY_PER_BYTE) as u32).await;
+            let bytes = (length * MEMORY_PER_BYTE).min(bodies_bytes_max(self.node.request_memory_bytes()));
+            let memory = self.bodies.acquire_many(bytes as u32).await;
             to_bytes(body, BODY_BYTES_MAX).await.map(|body| (body, memory))
         };
         let read = timeout(BODY_TIMEOUT, read).await.map_err(|_| busy("timed out reading the request"))?;

@@ -66,8 +66,10 @@ use crate::security::NodeSecurity;
 /// The default limit of open connections.
 const CONNECTIONS_MAX: usize = 1_024;
 
-/// Memory budget for all request bodies in flight. Each is held until its request ends.
-const BODIES_BYTES_MAX: usize = 128 << 20;
+/// The memory budget for request bodies. The largest value fits.
+fn bodies_bytes_max(request_memory_bytes: usize) -> usize {
+    (request_memory_bytes / 4).max(stormglass_node::limits::MAX_VALUE_BYTES)
+}
 
 /// State shared by all handlers.
 struct Served<W: Dial> {
@@ -151,7 +153,7 @@ pub async fn serve<W: Dial>(
         stopping: stopping.clone(),
         node: node.clone(),
         security: site.security.clone(),
-        bodies: Arc::new(Semaphore::new(BODIES_BYTES_MAX)),
+        bodies: Arc::new(Semaphore::new(bodies_bytes_max(node.request_memory_bytes()))),
         clock: world.clock().clone(),
         identities: Mutex::new(world.rng("documents")),
         console: Console::new(fixed),

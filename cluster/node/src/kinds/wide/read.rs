@@ -288,7 +288,7 @@ impl CellReader<'_> {
         Metrics::add(&self.coordinator.metrics().read_repairs_late, behind.len() as u64);
         for Behind { key, row, nodes } in behind {
             let put = ReplicaPut { key, row, origin: Origin::Repair.to_wire() };
-            self.coordinator.ask(&self.coordinator.exchanges().open(), &nodes, &ReplicaRequest::Put(put));
+            self.coordinator.send_repair(&nodes, &ReplicaRequest::Put(put));
         }
     }
 
@@ -421,8 +421,10 @@ impl CellReader<'_> {
             whole,
         };
         let mut exchange = self.coordinator.exchanges().open();
+        let mut allowance =
+            self.coordinator.reserve(ReplicaRequest::Cells(Box::new(ask)), members.len(), terms.deadline).await?;
         let asked = self.world.clock().now();
-        self.coordinator.ask(&exchange, &members, &ReplicaRequest::Cells(Box::new(ask)));
+        allowance.ask(&exchange, &members);
         let deadline = self.world.clock().sleep_until(terms.deadline);
         tokio::pin!(deadline);
         let mut pages = BTreeMap::new();
@@ -444,6 +446,10 @@ impl CellReader<'_> {
                 *newer_epoch = Some(reply.newer_epoch);
                 let reason = format!("the coordinator has not received epoch {} yet; try again", reply.newer_epoch);
                 return Err(Error::not_applied(ErrorCode::Unavailable, reason));
+            }
+            if !allowance.suffices(&reply) {
+                allowance.ask_again(&exchange, node, &reply).await?;
+                continue;
             }
             match decode_page(reply) {
                 Ok(page) => {

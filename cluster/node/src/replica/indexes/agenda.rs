@@ -27,6 +27,7 @@ pub(super) const AGENDA: u64 = 0;
 pub(crate) struct Due {
     pub(crate) key: Bytes,
     pub(crate) stamp: Stamp,
+    pub(crate) bytes: usize,
     pub(crate) is_expiry: bool,
 }
 
@@ -67,7 +68,12 @@ impl Replica {
             let unchanged = stored.as_ref().map_or(Expected::Absent, |stored| Expected::At(stored.sequence));
             let row = stored.map(|stored| self.decode(stored.value)).transpose()?;
             match row.filter(|row| self.agenda_entry(&key, Some(row)).as_ref() == Some(&entry)) {
-                Some(row) => due.push(Due { key, stamp: row.row.stamp, is_expiry: row.due_for_feed() > Some(0) }),
+                Some(row) => due.push(Due {
+                    key,
+                    stamp: row.row.stamp,
+                    bytes: row.stored.len(),
+                    is_expiry: row.due_for_feed() > Some(0),
+                }),
                 None => {
                     probe("agenda: the entry of a removed row is deleted");
                     // After a failure, the next call tries again.

@@ -37,7 +37,12 @@ struct Search<'a> {
 
 impl Replica {
     /// One page of the documents that this index finds.
-    pub(crate) async fn scan_index(&self, range: &IndexRange, request: &ScanRequest) -> Result<ReplicaPage, Refusal> {
+    pub(crate) async fn scan_index(
+        &self,
+        range: &IndexRange,
+        request: &ScanRequest,
+        reply_bytes_max: usize,
+    ) -> Result<ReplicaPage, Refusal> {
         let limit = request.limit as usize;
         let order = request.order;
         self.check_page(limit)?;
@@ -75,7 +80,7 @@ impl Replica {
                 continue;
             }
             bytes += entry.len() + row.stored.len();
-            if bytes > page_bytes && !rows.is_empty() {
+            if bytes > page_bytes.min(reply_bytes_max.saturating_mul(2)) && !rows.is_empty() {
                 page.complete_until = Some(order.boundary_before(&entry));
                 break;
             }

@@ -1,0 +1,117 @@
+//! The memory that requests may hold, by purpose. One figure scales all budgets.
+//! A page may wait for `rows`, and both for `replies`. Nothing waits in the other direction, so the budgets cannot deadlock.
+
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+
+use stormglass_world::Limit;
+
+use crate::rpc::Slots;
+
+/// The memory for requests in a node without a memory limit.
+pub(crate) const REQUEST_MEMORY_MAX: usize = 512 << 20;
+
+const REQUESTS_MAX: usize = 16_384;
+const BATCHES_MAX: usize = 256;
+
+/// Beyond these, read repair is left to the next read, and hints are stored at once.
+const FOLLOW_UPS_MAX: Limit<usize> = Limit::new("requests awaiting late replies", 1_024, 1);
+const FOLLOW_UP_BYTES_MAX: Limit<usize> = Limit::new("bytes of requests awaiting late replies", 16 << 20, 1);
+
+/// The most that a read reserves for one reply before it knows better.
+const GUESS_BYTES_MAX: Limit<usize> = Limit::new("bytes first reserved for a reply", 16 << 20, 32);
+const GUESS_BYTES_MIN: usize = 256;
+
+pub(crate) struct Budgets {
+    /// Requests to the service, running or waiting, with their values.
+    pub(crate) requests: Slots,
+    /// Requests to the replica, with their rows.
+    pub(crate) replica: Slots,
+    /// A batch of gets counts as a full reply.
+    pub(crate) batches: Slots,
+    /// Answered requests that still wait for slow replicas.
+    pub(crate) follow_ups: Slots,
+    /// Large replies that their clients have not taken yet.
+    pub(crate) replies: Slots,
+    /// What replicas may answer to reads of keys, and to scans.
+    pub(crate) rows: ReadBudget,
+    pub(crate) pages: ReadBudget,
+    total: AtomicUsize,
+}
+
+impl Default for Budgets {
+    fn default() -> Self {
+        let for_reads = || ReadBudget { slots: Slots::new(usize::MAX), recent_bytes: AtomicUsize::new(0) };
+        let budgets = Self {
+            requests: Slots::new(REQUESTS_MAX),
+            replica: Slots::new(REQUESTS_MAX),
+            batches: Slots::new(BATCHES_MAX),
+            follow_ups: Slots::within(FOLLOW_UPS_MAX.get(), FOLLOW_UP_BYTES_MAX.get()),
+            replies: Slots::new(usize::MAX),
+            rows: for_reads(),
+            pages: for_reads(),
+            total: REQUEST_MEMORY_MAX.into(),
+        };
+        budgets.reduce_to(REQUEST_MEMORY_MAX);
+        budgets
+    }
+}
+
+impl Budgets {
+    /// Each budget, and which part of the total it is. Several of them count the same value.
+    fn shares(&self) -> [(&Slots, usize); 7] {
+        [
+            (&self.requests, 2),
+            (&self.replica, 4),
+            (&self.batches, 4),
+            (&self.follow_ups, 32),
+            (&self.replies, 4),
+            (&self.rows.slots, 16),
+            (&self.pages.slots, 16),
+        ]
+    }
+
+    pub(crate) fn reduce_to(&self, total: usize) {
+        self.total.fetch_min(total, Relaxed);
+        for (slots, one_in) in self.shares() {
+            slots.reduce_to(total / one_in);
+        }
+    }
+
+    pub(crate) fn total(&self) -> usize {
+        self.total.load(Relaxed)
+    }
+
+    /// The bytes that are held or reserved for rows.
+    pub(crate) fn bytes(&self) -> usize {
+        [&self.replica, &self.follow_ups, &self.replies, &self.rows.slots, &self.pages.slots]
+            .map(Slots::bytes)
+            .iter()
+            .sum()
+    }
+}
+
+/// A budget for replies whose size is not known in advance.
+pub(crate) struct ReadBudget {
+    pub(crate) slots: Slots,
+    /// A decaying peak. A sample that is lost to a concurrent one does no harm.
+    recent_bytes: AtomicUsize,
+}
+
+impl ReadBudget {
+    /// What to reserve for each of `replies`. Too little costs a round trip, so an idle budget is generous.
+    pub(crate) fn guess(&self, replies: usize) -> usize {
+        let spare = (self.slots.bytes_max() / 2).saturating_sub(self.slots.bytes());
+        let recent = self.recent_bytes();
+        (spare / 16 / replies.max(1)).max(recent + recent / 4).max(GUESS_BYTES_MIN).min(GUESS_BYTES_MAX.get())
+    }
+
+    pub(crate) fn recent_bytes(&self) -> usize {
+        self.recent_bytes.load(Relaxed)
+    }
+
+    /// Records the size of a reply.
+    pub(crate) fn note(&self, bytes: usize) {
+        let before = self.recent_bytes();
+        self.recent_bytes.store(bytes.max(before - before / 16), Relaxed);
+    }
+}

@@ -1,0 +1,225 @@
+//! Admission by queueing delay. Requests beyond their class's window wait here, where they cost nothing and are certainly not applied.
+//!
+//! ```text
+//!   arrives ─▶ the window has room ─▶ runs         waits, taking turns by key ─▶ a third of its timeout passes ─▶ refused
+//! ```
+//!
+//! Each keyspace has its own classes, and keys take turns, so neither a hot keyspace nor a hot key gets the others refused.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use stormglass_world::{Clock, Instant, probe};
+use tokio::sync::oneshot;
+
+use super::window::{Ending, FEW, Sample, Window};
+
+/// With this many classes, the idle ones are forgotten.
+const CLASSES_MAX: usize = 4_096;
+
+/// These leave request slots for other classes, and places for other keys.
+const WAITING_MAX: usize = 8_192;
+const WAITING_FOR_KEY_MAX: usize = 4_096;
+
+/// A request as the gate sees it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Work {
+    /// Requests of one class take about equally long for each unit.
+    pub(crate) class: u64,
+    /// The hash of its key.
+    pub(crate) key: u64,
+    pub(crate) units: u32,
+    pub(crate) timeout: Duration,
+}
+
+/// A request's round among the keys, and its arrival number.
+type Place = (u64, u64);
+
+struct Waiter {
+    work: Work,
+    /// Gets the units that run once it has started.
+    start: oneshot::Sender<u32>,
+}
+
+#[derive(Default)]
+struct KeyQueue {
+    waiting: usize,
+    last_round: u64,
+}
+
+#[derive(Default)]
+struct Class {
+    window: Window,
+    running: u32,
+    last_change: Instant,
+    waiting: BTreeMap<Place, Waiter>,
+    keys: BTreeMap<u64, KeyQueue>,
+    round: u64,
+    arrivals: u64,
+}
+
+impl Class {
+    fn has_room(&self, work: &Work, now: Instant) -> bool {
+        // Requests that an outage has swallowed must not hide its end, so a full window that stands still admits one more.
+        let stands_still =
+            || now.saturating_since(self.last_change) >= self.window.target(work.timeout) * work.units.div_ceil(FEW);
+        self.running < self.window.size() || stands_still()
+    }
+
+    fn start(&mut self, work: &Work, now: Instant) -> u32 {
+        self.last_change = now;
+        self.running += work.units;
+        self.running
+    }
+
+    fn enqueue(&mut self, waiter: Waiter) -> Option<Place> {
+        if self.waiting.len() >= WAITING_MAX {
+            return None;
+        }
+        let key = self.keys.entry(waiter.work.key).or_default();
+        if key.waiting >= WAITING_FOR_KEY_MAX {
+            return None;
+        }
+        key.waiting += 1;
+        key.last_round = key.last_round.max(self.round) + 1;
+        self.arrivals += 1;
+        let place = (key.last_round, self.arrivals);
+        self.waiting.insert(place, waiter);
+        Some(place)
+    }
+
+    fn dequeue(&mut self, place: Place) -> Option<Waiter> {
+        let waiter = self.waiting.remove(&place)?;
+        match self.keys.get_mut(&waiter.work.key) {
+            Some(key) if key.waiting > 1 => key.waiting -= 1,
+            _ => _ = self.keys.remove(&waiter.work.key),
+        }
+        Some(waiter)
+    }
+
+    /// Starts the waiting requests that fit.
+    fn advance(&mut self, now: Instant) {
+        while let Some((&place, first)) = self.waiting.first_key_value()
+            && self.has_room(&first.work, now)
+            && let Some(Waiter { work, start }) = self.dequeue(place)
+        {
+            self.round = place.0;
+            if start.send(self.running + work.units).is_ok() {
+                self.start(&work, now);
+            }
+        }
+    }
+}
+
+/// The classes of one node.
+#[derive(Default)]
+pub(crate) struct Gate(Mutex<BTreeMap<u64, Class>>);
+
+/// An admitted request's share of its window.
+pub(crate) struct Pass<'g> {
+    gate: &'g Gate,
+    work: Work,
+    running: u32,
+    pub(crate) began: Instant,
+    ended: Option<(Ending, Instant)>,
+}
+
+impl Gate {
+    fn classes(&self) -> MutexGuard<'_, BTreeMap<u64, Class>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// `None` if the request must wait.
+    pub(crate) fn try_enter(&self, work: Work, now: Instant) -> Option<Pass<'_>> {
+        let mut classes = self.classes();
+        if classes.len() >= CLASSES_MAX && !classes.contains_key(&work.class) {
+            classes.retain(|_, class| class.running > 0 || !class.waiting.is_empty());
+        }
+        let class = classes.entry(work.class).or_default();
+        let may_start = class.waiting.is_empty() && class.has_room(&work, now);
+        may_start.then(|| Pass { gate: self, work, running: class.start(&work, now), began: now, ended: None })
+    }
+
+    /// Waits for room. `None` if the request is refused. It must not be cancelled.
+    pub(crate) async fn enter(&self, work: Work, clock: &impl Clock) -> Option<Pass<'_>> {
+        probe("admission: a request waits");
+        let arrived = clock.now();
+        let until = arrived + work.timeout / 3;
+        let (start, mut started) = oneshot::channel();
+        let place = self.classes().entry(work.class).or_default().enqueue(Waiter { work, start })?;
+        loop {
+            let now = clock.now();
+            let check = {
+                let mut classes = self.classes();
+                let class = classes.get_mut(&work.class)?;
+                if now >= until && class.dequeue(place).is_some() {
+                    return None;
+                }
+                class.advance(now);
+                now + class.window.target(work.timeout).max(work.timeout / 16)
+            };
+            tokio::select! {
+                biased;
+                running = &mut started => {
+                    let pass = Pass { gate: self, work, running: running.ok()?, began: clock.now(), ended: None };
+                    // A busy or paused process may run this task late.
+                    return (pass.began < arrived + work.timeout * 2 / 3).then_some(pass);
+                }
+                () = clock.sleep_until(check.min(until)) => {}
+            }
+        }
+    }
+}
+
+impl Pass<'_> {
+    pub(crate) fn end(mut self, ending: Ending, now: Instant) {
+        self.ended = Some((ending, now));
+    }
+}
+
+impl Drop for Pass<'_> {
+    fn drop(&mut self) {
+        let Work { class, units, timeout, .. } = self.work;
+        let (ending, now) = self.ended.unwrap_or((Ending::Failed, self.began));
+        let mut classes = self.gate.classes();
+        let Some(class) = classes.get_mut(&class) else { return };
+        class.running -= units;
+        if ending == Ending::Succeeded {
+            class.last_change = now;
+        }
+        class.window.record(
+            Sample { units, running: self.running, timeout, took: now.saturating_since(self.began), ending },
+            now,
+        );
+        class.advance(now);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn work(class: u64, key: u64) -> Work {
+        Work { class, key, units: 1_000, timeout: Duration::from_secs(1) }
+    }
+
+    #[test]
+    fn a_key_does_not_wait_behind_the_backlog_of_a_hot_one() {
+        let mut class = Class::default();
+        for key in [7, 7, 7, 1, 7, 2] {
+            class.enqueue(Waiter { work: work(0, key), start: oneshot::channel().0 }).unwrap();
+        }
+        assert!(class.waiting.values().map(|waiter| waiter.work.key).eq([7, 1, 2, 7, 7, 7]));
+    }
+
+    #[test]
+    fn a_full_window_holds_up_only_its_own_class_and_not_for_ever() {
+        let gate = Gate::default();
+        let now = Instant::default();
+        let _running = gate.try_enter(work(0, 0), now).unwrap();
+        assert!(gate.try_enter(work(0, 1), now).is_none());
+        assert!(gate.try_enter(work(1, 0), now).is_some());
+        assert!(gate.try_enter(work(0, 1), now + Duration::from_secs(30)).is_some());
+    }
+}

@@ -1,0 +1,35 @@
+//! Flow control: what keeps a node working when it has too much to do, or a slow peer. See `cluster/docs/overload.md`.
+//!
+//! | file | decides |
+//! |---|---|
+//! | `window.rs`, `gate.rs` | how many requests run at a time, and which of the others is next |
+//! | `budgets.rs` | how much memory they hold |
+//! | `slow_nodes.rs` | which nodes lose their roles |
+//!
+//! `coordinator/inquiries.rs` decides when a request is sent again, and `coordinator/allowance.rs` how much a read may return.
+
+mod budgets;
+mod counters;
+mod gate;
+mod slow_nodes;
+mod window;
+mod working;
+
+use std::sync::Arc;
+
+pub(crate) use self::budgets::{Budgets, REQUEST_MEMORY_MAX, ReadBudget};
+pub(crate) use self::counters::Counters;
+pub(crate) use self::gate::{Gate, Work};
+pub(crate) use self::slow_nodes::{SLOW_MIN, SlowNodes, Survey};
+pub(crate) use self::window::Ending;
+pub(crate) use self::working::{InProgress, Working};
+
+/// The state that all keyspaces and epochs of a node share.
+#[derive(Default)]
+pub(crate) struct Flow {
+    pub(crate) budgets: Budgets,
+    pub(crate) counters: Counters,
+    pub(crate) gate: Gate,
+    pub(crate) slow_nodes: SlowNodes,
+    pub(crate) working: Arc<Working>,
+}

@@ -1,0 +1,139 @@
+//! Which nodes are much slower than the others are with each other. No I/O: `workers/slow_nodes.rs` does the asking.
+//!
+//! A node is late in a round if it takes several times as long as a majority does, so a uniformly slow cluster has no late node. A slow
+//! node sees only slow peers, and learns from them that it is the slow one. The result moves roles, and never affects a quorum.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use stormglass_world::Instant;
+use tokio::sync::Notify;
+
+use crate::world::NodeId;
+
+/// No shorter delay counts as slow.
+pub(crate) const SLOW_MIN: Duration = Duration::from_millis(100);
+
+/// A node is slow once it was late in half of this many rounds, and until it was late in none of the second number.
+const ROUNDS_TO_FIND: u32 = 8;
+const ROUNDS_TO_CLEAR: u32 = 24;
+
+/// How long a peer's report that this node is slow counts.
+const REPORT_LIFETIME: Duration = Duration::from_secs(5);
+
+/// One node's comparison of its peers.
+#[derive(Debug, Default)]
+pub(crate) struct Survey {
+    /// One bit for each round, the latest lowest.
+    late: BTreeMap<NodeId, u32>,
+    /// How long a majority took in the last rounds.
+    majorities: VecDeque<Duration>,
+    pub(crate) slow: BTreeSet<NodeId>,
+}
+
+impl Survey {
+    /// The latency above which a node is late, in a round in which a majority took this long.
+    pub(crate) fn limit(&self, majority: Duration) -> Duration {
+        (4 * majority + SLOW_MIN).max(2 * self.majorities.iter().copied().max().unwrap_or_default())
+    }
+
+    /// Records a round. A peer without a latency has not answered. Nodes that were not asked are forgotten.
+    pub(crate) fn record(&mut self, majority: Duration, latencies: &BTreeMap<NodeId, Option<Duration>>) {
+        let limit = self.limit(majority);
+        self.majorities.push_front(majority);
+        self.majorities.truncate(ROUNDS_TO_FIND as usize);
+        self.late.retain(|node, _| latencies.contains_key(node));
+        for (node, latency) in latencies {
+            let late = self.late.entry(*node).or_default();
+            *late = *late << 1 | u32::from(latency.is_none_or(|latency| latency > limit));
+        }
+        let in_last = |rounds: u32, late: u32| (late & ((1 << rounds) - 1)).count_ones();
+        let is_slow = |node, late| {
+            if self.slow.contains(node) {
+                in_last(ROUNDS_TO_CLEAR, late) > 0
+            } else {
+                2 * in_last(ROUNDS_TO_FIND, late) >= ROUNDS_TO_FIND
+            }
+        };
+        self.slow = self.late.iter().filter(|(node, late)| is_slow(*node, **late)).map(|(node, _)| *node).collect();
+    }
+
+    /// Whether further rounds could still change anything.
+    pub(crate) fn has_suspect(&self) -> bool {
+        !self.slow.is_empty() || self.late.values().any(|late| late.trailing_zeros() < ROUNDS_TO_FIND / 2)
+    }
+}
+
+/// What the survey shares with the rest of the node.
+#[derive(Default)]
+pub(crate) struct SlowNodes {
+    /// It may include this node.
+    slow: ArcSwap<BTreeSet<NodeId>>,
+    /// When each peer last reported this node as slow.
+    reports: Mutex<BTreeMap<NodeId, Instant>>,
+    /// Rung by any sign of slowness. A cluster without one sends no survey.
+    pub(crate) bell: Notify,
+}
+
+impl SlowNodes {
+    pub(crate) fn has(&self, node: NodeId) -> bool {
+        self.slow.load().contains(&node)
+    }
+
+    pub(crate) fn all(&self) -> Arc<BTreeSet<NodeId>> {
+        self.slow.load_full()
+    }
+
+    pub(crate) fn set(&self, slow: BTreeSet<NodeId>) {
+        self.slow.store(Arc::new(slow));
+    }
+
+    /// Records the nodes that a peer finds slow.
+    pub(crate) fn hear(&self, from: NodeId, slow: &[u32], own: NodeId, now: Instant) {
+        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        if slow.contains(&own.0.into()) {
+            reports.insert(from, now);
+        } else {
+            reports.remove(&from);
+        }
+        if !slow.is_empty() {
+            self.bell.notify_one();
+        }
+    }
+
+    /// The peers that currently find this node slow.
+    pub(crate) fn reporters(&self, now: Instant) -> Vec<NodeId> {
+        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        reports.retain(|_, at| now.saturating_since(*at) < REPORT_LIFETIME);
+        reports.keys().copied().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn is_slow_after(survey: &mut Survey, rounds: u32, millis: [u64; 2]) -> bool {
+        let [fast, slow] = millis.map(Duration::from_millis);
+        for _ in 0..rounds {
+            survey.record(fast, &[(NodeId(2), Some(fast)), (NodeId(3), Some(slow))].into());
+        }
+        assert!(!survey.slow.contains(&NodeId(2)));
+        survey.slow.contains(&NodeId(3))
+    }
+
+    #[test]
+    fn a_node_is_slow_after_four_late_rounds_and_stays_so_for_a_while() {
+        let survey = &mut Survey::default();
+        let steps = [(3, [1, 400]), (1, [1, 400]), (23, [1, 1]), (1, [1, 1])];
+        assert_eq!(steps.map(|(rounds, millis)| is_slow_after(survey, rounds, millis)), [false, true, true, false]);
+        assert!(!survey.has_suspect());
+    }
+
+    #[test]
+    fn a_uniformly_slow_cluster_has_no_slow_node() {
+        assert!(!is_slow_after(&mut Survey::default(), 50, [300, 900]));
+    }
+}

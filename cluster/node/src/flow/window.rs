@@ -1,0 +1,163 @@
+//! How much work of one class may run at a time. No I/O.
+//!
+//! If n units run and each takes twice its target latency, half as many keep the bottleneck just as busy (Little's law). The window
+//! needs no knowledge of whether that is a processor, a disk or a link, or on which node. The target allows for the latency of requests
+//! that ran almost alone, so a distant or slow cluster does not count as an overloaded one.
+
+use std::time::Duration;
+
+use stormglass_world::Instant;
+
+/// In units of one small request. A window grows beyond the first size only while it is used.
+const SIZE_FIRST: f64 = 256.0;
+
+/// This much work is not a queue, however slow it is, unless it times out.
+pub(super) const FEW: u32 = 8;
+
+/// A longer timeout does not lengthen the queues, in which other requests wait too.
+const TIMEOUT_MAX: Duration = Duration::from_secs(1);
+
+/// What a request says about the load.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ending {
+    Succeeded,
+    /// It timed out while replies kept arriving late.
+    TooSlow,
+    /// It timed out in silence, which may be an outage.
+    Unanswered,
+    /// Any other error.
+    Failed,
+}
+
+/// A request that has ended.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Sample {
+    pub(super) units: u32,
+    /// The units that were running once it had started.
+    pub(super) running: u32,
+    pub(super) timeout: Duration,
+    pub(super) took: Duration,
+    pub(super) ending: Ending,
+}
+
+/// The sums over some samples.
+#[derive(Debug, Default)]
+struct Sums {
+    count: u32,
+    running: f64,
+    /// Of each latency divided by its target.
+    load: f64,
+    took: Duration,
+}
+
+/// The samples between two changes of the size.
+#[derive(Debug, Default)]
+struct Round {
+    began: Instant,
+    units: u32,
+    successes: Sums,
+    timeouts: Sums,
+    has_quick_success: bool,
+    is_too_slow: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Window {
+    size: f64,
+    /// The latency without a queue; zero before the first sample.
+    unloaded: Duration,
+    round: Round,
+}
+
+impl Default for Window {
+    fn default() -> Self {
+        Self { size: SIZE_FIRST, unloaded: Duration::ZERO, round: Round::default() }
+    }
+}
+
+impl Window {
+    pub(super) fn size(&self) -> u32 {
+        self.size.ceil() as u32
+    }
+
+    /// The latency that a request with this timeout should have.
+    pub(super) fn target(&self, timeout: Duration) -> Duration {
+        let headroom = self.unloaded.min(timeout.saturating_sub(self.unloaded) / 3);
+        (timeout.min(TIMEOUT_MAX) / 6).max(self.unloaded + headroom).max(Duration::from_millis(1))
+    }
+
+    pub(super) fn record(&mut self, sample: Sample, now: Instant) {
+        let Sample { units, running, timeout, took, ending } = sample;
+        if ending == Ending::Succeeded && running <= FEW.max(units) {
+            self.unloaded = if self.unloaded.is_zero() { took } else { (3 * self.unloaded + took) / 4 };
+        }
+        let target = self.target(timeout);
+        let round = &mut self.round;
+        let sums = match ending {
+            Ending::Succeeded => &mut round.successes,
+            Ending::TooSlow | Ending::Unanswered => &mut round.timeouts,
+            Ending::Failed => return,
+        };
+        sums.count += 1;
+        sums.running += f64::from(running);
+        sums.load += took.div_duration_f64(target);
+        sums.took += took;
+        round.units += units;
+        round.has_quick_success |= ending == Ending::Succeeded && took < target;
+        round.is_too_slow |= ending == Ending::TooSlow;
+        if f64::from(round.units) >= self.size || now.saturating_since(round.began) >= target / 2 {
+            let round = std::mem::replace(round, Round { began: now, ..Round::default() });
+            self.resize(&round);
+        }
+    }
+
+    fn resize(&mut self, round: &Round) {
+        // Beside quick successes, timeouts mean that some keys are unavailable. The others must not be shed for that.
+        let is_stuck = round.timeouts.count > 0 && !round.has_quick_success;
+        let sums = if is_stuck { &round.timeouts } else { &round.successes };
+        let running = sums.running / f64::from(sums.count);
+        let sustainable = sums.running / sums.load.max(f64::EPSILON);
+        if sustainable < running {
+            let least = if is_stuck && round.is_too_slow { 1 } else { FEW };
+            self.size = self.size.min(sustainable.max(least.into()));
+        } else if !is_stuck {
+            self.size = self.size.max(sustainable.min(2.0 * self.size).min(SIZE_FIRST.max(2.0 * running)));
+            if sums.count >= FEW {
+                self.unloaded = self.unloaded.min(sums.took / sums.count);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The size after 40 waves from `clients`, given the milliseconds that the nth request of a wave takes.
+    fn settled(clients: u32, millis: impl Fn(u32) -> u32) -> u32 {
+        let mut window = Window::default();
+        let mut now = Instant::default();
+        for wave in 0..40 {
+            let size = window.size().min(clients);
+            for nth in 1..=size {
+                let running = if wave == 0 { nth } else { size };
+                let took = Duration::from_millis(millis(running).into()).min(TIMEOUT_MAX);
+                let ending = if took < TIMEOUT_MAX { Ending::Succeeded } else { Ending::TooSlow };
+                now = now + took / running;
+                window.record(Sample { units: 1, running, timeout: TIMEOUT_MAX, took, ending }, now);
+            }
+        }
+        window.size()
+    }
+
+    #[test]
+    fn a_saturated_resource_gets_a_sixth_of_a_timeout_of_work() {
+        assert_eq!(settled(5_000, |running| 5 * running), 34);
+        assert!((1_600..1_700).contains(&settled(5_000, |running| 1 + running / 10)));
+    }
+
+    #[test]
+    fn distance_is_not_overload() {
+        assert!(settled(2_000, |_| 600) >= 2_000);
+    }
+}

@@ -1,0 +1,53 @@
+//! What a request weighs at admission: its bytes, its class and its units of work.
+//! The units need not be exact, because the window of each class follows the measured latency.
+
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+use crate::api::{Access, Request};
+use crate::context::Call;
+use crate::flow::Work;
+use crate::metadata::is_internal;
+
+/// A request counts as one more for this many bytes.
+const UNIT_BYTES: usize = 8 << 10;
+
+/// The size of its values.
+pub(super) fn bytes(request: &Request) -> usize {
+    match request {
+        Request::Put(put) => put.message.value.len(),
+        Request::Change(change) => change.value.as_ref().map_or(0, |value| value.len()),
+        Request::Register(request) => request.command.bytes(),
+        Request::Transact(request) => request.items.iter().map(|item| item.command.bytes()).sum(),
+        Request::PutBatch(batch) => batch.items.iter().map(|item| item.value.len()).sum(),
+        Request::WriteBatch(batch) => batch.items.iter().flat_map(|item| &item.value).map(|value| value.len()).sum(),
+        _ => 0,
+    }
+}
+
+/// `None` for a request that never waits for admission.
+pub(super) fn work(request: &Request, call: &Call) -> Option<Work> {
+    let operation = request.operation();
+    let (kind, units) = match request {
+        // Finishing a transaction goes before starting anything.
+        Request::Register(request) if request.command.is_only_for_nodes() || is_internal(&request.keyspace) => {
+            return None;
+        }
+        Request::Get(_) | Request::Put(_) | Request::Delete(_) | Request::Change(_) | Request::Register(_) => (0, 1),
+        Request::Scan(_) | Request::ReadPage(_) | Request::Cells(_) | Request::ReadFeed(_) => (1, 2),
+        Request::Transact(request) => (2, request.items.len()),
+        Request::GetBatch(batch) => (3, batch.items.len().min(64)),
+        Request::PutBatch(batch) => (4, batch.items.len().min(64)),
+        Request::WriteBatch(batch) => (4, batch.items.len().min(64)),
+        _ => return None,
+    };
+    let of_bytes = bytes(request) / UNIT_BYTES;
+    // Two nodes that forward to each other would deadlock if forwarded requests shared a class with those that wait for them.
+    let traits =
+        [kind, (of_bytes > 1).into(), (operation.access == Some(Access::Write)).into(), call.is_forwarded.into()];
+    Some(Work {
+        class: xxh3_64_with_seed(operation.keyspace.as_bytes(), u32::from_le_bytes(traits).into()),
+        key: operation.key.map_or(call.client.0, |key| xxh3_64(key)),
+        units: (units + of_bytes).clamp(1, u16::MAX.into()) as u32,
+        timeout: call.timeout,
+    })
+}

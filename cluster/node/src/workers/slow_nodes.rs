@@ -1,0 +1,125 @@
+//! Compares the latencies of the other nodes while anything is slow, and hands over the metadata leadership if this node is the cause.
+//! A sample is a round trip on the data connection, plus the time for which the peer's disk has been on its current write.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use stormglass_world::{Clock, World, probe};
+
+use crate::context::NodeContext;
+use crate::coordinator::Coordinator;
+use crate::flow::Survey;
+use crate::interceptor::WorkerKind;
+use crate::message::Inquiry;
+use crate::metadata::command::Request;
+use crate::metrics::Metrics;
+use crate::worker::{Next, Worker};
+use crate::world::NodeId;
+
+const INTERVAL: Duration = Duration::from_millis(200);
+
+/// A round without a majority by this time is void.
+const ROUND_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub(crate) struct SlowNodeDetector {
+    context: Arc<NodeContext>,
+    survey: Survey,
+}
+
+impl SlowNodeDetector {
+    pub(crate) fn new(context: Arc<NodeContext>) -> Self {
+        Self { context, survey: Survey::default() }
+    }
+
+    async fn run_round(&mut self, coordinator: &Coordinator) {
+        let clock = self.context.world.clock();
+        let members = coordinator.placement().members();
+        let peers: Vec<NodeId> = members
+            .iter()
+            .copied()
+            .filter(|node| *node != coordinator.node() && !self.context.down.has(*node))
+            .collect();
+        // With this node, these many are a majority.
+        let needed = (members.len() / 2).max(1);
+        if peers.len() <= needed {
+            self.survey = Survey::default();
+            return;
+        }
+        let mut exchange = coordinator.exchanges().open();
+        let began = clock.now();
+        let slow = self.survey.slow.iter().map(|node| node.0.into()).collect();
+        coordinator.inquire(&exchange, &peers, Inquiry { slow, ..Inquiry::default() });
+        let mut latencies: BTreeMap<_, _> = peers.iter().map(|node| (*node, None)).collect();
+        let mut majority = None;
+        while latencies.values().any(Option::is_none) {
+            let (node, reply) = tokio::select! {
+                biased;
+                reply = exchange.reply() => reply,
+                () = clock.sleep_until(began + majority.map_or(ROUND_TIMEOUT, |took| self.survey.limit(took))) => break,
+            };
+            let took = clock.now().saturating_since(began) + Duration::from_micros(reply.disk_micros.into());
+            latencies.entry(node).or_default().get_or_insert(took);
+            let mut sorted: Vec<Duration> = latencies.values().flatten().copied().collect();
+            sorted.sort_unstable();
+            majority = sorted.get(needed - 1).copied().filter(|took| *took < ROUND_TIMEOUT);
+        }
+        if let Some(majority) = majority {
+            self.survey.record(majority, &latencies);
+        }
+    }
+
+    fn publish(&self, slow: BTreeSet<NodeId>) {
+        let flow = &self.context.flow;
+        let before = flow.slow_nodes.all();
+        for node in slow.difference(&before) {
+            probe("slow nodes: a node is found to be slow");
+            Metrics::add(&flow.counters.slow_nodes_found, 1);
+            tracing::warn!(
+                "{node} is much slower than the other nodes, and loses its roles; check its disk, link and processors"
+            );
+        }
+        for node in before.difference(&slow) {
+            tracing::info!("{node} is no longer marked as slow");
+        }
+        flow.slow_nodes.set(slow);
+    }
+
+    async fn resign(&self, successors: &[NodeId]) {
+        let Some(group) = &self.context.group else { return };
+        let status = &group.view().status;
+        let successor = successors.iter().find(|node| status.voters.contains(node));
+        if let Some(&to) = successor.filter(|_| status.leader == Some(status.node)) {
+            probe("slow nodes: a slow leader resigns");
+            // After a failure, the next round tries again.
+            let _ = group.execute(Request::Transfer { to }, (0, 0), Duration::ZERO).await;
+        }
+    }
+}
+
+impl Worker for SlowNodeDetector {
+    const KIND: WorkerKind = WorkerKind::SlowNodeDetector;
+
+    async fn step(&mut self) -> Next {
+        let context = self.context.clone();
+        let slow_nodes = &context.flow.slow_nodes;
+        if !self.survey.has_suspect() && slow_nodes.all().is_empty() {
+            slow_nodes.bell.notified().await;
+        }
+        let clock = context.world.clock();
+        let next = clock.now() + INTERVAL;
+        let coordinator = context.coordinator();
+        self.run_round(&coordinator).await;
+        let reporters = slow_nodes.reporters(clock.now());
+        // One report may be about the link between the two.
+        if reporters.len() >= (coordinator.placement().members().len() / 2).max(2) {
+            // Its own measurements only reflect its own trouble.
+            self.survey = Survey::default();
+            self.publish([coordinator.node()].into());
+            self.resign(&reporters).await;
+        } else {
+            self.publish(self.survey.slow.clone());
+        }
+        Next::Sleep(next.saturating_since(clock.now()))
+    }
+}
