@@ -32,7 +32,8 @@ mod transactions;
 
 /// As in `storm`: a run makes a million allocations per virtual minute.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: sim::world::CountingAllocator<mimalloc::MiMalloc> =
+    sim::world::CountingAllocator::new(mimalloc::MiMalloc);
 
 /// Chooses the size of a slow test. `.ci/night` sets `THOROUGH`.
 fn quick_or_thorough<T>(quick: T, thorough: T) -> T {

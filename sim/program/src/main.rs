@@ -6,7 +6,8 @@ use std::process::ExitCode;
 /// A run makes a million allocations per virtual minute on its own thread, and takes 25% longer with the system allocator. Traces contain
 /// no addresses, so the allocator does not affect determinism.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: stormglass_sim_cli::CountingAllocator<mimalloc::MiMalloc> =
+    stormglass_sim_cli::CountingAllocator::new(mimalloc::MiMalloc);
 
 fn main() -> ExitCode {
     stormglass_sim_cli::main()

@@ -19,7 +19,8 @@ use stormglass_runner::swarm;
 
 /// A run makes a million allocations per virtual minute.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: stormglass_runner::world::CountingAllocator<mimalloc::MiMalloc> =
+    stormglass_runner::world::CountingAllocator::new(mimalloc::MiMalloc);
 
 /// Replay one scenario with one seed, and print the verdict.
 #[derive(Debug, Parser)]

@@ -17,6 +17,10 @@ impl<T> Confined<T> {
         Self(Fragile::new(RefCell::new(value)))
     }
 
+    pub(super) fn is_locked(&self) -> bool {
+        self.0.get().try_borrow_mut().is_err()
+    }
+
     /// Borrows the value exclusively.
     #[inline]
     pub(super) fn lock(&self) -> RefMut<'_, T> {

@@ -45,6 +45,7 @@ pub(super) struct Registry;
 
 impl Drop for Registry {
     fn drop(&mut self) {
+        super::heap::end();
         drop(WORLDS.take());
     }
 }

@@ -38,6 +38,10 @@ pub(super) enum Action {
     Synced { seat: u32, sync: u64 },
     /// Wakes the task waiting on a watch that fired.
     Watched { watch: u32 },
+    /// Ends a connection's turn on a machine's link.
+    Transmitted { seat: u32 },
+    /// The cores of a machine are free for the next task.
+    Computed,
 }
 
 /// A scheduled event, ordered by due time, and then by the sequence, which is unique.
@@ -135,7 +139,7 @@ impl Schedule {
     fn is_stale(&self, entry: &Entry) -> bool {
         match entry.action {
             Action::Wake { slot } => self.slots[slot as usize].sequence != entry.sequence,
-            Action::Deliver { .. } | Action::Synced { .. } | Action::Watched { .. } => false,
+            _ => false,
         }
     }
 

@@ -13,6 +13,7 @@
 //! madsim's executor is not used because its tasks and timers cost three times as much.
 
 use std::cell::RefMut;
+use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -21,11 +22,10 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use stormglass_world::Rng;
 
-use super::causes;
 use super::confined::Confined;
-use super::current;
 use super::heartbeat::Heartbeat;
 use super::state::{ProcessIndex, Shared};
+use super::{causes, current};
 
 /// Polls after which time advances even if tasks are ready.
 const POLLS_OF_A_MOMENT_MOST: u64 = 10_000_000;
@@ -77,6 +77,8 @@ struct Owned {
     fate: Fate,
     /// The number of live tasks.
     tasks: usize,
+    /// Until when its cores are in use.
+    busy_micros: u64,
 }
 
 /// A slot of the task table; `None` if free.
@@ -88,6 +90,10 @@ struct Inner {
     ready: Vec<Option<Runnable>>,
     /// Runnable tasks of paused processes.
     held: Vec<Runnable>,
+    /// Runnable tasks that wait for the cores of their machine, by owner. No queue is empty.
+    queued: BTreeMap<usize, VecDeque<Runnable>>,
+    /// Whether any machine has resources.
+    is_metered: bool,
     owners: Vec<Owned>,
     existing: Vec<Existing>,
     free: Vec<usize>,
@@ -150,6 +156,16 @@ impl TaskTable {
         held.into_iter().for_each(Runnable::schedule);
     }
 
+    /// From now on, polls are charged to their machines.
+    pub(super) fn meter(&self) {
+        self.lock().is_metered = true;
+    }
+
+    /// How many tasks of a process wait for its cores.
+    pub(super) fn queued(&self, process: ProcessIndex) -> usize {
+        self.lock().queued.get(&Owner::from(process).0).map_or(0, VecDeque::len)
+    }
+
     /// Wakes `waker` when any owner's last task is dropped.
     pub(super) fn wake_when_gone(&self, waker: Waker) {
         self.lock().gone_waiters.push(waker);
@@ -163,11 +179,15 @@ impl TaskTable {
     }
 
     /// Picks a ready task at random; `None` if there is none.
-    fn next(&self, order: &mut Rng) -> Option<Next> {
+    fn next(&self, order: &mut Rng, now_micros: u64) -> Option<Next> {
         let mut inner = self.lock();
         loop {
             let drawn = match inner.ready.len() {
-                0 => return None,
+                0 => {
+                    let task = inner.dequeue(now_micros)?;
+                    inner.ready.push(Some(task));
+                    0
+                }
                 1 => 0,
                 ready => order.below(ready as u64) as usize,
             };
@@ -177,6 +197,10 @@ impl TaskTable {
             match inner.owners[label.owner.0].fate {
                 Fate::Ended => return Some(Next::Drop(task)),
                 _ if is_cancelled => return Some(Next::Drop(task)),
+                Fate::Running if inner.owners[label.owner.0].busy_micros > now_micros => {
+                    inner.queued.entry(label.owner.0).or_default().push_back(task)
+                }
+                Fate::Running if inner.is_metered && label.owner != Owner::HARNESS => return Some(Next::Charge(task)),
                 Fate::Running => return Some(Next::Poll(task)),
                 Fate::Paused => inner.held.push(task),
             }
@@ -185,15 +209,29 @@ impl TaskTable {
 }
 
 impl Inner {
-    /// Removes and returns the tasks held while the owner was paused.
+    /// Removes and returns the tasks held while the owner was paused or busy.
     fn release(&mut self, owner: Owner) -> Vec<Runnable> {
-        self.held.extract_if(.., |task| task.metadata().owner == owner).collect()
+        let queued = self.queued.remove(&owner.0).unwrap_or_default();
+        self.held.extract_if(.., |task| task.metadata().owner == owner).chain(queued).collect()
+    }
+
+    /// The task that has waited longest for cores that are free now.
+    fn dequeue(&mut self, now_micros: u64) -> Option<Runnable> {
+        let (&owner, queue) =
+            self.queued.iter_mut().find(|(owner, _)| self.owners[**owner].busy_micros <= now_micros)?;
+        let task = queue.pop_front();
+        if queue.is_empty() {
+            self.queued.remove(&owner);
+        }
+        task
     }
 }
 
 enum Next {
     Main,
     Poll(Runnable),
+    /// The same, at the cost of its machine.
+    Charge(Runnable),
     Drop(Runnable),
 }
 
@@ -303,10 +341,17 @@ fn run_until_ready(shared: &Arc<Shared>, mut order: Rng, poll_main: &mut dyn FnM
                 polls <= polls_max,
                 "the run spins: {polls_max} polls without time advancing, at {moment_micros} us"
             );
-            match shared.tasks.next(&mut order) {
+            match shared.tasks.next(&mut order, moment_micros) {
                 None => break,
                 Some(Next::Drop(task)) => drop(entered(task)),
                 Some(Next::Poll(task)) => _ = entered(task).run(),
+                Some(Next::Charge(task)) => {
+                    let owner = task.metadata().owner;
+                    entered(task).run();
+                    if let Some(until) = shared.lock().charge_poll(ProcessIndex(owner.0 as u32 - 1)) {
+                        shared.tasks.lock().owned(owner).busy_micros = until;
+                    }
+                }
                 Some(Next::Main) => {
                     current::set_running(None);
                     causes::running(None);

@@ -311,6 +311,12 @@ impl Simulator {
         self.shared.lock().buggified.iter().for_each(Buggify::stop);
     }
 
+    /// Counts the heap of each process. Call it before any starts. The state of invariants that span restarts or nodes would be counted
+    /// too, so the run has none.
+    pub fn count_heap(&self) {
+        super::heap::begin(&self.shared);
+    }
+
     /// Whether the seed picks `name` as it picks buggify sites: in one run of four.
     #[doc(hidden)]
     pub fn draws_as_site(&self, name: &'static str) -> bool {

@@ -29,9 +29,11 @@ mod events;
 mod executor;
 mod frames;
 mod harness;
+mod heap;
 #[doc(hidden)]
 pub mod heartbeat;
 mod latency;
+mod machine;
 mod messages;
 mod network;
 mod node;
@@ -64,7 +66,9 @@ pub use self::disk::{
     DiskSettings, Fate, FileContents, PowerLoss, SimulatedDisk, SimulatedFile, SimulatedLock, Survival, Survivor,
 };
 pub use self::harness::{Simulator, simulator_rng};
+pub use self::heap::CountingAllocator;
 pub use self::latency::Latency;
+pub use self::machine::{Meters, Resources};
 pub use self::messages::{MessageLog, SeenMessage};
 pub use self::network::{LinkSettings, NetworkControl, PartitionId, SimulatedNetwork};
 pub use self::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};

@@ -10,7 +10,7 @@
 //! always arrive quickly. Neither end is notified of a loss.
 //!
 //! Targeted faults (corruption, delay, clogging, bandwidth limits) are in `rules`, which is skipped while no rule is active.
-//! Bounded queues are not modelled.
+//! Send queues and ordered connections are in `machine`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::{Future, poll_fn};
@@ -18,13 +18,13 @@ use std::sync::Arc;
 use std::task::{Poll, Waker};
 
 use bytes::Bytes;
-use stormglass_world::Rng;
-use stormglass_world::{MAX_FRAME_BYTES, Network, NodeId, Peer};
+use stormglass_world::{Delivery, MAX_FRAME_BYTES, Network, NodeId, Peer, Rng};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::causes;
 use super::events::Action;
 use super::latency::Latency;
+use super::machine::ConnectionId;
 use super::rules::{Fate, Rules};
 use super::state::{Identity, ProcessIndex, SeatIndex, Shared, State, who};
 
@@ -32,6 +32,9 @@ const MILLION: u64 = 1_000_000;
 
 /// How long a frame takes from a process to itself.
 const LOOPBACK_MICROS: u64 = 5;
+
+/// What a loss costs an ordered connection.
+const RETRANSMIT_MICROS: u64 = 200_000;
 
 /// How one direction between two processes behaves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -207,7 +210,8 @@ impl State {
         Some(SeatIndex(place as u32))
     }
 
-    fn send(&mut self, identity: &Identity, to: Peer, address: Option<&str>, frame: Bytes) {
+    pub(super) fn send(&mut self, identity: &Identity, connection: ConnectionId, address: Option<&str>, frame: Bytes) {
+        let (to, _) = connection;
         let from = identity.peer;
         let frame_hash = xxh3_64(&frame);
         self.counters.messages_sent += 1;
@@ -236,7 +240,9 @@ impl State {
             return;
         }
         let link = self.link(identity.seat, to, to_seat);
-        if self.network.chance(link.loss_ppm) {
+        let is_ordered = self.machine(identity.seat).is_some_and(|machine| machine.resources.is_ordered);
+        let is_lost = self.network.chance(link.loss_ppm);
+        if is_lost && !is_ordered {
             return self.drop_frame(DROP_LOSS, from, to, frame_hash);
         }
         if self.network.meets_partition(from, to) {
@@ -257,7 +263,13 @@ impl State {
             match fate.held_by {
                 Some(rule) => self.network.rules.hold(rule, flight, latency_micros),
                 None => {
-                    let due = self.now_micros().saturating_add(fate.later_micros).saturating_add(latency_micros);
+                    let mut due = self.now_micros().saturating_add(fate.later_micros).saturating_add(latency_micros);
+                    self.counters.dropped_loss += u64::from(is_lost);
+                    if let Some(machine) = self.machine(identity.seat).filter(|_| is_ordered) {
+                        let last = machine.arrivals.entry(connection).or_default();
+                        due = due.saturating_add(if is_lost { RETRANSMIT_MICROS } else { 0 }).max(*last);
+                        *last = due;
+                    }
                     self.schedule.push(due, Action::Deliver { flight });
                 }
             }
@@ -277,6 +289,16 @@ impl State {
         if from == to {
             return Some(LOOPBACK_MICROS);
         }
+        let now = self.now_micros();
+        for seat in [Some(sender.seat), to_seat].into_iter().flatten() {
+            if let Some(machine) = self.machine(seat) {
+                machine.handle_message(now, segment.len());
+            }
+        }
+        let queued_micros = self.machine(sender.seat).map_or(0, |machine| {
+            machine.count_sent("stream", segment.len());
+            machine.link.serve(now, segment.len() as u64, machine.resources.link_bytes_per_second) - now
+        });
         let link = self.link(sender.seat, to, to_seat);
         let fate = self.fate((from, sender.process), (to, to_seat.and_then(|seat| self.seat(seat).process)), segment);
         let reason = match () {
@@ -285,7 +307,7 @@ impl State {
             () if fate.lost || fate.damaged || fate.held_by.is_some() => DROP_RULE,
             () => {
                 let latency_micros = link.latency.draw(&mut self.network.rng).saturating_mul(fate.slow_factor.max(1));
-                return Some(latency_micros.saturating_add(fate.later_micros));
+                return Some(latency_micros.saturating_add(fate.later_micros).saturating_add(queued_micros));
             }
         };
         self.drop_frame(reason, from, to, hash);
@@ -358,13 +380,16 @@ impl SimulatedNetwork {
         Self { identity, suffix }
     }
 
-    fn send_frame(&self, to: Peer, address: Option<&str>, frame: Bytes) {
+    fn send_frame(&self, to: Peer, address: Option<&str>, frame: Bytes, delivery: Delivery) {
         assert!(frame.len() <= MAX_FRAME_BYTES, "a frame of {} bytes exceeds the size limit", frame.len());
         let has_more = !self.suffix.is_empty() && frame.len() + self.suffix.len() <= MAX_FRAME_BYTES;
         let frame = if has_more { [&frame[..], self.suffix].concat().into() } else { frame };
         let mut state = self.identity.shared.lock();
         if state.is_alive(self.identity.process) {
-            state.send(&self.identity, to, address, frame);
+            match address {
+                Some(_) => state.send(&self.identity, (to, 0), address, frame),
+                None => state.enqueue(&self.identity, to, frame, delivery),
+            }
         }
     }
 }
@@ -381,11 +406,23 @@ impl Network for SimulatedNetwork {
     }
 
     fn send(&self, to: Peer, frame: Bytes) {
-        self.send_frame(to, None, frame);
+        self.send_frame(to, None, frame, Delivery::default());
+    }
+
+    fn send_with(&self, to: Peer, frame: Bytes, delivery: Delivery) {
+        self.send_frame(to, None, frame, delivery);
+    }
+
+    fn queued_bytes(&self, to: Peer) -> usize {
+        self.identity.shared.lock().machine(self.identity.seat).map_or(0, |machine| machine.queued_bytes(to))
+    }
+
+    fn frames_dropped(&self) -> u64 {
+        self.identity.shared.lock().machine(self.identity.seat).map_or(0, |machine| machine.frames_dropped())
     }
 
     fn send_at(&self, node: NodeId, address: &str, frame: Bytes) {
-        self.send_frame(Peer::Node(node), Some(address), frame);
+        self.send_frame(Peer::Node(node), Some(address), frame, Delivery::default());
     }
 
     fn recv(&self) -> impl Future<Output = (Peer, Bytes)> + Send {
@@ -398,7 +435,12 @@ impl Network for SimulatedNetwork {
             }
             if let Some((from, frame)) = process.inbox.pop_front() {
                 causes::received(now, (from, self.identity.peer), || xxh3_64(&frame));
-                return Poll::Ready((from, process.frames.track(frame, now)));
+                let frame = process.frames.track(frame, now);
+                if let Some(machine) = state.machine(self.identity.seat) {
+                    machine.handle_message(now, frame.len());
+                }
+                drop(state);
+                return Poll::Ready((from, super::heap::own(frame)));
             }
             let outdated = process.receiver.replace(context.waker().clone());
             drop(state);

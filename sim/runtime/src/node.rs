@@ -17,6 +17,8 @@ use stormglass_world::{AnyClusterWorld, AnyWorld, Buggify, ClusterWorld, Peer, R
 use super::clock::{ClockControl, SimulatedClock};
 use super::counters::SeatCounters;
 use super::disk::{BlockingFile, Casualties, DiskControl, DiskSettings, PowerLoss, SimulatedDisk, Survival};
+use super::heap;
+use super::machine::{Meters, Resources};
 use super::network::SimulatedNetwork;
 use super::state::{Identity, ProcessIndex, SeatIndex, Shared};
 use super::tasks::{SimulatedTask, SimulatedTasks};
@@ -260,6 +262,21 @@ impl SimulatedNode {
         let peer = state.seat(self.seat).peer;
         state.record(kind, peer, &[]);
         Some(process)
+    }
+
+    /// Limits its resources from now on, and starts its meters.
+    pub fn set_resources(&self, resources: Resources) {
+        self.shared.tasks.meter();
+        self.shared.lock().seat_mut(self.seat).machine.get_or_insert_default().resources = resources;
+    }
+
+    /// Reads its meters.
+    pub fn meters(&self) -> Meters {
+        let state = self.shared.lock();
+        let seat = state.seat(self.seat);
+        let queued = seat.process.map_or(0, |process| self.shared.tasks.queued(process) as u64);
+        let heap_bytes = seat.process.map_or(0, heap::take_peak);
+        seat.machine.as_ref().map(|machine| machine.read(state.now_micros(), queued, heap_bytes)).unwrap_or_default()
     }
 
     /// Its clocks.

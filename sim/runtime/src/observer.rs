@@ -16,10 +16,9 @@ use std::sync::{Arc, OnceLock};
 use stormglass_world::observer::{self, Ghost, Observer};
 use stormglass_world::{Buggify, NodeId, Peer};
 
-use super::causes;
-use super::current;
 use super::disk::file_system::FileSystem;
 use super::state::{BUGGIFY, SeatIndex, Shared, State};
+use super::{causes, current, heap};
 
 /// How many times are kept for each probe and node.
 const TIMES_KEPT: usize = 64;
@@ -171,11 +170,29 @@ impl Observer for OfRun {
     }
 
     fn of_run(&self, name: &'static str, create: fn() -> Ghost) -> Ghost {
+        if heap::is_counting() {
+            return Arc::new(());
+        }
         self.0.lock().observations.ghosts.entry(name).or_insert_with(create).clone()
     }
 
     fn of_directory(&self, directory: &Path, create: fn() -> Ghost) -> Ghost {
+        if heap::is_counting() {
+            return Arc::new(());
+        }
         self.on_disk(|files| files.ghost(directory, create)).flatten().unwrap_or_else(create)
+    }
+
+    fn engine_call(&self) {
+        // An auditor may use an engine of its own during a disk call.
+        if self.0.is_locked() {
+            return;
+        }
+        let mut state = self.0.lock();
+        let now = state.now_micros();
+        if let Some(machine) = state.running_seat().and_then(|seat| state.machine(seat)) {
+            machine.compute(now, machine.resources.engine_call_micros);
+        }
     }
 
     fn is_disk_sound(&self) -> bool {

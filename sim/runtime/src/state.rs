@@ -14,8 +14,7 @@ use std::sync::Arc;
 use std::task::Waker;
 
 use bytes::Bytes;
-use stormglass_world::{Buggify, Rng};
-use stormglass_world::{NodeId, Peer};
+use stormglass_world::{Buggify, NodeId, Peer, Rng};
 use tokio::sync::mpsc::UnboundedSender;
 
 use super::clock::ClockState;
@@ -27,6 +26,7 @@ use super::disk::{Auditor, Casualties};
 use super::events::{Action, Schedule, Wait};
 use super::executor::TaskTable;
 use super::frames::Frames;
+use super::machine::Machine;
 use super::messages::MessageLog;
 use super::network::NetworkState;
 use super::observer::Observations;
@@ -55,6 +55,8 @@ pub(super) struct Seat {
     pub(super) clock: ClockState,
     pub(super) files: FileSystem,
     pub(super) positional: PositionalFiles,
+    /// `None` if its resources are free.
+    pub(super) machine: Option<Box<Machine>>,
     pub(super) buggify: bool,
     pub(super) counters: SeatCounters,
     /// The process that runs here now.
@@ -197,6 +199,7 @@ impl State {
             clock,
             files,
             positional: PositionalFiles::default(),
+            machine: None,
             buggify: false,
             counters: SeatCounters::default(),
             process: None,
@@ -247,6 +250,9 @@ impl State {
         let place = self.seat_mut(seat);
         let index = place.process.take()?;
         let bytes_unsynced = place.files.bytes_unsynced();
+        if let Some(machine) = &mut place.machine {
+            machine.disconnect();
+        }
         place.files.process_died(now);
         place.positional.process_died(now);
         let process = &mut self.processes[index.0 as usize];
@@ -277,6 +283,8 @@ impl State {
                     wakers.extend(self.schedule.finish(slot));
                 }
                 Action::Deliver { flight } => wakers.extend(self.deliver(flight)),
+                Action::Transmitted { seat } => self.pass_link_on(SeatIndex(seat)),
+                Action::Computed => wakers.push(Waker::noop().clone()),
                 Action::Synced { seat, sync } => self.complete_sync(SeatIndex(seat), sync),
                 Action::Watched { watch } => wakers.extend(self.watch_fired(watch)),
             }
@@ -320,6 +328,10 @@ pub(super) struct Shared {
 impl Shared {
     pub(super) fn new(state: State) -> Self {
         Self { state: Confined::new(state), tasks: TaskTable::default() }
+    }
+
+    pub(super) fn is_locked(&self) -> bool {
+        self.state.is_locked()
     }
 
     /// The state. Never held across an await, nor while anything that a task owns is dropped.

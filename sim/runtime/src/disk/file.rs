@@ -142,8 +142,11 @@ impl Drop for WriteGuard<'_> {
 }
 
 impl File for SimulatedFile {
-    fn read_at(&self, offset: u64, length: usize) -> impl Future<Output = Result<Bytes, DiskError>> + Send {
-        self.call("read").perform(move |call, state| self.begin_read(call, state, offset, length))
+    async fn read_at(&self, offset: u64, length: usize) -> Result<Bytes, DiskError> {
+        self.call("read")
+            .perform(move |call, state| self.begin_read(call, state, offset, length))
+            .await
+            .map(crate::heap::own)
     }
 
     async fn append(&self, chunks: Vec<Bytes>) -> Result<u64, DiskError> {

@@ -10,8 +10,7 @@ use std::future::pending;
 use std::path::Path;
 use std::sync::Arc;
 
-use stormglass_world::Peer;
-use stormglass_world::{DiskError, DiskErrorKind};
+use stormglass_world::{DiskError, DiskErrorKind, Peer};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::file_system::{FileSystem, Inode};
@@ -20,10 +19,10 @@ use crate::causes;
 use crate::counters::DiskCounters;
 use crate::events::{Action, Wait};
 use crate::latency::Latency;
+use crate::machine::Machine;
 use crate::observer::Installed;
 use crate::predicate::FileOperation;
-use crate::state::Audits;
-use crate::state::{Identity, SeatIndex, State};
+use crate::state::{Audits, Identity, SeatIndex, State};
 
 /// An operation's class, which selects its latency and counter.
 #[derive(Debug, Clone, Copy)]
@@ -53,6 +52,19 @@ impl Class {
             Self::Sync => (0, settings.append_bytes_per_second),
             Self::Metadata => (0, 0),
         }
+    }
+
+    /// Queues it on the disk of a machine with resources, and returns when that has served it.
+    fn occupy(self, machine: &mut Machine, now: u64) -> u64 {
+        let Machine { resources, meters, disk, .. } = machine;
+        let (meter, count, bytes, operations) = match self {
+            Self::Read { bytes } => (&mut meters.bytes_read, bytes, bytes, 1),
+            Self::Append { bytes } => (&mut meters.bytes_written, bytes, bytes, 0),
+            Self::Sync => (&mut meters.syncs, 1, 0, 1),
+            Self::Metadata => return now,
+        };
+        *meter += count;
+        disk.serve(now, bytes, resources.disk_bytes_per_second).max(disk.serve(now, operations, resources.iops))
     }
 
     fn count(self, counters: &mut DiskCounters) {
@@ -173,6 +185,7 @@ impl State {
         class.count(&mut self.counters.disk);
         let seat = self.seat_mut(seat);
         class.count(&mut seat.counters.disk);
+        let now = seat.machine.as_mut().map_or(now, |machine| class.occupy(machine, now));
         let files = &mut seat.files;
         let latency = class.latency(&files.settings).draw(&mut files.rng);
         let (bytes, bytes_per_second) = class.transfer(&files.settings);
