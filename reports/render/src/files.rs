@@ -27,8 +27,9 @@ use crate::detail::RunDetail;
 use crate::error::ReportError;
 use crate::evidence::{self, EvidenceFacts};
 use crate::facts::RunFacts;
+use crate::load::LoadFacts;
 use crate::markdown::markdown;
-use crate::run_page::run_page;
+use crate::run_page::run_page_with_load;
 use crate::svg::{Screen, latency_svg, timeline_svg};
 
 /// The paths of a run report's four files.
@@ -59,7 +60,18 @@ pub fn write(directory: &Path, facts: &RunFacts) -> Result<Written, ReportError>
 
 /// Writes the HTML page of a run into `directory` and returns its path.
 pub fn write_page(directory: &Path, facts: &RunFacts, detail: &RunDetail) -> Result<PathBuf, ReportError> {
-    let page = run_page(facts, detail)?;
+    write_page_with_load(directory, facts, detail, &LoadFacts::default())
+}
+
+/// The same, with a section about the load.
+#[doc(hidden)]
+pub fn write_page_with_load(
+    directory: &Path,
+    facts: &RunFacts,
+    detail: &RunDetail,
+    load: &LoadFacts,
+) -> Result<PathBuf, ReportError> {
+    let page = run_page_with_load(facts, detail, None, load)?;
     create(directory)?;
     write_file(directory, "report.html", &page)
 }

@@ -41,6 +41,8 @@ pub mod explanation;
 pub mod facts;
 mod files;
 pub mod history;
+#[doc(hidden)]
+pub mod load;
 mod markdown;
 mod numbers;
 mod page;
@@ -56,10 +58,10 @@ pub use error::ReportError;
 pub use facts::RunFacts;
 pub use files::{
     Written, write, write_amplification, write_campaign, write_campaign_with, write_campaign_with_matrix, write_cap,
-    write_coverage, write_evidence, write_page,
+    write_coverage, write_evidence, write_page, write_page_with_load,
 };
 pub use markdown::{markdown, shell_word};
 pub use numbers::count;
-pub use run_page::{run_page, run_page_with_replay};
+pub use run_page::{run_page, run_page_with_load, run_page_with_replay};
 pub use svg::{Screen, latency_svg, timeline_svg};
 pub use text::{Style, text, wrapped};

@@ -47,6 +47,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use reports::facts::Verdict;
+pub use stormglass_runner::world::CountingAllocator;
 
 use command_line::{Arguments, Command};
 

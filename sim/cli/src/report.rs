@@ -95,9 +95,10 @@ fn run(arguments: &RunReport, json: bool) -> Result<ExitCode, Failed> {
     let (plan, seed) = named::plan(&arguments.scenario, arguments.seed)?;
     results::folder(&arguments.out)?;
     let choice = arguments.messages.unwrap_or_default();
-    let (run, detail, _) =
+    let (run, detail, _, load) =
         crate::run::with_progress(&plan, seed, Some(choice), crate::run::Shown { json, ..Default::default() })?;
-    let page = reports::write_page(&arguments.out, &run.facts, &detail).map_err(Failed::environment)?;
+    let page =
+        reports::write_page_with_load(&arguments.out, &run.facts, &detail, &load).map_err(Failed::environment)?;
     let verdict = run.facts.verdict;
     let told = json!({ "page": page, "verdict": verdict.word(), "trace": run.facts.trace, "seed": seed });
     print_as(json, told, &format!("{verdict}  {}\n{}", run.facts.scenario, page.display()));

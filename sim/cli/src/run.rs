@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 use reports::facts::Verdict;
+use reports::load::LoadFacts;
 use reports::{RunDetail, Style};
 use serde_json::json;
 use stormglass_check::history::{ErrorCodes, write_json_lines_with_codes};
@@ -21,9 +22,8 @@ use stormglass_runner::world::{Event, EventSink, Recording};
 use stormglass_tools::campaign::INVARIANT;
 use stormglass_tools::real::{self, RealScenario};
 
-use crate::arguments;
 use crate::watchdog::Watch;
-use crate::{Failed, exit_code, failed_at, named, print, results};
+use crate::{Failed, arguments, exit_code, failed_at, named, print, results};
 
 /// The progress bar appears only after this delay.
 const PATIENCE: Duration = Duration::from_millis(1_000);
@@ -40,14 +40,14 @@ pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Fa
     arguments.out.as_deref().map_or(Ok(()), results::folder)?;
     let choice = arguments.out.is_some().then(Choice::default);
     let shown = Shown { last: arguments.events, each: arguments.trace, json };
-    let (run, detail, codes) = if arguments.real {
+    let (run, detail, codes, load) = if arguments.real {
         let (run, detail) = with_real_nodes(&plan, seed, arguments.program.as_deref(), json)?;
-        (run, detail, ErrorCodes::new())
+        (run, detail, ErrorCodes::new(), LoadFacts::default())
     } else {
         with_progress(&plan, seed, choice, shown)?
     };
     if let Some(directory) = &arguments.out {
-        write(directory, &run, &detail, &codes)?;
+        write(directory, &run, &detail, &codes, &load)?;
     }
     if json {
         print(&serde_json::to_string(&run.facts).expect("facts serialize to JSON"));
@@ -87,7 +87,7 @@ pub(crate) fn with_progress(
     seed: u64,
     choice: Option<Choice>,
     shown: Shown,
-) -> Result<(Run, RunDetail, ErrorCodes), Failed> {
+) -> Result<(Run, RunDetail, ErrorCodes, LoadFacts), Failed> {
     let progress = Progress::default();
     let (inside, watched) = (plan.clone(), progress.clone());
     let printed = Arc::new(Mutex::new(BufWriter::new(std::io::stdout())));
@@ -97,7 +97,12 @@ pub(crate) fn with_progress(
     let run = thread::spawn(move || {
         watch.during(|| match choice {
             Some(choice) => inside.run_with_codes(seed, &watched, recording, choice),
-            None => (inside.run_recording(seed, &watched, recording), RunDetail::default(), ErrorCodes::new()),
+            None => (
+                inside.run_recording(seed, &watched, recording),
+                RunDetail::default(),
+                ErrorCodes::new(),
+                LoadFacts::default(),
+            ),
         })
     });
     if !shown.json && !shown.each {
@@ -166,9 +171,9 @@ fn printing(printed: Arc<Mutex<BufWriter<Stdout>>>, json: bool) -> EventSink {
     })
 }
 
-fn write(directory: &Path, run: &Run, detail: &RunDetail, codes: &ErrorCodes) -> Result<(), Failed> {
+fn write(directory: &Path, run: &Run, detail: &RunDetail, codes: &ErrorCodes, load: &LoadFacts) -> Result<(), Failed> {
     reports::write(directory, &run.facts).map_err(Failed::environment)?;
-    reports::write_page(directory, &run.facts, detail).map_err(Failed::environment)?;
+    reports::write_page_with_load(directory, &run.facts, detail, load).map_err(Failed::environment)?;
     let path = directory.join("history.jsonl");
     let written = File::create(&path).and_then(|file| {
         let mut file = BufWriter::new(file);

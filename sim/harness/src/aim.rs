@@ -162,7 +162,7 @@ fn brief_fault(node: NodeId, times: Start, rng: &mut Rng) -> FaultEntry {
         13 => Fault::DirectoryError { node, operation: None, hit },
         _ => Fault::StalledDisk { node },
     };
-    FaultEntry { times, lasts: action.declaration().lasts_as_said().then_some(length), action }
+    FaultEntry { times, lasts: action.declaration().lasts_as_said().then_some(length), action, is_on_leader: false }
 }
 
 #[cfg(test)]

@@ -95,7 +95,7 @@ fn add_restart(scenario: &mut Scenario, rng: &mut Rng) {
         let (down, between) = (TimeRange::fixed(rng.within(1_000..100_000)), TimeRange::fixed(rng.within(1..100_000)));
         let action = Fault::RollingRestart { power: Power::Kept, down, between };
         let times = Start::At { micros: rng.within(1..scenario.duration_micros / 2) };
-        try_to_add(scenario, FaultEntry { times, lasts: None, action });
+        try_to_add(scenario, FaultEntry { times, lasts: None, action, is_on_leader: false });
     }
 }
 
@@ -116,7 +116,7 @@ fn add_crash_in_recovery(scenario: &mut Scenario, rng: &mut Rng) {
         from_micros: 0,
         delay_micros: 0,
     });
-    try_to_add(scenario, FaultEntry { times, lasts: None, action });
+    try_to_add(scenario, FaultEntry { times, lasts: None, action, is_on_leader: false });
 }
 
 /// A period without requests, in which timeouts expire and garbage is collected. Faults that span its start may last through it.
@@ -189,6 +189,7 @@ fn draw_fault(kind: Drawn, dice: &mut Dice<'_>, duration_micros: u64, count: u64
         times,
         lasts: action.declaration().lasts_as_said().then(|| dice.range(10_000, longest_micros)),
         action,
+        is_on_leader: false,
     }
 }
 

@@ -14,6 +14,7 @@
 //!
 //!   fault          each fault type, declared once                       yaml, file, errors   values with units, and their errors
 //!   schedule       faults ─▶ times and nodes                            inject, panics       carries them out; catches panics
+//!   load           machines, spikes, and the checks against a twin run
 //! ```
 //!
 //! The lower group is shared with the scenarios of the Stormglass database. What is hidden from this documentation is not a stable API.
@@ -34,6 +35,8 @@ mod host;
 #[doc(hidden)]
 pub mod inject;
 #[doc(hidden)]
+pub mod load;
+#[doc(hidden)]
 pub mod panics;
 mod scenario;
 #[doc(hidden)]
@@ -46,7 +49,7 @@ pub mod yaml;
 pub use bytes::Bytes;
 pub use reports::facts::{RunFacts, Verdict};
 pub use serde_json::{Value, json};
-pub use stormglass_runtime::{self as runtime, BlockingFile, Listener, Stream};
+pub use stormglass_runtime::{self as runtime, BlockingFile, CountingAllocator, Listener, Stream};
 pub use stormglass_world::{self as world, Limit, NodeId, Rng, invariant, probe};
 
 pub use self::compat::Campaign;

@@ -9,6 +9,7 @@
 //! settings: { cache_bytes: 4096 }                                                 # System::SETTINGS
 //! actions:  [{ at: 3s, node: n1, do: compact }]                                   # System::ACTIONS
 //! faults:   [{ at: 2s, for: 1s, isolate: { node: any } }]                         # scenarios/FAULTS.md
+//! machines: { link: 100kB/s }    load: { retries: 2 }    expect: { recovery: 3s }  # sim/docs/load.md
 //! ```
 
 use std::collections::BTreeMap;
@@ -21,6 +22,7 @@ use crate::declared::Declared;
 use crate::errors::ScenarioError;
 use crate::fault::{Cue, Fault, FaultEntry, Injected, Start};
 use crate::file;
+use crate::load::{LoadCheck, LoadPlan};
 use crate::yaml::{
     Checker, FieldPath, Flaw, Latency, LatencyText, Node, Note, Text, TextOrMap, TimeRange, nearest, positive_time,
     units, word,
@@ -58,6 +60,8 @@ pub struct Scenario {
     pub(crate) settings: BTreeMap<&'static str, &'static str>,
     pub(crate) actions: Vec<Action>,
     pub(crate) faults: Vec<FaultEntry>,
+    pub(crate) load: LoadPlan,
+    pub(crate) expect: Vec<LoadCheck>,
     pub(crate) declared: Declared,
 }
 
@@ -80,6 +84,9 @@ struct Raw {
     settings: Option<BTreeMap<String, Text>>,
     actions: Option<Vec<RawAction>>,
     faults: Option<Vec<Node>>,
+    machines: Option<Node>,
+    load: Option<Node>,
+    expect: Option<Node>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -139,6 +146,8 @@ impl Scenario {
             settings: BTreeMap::new(),
             actions: Vec::new(),
             faults: Vec::new(),
+            load: LoadPlan::default(),
+            expect: Vec::new(),
             declared: declared.clone(),
         }
     }
@@ -162,6 +171,10 @@ impl Scenario {
         let sync_latency = raw.disk.clone().unwrap_or_default().latency;
         let clients = checker.measure(&workload.clients, self.clients.into(), CLIENTS_MAX, count(CLIENTS_MAX)) as u32;
         checker.client_count = if self.declared.has_remote_clients { clients } else { 0 };
+        let expect = raw
+            .expect
+            .as_ref()
+            .map(|node| crate::yaml::entries(node, &root.key("expect"), &LoadCheck::KEYS, &mut checker.notes));
         let scenario = Self {
             name: raw.name.as_ref().map_or(self.name, |name| name.text.clone()),
             seed: checker.value(&raw.seed, self.seed, |text| units::whole_number(text, 0, u64::MAX)),
@@ -181,10 +194,13 @@ impl Scenario {
             settings: read_settings(&mut checker, raw.settings.iter().flatten(), &self.declared),
             actions: read_actions(&mut checker, raw.actions.as_deref().unwrap_or_default(), &self.declared),
             faults: checker.faults(raw.faults.as_deref().unwrap_or_default()),
+            load: checker.load(&raw.machines, &raw.load),
+            expect: checker.load_checks(&expect.unwrap_or_default()),
             declared: self.declared,
         };
         // Positions are right only if every fault was read.
         if checker.notes.is_empty() {
+            checker.suit_load(&scenario.expect, &scenario.load, !scenario.faults.is_empty());
             scenario.check_limits(&mut checker);
         }
         if checker.notes.is_empty() { Ok(scenario) } else { Err(checker.notes) }
@@ -236,11 +252,14 @@ impl Scenario {
         });
         let section = |key: &str, lines: String| if lines.is_empty() { lines } else { format!("\n{key}:{lines}") };
         let (settings, actions) = (section("settings", settings.collect()), section("actions", actions.collect()));
+        let expect =
+            section("expect", self.expect.iter().map(|check| format!("\n  {}: {check}", check.key())).collect());
+        let load = self.load.to_yaml();
         format!(
             "name: {name}\nseed: {seed}\ncluster: {{ nodes: {nodes} }}\n\
              network: {{ {latency}, loss: {loss}, duplicate: {duplicate} }}\ndisk: {{ {sync_latency} }}\n\
              workload:\n  clients: {clients}\n  duration: {duration}\n  rate: {rate}/s\n  timeout: {timeout}\n  keys: {keys}\n  \
-             value_bytes: {least}..{most}{idle}{settings}{actions}\nfaults:{}\n",
+             value_bytes: {least}..{most}{idle}{settings}{actions}\nfaults:{}{expect}\n{load}",
             if faults.is_empty() { " []" } else { &faults }
         )
     }

@@ -95,6 +95,11 @@ pub trait System: Default + Send + Sync + 'static {
         async {}
     }
 
+    /// Whether a node leads, for faults with `node: leader`.
+    fn is_leader(&self, _node: &Self::Node) -> bool {
+        false
+    }
+
     /// The name of a message on the timeline.
     fn name_message(_frame: &Bytes) -> &'static str {
         "message"

@@ -21,13 +21,13 @@ use maud::{Markup, html};
 use crate::detail::RunDetail;
 use crate::error::ReportError;
 use crate::facts::{Held, RunFacts, Verdict};
+use crate::load::{LoadFacts, load_section};
 use crate::markdown::replay;
 use crate::numbers::{count, moment};
 use crate::page::{data as page_data, page, section, table};
 use crate::rows;
 use crate::tables::{Column, Rows, plain};
 use crate::text::speed;
-
 use lanes::Lanes;
 
 const SCRIPT: &str = include_str!("timeline.js");
@@ -39,10 +39,23 @@ pub fn run_page(facts: &RunFacts, detail: &RunDetail) -> Result<String, ReportEr
 
 /// Like [`run_page`], for a run that another command than `storm run` replays.
 pub fn run_page_with_replay(facts: &RunFacts, detail: &RunDetail, replay: &str) -> Result<String, ReportError> {
+    run_page_with_load(facts, detail, Some(replay), &LoadFacts::default())
+}
+
+/// The same, with a section about the load.
+#[doc(hidden)]
+pub fn run_page_with_load(
+    facts: &RunFacts,
+    detail: &RunDetail,
+    command: Option<&str>,
+    load: &LoadFacts,
+) -> Result<String, ReportError> {
+    let replay = &command.map_or_else(|| replay(facts), str::to_string);
     let lanes = Lanes::of(facts, detail);
     let body = html! {
         (opening(facts, replay))
         (section("Expectations", true, &expectations(facts)))
+        (load_section(load)?)
         (section("Timeline", true, &timeline::timeline(facts, detail, &lanes)))
         (section("Anomalies", !facts.anomalies.is_empty(), &anomalies::anomalies(facts, detail)))
         (section("Operations", true, &operations(facts)))

@@ -21,7 +21,7 @@ mod timeline;
 
 pub(crate) use bars::{Bar, bar_chart};
 pub(crate) use scatter::{Scatter, Spot, scatter_chart};
-pub(crate) use series::{Chart, line_chart};
+pub(crate) use series::{Chart, line_chart, lines_chart};
 
 use plotters::coord::Shift;
 use plotters::prelude::*;

@@ -1,4 +1,4 @@
-//! A line chart with one series.
+//! Line charts with one series, or with a few named ones.
 //!
 //! ```text
 //!   title
@@ -11,6 +11,7 @@
 use plotters::coord::types::RangedCoordf64;
 use plotters::prelude::*;
 
+use super::legend::{self, Mark};
 use super::{AXIS_FOOT, AXIS_ROOM, Canvas, Drawing, FAINT, INK, Screen, render_for, title, title_height};
 use crate::error::ReportError;
 use crate::numbers::count_short;
@@ -49,6 +50,34 @@ fn draw(canvas: &Canvas<'_>, named: &Chart<'_>, points: &[(f64, f64)]) -> Drawin
     }
     chart.draw_series([PathElement::new(points.to_vec(), LINE.stroke_width(2))])?;
     Ok(())
+}
+
+/// Like [`line_chart`], for up to four named series. Each has its own colour and marker.
+pub(crate) fn lines_chart(named: &Chart<'_>, lines: &[(&str, Vec<(f64, f64)>)]) -> Result<String, ReportError> {
+    let colours = [LINE, RGBColor(0x00, 0x9E, 0x73), RGBColor(0xE6, 0x9F, 0x00), RGBColor(0xD5, 0x5E, 0x00)];
+    render_for(named.picture, (named.screen, HEIGHT), |canvas| {
+        title(canvas, named.title, named.screen)?;
+        let width = named.screen.width();
+        let below_title = title_height(named.title, named.screen);
+        let entries: Vec<_> = lines
+            .iter()
+            .enumerate()
+            .map(|(place, (name, _))| (Mark::Line(place), colours[place], name.to_string()))
+            .collect();
+        legend::draw_between(canvas, &entries, (20, width as i32), below_title + 10)?;
+        let begins = below_title + 40;
+        let area = canvas.clone().shrink((0, begins), (width, HEIGHT - begins as u32));
+        let points = lines.iter().flat_map(|(_, points)| points);
+        let (right, top) = points.fold((0.1_f64, 1.0_f64), |(right, top), (x, y)| (right.max(*x), top.max(*y)));
+        let mut chart = plane(&area, (right, top * 1.08), (named.flat, named.upright))?;
+        for (place, (_, points)) in lines.iter().enumerate() {
+            chart.draw_series([PathElement::new(points.clone(), colours[place].stroke_width(2))])?;
+            for point in points.iter().skip(2 * place).step_by(8) {
+                legend::draw_point(canvas, place, colours[place], chart.backend_coord(point))?;
+            }
+        }
+        Ok(())
+    })
 }
 
 /// An empty chart whose axes start at 0.

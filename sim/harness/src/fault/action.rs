@@ -105,6 +105,16 @@ macro_rules! faults {
                 }
             }
 
+            /// Aims a fault that has one node at another.
+            pub fn redirect(&mut self, to: NodeId) {
+                match self {
+                    $(Self::$Name { $($node,)? .. } => { $(*$node = to;)? })*
+                    Self::ReplaceDisk { node, .. } => *node = to,
+                    Self::Crash { victims, .. } => victims.iter_mut().for_each(|victim| victim.node = to),
+                    _ => {}
+                }
+            }
+
             /// The node of a variant shared by both enums.
             fn node_of_both(&self) -> Option<NodeId> {
                 match self {

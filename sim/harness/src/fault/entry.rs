@@ -33,6 +33,8 @@ pub struct FaultEntry {
     pub lasts: Option<TimeRange>,
     /// What it does.
     pub action: Fault,
+    /// Whether its node is the one that leads when it begins. Until then, `action` is about any node.
+    pub is_on_leader: bool,
 }
 
 /// When a fault begins.
@@ -103,7 +105,15 @@ impl Checker {
         let own = entries.iter().copied().filter(|(key, _)| OWN_KEYS.contains(&key.as_str()));
         let timing: Timing = yaml::value(&Node::Map(own.cloned().collect()), path, &mut self.notes)?;
         let times = self.times(&timing, path);
+        self.has_named_leader = false;
         let action = self.action(&entries, times, path);
+        let is_on_leader = self.has_named_leader;
+        if is_on_leader && matches!(action, Some(Fault::Bridge { .. } | Fault::RestoreBackup { .. })) {
+            self.refuse(
+                path.clone(),
+                Contradiction::MeansNothing { key: "leader", reason: "this fault must know its node in advance" },
+            );
+        }
         let lasts = self.optional(&timing.lasts, units::time_range);
         if let (Some(text), Some(TimeRange { least_micros: 0, .. })) = (&timing.lasts, lasts) {
             self.refuse(text.path.clone(), Contradiction::ChangesNothing);
@@ -127,7 +137,7 @@ impl Checker {
             }
             _ => {}
         }
-        Some(FaultEntry { times, lasts, action })
+        Some(FaultEntry { times, lasts, action, is_on_leader })
     }
 
     /// Parses the entry's single fault key.
@@ -214,7 +224,7 @@ impl Checker {
 impl FaultEntry {
     /// One line of YAML.
     pub fn to_yaml(&self) -> String {
-        let Self { times, lasts, action } = self;
+        let Self { times, lasts, action, is_on_leader } = self;
         let mut fields = match times {
             Start::At { micros } => vec![field("at", time_text(*micros))],
             Start::Every { every, from_micros, until_micros } => vec![
@@ -228,7 +238,11 @@ impl FaultEntry {
         };
         fields.extend(lasts.map(|lasts| field("for", lasts)));
         let declared = action.declaration();
-        fields.push(field(declared.key, (declared.write)(action)));
+        let value = (declared.write)(action);
+        fields.push(field(
+            declared.key,
+            if *is_on_leader { value.replacen("node: any", "node: leader", 1) } else { value },
+        ));
         map(fields)
     }
 
@@ -240,6 +254,7 @@ impl FaultEntry {
             client_count: u32::MAX,
             duration_micros: units::TIME_MICROS_MAX,
             has_metadata: true,
+            has_named_leader: false,
         };
         checker.fault(&yaml::load::tree(text).ok()?, &FieldPath::root())
     }

@@ -127,15 +127,19 @@ impl<'g> Given<'g> {
         })
     }
 
-    /// Parses `node`: a name or `any`. Returns `Any` on error.
+    /// Parses `node`: a name, `any` or `leader`. Returns `Any` on error.
     pub(super) fn node(&mut self) -> NodeChoice {
         let text = self.field("node");
         self.named(text.as_ref())
     }
 
-    /// Parses a node name or `any`. Returns `Any` on error.
+    /// Parses a node name, `any` or `leader`. Returns `Any` on error.
     pub(super) fn named(&mut self, text: Option<&Text>) -> NodeChoice {
         match text {
+            Some(text) if text.text == "leader" => {
+                self.checker.has_named_leader = true;
+                NodeChoice::Any
+            }
             Some(text) if text.text != "any" => self.checker.node(text).map_or(NodeChoice::Any, NodeChoice::Named),
             _ => NodeChoice::Any,
         }

@@ -28,6 +28,8 @@ use crate::yaml::{self, Member};
 pub trait Machines: Send + Sync {
     /// The nodes that faults may hit.
     fn nodes(&self) -> Vec<NodeId>;
+    /// The node that leads now, for `node: leader`.
+    fn leader(&self) -> Option<NodeId>;
     /// A node's machine.
     fn machine(&self, node: NodeId) -> &SimulatedNode;
     /// Claims a node for a fault, which must restart and release it. False if it is already claimed.
@@ -86,6 +88,14 @@ impl<M: Machines> Injector<M> {
             Some(_) => fault.lasts_micros.map_or(duration, |lasts| duration.min(at_micros + lasts)),
         };
         Some((at_micros, end))
+    }
+
+    /// Waits for a leader, and aims the fault at it. `None` if there is none before `end`.
+    pub async fn aim_at_leader(&self, injection: &mut ResolvedFault, end: u64) -> Option<()> {
+        while self.machines.leader().is_none() && self.now() < end {
+            self.simulator.sleep_micros(10_000).await;
+        }
+        self.machines.leader().map(|leader| injection.redirect(leader))
     }
 
     /// Waits until `micros` of the workload have passed.

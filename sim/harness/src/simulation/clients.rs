@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use stormglass_world::{ClientId, NodeId, Rng};
+use stormglass_world::{ClientId, NodeId, Rng, TaskHandle};
 
 use super::locked;
 use super::nodes::Nodes;
@@ -75,6 +75,55 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         }
     }
 
+    /// In a run with meters, operations arrive at their rate however slow the system is. One that finds no idle client gets a new one.
+    pub(super) async fn work_in_open_loop(self: Arc<Self>) {
+        let simulator = &self.run.simulator;
+        let scenario = &self.scenario;
+        let rng = &mut simulator.rng("arrivals");
+        let count = scenario.operations_per_second * scenario.duration_micros / 1_000_000;
+        let mut times: Vec<u64> = (0..count).map(|_| rng.below(scenario.duration_micros)).collect();
+        times.retain(|micros| scenario.idle.is_none_or(|idle| !(idle.least_micros..idle.most_micros).contains(micros)));
+        times.extend(scenario.load.spike_arrivals(rng));
+        let mut arrivals: Vec<(u64, u64)> = times.into_iter().zip(1..).collect();
+        arrivals.sort_unstable();
+        let idle: Arc<Mutex<Vec<Session>>> = Arc::default();
+        let mut numbers = (0..).filter(|client| *client != scenario.clients);
+        let mut tasks = Vec::new();
+        for (micros, number) in arrivals {
+            simulator.sleep_until_micros(micros).await;
+            let Some(mut session) = locked(&idle).pop().or_else(|| numbers.next().map(|client| self.session(client)))
+            else {
+                break;
+            };
+            // The twin then has the same operation, whichever client sends it.
+            session.rng = simulator.rng(&format!("arrival {number}"));
+            session.process = number << 24;
+            let clients = self.clone();
+            let idle = idle.clone();
+            tasks.push(simulator.spawn(async move {
+                clients.call_with_retries(&mut session).await;
+                locked(&idle).push(session);
+            }));
+        }
+        for task in tasks {
+            task.join().await.expect("the harness's tasks are not cancelled");
+        }
+    }
+
+    async fn call_with_retries(&self, session: &mut Session) {
+        let key = session.rng.below(self.scenario.keys);
+        for retries in 0.. {
+            // The same kind of request each time, with a new value.
+            let request = self.draw_request(key, &mut session.rng.fork("request"));
+            let has_failed = self.call(session, key, request).await.is_err();
+            let Some(micros) = self.scenario.load.backoff_micros(retries, &mut session.rng).filter(|_| has_failed)
+            else {
+                return;
+            };
+            self.run.simulator.sleep_micros(micros).await;
+        }
+    }
+
     fn draw_request(&self, key: u64, rng: &mut Rng) -> Request {
         let unique = locked(&self.record).calls.len() as u64 + 1;
         let (reads, seen) = (rng.chance(1, 2), locked(&self.seen).get(&key).copied());
@@ -124,7 +173,7 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
     async fn call(&self, session: &mut Session, key: u64, request: Request) -> Result<Reply, Error> {
         let (simulator, (least, most)) = (&self.run.simulator, self.scenario.value_bytes);
         let any = *session.rng.pick(&self.run.nodes).expect("a cluster has nodes");
-        let value_bytes = session.rng.within(least..most + 1) as usize;
+        let value_bytes = self.scenario.load.value_bytes(session.rng.within(least..most + 1), &mut session.rng);
         let operation = Operation { key, request, value_bytes, client: session.client };
         let node = self.workload.node_for(&operation).unwrap_or(any);
         assert!(self.run.nodes.contains(&node), "`Workload::node_for` returned {node}, which is not in the cluster");

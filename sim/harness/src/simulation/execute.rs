@@ -9,19 +9,20 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use reports::facts::FaultFact;
-use stormglass_runtime::Violated;
-use stormglass_runtime::{LinkSettings, Mark, MessageLog, Protocol, Recording, Sealed, Simulator, run_sealed_within};
+use stormglass_runtime::{
+    LinkSettings, Mark, MessageLog, Protocol, Recording, Sealed, Simulator, Violated, run_sealed_within,
+};
 use stormglass_world::TaskHandle as _;
 
 use super::clients::{Clients, RECOVERY_MICROS};
 use super::nodes::Nodes;
-use super::record::Record;
+use super::record::{Call, Record};
 use super::{convergence, exit, locked};
 use crate::declared::Declared;
 use crate::fault::{Power, ResolvedFault};
 use crate::host::{self, RunState, Violation, ViolationKind};
-use crate::inject::FaultTasks;
-use crate::inject::{Injector, LinkChanges, Machines as _, latency};
+use crate::inject::{FaultTasks, Injector, LinkChanges, Machines as _, latency};
+use crate::load::{Episode, Metering};
 use crate::panics::PanicSlot;
 use crate::scenario::{Action, Scenario};
 use crate::schedule::{Occurrence, schedule};
@@ -53,6 +54,7 @@ pub(super) fn execute<S: System, W: Workload<S>>(
         let violated = Arc::<OnceLock<Violated>>::default();
         simulator.report_violation_to(violated.clone());
         simulator.reduce_limits();
+        Metering::prepare(&simulator, &scenario.expect);
         simulator.keep_messages(if is_detailed { MESSAGES_MAX } else { 0 });
         set_up_network::<S>(&simulator, &scenario);
         let settings = scenario.all_settings(&Declared::of::<S, W>());
@@ -122,10 +124,23 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     let scheduled = schedule(&scenario.faults, &run.nodes, scenario.duration_micros, &simulator.rng("schedule"));
     let faults = FaultTasks::default();
     let mut tasks = Vec::new();
+    let machines = run.nodes.iter().map(|node| (*node, nodes.machine(*node).clone())).collect();
+    let metering = Metering::begin(simulator, machines, &scenario.load, &scenario.expect, scenario.duration_micros);
     run.nodes.iter().for_each(|node| nodes.start(*node));
     for (place, fault) in scheduled.into_iter().enumerate() {
         let injector = Injector::new(simulator, nodes.clone(), &links, place, 0);
-        faults.start(simulator, &fault, 0, inject(injector, fault.clone(), scenario.duration_micros, record.clone()));
+        faults.start(
+            simulator,
+            &fault,
+            0,
+            inject(
+                injector,
+                fault.clone(),
+                scenario.faults[fault.fault].is_on_leader,
+                scenario.duration_micros,
+                record.clone(),
+            ),
+        );
     }
     for Action { at_micros, node, name } in scenario.actions.iter().copied() {
         let (nodes, record, due) = (nodes.clone(), record.clone(), simulator.sleep_until_micros(at_micros));
@@ -141,9 +156,13 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
             }
         }));
     }
-    for client in 0..scenario.clients {
-        let clients = clients.clone();
-        tasks.push(simulator.spawn(async move { clients.work(client).await }));
+    if metering.is_some() {
+        tasks.push(simulator.spawn(clients.clone().work_in_open_loop()));
+    } else {
+        for client in 0..scenario.clients {
+            let clients = clients.clone();
+            tasks.push(simulator.spawn(async move { clients.work(client).await }));
+        }
     }
     for task in tasks {
         task.join().await.expect("the harness's tasks are not cancelled");
@@ -152,6 +171,12 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     simulator.sleep_until_micros(scenario.duration_micros).await;
     // Not earlier, because a probe may start a fault until now.
     faults.finish().await;
+    if let Some(metering) = metering {
+        let attempts = locked(record).calls.iter().filter_map(Call::attempt).collect();
+        let episodes = locked(record).episodes.clone();
+        let load = metering.finish(attempts, episodes).await;
+        locked(record).load = load;
+    }
     for node in run.nodes.iter().filter(|node| nodes.disk_errors(**node) > 0) {
         nodes.strike(Power::Kept, *node);
         nodes.start(*node);
@@ -176,11 +201,15 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
 
 async fn inject<S: System>(
     mut injector: Injector<Nodes<S>>,
-    fault: Occurrence,
+    mut fault: Occurrence,
+    is_on_leader: bool,
     duration_micros: u64,
     record: Arc<Mutex<Record>>,
 ) {
     let Some((at_micros, end)) = injector.wait_for(&fault, duration_micros).await else { return };
+    if is_on_leader && injector.aim_at_leader(&mut fault.injection, end).await.is_none() {
+        return;
+    }
     let ((name, targets), until_micros) = (fault.injection.label(), (!fault.injection.is_instant()).then_some(end));
     // It is recorded first, because the run may end before it heals.
     let place = {
@@ -198,6 +227,7 @@ async fn inject<S: System>(
         injector.simulator.mark(Mark::Heal);
     }
     let mut record = locked(&record);
+    record.episodes.push(Episode::new(fault.fault, at_micros..until_micros.unwrap_or(at_micros), &fault.injection));
     // Only remote clients are on the network, so the injector may not see what these faults do to them.
     let slowed = match fault.injection {
         ResolvedFault::Pause { node } | ResolvedFault::Freeze { node } | ResolvedFault::SlowNode { node, .. } => {

@@ -34,6 +34,25 @@ pub(super) struct Judged {
     pub(super) signature: Option<String>,
 }
 
+impl Judged {
+    /// Adds the row of a load check.
+    pub(super) fn add(&mut self, row: ExpectationFact, at_micros: u64) {
+        if row.held == Held::No {
+            self.verdict = Verdict::Fails;
+            self.signature.get_or_insert(row.name.clone());
+            self.anomalies.push(AnomalyFact {
+                at_micros,
+                kind: row.name.clone(),
+                sentence: row.note.clone(),
+                operations: Vec::new(),
+            });
+        } else if row.held == Held::Undecided && self.verdict != Verdict::Fails {
+            self.verdict = Verdict::Undecided;
+        }
+        self.expectations.push(row);
+    }
+}
+
 /// `model` is `None` if the history need not be linearizable.
 pub(super) fn judge(model: Option<Model>, Executed { record, violation, .. }: &Executed) -> Judged {
     let (history, mut anomalies) =

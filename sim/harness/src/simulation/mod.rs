@@ -36,6 +36,7 @@ use crate::campaign::{Bounds, Driver, FolderError};
 use crate::declared::Declared;
 use crate::errors::ScenarioError;
 use crate::generate::{generate, generator};
+use crate::load::{Subject, Twin};
 use crate::scenario::{NODES_MAX, Scenario};
 use crate::system::{System, Workload};
 
@@ -138,7 +139,23 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         let began = Instant::now();
         let executed = execute::<S, W>(scenario, is_detailed, Recording::default());
         let model = W::LINEARIZABLE.then_some(W::MODEL);
-        let judged = judge::judge(model, &executed);
+        let mut judged = judge::judge(model, &executed);
+        let run_twin = |Twin { load, faults, check, .. }| {
+            let twin = Scenario { load, faults, expect: vec![check], ..scenario.clone() };
+            execute::<S, W>(&twin, false, Recording::default()).record.load
+        };
+        let subject = Subject {
+            load: &scenario.load,
+            faults: &scenario.faults,
+            duration_micros: scenario.duration_micros,
+            per_second: scenario.operations_per_second,
+            timeout_micros: scenario.timeout_micros,
+            record: &executed.record.load,
+            run_twin: &run_twin,
+        };
+        for check in &scenario.expect {
+            judged.add(check.judge(&subject), scenario.duration_micros);
+        }
         let signature = judged.signature.clone();
         let facts = report::facts((scenario, model), &executed, judged, began.elapsed().as_micros() as u64);
         Run { scenario: scenario.clone(), facts, signature, executed }
@@ -272,7 +289,8 @@ impl Run {
     pub fn save(&self, directory: &Path) -> io::Result<()> {
         let detail = report::detail(&self.scenario, &self.facts, &self.executed);
         let replay = command_line::replay_command(Some(&directory.join("scenario.yaml")));
-        let page = reports::run_page_with_replay(&self.facts, &detail, &replay).map_err(io::Error::other)?;
+        let page = reports::run_page_with_load(&self.facts, &detail, Some(&replay), &self.executed.record.load.facts())
+            .map_err(io::Error::other)?;
         fs::create_dir_all(directory)?;
         fs::write(directory.join("report.html"), page)?;
         fs::write(directory.join("report.json"), serde_json::to_string_pretty(&self.json())? + "\n")?;

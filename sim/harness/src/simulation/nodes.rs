@@ -175,6 +175,13 @@ impl<S: System> Machines for Nodes<S> {
         &self.0.machines[&node]
     }
 
+    fn leader(&self) -> Option<NodeId> {
+        locked(&self.0.serving)
+            .iter()
+            .find(|(_, serving)| self.0.system.is_leader(&serving.node))
+            .map(|(node, _)| *node)
+    }
+
     fn claim(&self, node: NodeId) -> bool {
         locked(&self.0.claimed).insert(node)
     }

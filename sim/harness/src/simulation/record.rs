@@ -6,6 +6,7 @@ use reports::facts::FaultFact;
 use serde_json::{Value, json};
 use stormglass_world::NodeId;
 
+use crate::load::{Attempt, Ending, Episode, LoadRecord};
 use crate::system::{Error, Operation, Reply, Request};
 
 /// One operation, as its client saw it.
@@ -32,6 +33,8 @@ pub(super) struct Record {
     pub(super) keys_recovered: u64,
     /// The nodes whose states were compared after that.
     pub(super) states_checked: u64,
+    pub(super) episodes: Vec<Episode>,
+    pub(super) load: LoadRecord,
     pub(super) actions_done: u64,
     pub(super) actions_failed: u64,
     /// What else may explain a failure, and when it happened.
@@ -56,6 +59,18 @@ impl Record {
 }
 
 impl Call {
+    pub(super) fn attempt(&self) -> Option<Attempt> {
+        let (micros, result) = self.ended.as_ref()?;
+        let ending = match result {
+            Ok(_) => Ending::Served,
+            Err(error) if error.may_have_applied => Ending::Unknown,
+            Err(_) => Ending::Refused,
+        };
+        // A failed comparison cannot be told from a refusal.
+        let counts = !matches!(self.operation.request, Request::Cas { .. });
+        counts.then_some(Attempt { during: self.invoked_micros..*micros, node: self.node, ending })
+    }
+
     /// The function's name in a history, and its argument.
     pub(super) fn request(&self) -> (&'static str, Value) {
         match self.operation.request {

@@ -25,6 +25,8 @@ pub struct Checker {
     pub duration_micros: u64,
     /// Whether the cluster has a metadata group.
     pub has_metadata: bool,
+    /// Whether the fault that is being read says `node: leader`.
+    pub has_named_leader: bool,
 }
 
 impl Checker {

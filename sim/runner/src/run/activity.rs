@@ -95,7 +95,6 @@ pub(super) struct Sample {
     pub(super) placement: Arc<Placement>,
     /// The voters of every configuration that a node believes in.
     pub(super) voters: BTreeSet<Vec<NodeId>>,
-    pub(super) leader: Option<NodeId>,
 }
 
 /// Everything recorded in a run.
@@ -224,5 +223,5 @@ fn sample(cluster: &Cluster, at_micros: u64, skew_max: u64) -> Sample {
     if let Some(newest) = views.max_by_key(|view| view.status.applied).filter(|view| view.status.applied > 0) {
         running.retain(|node, _| newest.status.disks.contains_key(node));
     }
-    Sample { at_micros, running, placement: cluster.placement(), voters, leader: cluster.metadata_leader() }
+    Sample { at_micros, running, placement: cluster.placement(), voters }
 }

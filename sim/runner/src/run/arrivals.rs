@@ -31,6 +31,8 @@ pub struct Order {
     pub value: Option<(u64, usize)>,
     pub node: NodeId,
     pub(super) target: WorkloadKind,
+    /// How often it was sent before.
+    pub(super) retries: u32,
 }
 
 impl Order {
@@ -42,6 +44,7 @@ impl Order {
             value: (operation.kind == OperationKind::Write).then_some((number, operation.value_bytes as usize)),
             node: operation.through.unwrap_or(near_node(operation.client, plan.cluster.node_count)),
             target: plan.workload.target,
+            retries: 0,
         }
     }
 
@@ -107,6 +110,10 @@ impl Arrivals {
 
     /// Takes a random idle session.
     pub fn take_idle(&mut self, idle: &mut Vec<u32>) -> Option<u32> {
+        // A draw would depend on how many are idle, and give a twin other arrivals.
+        if !self.plan.load_checks().is_empty() {
+            return idle.pop();
+        }
         if idle.is_empty() { None } else { Some(idle.swap_remove(self.rng.below(idle.len() as u64) as usize)) }
     }
 
@@ -131,6 +138,22 @@ impl Arrivals {
         self.order_of(kind, key, owners, session)
     }
 
+    /// Lets `work` draw from another stream, so that the steady arrivals stay as they are.
+    pub(super) fn aside<T>(&mut self, rng: &mut Rng, work: impl FnOnce(&mut Self) -> T) -> T {
+        let burst_key = self.burst_key.take();
+        std::mem::swap(&mut self.rng, rng);
+        let result = work(self);
+        std::mem::swap(&mut self.rng, rng);
+        self.burst_key = burst_key;
+        result
+    }
+
+    /// A failed operation again. It is a new one in the history, with a value of its own.
+    pub(super) fn retry(&mut self, failed: Order) -> Order {
+        self.values += 1;
+        Order { value: failed.value.map(|(_, bytes)| (self.values, bytes)), retries: failed.retries + 1, ..failed }
+    }
+
     /// A write of `key`, or a delete or a read if the workload has no writes.
     pub(super) fn change(&mut self, key: u32, owners: impl Fn(&str) -> Vec<NodeId>, session: u32) -> Order {
         let is_in_mix = |kind: &OperationKind| self.plan.workload.mix.of(*kind) > 0;
@@ -143,9 +166,16 @@ impl Arrivals {
             self.values += 1;
             let workload = &self.plan.workload;
             let lengths = u64::from(workload.value_bytes_least)..u64::from(workload.value_bytes_most) + 1;
-            (self.values, self.rng.within(lengths) as usize)
+            (self.values, self.plan.load.value_bytes(self.rng.within(lengths), &mut self.rng))
         });
-        Order { kind, key, value, node: self.coordinator(owners, session, key), target: self.plan.workload.target }
+        Order {
+            kind,
+            key,
+            value,
+            node: self.coordinator(owners, session, key),
+            target: self.plan.workload.target,
+            retries: 0,
+        }
     }
 
     fn coordinator(&mut self, owners: impl Fn(&str) -> Vec<NodeId>, session: u32, key: u32) -> NodeId {

@@ -116,6 +116,7 @@ fn injected(plan: &Scenario, history: &History, fault: &Occurrence, from: u64, u
     let (name, targets) = fault.injection.label();
     let sent = history.operations.iter().filter(|operation| (from..until).contains(&operation.invoked_micros));
     Injected {
+        episode: None,
         fault: fault.fault,
         name,
         targets,

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use cluster::world::NodeId;
-use stormglass_harness::inject::FaultTasks;
-use stormglass_harness::inject::{Injector, LinkChanges, Loss, Machines};
+use stormglass_harness::inject::{FaultTasks, Injector, LinkChanges, Loss, Machines};
+use stormglass_harness::load::Episode;
 
 use self::metadata::MetadataInjector;
 use super::activity::Disturbance;
@@ -48,12 +48,17 @@ pub(super) fn begin(
     let done: Arc<Mutex<Vec<Injected>>> = Arc::default();
     let links = LinkChanges::new(simulator, plan_links(plan, simulator.network().default_link()));
     let tasks = FaultTasks::default();
-    for (place, fault) in scheduled.into_iter().enumerate() {
+    for (place, mut fault) in scheduled.into_iter().enumerate() {
         let mut injector = Injector::new(simulator, cluster.clone(), &links, place, zero);
         let (done, plan) = (done.clone(), plan.clone());
         tasks.start(simulator, &fault.clone(), zero, async move {
             let Some((at_micros, end)) = injector.wait_for(&fault, plan.workload.duration_micros).await else { return };
             if branch.is_some_and(|branch| branch.omits(place, at_micros)) {
+                return;
+            }
+            if plan.faults[fault.fault].is_on_leader
+                && injector.aim_at_leader(&mut fault.injection, end).await.is_none()
+            {
                 return;
             }
             let met = inject(&injector, &fault.injection, end).await;
@@ -78,6 +83,11 @@ pub(super) fn begin(
                 at_micros,
                 until_micros: (!fault.injection.is_instant()).then_some(end),
                 met,
+                episode: Some(Episode::new(
+                    fault.fault,
+                    at_micros..if fault.injection.is_instant() { at_micros } else { end },
+                    &fault.injection,
+                )),
                 damaged,
             });
         });
@@ -100,6 +110,10 @@ impl Machines for Cluster {
 
     fn machine(&self, node: NodeId) -> &SimulatedNode {
         &self.member(node).machine
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.metadata_leader()
     }
 
     fn claim(&self, node: NodeId) -> bool {

@@ -25,8 +25,9 @@ use super::checks::requests::{FAILED_REQUEST, anomaly};
 use super::errors::RecordedError;
 use super::nodes::Cluster;
 use super::{Observed, workloads};
+use crate::check::linearizable::Swap;
 use crate::history::{Operation, OperationKind, Outcome};
-use crate::scenario::{Member, MetadataFault, ReadBy, ResolvedFault, Scenario, WorkloadKind, time_text};
+use crate::scenario::{Member, MetadataFault, ReadBy, ResolvedFault, Scenario, time_text};
 use crate::world::Simulator;
 
 /// A violation takes this many failures in a row, over at least this time.
@@ -41,9 +42,6 @@ const SLACK: u64 = 8;
 /// With smaller WAL segments, most commits also seal one segment and begin the next, which takes this many syncs in a row.
 const SEGMENT_BYTES_SMALL: u64 = 4 << 10;
 const SYNCS_OF_A_NEW_SEGMENT: u64 = 4;
-
-/// The faults under which a node still responds, so that a metadata leader keeps its role.
-const SLOWDOWNS: [&str; 5] = ["slow_node", "slow_link", "delay", "slow_disk", "throttled_disk"];
 
 /// One readiness check. Times count from the start of the run.
 #[derive(Debug, Clone)]
@@ -158,16 +156,6 @@ impl Judge<'_> {
         working
     }
 
-    /// Whether a fault slowed the metadata leader. Every operation on settings passes through it.
-    fn has_slow_leader(&self, samples: &[Sample]) -> bool {
-        let mut slowdowns = self.timeline.disturbances.iter().filter(|fault| SLOWDOWNS.contains(&fault.key));
-        slowdowns.any(|fault| {
-            let mut leaders =
-                samples.iter().filter(|it| fault.during.contains(&it.at_micros)).filter_map(|it| it.leader);
-            leaders.any(|leader| matches!(&fault.reach, Reach::Nodes(nodes) if nodes.contains(&leader)))
-        })
-    }
-
     /// Whether a request had to succeed. `partition` is `None` if it needs them all, and `level` if it needs every replica.
     fn is_due(&self, node: NodeId, during: &Range<u64>, partition: Option<PartitionId>, level: Option<Level>) -> bool {
         let samples = self.samples(during);
@@ -193,7 +181,6 @@ impl Judge<'_> {
         };
         let mut epochs = samples.chunk_by(|one, next| one.placement.epoch() == next.placement.epoch());
         working.contains(&node)
-            && !(self.plan.workload.target == WorkloadKind::Settings && self.has_slow_leader(samples))
             && samples.iter().flat_map(|it| &it.voters).all(|voters| has_majority(voters))
             && epochs.all(|epoch| is_served(&epoch[0].placement))
     }
@@ -215,11 +202,6 @@ impl Judge<'_> {
 fn is_expected(error: &RecordedError) -> bool {
     error.code == ErrorCode::ConditionFailed
         || matches!(error.cause, Some(Cause::Backlog | Cause::Contention | Cause::NoLocalReplica))
-}
-
-/// Whether a disk or the metadata leader shed the request. It then works at its limit, and what it admits may time out in its queue.
-fn is_at_capacity(error: &RecordedError) -> bool {
-    error.cause == Some(Cause::Saturation)
 }
 
 /// Runs of consecutive failures, by what they have in common.
@@ -254,15 +236,19 @@ impl Streaks {
 impl Observed {
     /// Whether an operation succeeded, or was declined because of its condition or its document.
     pub(super) fn is_answered(&self, operation: &Operation) -> bool {
-        let has_failed_condition = self.swaps.get(&operation.id).is_some_and(|swap| swap.found.is_some());
-        match &operation.outcome {
-            Outcome::Ok { .. } => true,
-            Outcome::Fail { reason } => {
-                let code = ErrorCode::of_reason(reason);
-                has_failed_condition || matches!(code, Some(ErrorCode::ConditionFailed | ErrorCode::SchemaViolation))
-            }
-            Outcome::Unknown { .. } => false,
+        is_answered(&operation.outcome, self.swaps.get(&operation.id))
+    }
+}
+
+pub(super) fn is_answered(outcome: &Outcome, swap: Option<&Swap>) -> bool {
+    let has_failed_condition = swap.is_some_and(|swap| swap.found.is_some());
+    match outcome {
+        Outcome::Ok { .. } => true,
+        Outcome::Fail { reason } => {
+            let code = ErrorCode::of_reason(reason);
+            has_failed_condition || matches!(code, Some(ErrorCode::ConditionFailed | ErrorCode::SchemaViolation))
         }
+        Outcome::Unknown { .. } => false,
     }
 }
 
@@ -280,7 +266,12 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed, anomalies: &mut Vec<An
         let failure = match &operation.outcome {
             Outcome::Ok { .. } => None,
             _ if has_failed_condition => continue,
-            _ if error.is_some_and(is_at_capacity) => None,
+            _ if observed
+                .load
+                .is_saturated(&(operation.invoked_micros..operation.completed_micros.unwrap_or(u64::MAX))) =>
+            {
+                continue;
+            }
             _ if error.is_some_and(is_expected) => continue,
             Outcome::Fail { reason } | Outcome::Unknown { reason } => Some(reason.as_str()),
         };
@@ -363,7 +354,6 @@ mod tests {
                 running,
                 placement,
                 voters: [nodes.to_vec()].into(),
-                leader: None,
             });
             observed.swaps.extend(swap.clone().map(|swap| (id, swap)));
             observed.errors.insert(id, error);

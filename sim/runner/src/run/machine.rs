@@ -65,6 +65,8 @@ pub(super) struct Slot {
     /// Whether it enforces access control (`access.rs`).
     pub(super) is_secured: bool,
     pub(super) judge: Option<Judge>,
+    /// Set on a machine with finite memory.
+    pub(super) request_memory: Option<usize>,
     /// Whether it has released its data for that.
     is_released: bool,
     /// The current process, and what each process runs beside the node.
@@ -130,6 +132,7 @@ impl Machine {
         own.faults_before = self.machine.counters().disk.faults_injected;
         let is_secured = own.is_secured;
         let judge = own.judge.clone();
+        let request_memory = own.request_memory;
         let id = config.node;
         own.address.iter().for_each(|address| self.machine.listen_at(address.clone()));
         if own.lists_only_itself {
@@ -150,6 +153,9 @@ impl Machine {
             match membership.start(world, config).await {
                 Ok(node) => {
                     node.keep_deletions_for(gc_grace);
+                    if let Some(bytes) = request_memory {
+                        node.keep_requests_within(bytes);
+                    }
                     if let Some(judge) = judge {
                         node.intercept(judge.at(id));
                         judge.end(Episode::Restart(id));
@@ -208,7 +214,8 @@ impl Machine {
         let mut slot = self.lock();
         slot.world = None;
         if let Some(node) = slot.serving.take() {
-            for (name, count) in node.metrics().all() {
+            let of_flow = node.flow_counters().into_iter().map(|(name, _, count)| (name, count));
+            for (name, count) in node.metrics().all().into_iter().chain(of_flow) {
                 *slot.counters.entry(name).or_default() += count;
             }
             let engine = node.engine_statistics();

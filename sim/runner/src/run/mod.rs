@@ -36,6 +36,7 @@ mod inject;
 mod judge;
 mod ledger;
 mod liveness;
+mod load;
 mod machine;
 mod measured;
 mod members;
@@ -72,7 +73,10 @@ use std::time::{Duration, Instant};
 use cluster::replica::expect_durable_votes;
 use cluster::world::NodeId;
 use engine::world::TaskHandle as _;
+use reports::facts::ExpectationFact;
+use reports::load::LoadFacts;
 use reports::{RunDetail, RunFacts};
+use stormglass_harness::load::{Episode, LoadRecord, Metering};
 
 #[doc(hidden)]
 pub use self::activity::{Feature, Overlaps};
@@ -96,6 +100,8 @@ use self::monitoring::Answers;
 use self::nodes::EngineWrites;
 #[doc(hidden)]
 pub use self::study::{Branch, Studied, Study};
+use stormglass_harness::panics::PanicSlot;
+
 use crate::check::Phase;
 use crate::check::convergence::KeyAtRest;
 use crate::check::ledger::Versions;
@@ -104,12 +110,10 @@ use crate::check::removals::Rewrites;
 use crate::check::soundness::NodeAtRest;
 use crate::history::{ErrorCodes, History};
 use crate::scenario::{Damage, Occurrence, Recoveries, Scenario, damage};
-use crate::world::{CauseLog, ProbeHits, Violated};
 use crate::world::{
-    Counters, MessageLog, Recording, Sealed, Simulator, TraceHash, run_sealed_recording, simulator_rng,
-    thread_cpu_micros,
+    CauseLog, Counters, MessageLog, ProbeHits, Recording, Sealed, Simulator, TraceHash, Violated, run_sealed_recording,
+    simulator_rng, thread_cpu_micros,
 };
-use stormglass_harness::panics::PanicSlot;
 
 /// A run that outlasts its workload by this much never ends, and fails.
 const OVERTIME_MICROS: u64 = 24 * 3_600_000_000;
@@ -149,6 +153,7 @@ struct Injected {
     at_micros: u64,
     until_micros: Option<u64>,
     met: u64,
+    episode: Option<Episode>,
     /// The nodes whose data it damaged.
     damaged: BTreeMap<NodeId, Damage>,
 }
@@ -194,6 +199,9 @@ struct Observed {
     unhealed: u64,
     /// Peak node memory; measured only if the scenario has a `memory` expectation.
     memory: Memory,
+    /// The readings of the meters, and the rows of the checks on them.
+    load: LoadRecord,
+    load_rows: Vec<ExpectationFact>,
     /// The disks after quiescence.
     disks: Vec<NodeAtRest>,
     /// The writes to cold keyspaces, and what was read back.
@@ -254,11 +262,11 @@ impl Scenario {
         recording: Recording,
         choice: Choice,
     ) -> (Run, RunDetail) {
-        let (run, detail, _) = self.run_with_codes(seed, progress, recording, choice);
+        let (run, detail, ..) = self.run_with_codes(seed, progress, recording, choice);
         (run, detail)
     }
 
-    /// Like [`Self::run_in_detail`], with the error codes of the history.
+    /// Like [`Self::run_in_detail`], with the error codes of the history, and the load.
     #[doc(hidden)]
     pub fn run_with_codes(
         &self,
@@ -266,16 +274,17 @@ impl Scenario {
         progress: &Progress,
         recording: Recording,
         choice: Choice,
-    ) -> (Run, RunDetail, ErrorCodes) {
+    ) -> (Run, RunDetail, ErrorCodes, LoadFacts) {
         let watch = StopWatch::start();
         let reports = Reports::default();
         let mut sealed = sealed(self, seed, progress, recording, (Some(reports.clone()), Study::default()));
         let messages = std::mem::take(&mut sealed.value.messages);
         let zero = sealed.value.zero_micros;
         let codes = sealed.value.errors.iter().map(|(id, error)| (*id, error.code.as_str())).collect();
+        let load = sealed.value.load.facts();
         let run = judged(self, seed, watch, sealed);
         let detail = detail::detail(self, &run, &reports, &messages, zero, choice);
-        (run, detail, codes)
+        (run, detail, codes, load)
     }
 
     /// Runs it with `seed` in a new simulation, without checking the result.
@@ -351,7 +360,10 @@ impl StopWatch {
     }
 }
 
-fn judged(plan: &Scenario, seed: u64, watch: StopWatch, sealed: Sealed<Observed>) -> Run {
+fn judged(plan: &Scenario, seed: u64, watch: StopWatch, mut sealed: Sealed<Observed>) -> Run {
+    let (rows, twin_micros) = load::judge(plan, seed, &sealed.value.load);
+    sealed.value.load_rows = rows;
+    sealed.cpu_micros += twin_micros;
     let phases = phases::of(plan, &sealed.value.injected);
     let judged = verdict::judge(plan, &sealed.value);
     let wall = watch.started.elapsed();
@@ -369,8 +381,9 @@ async fn observe(
     simulator: Simulator,
     plan: Scenario,
     progress: Progress,
-    (reports, Study { branch, knock_out, .. }): (Option<Reports>, Study),
+    (reports, Study { branch, knock_out, is_twin, .. }): (Option<Reports>, Study),
 ) -> Observed {
+    Metering::prepare(&simulator, &plan.load_checks());
     audit::begin(&simulator, &plan);
     expect_durable_votes(plan.faults.iter().all(|fault| damage(&plan, &fault.action).is_none()));
     let plan = Arc::new(plan);
@@ -383,6 +396,7 @@ async fn observe(
         return Observed { unsettled: failures, ..Observed::default() };
     }
     simulator.time_probes();
+    let metering = load::begin(&simulator, &cluster, &plan);
     branch.iter().for_each(|branch| simulator.branch_at(zero + branch.at_micros, &branch.label()));
     let stores = ledger::StoreWatch::begin(&simulator, &plan, zero);
     let watch = agreement::watch(&simulator, &cluster, &plan);
@@ -403,6 +417,12 @@ async fn observe(
     let mover = restarts_nodes.then(|| addresses::confirm_moves(&simulator, &cluster));
     let upgrades = upgrades::begin(&simulator, &cluster, &plan, zero);
     let injections = inject::begin(&simulator, &cluster, &plan, scheduled, (zero, branch));
+    let clients = sessions::run_workload(&simulator, &cluster, &plan, zero, &progress, reports).await;
+    let injected = injections.finish().await;
+    let load = load::finish(metering, &clients, &injected).await;
+    if is_twin {
+        return Observed { load, ..Observed::default() };
+    }
     let sessions::ClientObservations {
         history,
         errors,
@@ -412,8 +432,7 @@ async fn observe(
         rewrites,
         versions,
         wrong,
-    } = sessions::run_workload(&simulator, &cluster, &plan, zero, &progress, reports).await;
-    let injected = injections.finish().await;
+    } = clients;
     for mistake in mistakes {
         mistake.join().await.expect("these tasks are not cancelled");
     }
@@ -445,6 +464,7 @@ async fn observe(
     }
     let mut observed = Observed {
         access,
+        load,
         history,
         replica_states,
         refused_early,
@@ -494,7 +514,7 @@ async fn observe(
     observed.restored = backups::restore(keeping, rests, &observed).await;
     if plan.is_generated {
         let log = cluster.judge.take();
-        observed.ruling = Some(judge::rule(&log, &plan, &observed.timeline, zero));
+        observed.ruling = Some(judge::rule(&log, &plan, &observed));
     }
     observed
 }

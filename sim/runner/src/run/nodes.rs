@@ -102,6 +102,7 @@ impl Cluster {
             }
             let (member, operator) = (Machine::new(machine, config, membership, gc_grace), plan.operator);
             member.lock().address = operator.uses_addresses().then(|| address(node, 0));
+            member.lock().request_memory = super::load::request_memory(plan, node);
             member.lock().reopens = operator.reopens;
             member.lock().is_secured = operator.access;
             member.lock().judge = plan.is_generated.then(|| judge.clone());
@@ -117,8 +118,14 @@ impl Cluster {
         };
         let synced = Circumstances { is_volatile: false, loses_power: true, fills_disks: false };
         let released = workloads::of(plan).create_keyspace(plan).into_iter().chain(cold::create_keyspaces(plan));
-        let keyspaces: Vec<Command> =
+        let mut keyspaces: Vec<Command> =
             released.map(Command::from).chain(models::create_keyspaces(simulator, plan)).collect();
+        if plan.operator.feed {
+            keyspaces.push(Command::SetFeed {
+                keyspace: workloads::of(plan).keyspace().to_string(),
+                retention_micros: Some(3_600_000_000),
+            });
+        }
         let cluster = Self {
             simulator: simulator.clone(),
             members: Arc::new(members),

@@ -63,7 +63,9 @@ fn chores(simulator: &Simulator, plan: &Scenario) -> Vec<Chore> {
         return Vec::new();
     }
     // The guarantees of `local_quorum` depend on the nodes' zones, and a restore needs the machines of its backup.
-    let may_join = plan.workload.consistency.read != Level::LocalQuorum && plan.operator.backups != Some(true);
+    let may_join = plan.workload.consistency.read != Level::LocalQuorum
+        && plan.operator.backups != Some(true)
+        && plan.operator.joins_micros.is_none();
     let may_move = plan.workload.target.kind().is_some() && plan.cluster.replication < plan.cluster.node_count;
     let mut rng = simulator.rng("operators");
     let possible = [
@@ -91,7 +93,8 @@ fn may_resize(plan: &Scenario) -> bool {
 
 /// The machine that joins the cluster of a run, if one does.
 pub(super) fn newcomer(simulator: &Simulator, plan: &Scenario) -> Option<NodeId> {
-    chores(simulator, plan).contains(&Chore::Machines).then(|| NodeId(plan.cluster.node_count + 1))
+    (plan.operator.joins_micros.is_some() || chores(simulator, plan).contains(&Chore::Machines))
+        .then(|| NodeId(plan.cluster.node_count + 1))
 }
 
 /// The running operator task, if any.
@@ -134,7 +137,10 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario, z
     let chores = chores(simulator, plan);
     let moves =
         |fault: &FaultEntry| matches!(fault.action, Fault::Metadata(MetadataFault::Drain | MetadataFault::Rebalance));
-    if chores.is_empty() && !(has_operators(plan) && plan.faults.iter().any(moves)) {
+    if chores.is_empty()
+        && plan.operator.joins_micros.is_none()
+        && !(has_operators(plan) && plan.faults.iter().any(moves))
+    {
         return Operators::default();
     }
     let (own_simulator, cluster, plan) = (simulator.clone(), cluster.clone(), plan.clone());
@@ -162,6 +168,10 @@ struct Shift<'l> {
 
 impl Shift<'_> {
     async fn work(&mut self, mut chores: Vec<Chore>) {
+        if let Some((micros, node)) = self.plan.operator.joins_micros.zip(newcomer(self.simulator, self.plan)) {
+            self.simulator.sleep_micros(micros).await;
+            self.join(node).await;
+        }
         loop {
             self.pause(100_000..1_500_000).await;
             let Some(chore) = self.rng.pick(&chores).copied().filter(|_| !self.is_over()) else { return };

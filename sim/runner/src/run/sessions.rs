@@ -23,6 +23,7 @@ use tokio::sync::mpsc;
 use super::arrivals::{ARRIVALS, Arrivals, Order};
 use super::detail::Reports;
 use super::errors::{Errors, RecordedError};
+use super::liveness::is_answered;
 use super::nodes::Cluster;
 use super::races::Racer;
 use super::workloads::{self, Asked, Context};
@@ -53,6 +54,8 @@ struct Shared {
     observations: Mutex<ClientObservations>,
     /// Coordinators' consistency reports, if requested.
     reports: Option<Reports>,
+    /// Takes the operations besides the steady ones: a retry, or `None` for one of a spike.
+    extra: mpsc::UnboundedSender<Option<Order>>,
 }
 
 /// The client history, and per-operation data derived from responses.
@@ -82,7 +85,9 @@ pub(super) async fn run_workload(
     progress: &Progress,
     reports: Option<Reports>,
 ) -> ClientObservations {
+    let (extra, extras) = mpsc::unbounded_channel();
     let shared = Arc::new(Shared {
+        extra,
         simulator: simulator.clone(),
         plan: plan.clone(),
         zero,
@@ -100,7 +105,7 @@ pub(super) async fn run_workload(
     let racer = Racer::begin(simulator, plan);
     let sending = async {
         if plan.workload.operations.is_empty() {
-            send_drawn(&shared, cluster, &mut sessions, racer, progress).await;
+            send_drawn(&shared, cluster, &mut sessions, racer, extras, progress).await;
         } else {
             send_listed(&shared, cluster, &sessions, racer, progress).await;
         }
@@ -120,10 +125,15 @@ async fn send_drawn(
     cluster: &Cluster,
     sessions: &mut Sessions,
     mut racer: Racer,
+    mut extras: mpsc::UnboundedReceiver<Option<Order>>,
     progress: &Progress,
 ) {
     let simulator = &shared.simulator;
     let mut arrivals = Arrivals::new(simulator.rng(ARRIVALS), &shared.plan);
+    let extra_rng = &mut simulator.rng("extra arrivals");
+    for micros in shared.plan.load.spike_arrivals(extra_rng) {
+        shared.send_extra(micros, None);
+    }
     while let Some(at_micros) = arrivals.next_micros() {
         let mut due = pin!(simulator.sleep_until_micros(shared.zero + at_micros));
         loop {
@@ -131,10 +141,14 @@ async fn send_drawn(
                 biased;
                 () = &mut due => None,
                 Some(key) = racer.next_key() => Some(key),
+                Some(extra) = extras.recv() => {
+                    arrivals.aside(extra_rng, |arrivals| send_one(shared, cluster, sessions, arrivals, None, extra));
+                    continue;
+                }
             };
             progress.store(at_micros, Ordering::Relaxed);
             cluster.ledger.poll(cluster);
-            let key = send_one(shared, cluster, sessions, &mut arrivals, raced);
+            let key = send_one(shared, cluster, sessions, &mut arrivals, raced, None);
             racer.note_request(key, simulator.now_micros());
             if raced.is_none() {
                 break;
@@ -143,21 +157,26 @@ async fn send_drawn(
     }
 }
 
-/// Sends the next operation, or a change of the key that is `raced`. Returns its key.
+/// Sends the next operation, a change of the key that is `raced`, or one that has `failed`. Returns its key.
 fn send_one(
     shared: &Arc<Shared>,
     cluster: &Cluster,
     sessions: &mut Sessions,
     arrivals: &mut Arrivals,
     raced: Option<u32>,
+    failed: Option<Order>,
 ) -> u32 {
-    let place = arrivals.place(sessions.next.len());
+    let place = failed.as_ref().map_or_else(
+        || arrivals.place(sessions.next.len()),
+        |order| usize::from(order.node.0 - 1) % sessions.next.len(),
+    );
     let idle = arrivals.take_idle(&mut lock(&shared.idle)[place]);
     let session = idle.unwrap_or_else(|| sessions.open(shared, sessions.next[place]));
     let owners = |key: &str| cluster.explain(workloads::of(&shared.plan).keyspace(), key).replicas;
-    let order = match raced {
-        Some(key) => arrivals.change(key, owners, session),
-        None => arrivals.order(owners, session),
+    let order = match (raced, failed) {
+        (_, Some(failed)) => arrivals.retry(failed),
+        (Some(key), None) => arrivals.change(key, owners, session),
+        (None, None) => arrivals.order(owners, session),
     };
     let key = order.key;
     // A session that was closed is never idle again, so its queue is never used again.
@@ -247,6 +266,13 @@ async fn serve_session(
         let asked = operations.perform(&mut client, &order, context).await;
         let premature = refused_early(&shared.plan, &asked, timeout);
         let Asked { outcome, report, swap, rewrite, version, .. } = asked;
+        if shared.plan.load.retries > 0
+            && !is_answered(&outcome, swap.as_ref())
+            && let Some(micros) =
+                shared.plan.load.backoff_micros(order.retries, &mut shared.simulator.rng(&format!("retry {}", id.0)))
+        {
+            shared.send_extra(shared.now() + micros, Some(order));
+        }
         let mut seen = lock(&shared.observations);
         seen.errors.extend(RecordedError::of(&outcome, client.take_last_error()).map(|error| (id.0, error)));
         seen.versions.extend(version.map(|version| (id.0, version)));
@@ -281,6 +307,16 @@ pub fn refused_early(plan: &Scenario, asked: &Asked, timeout: Duration) -> Optio
 }
 
 impl Shared {
+    /// After the workload's end, nothing is sent.
+    fn send_extra(&self, at_micros: u64, order: Option<Order>) {
+        let due = self.simulator.sleep_until_micros(self.zero + at_micros);
+        let extra = self.extra.clone();
+        drop(self.simulator.spawn(async move {
+            due.await;
+            extra.send(order).is_ok()
+        }));
+    }
+
     /// Marks a session idle.
     fn rest(&self, session: u32) {
         let mut idle = lock(&self.idle);

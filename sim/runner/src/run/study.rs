@@ -18,6 +18,8 @@ use crate::world::{CauseLog, ProbeHits, Recording, Violated};
 pub struct Study {
     /// Whether to log which event caused which.
     pub keeps_causes: bool,
+    /// Whether the run ends once its load has been recorded.
+    pub is_twin: bool,
     pub branch: Option<Branch>,
     pub knock_out: Option<super::KnockOut>,
 }

@@ -110,7 +110,8 @@ impl<const TARGET: usize> Workload<Stormglass> for Keys<TARGET> {
             }
             _ => (OperationKind::Read, None),
         };
-        let order = Order { kind, key: operation.key as u32, value, node: host.id(), target: plan.workload.target };
+        let order =
+            Order { retries: 0, kind, key: operation.key as u32, value, node: host.id(), target: plan.workload.target };
         let now_micros = &|| host.now().as_micros();
         // The session number only chooses among the ways to read.
         let context = Context { plan, session: now_micros() as u32, timeout, now_micros, follows_another: false };

@@ -275,6 +275,7 @@ fn hold(check: &Check, context: &Context<'_>, anomalies: &mut Vec<AnomalyFact>) 
         Check::Latency { of, percentile_ppm, includes_failed, is } => {
             requests::latency(of, *percentile_ppm, *includes_failed, *is, context, anomalies)
         }
+        Check::Load(check) => observed.load_rows.iter().find(|row| row.name == check.key())?.clone(),
         Check::RecoversWithin { .. } => return super::liveness::judge(plan, observed, anomalies),
     })
 }

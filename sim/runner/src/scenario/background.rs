@@ -120,6 +120,12 @@ pub struct OperatorPlan {
     /// Whether it leaves out the moves, replacements and restarts that come with buggify, and the wait for a migration to finish.
     #[serde(default)]
     pub skips_chores: bool,
+    /// Whether the workload's keyspace has a change feed.
+    #[serde(default)]
+    pub feed: bool,
+    /// When one more node joins, and gets its share of the partitions.
+    #[serde(default)]
+    pub joins_micros: Option<u64>,
 }
 
 impl OperatorPlan {

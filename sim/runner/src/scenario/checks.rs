@@ -5,6 +5,8 @@
 
 use std::fmt;
 
+use stormglass_harness::load::LoadCheck;
+
 use super::comparison::{Comparison, Selection, Unit};
 use crate::history::OperationKind::{self, Delete, Read, Write};
 use crate::yaml::{WHOLE_PPM, units};
@@ -96,6 +98,8 @@ pub enum Check {
     Latency { of: Selection, percentile_ppm: u32, includes_failed: bool, is: Comparison },
     /// Requests succeed once enough nodes have worked for this long.
     RecoversWithin { micros: u64 },
+    /// A comparison with a twin run, or a bound on the heap.
+    Load(LoadCheck),
 }
 
 impl Check {
@@ -108,7 +112,7 @@ impl Check {
                 .map(|declared| declared.key)
         };
         let others = ["linearizable", "converged", "availability", "latency"];
-        metrics(true).chain(others).chain(metrics(false)).chain(["recovers_within"]).collect()
+        metrics(true).chain(others).chain(metrics(false)).chain(["recovers_within"]).chain(LoadCheck::KEYS).collect()
     }
 
     /// Its key under `expect`.
@@ -120,7 +124,12 @@ impl Check {
             Self::Availability { .. } => "availability",
             Self::Latency { .. } => "latency",
             Self::RecoversWithin { .. } => "recovers_within",
+            Self::Load(check) => check.key(),
         }
+    }
+
+    pub(super) fn of_load(&self) -> Option<LoadCheck> {
+        if let Self::Load(check) = self { Some(*check) } else { None }
     }
 
     /// Its position in reporting order.
@@ -132,7 +141,7 @@ impl Check {
     pub fn needs_simulator(&self) -> bool {
         match self {
             Self::Bound(metric, _) => !metric.declaration().counts_anomalies,
-            Self::RecoversWithin { .. } => true,
+            Self::RecoversWithin { .. } | Self::Load(_) => true,
             Self::Linearizable(_) | Self::Converged | Self::Availability { .. } | Self::Latency { .. } => false,
         }
     }
@@ -154,6 +163,7 @@ impl fmt::Display for Check {
         match self {
             Self::Bound(_, is) => write!(formatter, ": {is}"),
             Self::Linearizable(is) => write!(formatter, ": {is}"),
+            Self::Load(check) => write!(formatter, ": {check}"),
             Self::Converged => write!(formatter, ": true"),
             Self::Availability { of, is } => write!(formatter, "{of}: {is}"),
             Self::Latency { of, percentile_ppm: WHOLE_PPM, is, .. } => write!(formatter, " max{of}: {is}"),

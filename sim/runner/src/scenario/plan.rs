@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
+use stormglass_harness::load::{LoadCheck, LoadPlan};
 
 use super::background::{ColdKeyspace, Component, DataModel, OperatorPlan};
 use super::checks::{Check, Metric};
@@ -57,6 +58,8 @@ pub struct Scenario {
     pub clocks: Vec<ClockPlan>,
     /// What the clients do.
     pub workload: WorkloadSettings,
+    /// Finite machines, spikes and retries.
+    pub load: LoadPlan,
     /// The faults, in file order. Any still active when the workload ends are healed then.
     pub faults: Vec<FaultEntry>,
     /// The checks, in reporting order. Never empty.
@@ -217,6 +220,10 @@ impl Scenario {
         self.expect.iter().any(|check| matches!(check, Check::Bound(bounded, _) if *bounded == metric))
     }
 
+    pub(crate) fn load_checks(&self) -> Vec<LoadCheck> {
+        self.expect.iter().filter_map(Check::of_load).collect()
+    }
+
     /// The time of its `recovers_within` check, if it has one.
     pub(crate) fn recovers_within_micros(&self) -> Option<u64> {
         self.expect.iter().find_map(|check| match check {
@@ -244,6 +251,8 @@ impl Scenario {
         self.buggify_sites = None;
         self.keyspaces.clear();
         self.models.clear();
+        self.load = LoadPlan::default();
+        self.expect.retain(|check| !matches!(check, Check::Load(_)));
         self.components.clear();
         self.workload.races = false;
         self.operator = OperatorPlan::default();

@@ -37,6 +37,7 @@
 //!                keys: { count: 16, distribution: uniform | { zipf: 0.99 } }, value_bytes: 16..100, compressible: true,
 //!                mix: { read: 50, write: 50, delete: 0 }, consistency: { read, write, delete: one | quorum | local_quorum | all | 2 },
 //!                operations: [{ at: 5ms, client: c0, kind: write, key: k3, bytes: 40, through: n2 }] }   # instead of random ones
+//! machines, load                               # see sim/docs/load.md, also for five more keys under `expect`
 //! faults:      - at: 5s                        # or: every: 4s..8s, from: 0s, until: 25s; or: when: ..., from: 0s
 //!                for: 10s                      # a range or one time; without it, until the workload ends
 //!                                              # one fault: see scenarios/FAULTS.md
@@ -74,6 +75,8 @@ pub(super) struct Scenario {
     pub(super) disk: Option<Disk>,
     pub(super) clocks: Option<Vec<Clock>>,
     pub(super) workload: Option<Workload>,
+    pub(super) machines: Option<Node>,
+    pub(super) load: Option<Node>,
     pub(super) faults: Option<Vec<Node>>,
     pub(super) expect: Option<Node>,
     pub(super) at_least: Option<AtLeast>,
@@ -122,6 +125,8 @@ pub(super) struct Operator {
     pub(super) access: Option<Text>,
     pub(super) disasters: Option<Text>,
     pub(super) chores: Option<Text>,
+    pub(super) feed: Option<Text>,
+    pub(super) joins_at: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

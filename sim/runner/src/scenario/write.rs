@@ -64,6 +64,7 @@ fn file_text(plan: &Scenario, comments: &[String]) -> String {
         disk,
         clocks,
         workload,
+        load,
         faults,
         expect,
         at_least: PerKind { read, write, delete },
@@ -103,6 +104,7 @@ fn file_text(plan: &Scenario, comments: &[String]) -> String {
         let _ = writeln!(text, "clocks: {}", list(clocks.iter().map(clock)));
     }
     let _ = writeln!(text, "workload:{}", self::workload(workload));
+    text.push_str(&load.to_yaml());
     if !faults.is_empty() {
         text.push_str("faults:\n");
         for planned in faults {
@@ -183,6 +185,8 @@ fn operator(
         access,
         disasters,
         skips_chores,
+        feed,
+        joins_micros,
     }: OperatorPlan,
 ) -> String {
     let backups = backups.map(|backups| field("backups", backups));
@@ -192,12 +196,14 @@ fn operator(
         ("swap_addresses", swaps_addresses),
         ("access", access),
         ("disasters", disasters),
+        ("feed", feed),
     ];
     let rare = rare.into_iter().filter(|(_, is_set)| *is_set).map(|(key, _)| field(key, true));
     map(backups
         .into_iter()
         .chain([field("foreign_node", foreign_node), field("accepts_loss", accepts_loss)])
         .chain(rare)
+        .chain(joins_micros.map(|micros| field("joins_at", time_text(micros))))
         .chain(skips_chores.then(|| field("chores", false))))
 }
 
@@ -424,6 +430,7 @@ pub(super) fn check_lines(expectations: &[Check]) -> Vec<String> {
         match expectation {
             Check::Bound(_, is) => lines.push(field(expectation.key(), comparison(*is))),
             Check::Linearizable(is) => lines.push(field(expectation.key(), is)),
+            Check::Load(check) => lines.push(field(check.key(), check)),
             Check::Converged => lines.push(field(expectation.key(), true)),
             Check::Availability { of, is } => {
                 availability.push(map(selection(of).into_iter().chain([field("is", comparison(*is))])));

@@ -63,7 +63,7 @@ fn draw_metadata_faults(plan: &mut Scenario, rng: &mut Rng) {
         let lasts = TimeRange { least_micros: 100_000, most_micros: every.least_micros - 100_000 };
         let until_micros = plan.workload.duration_micros;
         let times = Start::Every { every, from_micros: 0, until_micros };
-        plan.faults.push(FaultEntry { times, lasts: Some(lasts), action: Fault::Metadata(fault) });
+        plan.faults.push(FaultEntry { times, lasts: Some(lasts), action: Fault::Metadata(fault), is_on_leader: false });
     }
 }
 
@@ -113,7 +113,7 @@ fn power_loss_at_a_sync(plan: &Scenario, rng: &mut Rng) -> FaultEntry {
     let victims = Victims::One(NodeChoice::Named(node));
     let down = TimeRange { least_micros: 10_000, most_micros: 500_000 };
     let action = Fault::Crash { victims, power: Power::Lost, down, again: None };
-    FaultEntry { times: Start::When(trigger), lasts: None, action }
+    FaultEntry { times: Start::When(trigger), lasts: None, action, is_on_leader: false }
 }
 
 /// Lets some clusters with a group acknowledge writes before they are synced.

@@ -38,7 +38,7 @@ pub(super) fn draw(seed: u64, component: Component, rng: &Rng) -> Scenario {
         if rng.chance(1, 8) {
             let times = Start::At { micros: rng.within(DURATION_MICROS / 2..DURATION_MICROS) };
             let action = Fault::BitRot { node: NodeChoice::Named(NodeId(1)), file: None, bytes: 10 };
-            plan.faults.push(FaultEntry { times, lasts: None, action });
+            plan.faults.push(FaultEntry { times, lasts: None, action, is_on_leader: false });
         }
     }
     plan

@@ -101,6 +101,11 @@ fn vary(parent: &Scenario, other: &Scenario, seed: u64, rng: &mut Rng) -> Scenar
     // The seed alone does not reproduce this plan; replay needs its file.
     (plan.name, plan.file) = (format!("corpus scenario at seed {seed}"), GROWN.to_string());
     plan.seed = seed;
+    // Machines and load checks suit only the workload and the faults that they were drawn with.
+    plan.load = Default::default();
+    plan.expect.clear();
+    plan.operator.feed = false;
+    plan.operator.joins_micros = None;
     for _ in 0..rng.within(1..4) {
         change(&mut plan, other, seed, rng);
     }

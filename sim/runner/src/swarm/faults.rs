@@ -100,7 +100,7 @@ fn fault(kind: Drawn, plan: &Scenario, longest_micros: u64, rng: &mut Rng) -> Fa
         Start::At { .. } | Start::When(_) => longest_micros,
     };
     let lasts = action.declaration().lasts_as_said().then(|| dice.range(10_000, longest));
-    FaultEntry { times, lasts, action }
+    FaultEntry { times, lasts, action, is_on_leader: false }
 }
 
 fn times(dice: &mut Dice<'_>) -> Start {

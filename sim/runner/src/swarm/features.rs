@@ -8,11 +8,12 @@ use crate::scenario::{Component, DataModel, KeyspaceKind, Scenario};
 
 type IsPresent = fn(&Scenario) -> bool;
 
-const ACTIVITIES: [(&str, IsPresent); 5] = [
+const ACTIVITIES: [(&str, IsPresent); 6] = [
     ("access", |plan| plan.operator.access),
     ("backups", |plan| plan.operator.backups == Some(true)),
     ("buggify", |plan| plan.cluster.buggify),
     ("disasters", |plan| plan.operator.disasters),
+    ("machines", |plan| !plan.load.machines.is_empty()),
     ("upgrades", |plan| plan.version.iter().any(|version| !version.upgrades.is_empty())),
 ];
 

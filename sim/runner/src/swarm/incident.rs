@@ -73,7 +73,12 @@ impl<'p> Incident<'p> {
     pub(super) fn unfold(&mut self, kinds: &[Step]) {
         if self.rng.chance(1, 2) {
             let action = drop_messages(MessageKind::ReplicaHints, Vec::new(), Hit::All);
-            self.plan.faults.push(FaultEntry { times: Start::At { micros: self.last.start }, lasts: None, action });
+            self.plan.faults.push(FaultEntry {
+                times: Start::At { micros: self.last.start },
+                lasts: None,
+                action,
+                is_on_leader: false,
+            });
         }
         let kinds: Vec<Step> = (0..one_of(self.rng, &[1, 2, 3, 3, 4, 5])).map(|_| one_of(self.rng, kinds)).collect();
         for step in kinds.iter().cycle().take(kinds.len().max(self.rng.within(1..5) as usize)) {
@@ -182,7 +187,12 @@ impl<'p> Incident<'p> {
 
     fn add(&mut self, action: Fault) {
         let lasts = action.declaration().lasts_as_said().then(|| self.length());
-        self.plan.faults.push(FaultEntry { times: Start::At { micros: self.last.start }, lasts, action });
+        self.plan.faults.push(FaultEntry {
+            times: Start::At { micros: self.last.start },
+            lasts,
+            action,
+            is_on_leader: false,
+        });
     }
 }
 

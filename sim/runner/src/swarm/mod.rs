@@ -1,7 +1,7 @@
 //! Generates a complete scenario from a seed: cluster, settings, workload, faults and expectations.
 //!
 //! ```text
-//!   seed ─▶ size          one part alone (`components`), or a world that is `small`, `medium`, `long` or `large`
+//!   seed ─▶ size          one part alone (`components`), or a world that is `small`, `medium`, `long`, `large` or `loaded`
 //!        ─▶ setting       nodes, consistency levels, durability, network, disks, clocks, keys, operation mix
 //!        ─▶ faults        independent ones of a few kinds, or the chain of an `incident`
 //!        ─▶ background    GC grace period, buggify sites, cold keyspaces, data models, backups; `versions`
@@ -25,6 +25,7 @@ mod faults;
 mod features;
 mod incident;
 mod large;
+mod loaded;
 mod long;
 mod medium;
 mod proposers;
@@ -65,6 +66,7 @@ impl Scenario {
             Size::Small => complete(small::draw(seed, &rng)),
             Size::Medium => complete(medium::draw(seed, &rng)),
             Size::Long => complete(long::draw(seed, &rng)),
+            Size::Loaded => complete(loaded::draw(seed, &rng)),
             Size::Large => large(seed),
         }
     }
@@ -73,6 +75,8 @@ impl Scenario {
     pub fn with_fault(&self, fault: FaultEntry) -> Option<Self> {
         let mut plan = self.clone();
         plan.faults.push(fault);
+        // The load checks allow only for the trouble that they were drawn with.
+        plan.expect.clear();
         Some(complete(plan)).filter(|plan| plan.faults.len() > self.faults.len())
     }
 }

@@ -30,7 +30,7 @@ pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {
             let verdict = MessageVerdict::Delay(latency(rng, &[5_000, 10_000, 30_000]));
             let action =
                 Fault::Messages { verdict, message: Some(message.into()), from, to, hit: Hit::Share { ppm: 400_000 } };
-            plan.faults.push(FaultEntry { times: Start::At { micros: 1 }, lasts: None, action });
+            plan.faults.push(FaultEntry { times: Start::At { micros: 1 }, lasts: None, action, is_on_leader: false });
         }
     }
 }

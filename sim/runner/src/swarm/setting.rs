@@ -41,6 +41,7 @@ pub(super) fn draw(seed: u64, rng: &mut Rng) -> Scenario {
         clocks: clocks(&cluster, rng),
         workload: workload(&cluster, rng),
         cluster,
+        load: Default::default(),
         faults: Vec::new(),
         expect: Vec::new(),
         at_least,

@@ -101,7 +101,7 @@ pub(super) fn draw_steady_loss(plan: &mut Scenario, rng: &mut Rng) {
         if plan.cluster.node_count > 1 && rng.chance(in_six, 6) {
             let action =
                 Fault::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit: Hit::Share { ppm } };
-            plan.faults.push(FaultEntry { times: Start::At { micros: 1 }, lasts: None, action });
+            plan.faults.push(FaultEntry { times: Start::At { micros: 1 }, lasts: None, action, is_on_leader: false });
         }
     }
 }
@@ -115,7 +115,7 @@ pub(super) fn add_fault(plan: &mut Scenario, kind: Drawn, longest_micros: u64, r
     action.down_mut().into_iter().for_each(|length| *length = down);
     let times = start(&mut dice, plan.workload.duration_micros);
     let lasts = action.declaration().lasts_as_said().then(|| TimeRange::fixed(dice.rng.within(20_000..longest_micros)));
-    faults::add_within_budget(plan, FaultEntry { times, lasts, action }, rng);
+    faults::add_within_budget(plan, FaultEntry { times, lasts, action, is_on_leader: false }, rng);
 }
 
 pub(super) fn any_fault(dice: &mut Dice<'_>) -> Fault {

@@ -41,7 +41,12 @@ fn restart_during_backup(rng: &mut Rng) -> FaultEntry {
     let delay_micros = rng.below(20_000);
     let times = Start::When(Condition { what, count: 1, after: None, from_micros: 0, delay_micros });
     let (victims, down) = (Victims::One(NodeChoice::Named(node)), TimeRange::fixed(rng.within(1_000..100_000)));
-    FaultEntry { times, lasts: None, action: Fault::Crash { victims, power: Power::Lost, down, again: None } }
+    FaultEntry {
+        times,
+        lasts: None,
+        action: Fault::Crash { victims, power: Power::Lost, down, again: None },
+        is_on_leader: false,
+    }
 }
 
 pub(super) fn draw(plan: &mut Scenario, rng: &mut Rng) {

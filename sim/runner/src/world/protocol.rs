@@ -99,6 +99,7 @@ fn describe_replica_request(request: &ReplicaRequest) -> (MessageKind, &'static 
             (MessageKind::ReplicaGet, "replica get")
         }
         ReplicaRequest::Probe => (MessageKind::ReplicaScan, "replica probe"),
+        ReplicaRequest::Inquiry(_) => (MessageKind::ReplicaScan, "inquiry"),
         ReplicaRequest::Scan(_) => (MessageKind::ReplicaScan, "replica scan"),
         ReplicaRequest::Cells(_) => (MessageKind::ReplicaScan, "replica cell read"),
         ReplicaRequest::Fill(_) | ReplicaRequest::Inventory { .. } => (MessageKind::ReplicaFill, "replica rebuild"),

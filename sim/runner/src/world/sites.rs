@@ -56,6 +56,7 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "an index grows by a few rows at a time",
     "an opening waits between its log and its manifest",
     "bytes computed in a ballot",
+    "bytes first reserved for a reply",
     "bytes in a Raft append",
     "bytes in a batch of the metadata store",
     "bytes in a metadata WAL segment",

@@ -103,6 +103,11 @@ fn left_out_of_the_world(plan: &mut Scenario) -> Vec<String> {
         (!plan.keyspaces.is_empty(), "keyspaces: only the simulator's durability ledger checks them"),
         (!plan.models.is_empty(), "models: only simulated runs compare with reference models"),
         (!plan.components.is_empty(), "components: only simulated runs test them"),
+        (!plan.load.is_empty(), "machines, load: only simulated runs have them"),
+        (
+            plan.expect.iter().any(|check| matches!(check, Check::Load(_))),
+            "expect: only a simulated run has a twin and meters",
+        ),
         (plan.workload.races, "workload.races: only the simulator can hold back a write"),
         (plan.expect.iter().any(is_recovery), "expect.recovers_within: only the simulator knows which nodes work"),
         (plan.operator != OperatorPlan::default(), "operator: only simulated runs have one"),

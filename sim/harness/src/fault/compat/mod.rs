@@ -223,13 +223,16 @@ pub struct FaultPlan {
 
 impl From<&FaultPlan> for FaultEntry {
     fn from(FaultPlan { times, lasts, action }: &FaultPlan) -> Self {
-        Self { times: times.working(), lasts: *lasts, action: action.working() }
+        Self { times: times.working(), lasts: *lasts, action: action.working(), is_on_leader: false }
     }
 }
 
 impl FaultEntry {
     /// The released form, if there is one.
     pub fn released(&self) -> Option<FaultPlan> {
+        if self.is_on_leader {
+            return None;
+        }
         Some(FaultPlan { times: self.times.released()?, lasts: self.lasts, action: self.action.released()? })
     }
 }

@@ -21,7 +21,7 @@ use super::super::setup::DATA;
 use super::{Calm, Outcome, SECOND};
 use crate::fault::dice::one_of;
 use crate::scenario::Durability;
-use crate::world::{Hit, MessageKind, NetworkRule, NetworkVerdict, NodeWorld};
+use crate::world::{Hit, Latency, MessageKind, NetworkRule, NetworkVerdict, NodeWorld};
 
 /// In the order in which they run: the last two leave the cluster unfit for others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,6 +33,7 @@ enum Drill {
     MissedWrite,
     Retention,
     Expiry,
+    SlowNode,
     FirstGroup,
     BitRot,
     Clock,
@@ -49,6 +50,7 @@ fn drill_of(worker: WorkerKind) -> Option<Drill> {
         MarkExchange | MarkWriter => Some(Drill::Marks),
         DroppedKeyspaces | SpaceReclaimer => Some(Drill::Drop),
         FailureDetector | HintWriter | HintReplay => Some(Drill::Outage),
+        SlowNodeDetector => Some(Drill::SlowNode),
         AntiEntropy => Some(Drill::MissedWrite),
         CellReclaimer | GcClockWriter => Some(Drill::Retention),
         Agenda | Publisher => Some(Drill::Expiry),
@@ -86,6 +88,7 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
             (Drill::Expiry, _) => drilled.expiry().await,
             (Drill::Outage, Some(other)) => drilled.outage(other).await,
             (Drill::MissedWrite, Some(other)) => drilled.missed_writes(other).await,
+            (Drill::SlowNode, Some(other)) if drilled.members.len() > 2 => drilled.slow_node(other).await,
             (Drill::Retention, _) => drilled.retention().await,
             (Drill::BitRot, Some(_)) => drilled.bit_rot().await,
             _ => Ok(()),
@@ -221,6 +224,30 @@ impl Drilled<'_, '_> {
         self.receives("k", 3, "hinted handoff").await?;
         self.calm.within(10, "it is reported as up", async || is_away().await == Some(false)).await?;
         self.calm.simulator.sleep_micros(2 * SECOND).await;
+        cluster.judge.end(Episode::Drill);
+        Ok(())
+    }
+
+    /// Another node notices that this one is slow, and later that it has recovered.
+    async fn slow_node(&mut self, other: NodeId) -> Outcome {
+        self.create(Kind::Kv, self.members.len()).await?;
+        let Calm { simulator, cluster, session, .. } = &*self.calm;
+        let observer = self.calm.node(other)?;
+        self.calm.within(10, "no node counts as slow", async || observer.slow_nodes().is_empty()).await?;
+        let verdict = NetworkVerdict::Delay(Latency::fixed(300_000));
+        let rule =
+            NetworkRule { from: Some([Peer::Node(self.node)].into()), to: None, message: None, hit: Hit::All, verdict };
+        cluster.judge.begin(Episode::Drill);
+        let delay = simulator.network().put_up(rule, simulator.rng("drill"));
+        let client = session.client_of(other, &self.keyspace);
+        let is_found = async || {
+            // The judge sees the result, which is a timeout where those are short.
+            let _ = client.put("k", "v").await;
+            observer.slow_nodes() == [self.node]
+        };
+        self.calm.within(5, "it counts as slow", is_found).await?;
+        simulator.network().take_down(delay);
+        self.calm.within(10, "it no longer counts as slow", async || observer.slow_nodes().is_empty()).await?;
         cluster.judge.end(Episode::Drill);
         Ok(())
     }

@@ -8,7 +8,9 @@ use cluster::outcome::Cause;
 use cluster::outcome::ErrorCode::{self, *};
 use reports::facts::ExpectationFact;
 use stormglass_api::Kind;
+use stormglass_harness::load::LoadRecord;
 
+use super::super::Observed;
 use super::super::activity::Timeline;
 use super::super::liveness::is_fast_enough;
 use super::{Episode, FailedRequest, Log, MODEL_CLIENTS};
@@ -93,9 +95,19 @@ const REASONS: &[Reason] = &[
         applies: |case| case.request.arrival.client.is_none(),
     },
     Reason {
-        name: "excused: write stall",
+        // The load checks bound what this lets pass.
+        name: "excused: a resource is saturated",
         codes: &[Unavailable, Overloaded, Timeout],
-        applies: |case| case.request.error.cause == Some(Cause::Saturation),
+        applies: |case| {
+            // Admission control takes a timeout to learn that the pressure is gone.
+            let from = case
+                .request
+                .arrival
+                .at_micros
+                .saturating_sub(case.zero_micros + case.plan.cluster.coordinator_timeout_micros);
+            !case.is_calm()
+                && case.load.is_saturated(&(from..case.request.ended_micros.saturating_sub(case.zero_micros)))
+        },
     },
     Reason {
         name: "excused: buggify leaves little room",
@@ -211,6 +223,8 @@ struct Case<'r> {
     plan: &'r Scenario,
     timeline: &'r Timeline,
     log: &'r Log,
+    load: &'r LoadRecord,
+    zero_micros: u64,
 }
 
 impl Case<'_> {
@@ -257,10 +271,11 @@ pub(in crate::run) struct Ruling {
     unexplained: Vec<String>,
 }
 
-pub(in crate::run) fn rule(log: &Log, plan: &Scenario, timeline: &Timeline, zero_micros: u64) -> Ruling {
+pub(in crate::run) fn rule(log: &Log, plan: &Scenario, observed: &Observed) -> Ruling {
+    let zero_micros = observed.zero_micros;
     let mut ruling = Ruling { requests: log.requests, ..Ruling::default() };
     for request @ FailedRequest { arrival, error, ended_micros } in &log.failed {
-        let case = Case { request, plan, timeline, log };
+        let case = Case { request, plan, timeline: &observed.timeline, log, load: &observed.load, zero_micros };
         let reason = REASONS.iter().find(|reason| reason.codes.contains(&error.code) && (reason.applies)(&case));
         match reason.filter(|_| !case.times_out_without_waiting()) {
             Some(reason) => *ruling.excused.entry(reason.name).or_default() += 1,

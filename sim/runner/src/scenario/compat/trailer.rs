@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use stormglass_harness::load::LoadPlan;
 
 use super::super::validate::checks_of;
 use super::super::write::check_lines;
@@ -40,6 +41,8 @@ struct Trailer {
     components: BTreeSet<Component>,
     burst: Option<u32>,
     races: bool,
+    /// The sections `machines` and `load`, in YAML.
+    load: String,
     /// Set only if the name says otherwise.
     is_generated: Option<bool>,
     /// The name of a newer workload.
@@ -100,6 +103,7 @@ impl From<&Plan> for Scenario {
             disk: plan.disk.clone(),
             clocks: plan.clocks.clone(),
             workload,
+            load: LoadPlan::from_yaml(&trailer.load),
             faults,
             expect,
             at_least: plan.at_least,
@@ -125,6 +129,7 @@ impl Scenario {
             components: self.components.clone(),
             burst: Some(self.workload.burst).filter(|burst| *burst > 1),
             races: self.workload.races,
+            load: self.load.to_yaml(),
             is_generated: Some(self.is_generated)
                 .filter(|is_generated| *is_generated != has_generated_name(&self.name)),
             workload: target.is_none().then(|| self.workload.target.name().to_string()),

@@ -97,7 +97,19 @@ impl Validator {
             access: self.value(&raw.access, false, truth),
             disasters: self.value(&raw.disasters, false, truth),
             skips_chores: !self.value(&raw.chores, true, truth),
+            feed: self.value(&raw.feed, false, truth),
+            joins_micros: self.optional(&raw.joins_at, crate::yaml::units::time),
         };
+        if let Some((text, micros)) = raw.joins_at.as_ref().zip(operator.joins_micros) {
+            self.before_the_end(micros, text);
+            if !cluster.metadata
+                || operator.backups != Some(false)
+                || cluster.partition_count <= cluster.node_count.into()
+            {
+                let reason = "it needs a metadata group, more partitions than nodes, and `backups: false`";
+                self.refuse(text.path.clone(), Contradiction::MeansNothing { key: "joins_at", reason });
+            }
+        }
         let path = FieldPath::root().key("operator");
         if operator.uses_addresses() && cluster.node_count < 3 {
             let key = if operator.clone { "clone" } else { "swap_addresses" };

@@ -71,6 +71,7 @@ impl Validator {
         }
         let recovers_within = self.entry(entries, "recovers_within");
         expect.extend(self.optional(&recovers_within, units::time).map(|micros| Check::RecoversWithin { micros }));
+        expect.extend(self.load_checks(entries).into_iter().map(Check::Load));
         if expect.is_empty() && self.notes.len() == notes_before {
             self.refuse(path, Contradiction::NothingExpected);
         }

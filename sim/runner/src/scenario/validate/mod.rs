@@ -11,17 +11,16 @@ mod operations;
 mod version;
 mod workload;
 
-pub(super) use expect::checks_of;
-
 use std::ops::{Deref, DerefMut};
 
 use super::compat::{has_generated_name, is_reserved_text};
 use super::plan::Scenario;
-use super::raw;
 use super::version::required_features;
 use super::workload::Window;
+use super::{Check, KeyspaceKind, raw};
 use crate::history::OperationKind;
 use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Note, Text, units, word};
+pub(super) use expect::checks_of;
 
 /// The minimum cluster size at which the metadata Raft group survives a lost disk.
 const GROUP_OUTLIVES_A_DISK: u16 = 3;
@@ -77,6 +76,24 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
     checker.refuse_if_missing(&raw.expect, &root, "expect", EXPECT_PURPOSE);
     let expect = raw.expect.as_ref().map(|expect| checker.expect(expect, workload.mix)).unwrap_or_default();
 
+    let load = checker.load(&raw.machines, &raw.load);
+    if checker.notes.is_empty() {
+        let checks: Vec<_> = expect.iter().filter_map(Check::of_load).collect();
+        checker.suit_load(&checks, &load, !faults.is_empty());
+    }
+    if raw.load.is_some() && !workload.operations.is_empty() {
+        checker.refuse(root.key("load"), Contradiction::DrawnBesideListed { key: "load" });
+    }
+    if !cluster.metadata && faults.iter().any(|fault| fault.is_on_leader) {
+        checker.refuse(root.key("faults"), Contradiction::NoMetadataGroup);
+    }
+    let has_feeds = version.as_ref().is_none_or(|version| ::cluster::Feature::ChangeFeeds.is_in(version.start));
+    if operator.feed
+        && !(has_feeds && matches!(workload.target.kind(), Some(KeyspaceKind::Linearizable | KeyspaceKind::Document)))
+    {
+        let reason = "it needs the target `registers` or `documents`, and cluster version 4";
+        checker.refuse(root.key("operator").key("feed"), Contradiction::MeansNothing { key: "feed", reason });
+    }
     if !checker.notes.is_empty() {
         return Err(checker.0.notes);
     }
@@ -99,6 +116,7 @@ pub(super) fn scenario(file: &str, raw: &raw::Scenario) -> Result<Scenario, Vec<
         disk,
         clocks,
         workload,
+        load,
         faults,
         expect,
         at_least,

@@ -53,7 +53,7 @@ fn occurrence(plan: &Scenario, scheduled: &Occurrence) -> Vec<FaultEntry> {
     }
     let lasts = scheduled.until_micros.map(|until| TimeRange::fixed(until - scheduled.at_micros));
     let lasts = if action.down_mut().is_some() { None } else { lasts };
-    vec![FaultEntry { times: Start::At { micros: scheduled.at_micros }, lasts, action }]
+    vec![FaultEntry { times: Start::At { micros: scheduled.at_micros }, lasts, action, is_on_leader: false }]
 }
 
 /// The first crash of a node, and those after its restarts.
@@ -67,6 +67,7 @@ fn crashes(at_micros: u64, power: Power, victim: &Victim) -> Vec<FaultEntry> {
             down: TimeRange::fixed(down_micros),
             again: None,
         },
+        is_on_leader: false,
     };
     let mut all = vec![crash(at_micros, victim.down_micros)];
     let mut back_micros = at_micros + victim.down_micros;

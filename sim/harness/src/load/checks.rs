@@ -1,0 +1,380 @@
+//! The five checks of a run under load. Four compare it with a twin: the same scenario, seed and arrivals, with one difference.
+//!
+//! | check | its twin has |
+//! |---|---|
+//! | `recovery` | no faults and no spikes |
+//! | `grey_failure` | the slow or lossy nodes cut off altogether |
+//! | `overload` | a third of the load during the spikes |
+//! | `quiescence` | no faults, and unlimited machines |
+//!
+//! A twin that does not serve its own load, or has too few requests, decides nothing. See Bronson and others, "Metastable Failures in
+//! Distributed Systems" (HotOS 2021).
+
+use std::fmt;
+use std::ops::Range;
+
+use reports::facts::{ExpectationFact, Held};
+use stormglass_runtime::Meters;
+use stormglass_world::quantity::format_bytes;
+
+use super::{Attempt, Ending, LoadPlan, LoadRecord};
+use crate::fault::{Fault, FaultEntry, NodeChoice, Start};
+use crate::yaml::{self, Checker, Contradiction, FieldPath, Node, Text, TimeRange, time_text, units, word};
+
+const SECOND: u64 = 1_000_000;
+const REQUESTS_MIN: u64 = 50;
+
+/// Quiescence takes the median of this many seconds, which leaves out periodic work.
+const QUIET_SECONDS: u64 = 5;
+
+/// An entry under `expect`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LoadCheck {
+    /// From this long after the last fault or spike, goodput is 95% of the twin's.
+    Recovery { micros: u64 },
+    /// From this long after a node became slow or lossy, the others serve as if it were dead.
+    GreyFailure { micros: u64 },
+    /// A spike leaves 80% of the peak goodput, and under 1% of the outcomes unknown.
+    Overload,
+    /// From this long after the workload, the meters are those of an idle cluster.
+    Quiescence { micros: u64 },
+    /// Each node's live heap stays within the memory of its machine.
+    Heap,
+}
+
+/// How a twin differs from its scenario.
+#[derive(Debug, Clone)]
+pub struct Twin {
+    pub load: LoadPlan,
+    pub faults: Vec<FaultEntry>,
+    pub duration_micros: u64,
+    /// The only check whose readings it needs.
+    pub check: LoadCheck,
+}
+
+/// A run to be checked.
+pub struct Subject<'s> {
+    pub load: &'s LoadPlan,
+    pub faults: &'s [FaultEntry],
+    pub duration_micros: u64,
+    pub per_second: u64,
+    pub timeout_micros: u64,
+    pub record: &'s LoadRecord,
+    pub run_twin: &'s dyn Fn(Twin) -> LoadRecord,
+}
+
+struct Finding {
+    observed: String,
+    examined: u64,
+    /// What is wrong, and when.
+    violation: Option<(String, Range<u64>)>,
+}
+
+/// The error says why nothing was decided.
+type Outcome = Result<Finding, String>;
+
+#[derive(Default)]
+struct Tally {
+    all: u64,
+    served: u64,
+    unknown: u64,
+    p90_micros: u64,
+}
+
+impl Tally {
+    fn of<'a>(attempts: impl Iterator<Item = &'a Attempt>) -> Self {
+        let mut tally = Self::default();
+        let mut latencies = Vec::new();
+        for attempt in attempts {
+            tally.all += 1;
+            tally.served += u64::from(attempt.ending == Ending::Served);
+            tally.unknown += u64::from(attempt.ending == Ending::Unknown);
+            latencies.push(attempt.during.end - attempt.during.start);
+        }
+        latencies.sort_unstable();
+        tally.p90_micros = latencies.get(latencies.len() * 9 / 10).copied().unwrap_or(0);
+        tally
+    }
+
+    fn into_control(self) -> Result<Self, String> {
+        if self.all < REQUESTS_MIN {
+            return Err(format!(
+                "the twin has {} requests in the period that counts, and needs {REQUESTS_MIN}",
+                self.all
+            ));
+        }
+        if self.served * 100 < self.all * 99 {
+            return Err(format!("the twin itself serves only {} of {} requests", self.served, self.all));
+        }
+        Ok(self)
+    }
+}
+
+impl LoadCheck {
+    pub const KEYS: [&str; 5] = ["recovery", "grey_failure", "overload", "quiescence", "heap"];
+
+    pub fn key(self) -> &'static str {
+        match self {
+            Self::Recovery { .. } => "recovery",
+            Self::GreyFailure { .. } => "grey_failure",
+            Self::Overload => "overload",
+            Self::Quiescence { .. } => "quiescence",
+            Self::Heap => "heap",
+        }
+    }
+
+    /// How long after the workload it needs the meters.
+    pub(super) fn overtime_micros(self) -> u64 {
+        if let Self::Quiescence { micros } = self { micros + QUIET_SECONDS * SECOND } else { 0 }
+    }
+
+    /// Runs the twin, and returns the verdict row.
+    pub fn judge(self, subject: &Subject<'_>) -> ExpectationFact {
+        let twin = Twin {
+            load: subject.load.clone(),
+            faults: Vec::new(),
+            duration_micros: subject.duration_micros,
+            check: self,
+        };
+        let outcome = match self {
+            _ if subject.record.samples.is_empty() => Err("the run ended early".to_string()),
+            Self::Recovery { micros } => subject.recovery(micros, twin),
+            Self::GreyFailure { micros } => subject.grey_failure(micros, twin),
+            Self::Overload => subject.overload(twin),
+            Self::Quiescence { micros } => subject.quiescence(micros, twin),
+            Self::Heap => subject.heap(),
+        };
+        let (held, observed, examined, note) = match outcome {
+            Err(reason) => (Held::Undecided, "unknown".to_string(), 0, reason),
+            Ok(Finding { observed, examined, violation: None }) => (Held::Yes, observed, examined, String::new()),
+            Ok(Finding { observed, examined, violation: Some((what, during)) }) => {
+                let when = format!("from {} to {}", time_text(during.start), time_text(during.end));
+                (Held::No, observed, examined, format!("{what} {when}; {}", subject.record.describe(&during)))
+            }
+        };
+        ExpectationFact { name: self.key().to_string(), demanded: self.to_string(), observed, examined, held, note }
+    }
+}
+
+impl fmt::Display for LoadCheck {
+    /// Its value in a scenario.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Recovery { micros } | Self::GreyFailure { micros } | Self::Quiescence { micros } => {
+                formatter.write_str(&time_text(*micros))
+            }
+            Self::Overload | Self::Heap => formatter.write_str("true"),
+        }
+    }
+}
+
+impl Checker {
+    /// Reads those of the entries under `expect` that are load checks.
+    pub fn load_checks(&mut self, entries: &[&(String, Node)]) -> Vec<LoadCheck> {
+        let read = |key: &&str| {
+            let (_, node) = entries.iter().find(|(name, _)| name == key)?;
+            let text: Text = yaml::value(node, &FieldPath::root().key("expect").key(key), &mut self.notes)?;
+            self.parsed(&text, |text| match *key {
+                "recovery" => Ok(LoadCheck::Recovery { micros: units::time(text)? }),
+                "grey_failure" => Ok(LoadCheck::GreyFailure { micros: units::time(text)? }),
+                "quiescence" => Ok(LoadCheck::Quiescence { micros: units::time(text)? }),
+                "overload" => word(text, &[("true", LoadCheck::Overload)]),
+                _ => word(text, &[("true", LoadCheck::Heap)]),
+            })
+        };
+        LoadCheck::KEYS.iter().filter_map(read).collect()
+    }
+
+    /// Refuses the checks that have nothing to examine.
+    pub fn suit_load(&mut self, checks: &[LoadCheck], load: &LoadPlan, has_faults: bool) {
+        for check in checks {
+            let reason = match check {
+                LoadCheck::Recovery { .. } if !has_faults && load.spikes.is_empty() => "there is no fault and no spike",
+                LoadCheck::GreyFailure { .. } if !has_faults => "there is no fault",
+                LoadCheck::Overload if load.spikes.is_empty() || load.machines.is_empty() => {
+                    "it needs `machines` and `load.spikes`"
+                }
+                LoadCheck::Quiescence { .. } if !has_faults && load.machines.is_empty() => {
+                    "it needs `machines` or a fault"
+                }
+                LoadCheck::Heap if load.machines.iter().all(|machine| machine.resources.memory_bytes == 0) => {
+                    "it needs `machines.memory`"
+                }
+                _ => continue,
+            };
+            self.refuse(
+                FieldPath::root().key("expect").key(check.key()),
+                Contradiction::MeansNothing { key: check.key(), reason },
+            );
+        }
+    }
+}
+
+impl Subject<'_> {
+    fn recovery(&self, after_micros: u64, mut twin: Twin) -> Outcome {
+        let faults = self.record.episodes.iter().map(|episode| episode.during.end);
+        let healed =
+            faults.chain(self.load.spikes.iter().map(|spike| spike.during.end)).max().ok_or("no fault has begun")?;
+        let during = healed + after_micros..self.duration_micros;
+        twin.load.spikes.clear();
+        let twin = (self.run_twin)(twin);
+        let control = Tally::of(twin.begun(&during)).into_control()?;
+        twin.check_room(&during)?;
+        let own = Tally::of(self.record.begun(&during));
+        let what =
+            format!("goodput stays low: {} requests are served, against {} in the twin,", own.served, control.served);
+        Ok(Finding {
+            observed: format!("{}% of the twin", own.served * 100 / control.served),
+            examined: own.all,
+            violation: (own.served * 100 < control.served * 95).then_some((what, during)),
+        })
+    }
+
+    fn grey_failure(&self, after_micros: u64, mut twin: Twin) -> Outcome {
+        let grey: Vec<_> = self.record.episodes.iter().filter(|episode| !episode.degraded.is_empty()).collect();
+        let kept =
+            self.faults.iter().enumerate().filter(|(place, _)| grey.iter().all(|episode| episode.fault != *place));
+        twin.faults = kept.map(|(_, fault)| fault.clone()).collect();
+        for episode in &grey {
+            twin.faults.extend(episode.degraded.iter().map(|node| FaultEntry {
+                times: Start::At { micros: episode.during.start },
+                lasts: Some(TimeRange::fixed(episode.during.end - episode.during.start)),
+                action: Fault::Isolate { node: NodeChoice::Named(*node) },
+                is_on_leader: false,
+            }));
+        }
+        let first = grey.first().ok_or("no fault makes particular nodes slow or lossy")?;
+        let during = first.during.start + after_micros..first.during.end;
+        let counts = |attempt: &&Attempt| {
+            let mut current = grey.iter().filter(|episode| episode.during.contains(&attempt.during.start)).peekable();
+            current.peek().is_some()
+                && current.all(|episode| {
+                    attempt.during.start >= episode.during.start + after_micros
+                        && !episode.degraded.contains(&attempt.node)
+                })
+        };
+        let twin = (self.run_twin)(twin);
+        let control = Tally::of(twin.attempts.iter().filter(counts)).into_control()?;
+        let own = Tally::of(self.record.attempts.iter().filter(counts));
+        let failures = own.all - own.served;
+        let what = if failures > control.all - control.served + own.all.div_ceil(1_000) {
+            Some(format!("the healthy nodes fail {failures} of {} requests", own.all))
+        } else if own.p90_micros > 2 * control.p90_micros + self.timeout_micros / 4 {
+            Some(format!(
+                "the healthy nodes are slow: p90 is {}, against {} in the twin,",
+                time_text(own.p90_micros),
+                time_text(control.p90_micros)
+            ))
+        } else {
+            None
+        };
+        Ok(Finding {
+            observed: format!("{} of {} served", own.served, own.all),
+            examined: own.all,
+            violation: what.map(|what| (what, during)),
+        })
+    }
+
+    fn overload(&self, mut twin: Twin) -> Outcome {
+        // The system gets one timeout to notice.
+        let periods: Vec<_> =
+            self.load.spikes.iter().map(|spike| spike.during.start + self.timeout_micros..spike.during.end).collect();
+        let is_within = |micros: &u64| periods.iter().any(|period| period.contains(micros));
+        let own = Tally::of(self.record.attempts.iter().filter(|attempt| is_within(&attempt.during.start)));
+        let during = periods.iter().find(|period| !period.is_empty() && own.all >= REQUESTS_MIN).cloned();
+        let during = during.ok_or(format!("the spikes need {REQUESTS_MIN} requests after their first timeout"))?;
+        for spike in &mut twin.load.spikes {
+            spike.per_second = ((spike.per_second + self.per_second) / 3).saturating_sub(self.per_second);
+        }
+        twin.faults = self.faults.to_vec();
+        if twin.faults.is_empty() {
+            twin.duration_micros = periods.iter().map(|period| period.end).max().unwrap_or(during.end);
+        }
+        let goodput = |record: &LoadRecord| {
+            Tally::of(record.attempts.iter().filter(|attempt| is_within(&attempt.during.end))).served
+        };
+        let served = goodput(self.record);
+        let peak = goodput(&(self.run_twin)(twin)).max(served).max(1);
+        let waits_idly = |attempt: &&Attempt| {
+            let has_timed_out =
+                attempt.ending != Ending::Served && attempt.during.end - attempt.during.start >= self.timeout_micros;
+            self.faults.is_empty() && has_timed_out && !self.record.is_saturated(&attempt.during)
+        };
+        let violation = if served * 100 < peak * 80 {
+            Some((
+                format!("goodput collapses: {served} requests are served, against {peak} at a third of the load,"),
+                during,
+            ))
+        } else if own.unknown * 100 >= own.all {
+            Some((format!("requests are not refused early: {} of {} end as unknown", own.unknown, own.all), during))
+        } else {
+            self.record
+                .attempts
+                .iter()
+                .find(waits_idly)
+                .map(|attempt| ("a request times out on idle machines".to_string(), attempt.during.clone()))
+        };
+        Ok(Finding {
+            observed: format!("{}% of peak, {} unknown", served * 100 / peak, own.unknown),
+            examined: own.all,
+            violation,
+        })
+    }
+
+    fn quiescence(&self, after_micros: u64, mut twin: Twin) -> Outcome {
+        twin.load.machines.clear();
+        let twin = (self.run_twin)(twin);
+        let from = self.duration_micros + after_micros;
+        let mut violation = None;
+        // With what each may exceed twice the twin's rate.
+        type Meter = fn(&Meters) -> u64;
+        let meters: [(&str, Meter, f64); 6] = [
+            ("bytes sent", |meters| meters.bytes_sent.values().sum(), 10_000.0),
+            ("messages", |meters| meters.messages, 100.0),
+            ("bytes written", |meters| meters.bytes_written, 10_000.0),
+            ("bytes read", |meters| meters.bytes_read, 100_000.0),
+            ("syncs", |meters| meters.syncs, 20.0),
+            ("polls", |meters| meters.polls, 500.0),
+        ];
+        for (name, meter, slack) in meters {
+            let median = |record: &LoadRecord| {
+                let seconds = (0..QUIET_SECONDS).map(|second| from + second * SECOND);
+                let mut rates: Vec<f64> =
+                    seconds.filter_map(|start| Some(record.span(&(start..start + SECOND))?.rate(meter))).collect();
+                rates.sort_by(f64::total_cmp);
+                rates.get(rates.len() / 2).copied().ok_or("the twin ended early")
+            };
+            let own = median(self.record)?;
+            let idle = median(&twin)?;
+            if own > 2.0 * idle + slack {
+                let what = format!("the cluster stays busy: {own:.0} {name} a second, against {idle:.0} in the twin,");
+                violation.get_or_insert((what, from..from + QUIET_SECONDS * SECOND));
+            }
+        }
+        Ok(Finding {
+            observed: if violation.is_some() { "busy" } else { "idle" }.to_string(),
+            examined: QUIET_SECONDS,
+            violation,
+        })
+    }
+
+    fn heap(&self) -> Outcome {
+        let samples = &self.record.samples;
+        let readings = samples
+            .iter()
+            .flat_map(|sample| sample.nodes.iter().map(|(node, meters)| (sample.at_micros, *node, meters.heap_bytes)));
+        let memory = |node| self.load.resources(node).memory_bytes;
+        let fullest = readings
+            .filter(|(_, node, bytes)| memory(*node) > 0 && *bytes > 0)
+            .max_by_key(|(_, node, bytes)| i128::from(*bytes) - i128::from(memory(*node)));
+        let (micros, node, bytes) =
+            fullest.ok_or("nothing was counted; the program's allocator must be a `CountingAllocator`")?;
+        let what = format!("the heap exceeds the memory: {node} holds {}", format_bytes(bytes));
+        let during = micros.saturating_sub(samples[1].at_micros)..micros;
+        Ok(Finding {
+            observed: format!("{} ({node})", format_bytes(bytes)),
+            examined: samples.len() as u64,
+            violation: (bytes > memory(node)).then_some((what, during)),
+        })
+    }
+}
