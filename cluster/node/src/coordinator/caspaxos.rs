@@ -58,6 +58,8 @@ pub(crate) struct Agreement {
     pub(super) beaten: u32,
     /// How long the last ballot took.
     took: Duration,
+    /// The longest of its ballots that were preempted, with the accept phase.
+    longest_lost: Duration,
     /// How long a ballot waits before its first inquiry. It doubles with each ballot that ends in silence.
     pub(super) silence: Duration,
 }
@@ -123,6 +125,7 @@ impl Agreement {
             ahead: None,
             beaten: 0,
             took: Duration::ZERO,
+            longest_lost: Duration::ZERO,
             silence: Duration::ZERO,
         }
     }
@@ -166,7 +169,10 @@ impl Agreement {
     }
 
     fn pause(&self, stamp: Stamp) -> Duration {
-        let longest = PAUSE.max(self.took).saturating_mul(1 << self.beaten.min(10)).min(PAUSE_MAX);
+        // The competitor's ballot takes as long, which is seconds for a large row on a slow link.
+        let for_slow_ballots = (4 * self.longest_lost.saturating_sub(PAUSE_MAX)).min(self.timeout() / 4);
+        let longest =
+            PAUSE.max(self.took).saturating_mul(1 << self.beaten.min(10)).min(PAUSE_MAX).max(for_slow_ballots);
         // Per-proposer jitter, so that two proposers do not collide again.
         let mixed = (stamp.time ^ (u64::from(stamp.node.0) << 48)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
         Duration::from_micros(mixed % (longest.as_micros() as u64).max(1))
@@ -281,6 +287,7 @@ impl Coordinator {
             let reason = format!("{WAITING_MAX} requests are waiting for this key; try again later");
             return Round::Failed(Error::not_applied(ErrorCode::Overloaded, reason));
         };
+        let joined = clock.now();
         let turn = tokio::select! {
             biased;
             () = pending.answered() => None,
@@ -292,7 +299,9 @@ impl Coordinator {
             *report = shared;
             return Round::Ended(ended, None);
         }
-        let Some(mut turn) = turn else {
+        // Its ballot would probably be cut off, and leave the whole batch unknown.
+        let has_time = |now: Instant| agreement.deadline.saturating_since(now) >= now.saturating_since(joined) / 2;
+        let Some(mut turn) = turn.filter(|_| has_time(clock.now())) else {
             probe("paxos: a request times out in the queue");
             return Round::Failed(not_its_turn());
         };
@@ -301,12 +310,18 @@ impl Coordinator {
             return Round::NewerEpoch(turn.newer_epoch);
         }
         loop {
+            if let Some(ahead) = agreement.ahead.filter(|_| agreement.beaten > 0) {
+                let until = clock.now() + agreement.pause(Stamp { node: self.node, ..ahead });
+                clock.sleep_until(until.min(agreement.deadline)).await;
+            }
+            let began = clock.now();
             match self.propose(agreement, asking, report, (&place, &mut turn)).await {
                 Round::Beaten => {
                     probe("paxos: a ballot is preempted");
                     Metrics::add(&self.metrics.proposals_beaten, 1);
                     place.queue.set_contended(Some(clock.now() + self.vote_latency.contention_timeout()));
                     agreement.beaten += 1;
+                    agreement.longest_lost = agreement.longest_lost.max(clock.now().saturating_since(began));
                 }
                 Round::Silence => agreement.silence = (2 * agreement.silence).min(4 * INTERVAL_MAX),
                 round => {
@@ -409,11 +424,6 @@ impl Coordinator {
         report: &mut ConsistencyReport,
         (place, turn): (&Place, &mut Turn),
     ) -> Round {
-        if let Some(ahead) = agreement.ahead.filter(|_| agreement.beaten > 0) {
-            let clock = self.world.clock();
-            let until = clock.now() + agreement.pause(Stamp { node: self.node, ..ahead });
-            clock.sleep_until(until.min(agreement.deadline)).await;
-        }
         // Reset the report: responses to an earlier ballot do not explain this one.
         *report = self.report_of(agreement, asking);
         let began = self.world.clock().now();

@@ -20,14 +20,21 @@ pub(crate) const SLOW_MIN: Duration = Duration::from_millis(100);
 const ROUNDS_TO_FIND: u32 = 8;
 const ROUNDS_TO_CLEAR: u32 = 24;
 
+/// A node whose control lane is quick may only be draining a backlog. It must be late in this many rounds in a row.
+const ROUNDS_TO_FIND_BUSY: u32 = 14;
+
 /// How long a peer's report that this node is slow counts.
 const REPORT_LIFETIME: Duration = Duration::from_secs(5);
+
+const SLOW_REQUEST_LIFETIME: Duration = Duration::from_millis(1_500);
 
 /// One node's comparison of its peers.
 #[derive(Debug, Default)]
 pub(crate) struct Survey {
     /// One bit for each round, the latest lowest.
     late: BTreeMap<NodeId, u32>,
+    /// Those of the late rounds that a full send queue does not explain.
+    late_without_backlog: BTreeMap<NodeId, u32>,
     /// How long a majority took in the last rounds.
     majorities: VecDeque<Duration>,
     pub(crate) slow: BTreeSet<NodeId>,
@@ -40,21 +47,33 @@ impl Survey {
     }
 
     /// Records a round. A peer without a latency has not answered. Nodes that were not asked are forgotten.
-    pub(crate) fn record(&mut self, majority: Duration, latencies: &BTreeMap<NodeId, Option<Duration>>) {
+    /// `bypassing` has the latencies of probes that do not queue behind data.
+    pub(crate) fn record(
+        &mut self,
+        majority: Duration,
+        latencies: &BTreeMap<NodeId, Option<Duration>>,
+        bypassing: &BTreeMap<NodeId, Duration>,
+    ) {
         let limit = self.limit(majority);
         self.majorities.push_front(majority);
         self.majorities.truncate(ROUNDS_TO_FIND as usize);
         self.late.retain(|node, _| latencies.contains_key(node));
+        self.late_without_backlog.retain(|node, _| latencies.contains_key(node));
         for (node, latency) in latencies {
+            let is_late = latency.is_none_or(|latency| latency > limit);
+            let has_backlog = bypassing.get(node).is_some_and(|latency| *latency <= limit);
             let late = self.late.entry(*node).or_default();
-            *late = *late << 1 | u32::from(latency.is_none_or(|latency| latency > limit));
+            *late = *late << 1 | u32::from(is_late);
+            let late = self.late_without_backlog.entry(*node).or_default();
+            *late = *late << 1 | u32::from(is_late && !has_backlog);
         }
         let in_last = |rounds: u32, late: u32| (late & ((1 << rounds) - 1)).count_ones();
         let is_slow = |node, late| {
             if self.slow.contains(node) {
                 in_last(ROUNDS_TO_CLEAR, late) > 0
             } else {
-                2 * in_last(ROUNDS_TO_FIND, late) >= ROUNDS_TO_FIND
+                2 * in_last(ROUNDS_TO_FIND, self.late_without_backlog[node]) >= ROUNDS_TO_FIND
+                    || in_last(ROUNDS_TO_FIND_BUSY, late) == ROUNDS_TO_FIND_BUSY
             }
         };
         self.slow = self.late.iter().filter(|(node, late)| is_slow(*node, **late)).map(|(node, _)| *node).collect();
@@ -73,6 +92,8 @@ pub(crate) struct SlowNodes {
     slow: ArcSwap<BTreeSet<NodeId>>,
     /// When each peer last reported this node as slow.
     reports: Mutex<BTreeMap<NodeId, Instant>>,
+    /// Until when a slow client request counts.
+    clients_affected_until: Mutex<Instant>,
     /// Rung by any sign of slowness. A cluster without one sends no survey.
     pub(crate) bell: Notify,
 }
@@ -88,6 +109,15 @@ impl SlowNodes {
 
     pub(crate) fn set(&self, slow: BTreeSet<NodeId>) {
         self.slow.store(Arc::new(slow));
+    }
+
+    pub(crate) fn note_slow_request(&self, now: Instant) {
+        *self.clients_affected_until.lock().unwrap_or_else(PoisonError::into_inner) = now + SLOW_REQUEST_LIFETIME;
+        self.bell.notify_one();
+    }
+
+    pub(crate) fn are_clients_affected(&self, now: Instant) -> bool {
+        now < *self.clients_affected_until.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Records the nodes that a peer finds slow.
@@ -118,7 +148,7 @@ mod tests {
     fn is_slow_after(survey: &mut Survey, rounds: u32, millis: [u64; 2]) -> bool {
         let [fast, slow] = millis.map(Duration::from_millis);
         for _ in 0..rounds {
-            survey.record(fast, &[(NodeId(2), Some(fast)), (NodeId(3), Some(slow))].into());
+            survey.record(fast, &[(NodeId(2), Some(fast)), (NodeId(3), Some(slow))].into(), &BTreeMap::new());
         }
         assert!(!survey.slow.contains(&NodeId(2)));
         survey.slow.contains(&NodeId(3))
@@ -130,6 +160,16 @@ mod tests {
         let steps = [(3, [1, 400]), (1, [1, 400]), (23, [1, 1]), (1, [1, 1])];
         assert_eq!(steps.map(|(rounds, millis)| is_slow_after(survey, rounds, millis)), [false, true, true, false]);
         assert!(!survey.has_suspect());
+    }
+
+    #[test]
+    fn a_short_backlog_does_not_make_a_node_slow() {
+        let mut survey = Survey::default();
+        let quick = Duration::from_millis(1);
+        for round in 1..=ROUNDS_TO_FIND_BUSY {
+            survey.record(quick, &[(NodeId(2), Some(quick)), (NodeId(3), None)].into(), &[(NodeId(3), quick)].into());
+            assert_eq!(survey.slow.contains(&NodeId(3)), round == ROUNDS_TO_FIND_BUSY);
+        }
     }
 
     #[test]

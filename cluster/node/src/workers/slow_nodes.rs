@@ -11,7 +11,7 @@ use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::flow::Survey;
 use crate::interceptor::WorkerKind;
-use crate::message::Inquiry;
+use crate::message::{Inquiry, ReplicaRequest};
 use crate::metadata::command::Request;
 use crate::metrics::Metrics;
 use crate::worker::{Next, Worker};
@@ -51,21 +51,37 @@ impl SlowNodeDetector {
         let slow = self.survey.slow.iter().map(|node| node.0.into()).collect();
         coordinator.inquire(&exchange, &peers, Inquiry { slow, ..Inquiry::default() });
         let mut latencies: BTreeMap<_, _> = peers.iter().map(|node| (*node, None)).collect();
+        let mut probes = coordinator.exchanges().open();
+        coordinator.ask(&probes, &peers, &ReplicaRequest::Probe, began + ROUND_TIMEOUT);
+        let mut bypassing = BTreeMap::new();
+        let mut disks = BTreeMap::new();
         let mut majority = None;
         while latencies.values().any(Option::is_none) {
             let (node, reply) = tokio::select! {
                 biased;
+                (node, _) = probes.reply() => {
+                    bypassing.entry(node).or_insert(clock.now().saturating_since(began));
+                    continue;
+                }
                 reply = exchange.reply() => reply,
                 () = clock.sleep_until(began + majority.map_or(ROUND_TIMEOUT, |took| self.survey.limit(took))) => break,
             };
-            let took = clock.now().saturating_since(began) + Duration::from_micros(reply.disk_micros.into());
+            let disk = *disks.entry(node).or_insert(Duration::from_micros(reply.disk_micros.into()));
+            let took = clock.now().saturating_since(began) + disk;
             latencies.entry(node).or_default().get_or_insert(took);
             let mut sorted: Vec<Duration> = latencies.values().flatten().copied().collect();
             sorted.sort_unstable();
             majority = sorted.get(needed - 1).copied().filter(|took| *took < ROUND_TIMEOUT);
         }
+        for (node, latency) in &mut bypassing {
+            *latency += disks.get(node).copied().unwrap_or_default();
+        }
+        // A backlog of background work would only move with the role, and the two proposers would compete meanwhile.
+        if self.survey.slow.is_empty() && !self.context.flow.slow_nodes.are_clients_affected(clock.now()) {
+            latencies.extend(bypassing.iter().map(|(node, latency)| (*node, Some(*latency))));
+        }
         if let Some(majority) = majority {
-            self.survey.record(majority, &latencies);
+            self.survey.record(majority, &latencies, &bypassing);
         }
     }
 
