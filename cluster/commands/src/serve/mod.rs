@@ -150,6 +150,9 @@ async fn open(
         tracing::info!(
             "the memory limit is {limit} MiB: the engine gets {engine} MiB, and the values of requests {requests} MiB"
         );
+        if let Err(reason) = file.check_memory_limit() {
+            tracing::warn!("the container's memory limit may be exceeded under load: {reason}");
+        }
     }
     node.set_initial_members(file.initial_members.keys().copied().collect());
     node.set_reopenings(opening.reopenings);

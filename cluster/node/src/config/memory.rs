@@ -45,6 +45,15 @@ impl ServeConfig {
         }
     }
 
+    /// Checks a limit that was not configured, but given to [`Self::default_memory_limit`].
+    ///
+    /// # Errors
+    ///
+    /// It is too low for `memory_bytes`.
+    pub fn check_memory_limit(&self) -> Result<(), String> {
+        self.memory_limit.map_or(Ok(()), |limit| check(limit, self.node.memory_bytes))
+    }
+
     /// What `memory_limit` leaves for [`Node::keep_requests_within`](crate::node::Node::keep_requests_within).
     pub fn request_memory_bytes(&self) -> usize {
         let rest =
