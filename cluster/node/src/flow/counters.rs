@@ -38,7 +38,7 @@ impl Counters {
             ),
             (
                 "slow_nodes_found",
-                "Times that this node found another much slower than the rest.",
+                "Times that this node found a node much slower than the rest.",
                 self.slow_nodes_found.load(Relaxed),
             ),
             ("frames_dropped", "Frames that expired in a send queue, or did not fit.", frames_dropped),

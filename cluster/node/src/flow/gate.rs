@@ -5,6 +5,7 @@
 //! ```
 //!
 //! Each keyspace has its own classes, and keys take turns, so neither a hot keyspace nor a hot key gets the others refused.
+//! While some are refused anyway, those that have just arrived go first, because they have most of their time left.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -38,6 +39,7 @@ type Place = (u64, u64);
 
 struct Waiter {
     work: Work,
+    arrived: Instant,
     /// Gets the units that run once it has started.
     start: oneshot::Sender<u32>,
 }
@@ -54,6 +56,9 @@ struct Class {
     running: u32,
     last_change: Instant,
     waiting: BTreeMap<Place, Waiter>,
+    /// Those that had waited long when their turn came during an overload. They start if no other waits, the newest first.
+    passed_over: BTreeMap<Place, Waiter>,
+    overloaded_until: Instant,
     keys: BTreeMap<u64, KeyQueue>,
     round: u64,
     arrivals: u64,
@@ -63,8 +68,8 @@ impl Class {
     fn has_room(&self, work: &Work, now: Instant) -> bool {
         // Requests that an outage has swallowed must not hide its end, so a full window that stands still admits one more.
         let stands_still =
-            || now.saturating_since(self.last_change) >= self.window.target(work.timeout) * work.units.div_ceil(FEW);
-        self.running < self.window.size() || stands_still()
+            || now.saturating_since(self.last_change) >= self.window.patience(work.timeout) * work.units.div_ceil(FEW);
+        self.running < self.window.size(now < self.overloaded_until) || stands_still()
     }
 
     fn start(&mut self, work: &Work, now: Instant) -> u32 {
@@ -74,7 +79,7 @@ impl Class {
     }
 
     fn enqueue(&mut self, waiter: Waiter) -> Option<Place> {
-        if self.waiting.len() >= WAITING_MAX {
+        if self.waiting.len() + self.passed_over.len() >= WAITING_MAX {
             return None;
         }
         let key = self.keys.entry(waiter.work.key).or_default();
@@ -90,7 +95,7 @@ impl Class {
     }
 
     fn dequeue(&mut self, place: Place) -> Option<Waiter> {
-        let waiter = self.waiting.remove(&place)?;
+        let waiter = self.waiting.remove(&place).or_else(|| self.passed_over.remove(&place))?;
         match self.keys.get_mut(&waiter.work.key) {
             Some(key) if key.waiting > 1 => key.waiting -= 1,
             _ => _ = self.keys.remove(&waiter.work.key),
@@ -98,13 +103,26 @@ impl Class {
         Some(waiter)
     }
 
+    /// The request that starts next.
+    fn next(&mut self, now: Instant) -> Option<(Place, Work)> {
+        while now < self.overloaded_until
+            && let Some(first) = self.waiting.first_entry()
+            && now.saturating_since(first.get().arrived) > first.get().work.timeout / 16
+        {
+            let (place, waiter) = first.remove_entry();
+            self.passed_over.insert(place, waiter);
+        }
+        let (place, waiter) = self.waiting.first_key_value().or(self.passed_over.last_key_value())?;
+        Some((*place, waiter.work))
+    }
+
     /// Starts the waiting requests that fit.
     fn advance(&mut self, now: Instant) {
-        while let Some((&place, first)) = self.waiting.first_key_value()
-            && self.has_room(&first.work, now)
-            && let Some(Waiter { work, start }) = self.dequeue(place)
+        while let Some((place, work)) = self.next(now)
+            && self.has_room(&work, now)
+            && let Some(Waiter { start, .. }) = self.dequeue(place)
         {
-            self.round = place.0;
+            self.round = self.round.max(place.0);
             if start.send(self.running + work.units).is_ok() {
                 self.start(&work, now);
             }
@@ -114,7 +132,9 @@ impl Class {
 
 /// The classes of one node.
 #[derive(Default)]
-pub(crate) struct Gate(Mutex<BTreeMap<u64, Class>>);
+pub(crate) struct Gate {
+    classes: Mutex<BTreeMap<u64, Class>>,
+}
 
 /// An admitted request's share of its window.
 pub(crate) struct Pass<'g> {
@@ -127,18 +147,22 @@ pub(crate) struct Pass<'g> {
 
 impl Gate {
     fn classes(&self) -> MutexGuard<'_, BTreeMap<u64, Class>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.classes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn pass(&self, work: Work, running: u32, began: Instant) -> Pass<'_> {
+        Pass { gate: self, work, running, began, ended: None }
     }
 
     /// `None` if the request must wait.
     pub(crate) fn try_enter(&self, work: Work, now: Instant) -> Option<Pass<'_>> {
         let mut classes = self.classes();
         if classes.len() >= CLASSES_MAX && !classes.contains_key(&work.class) {
-            classes.retain(|_, class| class.running > 0 || !class.waiting.is_empty());
+            classes.retain(|_, class| class.running > 0 || !class.keys.is_empty());
         }
         let class = classes.entry(work.class).or_default();
         let may_start = class.waiting.is_empty() && class.has_room(&work, now);
-        may_start.then(|| Pass { gate: self, work, running: class.start(&work, now), began: now, ended: None })
+        may_start.then(|| self.pass(work, class.start(&work, now), now))
     }
 
     /// Waits for room. `None` if the request is refused. It must not be cancelled.
@@ -147,24 +171,27 @@ impl Gate {
         let arrived = clock.now();
         let until = arrived + work.timeout / 3;
         let (start, mut started) = oneshot::channel();
-        let place = self.classes().entry(work.class).or_default().enqueue(Waiter { work, start })?;
+        let place = self.classes().entry(work.class).or_default().enqueue(Waiter { work, arrived, start })?;
         loop {
             let now = clock.now();
             let check = {
                 let mut classes = self.classes();
                 let class = classes.get_mut(&work.class)?;
+                class.advance(now);
                 if now >= until && class.dequeue(place).is_some() {
+                    class.overloaded_until = now + work.timeout;
                     return None;
                 }
-                class.advance(now);
-                now + class.window.target(work.timeout).max(work.timeout / 16)
+                // In a long queue, other requests come and go often enough to notice a window that stands still.
+                let is_long = class.waiting.len() + class.passed_over.len() > FEW as usize;
+                if is_long { until } else { now + class.window.patience(work.timeout).max(work.timeout / 16) }
             };
             tokio::select! {
                 biased;
                 running = &mut started => {
-                    let pass = Pass { gate: self, work, running: running.ok()?, began: clock.now(), ended: None };
+                    let pass = self.pass(work, running.ok()?, clock.now());
                     // A busy or paused process may run this task late.
-                    return (pass.began < arrived + work.timeout * 2 / 3).then_some(pass);
+                    return (pass.began < arrived + work.timeout / 2).then_some(pass);
                 }
                 () = clock.sleep_until(check.min(until)) => {}
             }
@@ -208,7 +235,9 @@ mod tests {
     fn a_key_does_not_wait_behind_the_backlog_of_a_hot_one() {
         let mut class = Class::default();
         for key in [7, 7, 7, 1, 7, 2] {
-            class.enqueue(Waiter { work: work(0, key), start: oneshot::channel().0 }).unwrap();
+            class
+                .enqueue(Waiter { work: work(0, key), arrived: Instant::default(), start: oneshot::channel().0 })
+                .unwrap();
         }
         assert!(class.waiting.values().map(|waiter| waiter.work.key).eq([7, 1, 2, 7, 7, 7]));
     }

@@ -8,10 +8,16 @@ use std::time::Duration;
 
 use stormglass_world::Instant;
 
-/// In units of one small request. A window grows beyond the first size only while it is used.
-const SIZE_FIRST: f64 = 256.0;
+/// In units of one small request. A window grows beyond this only while it is used.
+const SIZE_UNUSED_MAX: f64 = 256.0;
 
-/// This much work is not a queue, however slow it is, unless it times out.
+/// The first size, and the burst that never waits while requests are quick.
+const SIZE_FIRST: f64 = 16.0;
+
+/// The part of a timeout that queues may take.
+const QUEUE_ONE_IN: u32 = 8;
+
+/// Requests that get no answer at all do not close a window below this.
 pub(super) const FEW: u32 = 8;
 
 /// A longer timeout does not lengthen the queues, in which other requests wait too.
@@ -64,32 +70,54 @@ struct Round {
 #[derive(Debug)]
 pub(super) struct Window {
     size: f64,
+    /// The least size until requests are refused, because latency varies for other reasons than load too.
+    tolerated: f64,
     /// The latency without a queue; zero before the first sample.
     unloaded: Duration,
+    /// The mean latency of the last successes.
+    recent: Duration,
     round: Round,
 }
 
 impl Default for Window {
     fn default() -> Self {
-        Self { size: SIZE_FIRST, unloaded: Duration::ZERO, round: Round::default() }
+        Self {
+            size: SIZE_FIRST,
+            tolerated: SIZE_FIRST,
+            unloaded: Duration::ZERO,
+            recent: Duration::ZERO,
+            round: Round::default(),
+        }
     }
 }
 
+/// How many units are too few to be a queue at this latency: eight at an eighth of the timeout, and two at a quarter.
+fn harmless(took: Duration, timeout: Duration) -> f64 {
+    let times = timeout.min(TIMEOUT_MAX).div_duration_f64(took.max(Duration::from_micros(1)));
+    (times * times / f64::from(QUEUE_ONE_IN)).clamp(1.0, FEW.into())
+}
+
 impl Window {
-    pub(super) fn size(&self) -> u32 {
-        self.size.ceil() as u32
+    pub(super) fn size(&self, is_overloaded: bool) -> u32 {
+        let size = if is_overloaded { self.size } else { self.size.max(self.tolerated) };
+        size.ceil() as u32
     }
 
     /// The latency that a request with this timeout should have.
-    pub(super) fn target(&self, timeout: Duration) -> Duration {
-        let headroom = self.unloaded.min(timeout.saturating_sub(self.unloaded) / 3);
-        (timeout.min(TIMEOUT_MAX) / 6).max(self.unloaded + headroom).max(Duration::from_millis(1))
+    fn target(&self, timeout: Duration) -> Duration {
+        let headroom = self.unloaded.min(timeout.saturating_sub(self.unloaded) / QUEUE_ONE_IN);
+        (timeout.min(TIMEOUT_MAX) / QUEUE_ONE_IN).max(self.unloaded + headroom).max(Duration::from_millis(1))
+    }
+
+    /// If no request ends for this long, those that run are probably lost.
+    pub(super) fn patience(&self, timeout: Duration) -> Duration {
+        self.target(timeout).max(2 * self.recent)
     }
 
     pub(super) fn record(&mut self, sample: Sample, now: Instant) {
         let Sample { units, running, timeout, took, ending } = sample;
-        if ending == Ending::Succeeded && running <= FEW.max(units) {
-            self.unloaded = if self.unloaded.is_zero() { took } else { (3 * self.unloaded + took) / 4 };
+        if ending == Ending::Succeeded && running <= units.max(harmless(took, timeout).ceil() as u32) {
+            self.unloaded = if self.unloaded.is_zero() { took } else { (self.unloaded + took) / 2 };
         }
         let target = self.target(timeout);
         let round = &mut self.round;
@@ -107,23 +135,29 @@ impl Window {
         round.is_too_slow |= ending == Ending::TooSlow;
         if f64::from(round.units) >= self.size || now.saturating_since(round.began) >= target / 2 {
             let round = std::mem::replace(round, Round { began: now, ..Round::default() });
-            self.resize(&round);
+            self.resize(&round, timeout);
         }
     }
 
-    fn resize(&mut self, round: &Round) {
+    fn resize(&mut self, round: &Round, timeout: Duration) {
+        self.recent = round.successes.took.checked_div(round.successes.count).unwrap_or(self.recent);
         // Beside quick successes, timeouts mean that some keys are unavailable. The others must not be shed for that.
         let is_stuck = round.timeouts.count > 0 && !round.has_quick_success;
         let sums = if is_stuck { &round.timeouts } else { &round.successes };
         let running = sums.running / f64::from(sums.count);
-        let sustainable = sums.running / sums.load.max(f64::EPSILON);
-        if sustainable < running {
-            let least = if is_stuck && round.is_too_slow { 1 } else { FEW };
-            self.size = self.size.min(sustainable.max(least.into()));
+        let load = sums.load.max(f64::EPSILON) / f64::from(sums.count);
+        let took = sums.took / sums.count;
+        let sustainable = running / load;
+        self.tolerated = SIZE_FIRST / load.max(1.0);
+        if load > 1.0 {
+            let least = if is_stuck && !round.is_too_slow { FEW.into() } else { harmless(took, timeout) };
+            self.size = self.size.min(sustainable.max(least));
         } else if !is_stuck {
-            self.size = self.size.max(sustainable.min(2.0 * self.size).min(SIZE_FIRST.max(2.0 * running)));
+            // One quick round proves little, so a size that later ones do not confirm fades.
+            let kept = (self.size * 0.9).max(self.size.min(FEW.into()));
+            self.size = kept.max(sustainable.min(2.0 * self.size).min(SIZE_UNUSED_MAX.max(2.0 * running)));
             if sums.count >= FEW {
-                self.unloaded = self.unloaded.min(sums.took / sums.count);
+                self.unloaded = self.unloaded.min(took);
             }
         }
     }
@@ -133,12 +167,12 @@ impl Window {
 mod tests {
     use super::*;
 
-    /// The size after 40 waves from `clients`, given the milliseconds that the nth request of a wave takes.
+    /// The size after 100 waves from `clients`, given the milliseconds that the nth request of a wave takes.
     fn settled(clients: u32, millis: impl Fn(u32) -> u32) -> u32 {
         let mut window = Window::default();
         let mut now = Instant::default();
-        for wave in 0..40 {
-            let size = window.size().min(clients);
+        for wave in 0..100 {
+            let size = window.size(true).min(clients);
             for nth in 1..=size {
                 let running = if wave == 0 { nth } else { size };
                 let took = Duration::from_millis(millis(running).into()).min(TIMEOUT_MAX);
@@ -147,13 +181,13 @@ mod tests {
                 window.record(Sample { units: 1, running, timeout: TIMEOUT_MAX, took, ending }, now);
             }
         }
-        window.size()
+        window.size(true)
     }
 
     #[test]
-    fn a_saturated_resource_gets_a_sixth_of_a_timeout_of_work() {
-        assert_eq!(settled(5_000, |running| 5 * running), 34);
-        assert!((1_600..1_700).contains(&settled(5_000, |running| 1 + running / 10)));
+    fn a_saturated_resource_gets_an_eighth_of_a_timeout_of_work() {
+        assert!((24..=26).contains(&settled(5_000, |running| 5 * running)));
+        assert!((1_200..1_300).contains(&settled(5_000, |running| 1 + running / 10)));
     }
 
     #[test]

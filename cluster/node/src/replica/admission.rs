@@ -421,9 +421,10 @@ mod tests {
     #[test]
     fn requests_are_bounded_in_bytes() {
         let load = Load::new(Arc::default());
-        let held: Vec<Slot> = (0..8).map(|_| load.hold(4 << 20).unwrap()).collect();
-        assert!(load.hold(4 << 20).is_err());
+        let budget = &Slots::within(100, 32 << 20);
+        let held: Vec<Slot> = (0..8).map(|_| load.hold(budget, 4 << 20).unwrap()).collect();
+        assert!(load.hold(budget, 4 << 20).is_err());
         drop(held);
-        assert!(load.hold(4 << 20).is_ok());
+        assert!(load.hold(budget, 4 << 20).is_ok());
     }
 }

@@ -15,6 +15,9 @@ use crate::rpc::{Slot, Slots};
 /// Maximum concurrent requests from other coordinators.
 const REPLICA_REQUESTS_MAX: usize = 16_384;
 
+/// What the task of a client request counts for, besides its values.
+const TASK_BYTES: usize = 4 << 10;
+
 /// Replaces both limits when buggify injects overload.
 const FEW_REQUESTS: usize = 6;
 
@@ -94,7 +97,7 @@ impl Admission {
     }
 
     pub(super) fn client_slot(&self, bytes: usize) -> Result<Slot, Error> {
-        self.take(&self.clients, bytes).ok_or_else(|| {
+        self.take(&self.clients, TASK_BYTES + bytes).ok_or_else(|| {
             let reason =
                 format!("the node is overloaded ({} requests in progress); try again later", self.clients.taken());
             Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Backlog)

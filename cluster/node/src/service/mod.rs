@@ -194,18 +194,23 @@ impl Service {
         }
         let is_timed = pass.is_some() || matches!(request, Request::Metadata(_));
         let late_replies = metrics.replies_late.load(Ordering::Relaxed);
-        let outcome = self.handlers.call(call, request).await;
+        let mut outcome = self.handlers.call(call, request).await;
         let now = world.clock().now();
         if is_timed && now.saturating_since(arrived) >= SLOW_MIN {
-            flow.slow_nodes.bell.notify_one();
+            flow.slow_nodes.note_slow_request(now);
         }
         if let Some(pass) = pass {
             let ending = match &outcome.completed.result {
                 Ok(_) => Ending::Succeeded,
-                Err(error) if error.code != ErrorCode::Timeout => Ending::Failed,
+                Err(error) if error.code != ErrorCode::Timeout || error.cause == Some(Cause::Contention) => {
+                    Ending::Failed
+                }
                 Err(_) if metrics.replies_late.load(Ordering::Relaxed) > late_replies => Ending::TooSlow,
                 Err(_) => Ending::Unanswered,
             };
+            if let Some(report) = &mut outcome.completed.report {
+                report.took_micros += pass.began.saturating_since(arrived).as_micros() as u64;
+            }
             pass.end(ending, now);
         }
         outcome
@@ -215,7 +220,7 @@ impl Service {
         probe("admission: a request is refused");
         Metrics::add(&self.context.flow.counters.requests_shed, 1);
         Metrics::add(&self.context.metrics.client_overloaded, 1);
-        let reason = "the cluster is overloaded: earlier requests leave no time for this one; try again later";
+        let reason = "the cluster is overloaded; try again later";
         Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Saturation)
     }
 

@@ -10,7 +10,7 @@ use stormglass_world::{Clock, Instant, World};
 use crate::api::{Operation, Request};
 use crate::context::{Access, NodeContext, Target};
 use crate::hot::{COUNTED_ONE_IN, Count, Hot, Hottest};
-use crate::outcome::{Error, Reported};
+use crate::outcome::{Error, ErrorCode, Reported};
 use crate::ring::PartitionId;
 use crate::system::{Ended, OperationCount, OperationCounters, Operations, Requests, Samples};
 use crate::wire::{HotCount, HotState};
@@ -49,6 +49,12 @@ impl RequestStatistics {
 
     /// Records a request's outcome and latency, and the request itself if it was slow.
     pub(super) fn end<T>(&self, context: &NodeContext, started: Started, completed: &Reported<T>) {
+        // Thousands of these would displace the slow requests that explain them.
+        if let (Err(error), None) = (&completed.result, &completed.report)
+            && error.code == ErrorCode::Overloaded
+        {
+            return started.refuse(error);
+        }
         let Started { counters, access, key, at } = started;
         let clock = context.world.clock();
         let report = completed.report.as_ref();

@@ -26,6 +26,10 @@ pub(super) fn bytes(request: &Request) -> usize {
 
 /// `None` for a request that never waits for admission.
 pub(super) fn work(request: &Request, call: &Call) -> Option<Work> {
+    // Its coordinator has admitted it, and its value has crossed the link.
+    if call.is_forwarded {
+        return None;
+    }
     let operation = request.operation();
     let (kind, units) = match request {
         // Finishing a transaction goes before starting anything.
@@ -41,9 +45,7 @@ pub(super) fn work(request: &Request, call: &Call) -> Option<Work> {
         _ => return None,
     };
     let of_bytes = bytes(request) / UNIT_BYTES;
-    // Two nodes that forward to each other would deadlock if forwarded requests shared a class with those that wait for them.
-    let traits =
-        [kind, (of_bytes > 1).into(), (operation.access == Some(Access::Write)).into(), call.is_forwarded.into()];
+    let traits = [kind, (of_bytes > 1).into(), (operation.access == Some(Access::Write)).into(), 0];
     Some(Work {
         class: xxh3_64_with_seed(operation.keyspace.as_bytes(), u32::from_le_bytes(traits).into()),
         key: operation.key.map_or(call.client.0, |key| xxh3_64(key)),
