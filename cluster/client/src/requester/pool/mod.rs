@@ -12,6 +12,7 @@
 mod links;
 mod retries;
 mod routes;
+mod throttle;
 mod window;
 
 use std::collections::BTreeMap;
@@ -25,14 +26,17 @@ use bytes::Bytes;
 use stormglass_api::{self as api, Access, Agreement, Encoding};
 use stormglass_metadata::command;
 use stormglass_protocol::message::{EncodedReply, EncodedRequest, Header, Message};
-use stormglass_protocol::outcome::{Error, ErrorCode, Reported};
+use stormglass_protocol::outcome::{Cause, Error, ErrorCode, Reported};
 use stormglass_protocol::rpc::RequestNumbers;
 use stormglass_world::any::AnyTaskHandle;
-use stormglass_world::{AnyClusterWorld, Clock, ClusterWorld, Network, NodeId, Peer, TaskHandle, Tasks, World, probe};
+use stormglass_world::{
+    AnyClusterWorld, Clock, ClusterWorld, Instant, Network, NodeId, Peer, TaskHandle, Tasks, World, probe,
+};
 use tokio::sync::Notify;
 
 use self::links::Link;
 use self::routes::Routes;
+use self::throttle::Throttle;
 use super::{Requester, Session};
 
 pub(super) use self::routes::placement_of;
@@ -42,6 +46,9 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(150);
 
 /// The placement is read at most this often, and each page of it within the same time.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The longest wait of a request that is held back. Callers that retry at once then do not spin.
+const HELD_BACK_MAX: Duration = Duration::from_secs(1);
 
 /// The most nodes that a request is sent to.
 const ATTEMPTS_MAX: usize = 3;
@@ -85,6 +92,7 @@ struct Shared {
     changing_metadata: tokio::sync::Mutex<()>,
     /// Rung when a link may have space again, or may have gone down.
     space: Notify,
+    throttle: Throttle,
     /// Spreads the requests that have no key.
     turn: AtomicUsize,
     /// The newest epoch that a reply has named.
@@ -122,6 +130,7 @@ impl Pool {
             last_number: AtomicU64::new(last_number),
             changing_metadata: tokio::sync::Mutex::default(),
             space: Notify::new(),
+            throttle: Throttle::default(),
             turn: AtomicUsize::new(0),
             epoch: AtomicU64::new(0),
             is_outdated: AtomicBool::new(true),
@@ -186,17 +195,37 @@ impl Pool {
         timeout_micros: u64,
         asked: &mut NodeId,
     ) -> Reported<api::Reply> {
-        match request {
+        let clock = self.0.world.clock();
+        let mut timeout_micros = timeout_micros;
+        let operation = request.operation();
+        let group = throttle::group_of(operation.keyspace, operation.key.map_or(&[], |key| key));
+        let mut permit = self.0.throttle.try_enter(group, clock.now());
+        // Status and administration are needed most during an overload.
+        if permit.is_none() && operation.access.is_some() {
+            let wait = (bounded(timeout_micros) / 3).min(HELD_BACK_MAX);
+            clock.sleep_until(clock.now() + wait).await;
+            timeout_micros -= wait.as_micros() as u64;
+            permit = self.0.throttle.try_enter(group, clock.now());
+            if permit.is_none() {
+                return not_sent();
+            }
+        }
+        let completed = match request {
             api::Request::Register(request)
                 if request.command.is_write()
                     && request.command.idempotency_key.is_none()
                     && self.numbers_writes(&request.keyspace) =>
             {
-                let timeout = Duration::from_micros(timeout_micros.min(stormglass_model::limits::MAX_TIMEOUT_MICROS));
-                Box::pin(self.execute_numbered(*request, timeout, asked)).await
+                Box::pin(self.execute_numbered(*request, bounded(timeout_micros), asked)).await
             }
             request => self.execute_as_given(kind, request, timeout_micros, asked).await,
+        };
+        if let Some(permit) = &mut permit {
+            permit.has_succeeded = completed.result.is_ok();
+            let is_refused = completed.result.as_ref().is_err_and(|error| error.code == ErrorCode::Overloaded);
+            permit.refused_at = is_refused.then(|| clock.now());
         }
+        completed
     }
 
     async fn execute_as_given(
@@ -220,6 +249,7 @@ impl Pool {
             _ => None,
         };
         let request = request.encode(Encoding::Typed, timeout_micros);
+        let send_by = shared.send_by(bounded(timeout_micros));
         let mut tried = Vec::new();
         let mut completed = Reported::new(Err(unreachable()), None);
         // The last node that was left without a reply. If there is no other, the request waits for it after all.
@@ -229,7 +259,7 @@ impl Pool {
             let Some(node) = chosen.or_else(|| silent.take()) else { break };
             *asked = node;
             let may_leave = shared.routing == Routing::ByKey && chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
-            let reply = shared.call(node, kind, &request, may_leave, is_read).await;
+            let reply = shared.call(node, kind, &request, send_by, may_leave, is_read).await;
             silent = reply.is_none().then_some(node);
             is_in_doubt |= has_key && reply.is_none();
             if let Some(reply) = reply {
@@ -251,6 +281,15 @@ impl Pool {
 fn may_fail_over(error: &Error, is_read: bool) -> bool {
     matches!(error.code, ErrorCode::Unavailable | ErrorCode::NoCluster | ErrorCode::ClockSkew)
         && (is_read || !error.is_unknown())
+}
+
+fn bounded(timeout_micros: u64) -> Duration {
+    Duration::from_micros(timeout_micros.min(stormglass_model::limits::MAX_TIMEOUT_MICROS))
+}
+
+fn not_sent() -> Reported<api::Reply> {
+    let reason = "not sent, because the cluster does not keep up with earlier requests; try again later";
+    Reported::new(Err(Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Saturation)), None)
 }
 
 fn unreachable() -> Error {
@@ -278,15 +317,28 @@ impl Shared {
         })
     }
 
+    /// A request that is sent later would probably time out, with an unknown outcome.
+    fn send_by(&self, timeout: Duration) -> Instant {
+        self.world.clock().now() + timeout * 2 / 3
+    }
+
     /// With `may_leave`, returns `None` if the node goes down, and the request is a read or has not been sent.
     async fn call(
         &self,
         node: NodeId,
         kind: api::Kind,
         request: &EncodedRequest,
+        send_by: Instant,
         may_leave: bool,
         is_read: bool,
     ) -> Option<Reported<api::Reply>> {
+        let window = self.links().entry(node).or_default().window.clone();
+        let _reserved = tokio::select! {
+            biased;
+            reserved = window.reserve(request.encoded_len()) => reserved,
+            () = self.until_down(node), if may_leave => return None,
+            () = async { self.world.clock().sleep_until(send_by).await } => return Some(not_sent()),
+        };
         let agreement = self.links().get(&node).map(|link| link.agreement).unwrap_or_default();
         let mut adapted = agreement.adapt(request);
         loop {
@@ -308,12 +360,6 @@ impl Shared {
         is_read: bool,
     ) -> Option<(Agreement, EncodedReply)> {
         let bytes = request.encoded_len();
-        let window = self.links().entry(node).or_default().window.clone();
-        let _reserved = tokio::select! {
-            biased;
-            reserved = window.reserve(bytes) => reserved,
-            () = self.until_down(node), if may_leave => return None,
-        };
         let (_sent, reply) = loop {
             let space = pin!(self.space.notified());
             // Frames must leave in the order of their numbers, so the lock is held.

@@ -57,7 +57,7 @@ impl Pool {
             let encoded =
                 api::Request::from(Box::new(request.clone())).encode(Encoding::Typed, left.as_micros() as u64);
             let may_leave = chosen.is_some() && tried.len() + 1 < ATTEMPTS_MAX;
-            let reply = shared.call(node, api::Kind::Register, &encoded, may_leave, true).await;
+            let reply = shared.call(node, api::Kind::Register, &encoded, shared.send_by(left), may_leave, true).await;
             silent = reply.is_none().then_some(node);
             // The next attempt replaces this result, unless the time is up.
             let no_reply = Error::unknown(ErrorCode::Timeout, format!("timed out: {node} has stopped responding"));
