@@ -203,7 +203,8 @@ mod tests {
     #[tokio::test]
     async fn short_and_long_frames_of_a_batch_keep_their_order() {
         let lengths = [3, COPIED_PAYLOAD_BYTES_MAX, COPIED_PAYLOAD_BYTES_MAX + 1, 0, 5];
-        let frames: Vec<Bytes> = lengths.iter().map(|length| Bytes::from(vec![*length as u8; *length])).collect();
+        let frames: Vec<bytes::Bytes> =
+            lengths.iter().map(|length| bytes::Bytes::from(vec![*length as u8; *length])).collect();
         let mut written = Vec::new();
         write_batch(&mut written, &mut BytesMut::new(), &frames).await.unwrap();
         let mut decoder = Decoder::default();

@@ -46,7 +46,9 @@ pub(super) struct ClientRoute {
 /// The accept loop. It owns the connection tasks, which end with it.
 pub(super) async fn accept(listener: TcpListener, shared: Arc<Shared>) {
     let most = shared.settings.connections_max.min(Semaphore::MAX_PERMITS);
-    let room = Arc::new(Semaphore::new(most));
+    // A reserved slot stands for all connections of a node.
+    let of_other_lanes = most / RESERVED * (stormglass_world::send_queue::CONNECTIONS - 1);
+    let room = Arc::new(Semaphore::new((most + of_other_lanes).min(Semaphore::MAX_PERMITS)));
     // The remaining slots are for nodes and for handshakes in progress.
     let clients = Arc::new(Semaphore::new(most - most / RESERVED));
     let mut connections = JoinSet::new();
