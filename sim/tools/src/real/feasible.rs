@@ -40,6 +40,7 @@ fn split(whole: &Scenario) -> Result<RealScenario, String> {
         let mut fault = fault.clone();
         let obstacle = match fault.times {
             Start::When(_) => Some("only the simulator can observe its trigger"),
+            _ if fault.is_on_leader => Some("only the simulator aims a fault at the leader; name a node"),
             _ => obstacle(&fault.action),
         };
         if let Some(obstacle) = obstacle {

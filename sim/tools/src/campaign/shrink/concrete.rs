@@ -36,12 +36,15 @@ fn occurrence(plan: &Scenario, scheduled: &Occurrence) -> Vec<FaultEntry> {
     let planned = &plan.faults[scheduled.fault];
     if let ResolvedFault::Crash { power, victims } = &scheduled.injection
         && scheduled.when.is_none()
+        && !planned.is_on_leader
     {
         return victims.iter().flat_map(|victim| crashes(scheduled.at_micros, *power, victim)).collect();
     }
     let mut action = planned.action.clone();
     // Pin the chosen node. Actions that select their targets differently are unchanged.
-    if let (Some(struck), Some(node)) = (scheduled.injection.node(), action.node_mut()) {
+    if let (Some(struck), Some(node)) = (scheduled.injection.node(), action.node_mut())
+        && !planned.is_on_leader
+    {
         *node = NodeChoice::Named(struck);
     }
     // A triggered fault keeps its trigger.
@@ -53,7 +56,12 @@ fn occurrence(plan: &Scenario, scheduled: &Occurrence) -> Vec<FaultEntry> {
     }
     let lasts = scheduled.until_micros.map(|until| TimeRange::fixed(until - scheduled.at_micros));
     let lasts = if action.down_mut().is_some() { None } else { lasts };
-    vec![FaultEntry { times: Start::At { micros: scheduled.at_micros }, lasts, action, is_on_leader: false }]
+    vec![FaultEntry {
+        times: Start::At { micros: scheduled.at_micros },
+        lasts,
+        action,
+        is_on_leader: planned.is_on_leader,
+    }]
 }
 
 /// The first crash of a node, and those after its restarts.
