@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   loads      what is compared with what      servers   starts each system on loopback      session   one client of a system
-//!   measure    throughput, CPU and latency     report    the table, JSON and the chart
+//!   measure    throughput, CPU and latency     report    the table, JSON and the chart        spike     overload, with `--spike`
 //! ```
 //!
 //! Every system syncs a write before it acknowledges it, to the same disk. Each client has one request in flight. Only one system has
@@ -17,6 +17,7 @@ mod measure;
 mod report;
 mod servers;
 mod session;
+mod spike;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -41,6 +42,10 @@ struct Arguments {
     /// What to measure [default: all].
     #[arg(long, value_name = "LOAD,...", value_delimiter = ',')]
     loads: Vec<Load>,
+    /// Instead of the loads, offer three times the peak throughput for ten seconds [default: all traffic].
+    #[arg(long, value_name = "TRAFFIC,...", value_delimiter = ',', conflicts_with_all = ["loads", "clients", "rounds"])]
+    #[arg(num_args = 0..=1, default_missing_value = "quorum,linearizable,dynamodb,etcd")]
+    spike: Vec<spike::Traffic>,
     /// Concurrent clients.
     #[arg(long, value_name = "N,...", value_delimiter = ',', default_value = "1,16,64", value_parser = clap::value_parser!(u64).range(1..=1_000))]
     clients: Vec<u64>,
@@ -53,7 +58,7 @@ struct Arguments {
     /// Work in a new folder inside this one, on the disk to measure.
     #[arg(long, value_name = "DIR", default_value = "target/group-peers")]
     dir: PathBuf,
-    /// Write an SVG chart of the throughput ratios to this file.
+    /// Write an SVG chart of the results to this file.
     #[arg(long, value_name = "FILE")]
     chart: Option<PathBuf>,
     /// Print JSON, one row per line.
@@ -73,6 +78,9 @@ async fn main() -> ExitCode {
 }
 
 async fn compare(arguments: &Arguments) -> Result<(), Failure> {
+    if !arguments.spike.is_empty() {
+        return spike::compare(arguments).await;
+    }
     let loads = if arguments.loads.is_empty() { <Load as clap::ValueEnum>::value_variants() } else { &arguments.loads };
     let mut rows = Vec::new();
     for loads in loads.chunk_by(|one, next| one.systems() == next.systems()) {

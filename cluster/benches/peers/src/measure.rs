@@ -36,7 +36,7 @@ pub(crate) struct Measured {
 }
 
 /// A value of 100 bytes. MongoDB skips a write that changes nothing, so each is different.
-fn value(random: u64) -> String {
+pub(crate) fn value(random: u64) -> String {
     format!("{random:v<100x}")
 }
 

@@ -36,6 +36,12 @@ pub(crate) struct Programs {
     /// From the conda-forge package valkey-server.
     #[arg(long, value_name = "FILE", default_value = "valkey-server")]
     valkey: PathBuf,
+    /// Confine the servers to these processors with `taskset`, e.g. 1-3.
+    #[arg(long, value_name = "LIST")]
+    server_cpus: Option<String>,
+    /// The `memory_limit` of each Stormglass node, e.g. 512MiB.
+    #[arg(long, value_name = "SIZE")]
+    memory_limit: Option<String>,
 }
 
 /// A running system. Dropping it kills its processes and, unless it failed to start, removes their folder.
@@ -45,6 +51,8 @@ pub(crate) struct Servers {
     pub(crate) addresses: Vec<String>,
     /// The HTTP addresses of Stormglass, or the peer addresses of etcd.
     pub(crate) others: Vec<String>,
+    /// The DynamoDB addresses of Stormglass.
+    pub(crate) endpoints: Vec<String>,
     /// Whether every random key has a value.
     pub(crate) is_filled: AtomicBool,
     mongo: OnceCell<mongodb::Client>,
@@ -69,13 +77,15 @@ impl Servers {
         let version = format!("{} {}", system.name(), number.unwrap_or_default());
         let folder = std::path::absolute(parent)?.join(format!("{system:?}-{}", std::process::id()));
         fs::create_dir_all(parent).and_then(|()| fs::create_dir(&folder))?;
-        let mut addresses = free_addresses(2 * count)?;
+        let mut addresses = free_addresses(3 * count)?;
+        let endpoints = addresses.split_off(2 * count);
         let (others, program, is_filled) = (addresses.split_off(count), program.clone(), AtomicBool::new(false));
         let mut servers = Self {
             system,
             version,
             addresses,
             others,
+            endpoints,
             is_filled,
             mongo: OnceCell::new(),
             program,
@@ -83,7 +93,7 @@ impl Servers {
             processes: Vec::new(),
             has_started: false,
         };
-        (0..count).try_for_each(|member| servers.spawn(member))?;
+        (0..count).try_for_each(|member| servers.spawn(member, programs))?;
         let started = servers.form().await;
         started
             .map_err(|error| format!("{} did not start: {error}; see {}", servers.version, servers.folder.display()))?;
@@ -91,17 +101,31 @@ impl Servers {
         Ok(servers)
     }
 
-    fn spawn(&mut self, member: usize) -> Result<(), Failure> {
+    fn spawn(&mut self, member: usize, programs: &Programs) -> Result<(), Failure> {
         let (name, address, other) = (format!("n{}", member + 1), &self.addresses[member], &self.others[member]);
         let (data, port) = (self.folder.join(&name), address.rsplit(':').next().unwrap_or_default());
         fs::create_dir(&data)?;
         let mut command = Command::new(&self.program);
+        if let Some(cpus) = &programs.server_cpus {
+            command = Command::new("taskset");
+            command.args(["--cpu-list", cpus]).arg(&self.program);
+        }
         match self.system {
             System::Cluster | System::Single => {
                 let config = self.folder.join(format!("{name}.yaml"));
                 let nodes = (1..).zip(&self.addresses).map(|(number, address)| format!("  n{number}: {address}\n"));
-                fs::write(&config, format!("node: {name}\ndata: {name}\nnodes:\n{}", nodes.collect::<String>()))?;
-                command.args(["serve", "--http", other, "--config"]).arg(config)
+                let limit =
+                    programs.memory_limit.as_ref().map(|size| format!("memory_limit: {size}\n")).unwrap_or_default();
+                fs::write(
+                    &config,
+                    format!("node: {name}\ndata: {name}\n{limit}nodes:\n{}", nodes.collect::<String>()),
+                )?;
+                command.args(["serve", "--http", other, "--config"]).arg(config);
+                // An earlier release has no such endpoint.
+                if output(&self.program, &["serve", "--help"])?.contains("--dynamodb") {
+                    command.args(["--dynamodb", &self.endpoints[member]]);
+                }
+                &mut command
             }
             System::Etcd => {
                 let members = (1..).zip(&self.others).map(|(number, peer)| format!("n{number}=http://{peer}"));
@@ -156,6 +180,17 @@ impl Servers {
         let options = "replicaSet=peers&w=majority&journal=true&readConcernLevel=majority&maxPoolSize=1000";
         let uri = format!("mongodb://{}/?{options}", self.addresses.join(","));
         Ok(self.mongo.get_or_try_init(|| mongodb::Client::with_uri_str(uri)).await?)
+    }
+
+    /// The most memory that any of its processes has had.
+    pub(crate) fn resident_bytes_max(&self) -> Result<u64, Failure> {
+        let mut most = 0;
+        for process in &self.processes {
+            let status = fs::read_to_string(format!("/proc/{}/status", process.id()))?;
+            let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).ok_or("a server has exited")?;
+            most = most.max(peak.trim_end_matches("kB").trim().parse::<u64>()? << 10);
+        }
+        Ok(most)
     }
 
     /// The user and system time of all its processes so far.

@@ -56,11 +56,7 @@ impl Session {
             ),
             (System::Mongo, _) => Self::Mongo(servers.mongo().await?.database("peers").collection("keys")),
             (_, Load::HttpPut) => {
-                let stream = TcpStream::connect(&servers.others[member]).await?;
-                stream.set_nodelay(true)?;
-                let (sender, connection) = http1::handshake(hyper_util::rt::TokioIo::new(stream)).await?;
-                drop(tokio::spawn(connection));
-                Self::Http(sender, servers.others[member].clone())
+                Self::Http(connect_http(&servers.others[member]).await?, servers.others[member].clone())
             }
             (_, Load::Put | Load::Get) => Self::Settings(Box::new(connect(address).await?)),
             _ => {
@@ -163,4 +159,12 @@ async fn connect(address: &str) -> Result<Client<RealClusterWorld>, Failure> {
     let network = TcpNetwork::client(identity, BTreeMap::new(), TcpSettings::new(0, world.rng("reconnect")));
     let node = network.dial(address).await.map_err(|error| format!("{address}: {error}"))?;
     Ok(Client::new(RealClusterWorld::new(world, network), node))
+}
+
+pub(crate) async fn connect_http(address: &str) -> Result<SendRequest<String>, Failure> {
+    let stream = TcpStream::connect(address).await?;
+    stream.set_nodelay(true)?;
+    let (sender, connection) = http1::handshake(hyper_util::rt::TokioIo::new(stream)).await?;
+    drop(tokio::spawn(connection));
+    Ok(sender)
 }
