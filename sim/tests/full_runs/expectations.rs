@@ -4,6 +4,7 @@
 
 use reports::facts::{Held, Verdict};
 use sim::scenario::Check;
+use stormglass_harness::load::LoadCheck;
 
 use super::{row, scenario};
 
@@ -65,7 +66,9 @@ const VIOLATIONS: [(&str, &str, &str); 17] = [
 
 #[test]
 fn each_expectation_fails_a_run_that_violates_it_and_no_healthy_run() {
-    assert_eq!(VIOLATIONS.map(|(key, ..)| key), *Check::keys(), "a new expectation needs a violation");
+    // `load.rs` has those of the load checks.
+    let keys: Vec<_> = VIOLATIONS.map(|(key, ..)| key).into_iter().chain(LoadCheck::KEYS).collect();
+    assert_eq!(keys, Check::keys(), "a new expectation needs a violation");
     let mut wrong = Vec::new();
     for (key, bound, lines) in VIOLATIONS {
         let mut plan = scenario(&format!("{lines}\nexpect: {{ {key}: {bound} }}"));

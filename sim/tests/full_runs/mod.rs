@@ -4,6 +4,7 @@
 //!   faults         every fault kind has hits; a fault without hits makes the run vacuous
 //!   expectations   each expectation fails in a run that violates it
 //!   explanations   failures of different kinds are traced to their causes
+//!   load           each load check tells a careless system from a careful one; slowness alone moves no role
 //!   losses         writes that are lost in the middle of a run are counted, and no others
 //!   messages       faults select requests by what they do
 //!   crashes        no crash state violates a guarantee; disks that ignore syncs are detected
@@ -37,6 +38,7 @@ mod explanations;
 mod faults;
 mod forks;
 mod ledger;
+mod load;
 mod losses;
 mod messages;
 mod predictions;

@@ -294,13 +294,25 @@ impl Subject<'_> {
             Tally::of(record.attempts.iter().filter(|attempt| is_within(&attempt.during.end))).served
         };
         let served = goodput(self.record);
-        let peak = goodput(&(self.run_twin)(twin)).max(served).max(1);
+        let twin = (self.run_twin)(twin);
+        let peak = goodput(&twin).max(served).max(1);
         let waits_idly = |attempt: &&Attempt| {
             let has_timed_out =
                 attempt.ending != Ending::Served && attempt.during.end - attempt.during.start >= self.timeout_micros;
-            self.faults.is_empty() && has_timed_out && !self.record.is_saturated(&attempt.during)
+            // A burst that has long been worked off explains no timeout.
+            let second_half = attempt.during.start + self.timeout_micros / 2..attempt.during.end;
+            self.faults.is_empty() && has_timed_out && !self.record.is_saturated(&second_half)
         };
-        let violation = if served * 100 < peak * 80 {
+        let idle_timeout = self.record.attempts.iter().find(waits_idly);
+        let control = Tally::of(twin.attempts.iter().filter(|attempt| is_within(&attempt.during.start)));
+        let violation = if let Some(attempt) = idle_timeout {
+            Some(("a request times out on idle machines".to_string(), attempt.during.clone()))
+        } else if control.served * 100 < control.all * 90 {
+            return Err(format!(
+                "the spike is far above three times the capacity: at a third of it, {} of {} requests are served",
+                control.served, control.all
+            ));
+        } else if served * 100 < peak * 80 {
             Some((
                 format!("goodput collapses: {served} requests are served, against {peak} at a third of the load,"),
                 during,
@@ -308,11 +320,7 @@ impl Subject<'_> {
         } else if own.unknown * 100 >= own.all {
             Some((format!("requests are not refused early: {} of {} end as unknown", own.unknown, own.all), during))
         } else {
-            self.record
-                .attempts
-                .iter()
-                .find(waits_idly)
-                .map(|attempt| ("a request times out on idle machines".to_string(), attempt.during.clone()))
+            None
         };
         Ok(Finding {
             observed: format!("{}% of peak, {} unknown", served * 100 / peak, own.unknown),

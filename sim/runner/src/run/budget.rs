@@ -98,6 +98,7 @@ mod tests {
 
     fn observed(damaged: &[(u16, Damage)]) -> Observed {
         let injected = damaged.iter().map(|(node, damage)| Injected {
+            episode: None,
             fault: 0,
             name: "wiped".to_string(),
             targets: String::new(),

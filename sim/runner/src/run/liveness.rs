@@ -349,12 +349,7 @@ mod tests {
         let mut observed = Observed::default();
         for (id, at_micros) in (0..).zip((0..10 * SECOND).step_by(100_000)) {
             let (running, placement) = (nodes.map(|node| (node, 1)).into(), placement.clone());
-            observed.timeline.samples.push(Sample {
-                at_micros,
-                running,
-                placement,
-                voters: [nodes.to_vec()].into(),
-            });
+            observed.timeline.samples.push(Sample { at_micros, running, placement, voters: [nodes.to_vec()].into() });
             observed.swaps.extend(swap.clone().map(|swap| (id, swap)));
             observed.errors.insert(id, error);
             // The message has no say.

@@ -7,9 +7,9 @@ use stormglass_harness::load::{Attempt, Ending, LoadRecord, Metering, Subject, T
 
 use super::liveness::is_answered;
 use super::nodes::Cluster;
-use super::sessions::ClientObservations;
+use super::sessions::{ClientObservations, client_id};
 use super::{Injected, Progress, Study, sealed};
-use crate::history::{Operation, Outcome};
+use crate::history::Outcome;
 use crate::scenario::{Check, Scenario};
 use crate::world::{Recording, Simulator};
 
@@ -25,6 +25,10 @@ pub(super) fn request_memory(plan: &Scenario, node: NodeId) -> Option<usize> {
     Some((memory.saturating_sub(BASE_BYTES + engine) / COPIES).max(REQUEST_MEMORY_MIN) as usize)
 }
 
+pub(super) fn has_meters(plan: &Scenario) -> bool {
+    !plan.load.is_empty() || !plan.load_checks().is_empty()
+}
+
 pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -> Option<Metering> {
     let machines = cluster.machines().iter().map(|(node, member)| (*node, member.machine.clone())).collect();
     Metering::begin(simulator, machines, &plan.load, &plan.load_checks(), plan.workload.duration_micros)
@@ -32,20 +36,32 @@ pub(super) fn begin(simulator: &Simulator, cluster: &Cluster, plan: &Scenario) -
 
 pub(super) async fn finish(
     metering: Option<Metering>,
+    cluster: &Cluster,
+    zero: u64,
     clients: &ClientObservations,
     injected: &[Injected],
 ) -> LoadRecord {
     let Some(metering) = metering else { return LoadRecord::default() };
-    let attempt = |operation: &Operation| {
+    let arrivals = cluster.judge.take_arrival_micros();
+    let mut attempts = Vec::new();
+    for operation in &clients.history.operations {
+        let Ok(node) = operation.coordinator.parse() else { continue };
         let ending = match operation.outcome {
             _ if is_answered(&operation.outcome, clients.swaps.get(&operation.id)) => Ending::Served,
             Outcome::Unknown { .. } => Ending::Unknown,
             _ => Ending::Refused,
         };
-        let during = operation.invoked_micros..operation.completed_micros.unwrap_or(u64::MAX / 4);
-        Some(Attempt { during, node: operation.coordinator.parse().ok()?, ending })
-    };
-    let attempts = clients.history.operations.iter().filter_map(attempt).collect();
+        let mut start = operation.invoked_micros;
+        let end = operation.completed_micros.unwrap_or(u64::MAX / 4);
+        // An operation such as a read-modify-write sends its next request only if the last was served.
+        let sent = arrivals.get(&client_id(operation.session)).map_or(&[][..], Vec::as_slice);
+        let sent = sent[sent.partition_point(|micros| *micros < zero + start)..].iter().map(|micros| micros - zero);
+        for next in sent.take_while(|micros| *micros < end).skip(1) {
+            attempts.push(Attempt { during: start..next, node, ending: Ending::Served });
+            start = next;
+        }
+        attempts.push(Attempt { during: start..end, node, ending });
+    }
     metering.finish(attempts, injected.iter().filter_map(|fault| fault.episode.clone()).collect()).await
 }
 

@@ -419,7 +419,7 @@ async fn observe(
     let injections = inject::begin(&simulator, &cluster, &plan, scheduled, (zero, branch));
     let clients = sessions::run_workload(&simulator, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
-    let load = load::finish(metering, &clients, &injected).await;
+    let load = load::finish(metering, &cluster, zero, &clients, &injected).await;
     if is_twin {
         return Observed { load, ..Observed::default() };
     }
@@ -455,7 +455,7 @@ async fn observe(
     let is_whole = rests && is_undamaged;
     let models = drivers.finish(rests && !rest.keys.is_empty()).await;
     let components = components.finish(&simulator, is_whole).await;
-    let answers = monitoring::finish(asking, is_whole).await;
+    let answers = monitoring::finish(asking, is_whole, &load).await;
     let access = access::finish(administration, is_whole).await;
     let long_ago = simulator.now_micros().saturating_sub(FRAME_MICROS);
     if is_whole && simulator.holds_frames(long_ago) {

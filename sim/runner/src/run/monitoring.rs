@@ -16,6 +16,7 @@
 //! Half of the runs have no such operator, so that side effects of the queries cannot hide bugs.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,6 +32,7 @@ use engine::verify::{Report, verify};
 use engine::world::{Rng, TaskHandle as _, World as _};
 use reports::facts::ExpectationFact;
 use serde_json::Value;
+use stormglass_harness::load::LoadRecord;
 
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::setup::DATA;
@@ -121,6 +123,8 @@ pub(super) struct Questioner {
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     /// Per node, the incarnation and the last values of its monotonic metrics.
     risen: BTreeMap<NodeId, (u64, BTreeMap<String, u64>)>,
+    /// The queries that timed out without a fault, in the workload's time.
+    silences: Vec<(Range<u64>, String)>,
     answers: Answers,
 }
 
@@ -153,18 +157,21 @@ pub(super) fn begin(
         faults: scheduled.iter().map(lasts).chain(is_restless.then_some((0, u64::MAX))).collect(),
         clients: BTreeMap::new(),
         risen: BTreeMap::new(),
+        silences: Vec::new(),
         answers: Answers::default(),
     };
     Some(simulator.spawn(operator.ask_until(end)))
 }
 
 /// Makes the final queries if the cluster is undamaged and converged, and returns all results.
-pub(super) async fn finish(asking: Option<SimulatedTask<Questioner>>, is_whole: bool) -> Answers {
+pub(super) async fn finish(asking: Option<SimulatedTask<Questioner>>, is_whole: bool, load: &LoadRecord) -> Answers {
     let Some(asking) = asking else { return Answers::default() };
     let mut operator = asking.join().await.expect("operator tasks are not cancelled");
     if is_whole {
         operator.ask_at_rest().await;
     }
+    let unexplained = operator.silences.into_iter().filter(|(during, _)| !load.is_saturated(during));
+    operator.answers.wrong.extend(unexplained.map(|(during, sentence)| (during.end, sentence)));
     operator.answers
 }
 
@@ -235,7 +242,7 @@ impl Questioner {
         }
     }
 
-    /// Sends a query and returns the response, if any. A timeout without an active fault is a violation.
+    /// Sends a query and returns the response, if any. A timeout without a fault or a saturated resource is a violation.
     async fn answered<T>(
         &mut self,
         node: NodeId,
@@ -254,7 +261,8 @@ impl Questioner {
         let is_silent = matches!(&answer, Err(failure) if failure.unknown && failure.kind == FailureKind::Timeout);
         let is_alive = serves && machine.is_running() && machine.starts() == starts;
         if is_silent && is_alive && self.is_calm(from, until) {
-            self.wrong(format!("{node} does not report {what}, although no fault affects it"));
+            let sentence = format!("{node} does not report {what}, although no fault affects it");
+            self.silences.push((from - self.zero..until - self.zero, sentence));
         }
         self.answers.examined += u64::from(answer.is_ok());
         answer.ok()

@@ -105,7 +105,7 @@ impl Cluster {
             member.lock().request_memory = super::load::request_memory(plan, node);
             member.lock().reopens = operator.reopens;
             member.lock().is_secured = operator.access;
-            member.lock().judge = plan.is_generated.then(|| judge.clone());
+            member.lock().judge = (plan.is_generated || super::load::has_meters(plan)).then(|| judge.clone());
             members.insert(node, member);
         }
         let placement = config(plan, NodeId(1)).placement();

@@ -58,6 +58,7 @@ mod tests {
 
     fn fault(name: &str, at_micros: u64, until_micros: u64) -> Injected {
         Injected {
+            episode: None,
             fault: 0,
             name: name.to_string(),
             targets: String::new(),

@@ -181,8 +181,20 @@ fn grey_failure(plan: &mut Scenario, rng: &mut Rng) -> Vec<LoadCheck> {
 /// About three times what the machines can serve.
 fn spike(plan: &mut Scenario, rng: &mut Rng) -> Vec<LoadCheck> {
     draw_busy_world(plan, rng);
+    // Requests, refusals and status replies do not shrink with the machine. If receiving and refusing a request took a tenth of what
+    // serving it does, no node could keep 80% of its goodput.
+    plan.workload.value_bytes_least *= 4;
+    plan.workload.value_bytes_most *= 4;
+    let resources = &mut plan.load.machines[0].resources;
+    resources.link_bytes_per_second *= 4;
+    resources.disk_bytes_per_second *= 4;
+    resources.kilobyte_micros /= 30;
+    resources.engine_call_micros *= 6;
     let end = TROUBLE_MICROS + 3 * SECOND;
-    plan.load.spikes.push(Spike { during: TROUBLE_MICROS..end, per_second: 6 * PER_SECOND });
+    plan.load.spikes.push(Spike {
+        during: TROUBLE_MICROS..end,
+        per_second: if plan.workload.target == WorkloadKind::Registers { 4 } else { 6 } * PER_SECOND,
+    });
     plan.workload.duration_micros = end + GRACE_MICROS + 2 * SECOND;
     vec![LoadCheck::Recovery { micros: GRACE_MICROS }, LoadCheck::Overload]
 }

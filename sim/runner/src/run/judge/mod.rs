@@ -45,6 +45,7 @@ struct Arrival {
     client: Option<ClientId>,
     names_missing_keyspace: bool,
     is_query: bool,
+    is_transaction: bool,
     explains_a_key: bool,
     /// The replication factor that it sets.
     replication: Option<usize>,
@@ -77,6 +78,8 @@ pub(super) struct Log {
     requests: u64,
     open: BTreeMap<u64, Arrival>,
     failed: Vec<FailedRequest>,
+    /// When the requests of each client arrived; only in a run with meters.
+    arrival_micros: Option<BTreeMap<ClientId, Vec<u64>>>,
     episodes: Vec<(Episode, Range<u64>)>,
     /// What coordinators have said about their transactions.
     aborted: BTreeSet<TransactionId>,
@@ -112,7 +115,8 @@ pub(super) struct Judge {
 
 impl Judge {
     pub(super) fn new(simulator: &Simulator, plan: &Scenario, knock_out: Option<KnockOut>) -> Self {
-        let log = Log { undrained: plan.cluster.nodes().collect(), ..Log::default() };
+        let arrival_micros = super::load::has_meters(plan).then(BTreeMap::new);
+        let log = Log { arrival_micros, undrained: plan.cluster.nodes().collect(), ..Log::default() };
         Self { simulator: simulator.clone(), knock_out, log: Arc::new(Mutex::new(log)) }
     }
 
@@ -153,6 +157,10 @@ impl Judge {
         self.log().calm_successes
     }
 
+    pub(super) fn take_arrival_micros(&self) -> BTreeMap<ClientId, Vec<u64>> {
+        self.log().arrival_micros.take().unwrap_or_default()
+    }
+
     pub(super) fn take(&self) -> Log {
         let mut log = std::mem::take(&mut *self.log());
         for arrival in std::mem::take(&mut log.open).into_values() {
@@ -180,6 +188,7 @@ impl Interceptor for AtNode {
             names_missing_keyspace: command.and_then(Command::keyspace) == Some(MISSING_KEYSPACE)
                 || operation.keyspace == MISSING_KEYSPACE
                 || operation.keyspace.starts_with('/'),
+            is_transaction: request.kind() == Kind::Transact || request.has_idempotency_key(),
             is_query: operation.name == "query",
             explains_a_key: matches!(request, Request::SystemTable(table) if table.table == "explain"),
             replication: command.and_then(replication_of),
@@ -190,6 +199,9 @@ impl Interceptor for AtNode {
         log.episodes.extend(episode_of(request).map(|episode| (episode, arrival.at_micros..arrival.at_micros)));
         if let Some(Command::DrainNode { node }) = command {
             log.undrained.remove(node);
+        }
+        if let Some((arrivals, client)) = log.arrival_micros.as_mut().zip(client) {
+            arrivals.entry(client).or_default().push(arrival.at_micros);
         }
         log.requests += 1;
         let number = log.requests;

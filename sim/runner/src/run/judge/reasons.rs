@@ -20,6 +20,9 @@ use crate::scenario::Scenario;
 /// How long a fault or an episode may have effects: two elections, or the detection of a dead node.
 const RECOVERY_MICROS: u64 = 4_000_000;
 
+/// A transaction, and so a write with an idempotency key, takes at least this many linearizable writes in a row.
+const TRANSACTION_STEPS: u64 = 2;
+
 /// The codes of a cluster that cannot serve a valid request now.
 const OUTAGE: &[ErrorCode] = &[Timeout, Unavailable, Overloaded, Conflict, NoCluster, KeyspaceNotFound, ClockSkew];
 
@@ -205,7 +208,8 @@ const REASONS: &[Reason] = &[
         name: "excused: hardware too slow for the timeout",
         codes: &[Timeout, Unavailable, Overloaded],
         applies: |case| {
-            let timeout_micros = case.request.arrival.timeout_micros;
+            let arrival = case.request.arrival;
+            let timeout_micros = arrival.timeout_micros / if arrival.is_transaction { TRANSACTION_STEPS } else { 1 };
             !case.is_calm() && case.plan.cluster.nodes().any(|node| !is_fast_enough(case.plan, node, timeout_micros))
         },
     },
