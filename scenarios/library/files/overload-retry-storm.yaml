@@ -1,0 +1,1 @@
+../../overload-retry-storm.yaml
