@@ -151,7 +151,7 @@ impl Window {
         self.tolerated = SIZE_FIRST / load.max(1.0);
         if load > 1.0 {
             let least = if is_stuck && !round.is_too_slow { FEW.into() } else { harmless(took, timeout) };
-            self.size = self.size.min(sustainable.max(least));
+            self.size = self.size.min(sustainable.floor().max(least));
         } else if !is_stuck {
             // One quick round proves little, so a size that later ones do not confirm fades.
             let kept = (self.size * 0.9).max(self.size.min(FEW.into()));

@@ -39,6 +39,10 @@ const WATCHED: Duration = Duration::from_secs(1);
 /// Up to this many writes in progress do not count as a queue, however late they are: shedding would not speed up a slow sync.
 const QUEUE_LEAST: usize = 8;
 
+/// Nor do this many, up to this age. Coordinators admit about as many, and a write that only some replicas shed ends as unknown.
+const SHORT_QUEUE: usize = 32;
+const SHORT_QUEUE_AGE: Duration = Duration::from_millis(500);
+
 /// For this long after the first write that is not admitted, writes are deferred instead of shed.
 const GRACE: Duration = Duration::from_secs(1);
 
@@ -222,7 +226,9 @@ impl Share {
         let stored = self.stored.at(now).max(1.0);
         let waits = self.began.len() as f64 / stored / (PATIENCE + slow).as_secs_f64();
         let is_watched = self.late_at.is_some_and(|late_at| now.saturating_since(late_at) < WATCHED);
-        let is_queue = self.began.len() > QUEUE_LEAST + self.prepares.repeated();
+        let is_moving = self.began.front().is_some_and(|oldest| now.saturating_since(*oldest) < SHORT_QUEUE_AGE);
+        let harmless = if is_moving { SHORT_QUEUE } else { QUEUE_LEAST };
+        let is_queue = self.began.len() > harmless + self.prepares.repeated();
         let is_busy = is_queue && (is_late || (is_watched && waits > 0.5));
         if !is_busy {
             return ALL;
