@@ -28,13 +28,42 @@ const REPORT_LIFETIME: Duration = Duration::from_secs(5);
 
 const SLOW_REQUEST_LIFETIME: Duration = Duration::from_millis(1_500);
 
+/// A lossy link stalls now and then. A node is slow after this many separate stalls in `ROUNDS_TO_CLEAR`, if a majority had none.
+const STALLS_TO_FIND: u32 = 3;
+
+/// In which rounds each connection to a peer was late: one bit for each, the latest lowest.
+#[derive(Debug, Clone, Copy, Default)]
+struct Lateness {
+    data: u32,
+    control: u32,
+}
+
+fn in_last(rounds: u32, late: u32) -> u32 {
+    (late & ((1 << rounds) - 1)).count_ones()
+}
+
+impl Lateness {
+    fn is_clear(self, rounds: u32) -> bool {
+        in_last(rounds, self.data | self.control) == 0
+    }
+
+    fn is_steady(self) -> bool {
+        2 * in_last(ROUNDS_TO_FIND, self.data & self.control) >= ROUNDS_TO_FIND
+            || in_last(ROUNDS_TO_FIND_BUSY, self.data) == ROUNDS_TO_FIND_BUSY
+    }
+
+    /// Bursts of large rows stall only the data connection.
+    fn is_recurring(self) -> bool {
+        let either = self.data | self.control;
+        let beginnings = either & !(either >> 1);
+        in_last(ROUNDS_TO_CLEAR, beginnings) >= STALLS_TO_FIND && in_last(ROUNDS_TO_CLEAR, self.control) > 0
+    }
+}
+
 /// One node's comparison of its peers.
 #[derive(Debug, Default)]
 pub(crate) struct Survey {
-    /// One bit for each round, the latest lowest.
-    late: BTreeMap<NodeId, u32>,
-    /// Those of the late rounds that a full send queue does not explain.
-    late_without_backlog: BTreeMap<NodeId, u32>,
+    late: BTreeMap<NodeId, Lateness>,
     /// How long a majority took in the last rounds.
     majorities: VecDeque<Duration>,
     pub(crate) slow: BTreeSet<NodeId>,
@@ -58,22 +87,18 @@ impl Survey {
         self.majorities.push_front(majority);
         self.majorities.truncate(ROUNDS_TO_FIND as usize);
         self.late.retain(|node, _| latencies.contains_key(node));
-        self.late_without_backlog.retain(|node, _| latencies.contains_key(node));
+        let is_late = |latency: Option<Duration>| latency.is_none_or(|latency| latency > limit);
         for (node, latency) in latencies {
-            let is_late = latency.is_none_or(|latency| latency > limit);
-            let has_backlog = bypassing.get(node).is_some_and(|latency| *latency <= limit);
             let late = self.late.entry(*node).or_default();
-            *late = *late << 1 | u32::from(is_late);
-            let late = self.late_without_backlog.entry(*node).or_default();
-            *late = *late << 1 | u32::from(is_late && !has_backlog);
+            late.data = late.data << 1 | u32::from(is_late(*latency));
+            late.control = late.control << 1 | u32::from(is_late(bypassing.get(node).copied()));
         }
-        let in_last = |rounds: u32, late: u32| (late & ((1 << rounds) - 1)).count_ones();
-        let is_slow = |node, late| {
+        let clear = self.late.values().filter(|late| late.is_clear(ROUNDS_TO_CLEAR)).count();
+        let is_slow = |node, late: Lateness| {
             if self.slow.contains(node) {
-                in_last(ROUNDS_TO_CLEAR, late) > 0
+                !late.is_clear(ROUNDS_TO_CLEAR)
             } else {
-                2 * in_last(ROUNDS_TO_FIND, self.late_without_backlog[node]) >= ROUNDS_TO_FIND
-                    || in_last(ROUNDS_TO_FIND_BUSY, late) == ROUNDS_TO_FIND_BUSY
+                late.is_steady() || (late.is_recurring() && 2 * clear >= self.late.len())
             }
         };
         self.slow = self.late.iter().filter(|(node, late)| is_slow(*node, **late)).map(|(node, _)| *node).collect();
@@ -81,7 +106,7 @@ impl Survey {
 
     /// Whether further rounds could still change anything.
     pub(crate) fn has_suspect(&self) -> bool {
-        !self.slow.is_empty() || self.late.values().any(|late| late.trailing_zeros() < ROUNDS_TO_FIND / 2)
+        !self.slow.is_empty() || self.late.values().any(|late| !late.is_clear(ROUNDS_TO_FIND / 2))
     }
 }
 
@@ -148,7 +173,11 @@ mod tests {
     fn is_slow_after(survey: &mut Survey, rounds: u32, millis: [u64; 2]) -> bool {
         let [fast, slow] = millis.map(Duration::from_millis);
         for _ in 0..rounds {
-            survey.record(fast, &[(NodeId(2), Some(fast)), (NodeId(3), Some(slow))].into(), &BTreeMap::new());
+            survey.record(
+                fast,
+                &[(NodeId(2), Some(fast)), (NodeId(3), Some(slow))].into(),
+                &[(NodeId(2), fast), (NodeId(3), slow)].into(),
+            );
         }
         assert!(!survey.slow.contains(&NodeId(2)));
         survey.slow.contains(&NodeId(3))
@@ -170,6 +199,13 @@ mod tests {
             survey.record(quick, &[(NodeId(2), Some(quick)), (NodeId(3), None)].into(), &[(NodeId(3), quick)].into());
             assert_eq!(survey.slow.contains(&NodeId(3)), round == ROUNDS_TO_FIND_BUSY);
         }
+    }
+
+    #[test]
+    fn a_node_that_alone_stalls_now_and_then_is_slow() {
+        let survey = &mut Survey::default();
+        let found = [(); 3].map(|()| is_slow_after(survey, 5, [1, 1]) || is_slow_after(survey, 1, [1, 200]));
+        assert_eq!(found, [false, false, true]);
     }
 
     #[test]

@@ -22,6 +22,9 @@ const INTERVAL: Duration = Duration::from_millis(200);
 /// A round without a majority by this time is void.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// Rounds before a quiet period of this length no longer count.
+const FORGET_AFTER: Duration = Duration::from_secs(5);
+
 pub(crate) struct SlowNodeDetector {
     context: Arc<NodeContext>,
     survey: Survey,
@@ -56,7 +59,7 @@ impl SlowNodeDetector {
         let mut bypassing = BTreeMap::new();
         let mut disks = BTreeMap::new();
         let mut majority = None;
-        while latencies.values().any(Option::is_none) {
+        while latencies.values().any(Option::is_none) || bypassing.len() < peers.len() {
             let (node, reply) = tokio::select! {
                 biased;
                 (node, _) = probes.reply() => {
@@ -92,7 +95,7 @@ impl SlowNodeDetector {
             probe("slow nodes: a node is found to be slow");
             Metrics::add(&flow.counters.slow_nodes_found, 1);
             tracing::warn!(
-                "{node} is much slower than the other nodes, and loses its roles; check its disk, link and processors"
+                "{node} is down or much slower than the others, and loses its roles; check its disk, link and processors"
             );
         }
         for node in before.difference(&slow) {
@@ -119,10 +122,14 @@ impl Worker for SlowNodeDetector {
     async fn step(&mut self) -> Next {
         let context = self.context.clone();
         let slow_nodes = &context.flow.slow_nodes;
-        if !self.survey.has_suspect() && slow_nodes.all().is_empty() {
-            slow_nodes.bell.notified().await;
-        }
         let clock = context.world.clock();
+        if !self.survey.has_suspect() && slow_nodes.all().is_empty() {
+            let idle_since = clock.now();
+            slow_nodes.bell.notified().await;
+            if clock.now().saturating_since(idle_since) > FORGET_AFTER {
+                self.survey = Survey::default();
+            }
+        }
         let next = clock.now() + INTERVAL;
         let coordinator = context.coordinator();
         self.run_round(&coordinator).await;
