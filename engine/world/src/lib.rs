@@ -32,11 +32,11 @@ pub use buggify::{Buggify, linger};
 pub use clock::{Clock, Instant, WallTime};
 pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Space};
 pub use network::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
+#[doc(hidden)]
+pub use network::{Delivery, Lane};
 pub use observer::{Limit, invariant, probe};
 pub use outcome::Outcome;
 pub use rng::Rng;
-#[doc(hidden)]
-pub use send_queue::{Delivery, Lane};
 pub use tasks::{TaskEnd, TaskHandle, Tasks};
 
 /// The environment of one process. Cheap to clone; clones share state.

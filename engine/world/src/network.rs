@@ -10,11 +10,10 @@
 use std::fmt;
 use std::future::Future;
 use std::str::FromStr;
+use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-
-use super::send_queue::Delivery;
 
 /// The maximum frame size. The largest message carries one value of at most `limits::MAX_VALUE_BYTES`, with its key and header.
 pub const MAX_FRAME_BYTES: usize = 16 * 1024 * 1024;
@@ -35,6 +34,58 @@ pub enum Peer {
     Node(NodeId),
     /// A client of it.
     Client(ClientId),
+}
+
+/// The purpose of a frame.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Lane {
+    /// Raft, gossip and probes.
+    Control,
+    /// The reply to a request.
+    Reply,
+    /// Work for which a client waits.
+    #[default]
+    Request,
+    /// Repair, hints and streaming, with their replies.
+    Background,
+}
+
+impl Lane {
+    /// Which connection carries it between two nodes.
+    pub fn connection(self) -> usize {
+        match self {
+            Self::Reply | Self::Request => 0,
+            Self::Control => 1,
+            Self::Background => 2,
+        }
+    }
+}
+
+/// How a frame is queued.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Delivery {
+    /// Its purpose.
+    pub lane: Lane,
+    /// How long it is worth sending.
+    pub lifetime: Option<Duration>,
+    /// Whether it leaves only after every earlier frame of its connection.
+    pub is_ordered: bool,
+    /// The sender's own budget for it, which then replaces the queue's limit on bytes.
+    pub reservation: Option<Reservation>,
+}
+
+impl Delivery {
+    /// Without a lifetime.
+    pub fn new(lane: Lane) -> Self {
+        Self { lane, ..Self::default() }
+    }
+
+    /// With one.
+    pub fn expiring(lane: Lane, lifetime: Duration) -> Self {
+        Self { lifetime: Some(lifetime), ..Self::new(lane) }
+    }
 }
 
 impl fmt::Display for NodeId {

@@ -13,65 +13,13 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::Instant;
-use super::network::Reservation;
+use super::network::{Delivery, Lane};
 
 /// The connections from one node to another. A client has only the first.
 pub const CONNECTIONS: usize = 3;
 
 /// No frame up to this size waits for all larger ones.
 pub const SMALL_BYTES_MAX: usize = 16 << 10;
-
-/// The purpose of a frame.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Lane {
-    /// Raft, gossip and probes.
-    Control,
-    /// The reply to a request.
-    Reply,
-    /// Work for which a client waits.
-    #[default]
-    Request,
-    /// Repair, hints and streaming, with their replies.
-    Background,
-}
-
-impl Lane {
-    /// Which connection carries it between two nodes.
-    pub fn connection(self) -> usize {
-        match self {
-            Self::Reply | Self::Request => 0,
-            Self::Control => 1,
-            Self::Background => 2,
-        }
-    }
-}
-
-/// How a frame is queued.
-#[derive(Debug, Default)]
-#[non_exhaustive]
-pub struct Delivery {
-    /// Its purpose.
-    pub lane: Lane,
-    /// How long it is worth sending.
-    pub lifetime: Option<Duration>,
-    /// Whether it leaves only after every earlier frame of its connection.
-    pub is_ordered: bool,
-    /// The sender's own budget for it, which then replaces the queue's limit on bytes.
-    pub reservation: Option<Reservation>,
-}
-
-impl Delivery {
-    /// Without a lifetime.
-    pub fn new(lane: Lane) -> Self {
-        Self { lane, ..Self::default() }
-    }
-
-    /// With one.
-    pub fn expiring(lane: Lane, lifetime: Duration) -> Self {
-        Self { lifetime: Some(lifetime), ..Self::new(lane) }
-    }
-}
 
 /// A frame in a queue. Dropping it releases its reservation.
 #[derive(Debug)]
@@ -227,7 +175,7 @@ mod tests {
             push(&mut queue, bytes, Delivery::default());
         }
         for bytes in [20, 21] {
-            push(&mut queue, bytes, Delivery { reservation: Some(Reservation::default()), ..Delivery::default() });
+            push(&mut queue, bytes, Delivery { reservation: Some(Default::default()), ..Delivery::default() });
         }
         assert_eq!(sizes(&mut queue, SECOND), [4, 4, 1, 20]);
         assert_eq!((queue.dropped, queue.bytes()), (2, 0));

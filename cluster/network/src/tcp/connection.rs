@@ -206,7 +206,13 @@ mod tests {
         let frames: Vec<bytes::Bytes> =
             lengths.iter().map(|length| bytes::Bytes::from(vec![*length as u8; *length])).collect();
         let mut written = Vec::new();
-        write_batch(&mut written, &mut BytesMut::new(), &frames).await.unwrap();
+        let mut queue = stormglass_world::send_queue::SendQueue::default();
+        let mut queued = Vec::new();
+        for frame in &frames {
+            queue.push(frame.clone(), Default::default(), Default::default());
+            queued.extend(queue.pop(Default::default()));
+        }
+        write_batch(&mut written, &mut BytesMut::new(), &queued).await.unwrap();
         let mut decoder = Decoder::default();
         decoder.room().extend_from_slice(&written);
         for frame in frames {

@@ -9,7 +9,8 @@ use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
-use stormglass_world::send_queue::{Delivery, Queued, SendQueue};
+use stormglass_world::Delivery;
+use stormglass_world::send_queue::{Queued, SendQueue};
 use tokio::time::Instant;
 
 /// The limits of a send queue.
