@@ -81,12 +81,14 @@ impl Budgets {
         self.total.load(Relaxed)
     }
 
-    /// The bytes that are held or reserved for rows.
+    /// The bytes that are held for rows. Reads count with the size of recent replies, because they reserve generously.
     pub(crate) fn bytes(&self) -> usize {
-        [&self.replica, &self.follow_ups, &self.replies, &self.rows.slots, &self.pages.slots]
-            .map(Slots::bytes)
-            .iter()
-            .sum()
+        let of_reads = |budget: &ReadBudget| budget.slots.bytes().min(budget.slots.taken() * budget.recent_bytes());
+        self.replica.bytes()
+            + self.follow_ups.bytes()
+            + self.replies.bytes()
+            + of_reads(&self.rows)
+            + of_reads(&self.pages)
     }
 }
 
