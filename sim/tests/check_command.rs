@@ -103,3 +103,11 @@ fn generated_histories_get_their_intended_verdict() {
     // There is no place for a violation.
     storm(&["generate", "--model", "register", "--operations", "10", "--illegal", "--seed", "3", "--keys", "100"], 2);
 }
+
+#[test]
+fn a_number_of_ten_digits_is_read() {
+    let folder = tempfile::tempdir().unwrap();
+    let history = LEGAL.replace(":process 2", ":process 9999999999");
+    let printed = storm(&["check", &write(&folder, "large.edn", &history), "--model", "kv"], 0).stdout;
+    assert!(printed.contains("4 calls on 1 keys"), "{printed}");
+}

@@ -275,11 +275,11 @@ impl<'t> Scanner<'t> {
         let text = &self.text[self.at..];
         let (mut number, mut length) = (0, 0);
         while let Some(digit) = text.get(length).filter(|byte| byte.is_ascii_digit()) {
-            number = 10 * number + u32::from(digit - b'0');
-            length += 1;
-            if length > 9 {
+            if length == 9 {
                 return None;
             }
+            number = 10 * number + u32::from(digit - b'0');
+            length += 1;
         }
         let is_canonical = length > 0 && (text[0] != b'0' || length == 1);
         (is_canonical && self.ends_token(*text.get(length)?)).then_some((number, length))
