@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   fault active     ├──────────────────────────────────────────┤
-//!   counted          ╰─ 100 ms ─ operations invoked here ─ 225 ms ─╯   the margins exclude operations that span an edge
+//!   counted          ╰─ 100 ms ─ operations invoked here ─ 560 ms ─╯   the margins exclude operations that span an edge
 //! ```
 //!
 //! Stale reads and lost writes are those of `stale_reads` and `ever_lost_writes`, over the whole run.
@@ -21,8 +21,9 @@ use crate::scenario::Scenario;
 /// lost, a request that takes 15 ms could be answered successfully after the fault ends.
 const MARGIN_MICROS: u64 = 100_000;
 
-/// Extra end margin for other operations. A read asks its remaining replicas up to an eighth of the timeout after it began.
-const HEDGE_MICROS: u64 = 125_000;
+/// Extra end margin for other operations. One may wait a third of the timeout for admission, and a read asks its remaining
+/// replicas up to an eighth later.
+const HEDGE_MICROS: u64 = 460_000;
 
 /// Extra end margin for consensus operations. They wait until the client timeout instead of failing, and succeed once the fault heals.
 const PATIENCE_MICROS: u64 = 1_000_000;
