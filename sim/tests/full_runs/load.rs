@@ -67,6 +67,7 @@ impl Node {
     async fn relay(self: Arc<Self>, is_careful: bool) {
         let number = self.requests.fetch_add(1, Relaxed);
         self.open.lock().unwrap().insert(number, Vec::new());
+        let _buffer = std::hint::black_box(vec![0_u8; 16 << 10]);
         for polls in (0..).take_while(|_| !self.is_complete(number, is_careful)) {
             if polls % if is_careful { 100 } else { 15 } == 0 {
                 for peer in self.host.nodes().iter().filter(|node| **node != self.host.id()) {

@@ -384,9 +384,11 @@ mod tests {
 
     #[test]
     fn a_failure_is_excused_by_its_cause_or_by_a_failed_condition() {
-        for cause in [Cause::NoLocalReplica, Cause::Contention, Cause::Backlog, Cause::Saturation] {
+        for cause in [Cause::NoLocalReplica, Cause::Contention, Cause::Backlog] {
             assert_eq!(verdict(&[3], 10, RecordedError { cause: Some(cause), ..TIMEOUT }), Held::Yes, "{cause:?}");
         }
+        // Only the meters can show saturation.
+        assert_eq!(verdict(&[3], 10, RecordedError { cause: Some(Cause::Saturation), ..TIMEOUT }), Held::No);
         assert_eq!(verdict(&[3], 10, RecordedError { code: ErrorCode::ConditionFailed, cause: None }), Held::Yes);
         assert_eq!(verdict(&[3], 10, RecordedError { code: ErrorCode::Overloaded, cause: None }), Held::No);
     }

@@ -247,7 +247,8 @@ fn an_unknown_key_is_refused_with_the_nearest_valid_one() {
     assert_eq!(
         complaints[1],
         "7: unknown key 'falts' in the scenario; did you mean 'faults'? valid keys: name, about, seed, generated, cluster, \
-         buggify_sites, keyspaces, models, components, operator, network, disk, clocks, workload, faults, expect, at_least"
+         buggify_sites, keyspaces, models, components, operator, network, disk, clocks, workload, machines, load, faults, \
+         expect, at_least"
     );
     refused("workload: { zebra: 1 }", "4: unknown key 'zebra' in workload; valid keys: clients, duration");
     refused("faults: [{ at: 1s, partitoin: [[n1], [n2]] }]", "did you mean 'partition'?");

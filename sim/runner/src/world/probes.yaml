@@ -4,8 +4,8 @@
 #
 #   storm fuzz swarm --seeds 1..5000 --out out/probes
 #   storm report campaign out/probes --update-probes sim/runner/src/world/probes.yaml
-"admission: a request is refused": 500
-"admission: a request waits": 500
+"admission: a request is refused": 467
+"admission: a request waits": 1534
 "agenda: a row is proposed again for its feed": 2333
 "agenda: the entry of a removed row is deleted": "it is too rare: none of 1,659 seeds with transactions hit it"
 "backfill: another pass begins": 1250
@@ -92,7 +92,7 @@
 "compaction: the oldest job report is dropped": 1587
 "coordinator: a late read repair is sent": 911
 "coordinator: a read meets a newer epoch": 313
-"coordinator: a read needs a larger reservation": 500
+"coordinator: a read needs a larger reservation": 2734
 "coordinator: a read reply arrives after the deadline": 11
 "coordinator: a read writes the newest row back": 2873
 "coordinator: a refused write may have been applied": 1266
@@ -310,8 +310,8 @@
 "scan: a page of dead rows is skipped": 1109
 "scan: rows that differ are read again": 2173
 "scan: too many replicas refuse": 686
-"slow nodes: a node is found to be slow": 500
-"slow nodes: a slow leader resigns": 500
+"slow nodes: a node is found to be slow": 2334
+"slow nodes: a slow leader resigns": 67
 "space: a full disk has room again": 2015
 "space: a write waits for the reserve": 32
 "space: the reserve cannot be filled": 51

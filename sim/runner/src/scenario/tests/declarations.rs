@@ -11,8 +11,8 @@ use crate::fault::*;
 use crate::scenario::Scenario;
 
 /// Faults that no library scenario uses. Do not add names: write a scenario instead.
-const SHOWN_BY_NO_SCENARIO: [&str; 9] =
-    ["bridge", "slow_link", "corrupt", "clog", "half_open", "drip", "misdirected_write", "lost_write", "clock_drift"];
+const SHOWN_BY_NO_SCENARIO: [&str; 8] =
+    ["bridge", "corrupt", "clog", "half_open", "drip", "misdirected_write", "lost_write", "clock_drift"];
 
 /// A plan with the example of one declaration.
 fn example(declared: &Declaration) -> Scenario {
