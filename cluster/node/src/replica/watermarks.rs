@@ -90,12 +90,20 @@ pub(crate) struct GcWatermarks {
     kept_micros: AtomicU64,
     /// The GC clock, and when it was last advanced.
     clock: Mutex<Option<(GcClock, Instant)>>,
+    /// By partition. Of two concurrent raises, such as from two sources of a stream, the lower one could be stored last.
+    raising: [tokio::sync::Mutex<()>; 32],
 }
 
 impl Default for GcWatermarks {
     fn default() -> Self {
         let kept_micros = AtomicU64::new(KEPT.as_micros() as u64);
-        Self { of: Mutex::default(), highest: AtomicU64::default(), kept_micros, clock: Mutex::default() }
+        Self {
+            of: Mutex::default(),
+            highest: AtomicU64::default(),
+            kept_micros,
+            clock: Mutex::default(),
+            raising: Default::default(),
+        }
     }
 }
 
@@ -217,6 +225,8 @@ impl GcWatermarks {
         (promised, closed): (u64, u64),
         now: Instant,
     ) -> Result<(), Refusal> {
+        let (_, PartitionId(partition)) = of;
+        let _raising = self.raising[usize::from(partition) % self.raising.len()].lock().await;
         let before = self.of(of);
         let floor = before.raised(promised, closed, self.kept(), now);
         if (floor.promised, floor.closed) != (before.promised, before.closed) {
