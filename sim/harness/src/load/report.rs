@@ -55,7 +55,7 @@ impl LoadRecord {
     pub fn facts(&self) -> LoadFacts {
         let step = self.samples.len().div_ceil(POINTS_MAX).max(SAMPLES_PER_POINT_MIN);
         let mut facts = LoadFacts::default();
-        let mut saturated: Option<Range<u64>> = None;
+        let mut saturated: Vec<Range<u64>> = Vec::new();
         for samples in self.samples.windows(step + 1).step_by(step) {
             let span = Span { first: &samples[0], last: &samples[step] };
             let during = span.first.at_micros..span.last.at_micros;
@@ -83,12 +83,16 @@ impl LoadRecord {
                     samples[1..].iter().map(|sample| sample.nodes[&node].queue_micros[resource]).max().unwrap_or(0);
                 point.queue_millis[resource] = point.queue_millis[resource].max(longest as f64 / 1e3);
                 if share >= SATURATED {
-                    saturated.get_or_insert(during.clone()).end = during.end;
+                    match saturated.last_mut() {
+                        Some(last) if last.end >= during.start => last.end = during.end,
+                        _ => saturated.push(during.clone()),
+                    }
                 }
             }
             facts.points.push(point);
         }
-        let during = saturated.unwrap_or(0..self.samples.last().map_or(0, |last| last.at_micros));
+        let longest = saturated.into_iter().max_by_key(|period| period.end - period.start);
+        let during = longest.unwrap_or(0..self.samples.last().map_or(0, |last| last.at_micros));
         facts.summary =
             format!("From {} to {}, {}.", time_text(during.start), time_text(during.end), self.describe(&during));
         for (node, meters) in self.samples.last().iter().flat_map(|last| &last.nodes) {
