@@ -27,7 +27,7 @@ use super::nodes::Cluster;
 use super::{Observed, workloads};
 use crate::check::linearizable::Swap;
 use crate::history::{Operation, OperationKind, Outcome};
-use crate::scenario::{Member, MetadataFault, ReadBy, ResolvedFault, Scenario, time_text};
+use crate::scenario::{Member, MetadataFault, ReadBy, ResolvedFault, Scenario, WorkloadKind, time_text};
 use crate::world::Simulator;
 
 /// A violation takes this many failures in a row, over at least this time.
@@ -204,6 +204,18 @@ fn is_expected(error: &RecordedError) -> bool {
         || matches!(error.cause, Some(Cause::Backlog | Cause::Contention | Cause::NoLocalReplica))
 }
 
+/// Whether a request was shed at a limit that no meter shows: in a hand-written scenario without meters, or where buggify narrows Raft's
+/// replication. What is admitted then may time out in the queue.
+fn is_at_unmetered_limit(plan: &Scenario, error: &RecordedError) -> bool {
+    let narrows_raft = plan.buggify_sites.iter().flatten().any(|site| site == "Raft appends in flight");
+    let is_unmetered = if plan.is_generated {
+        narrows_raft && plan.workload.target == WorkloadKind::Settings
+    } else {
+        !super::load::has_meters(plan)
+    };
+    is_unmetered && error.cause == Some(Cause::Saturation)
+}
+
 /// Runs of consecutive failures, by what they have in common.
 #[derive(Default)]
 struct Streaks {
@@ -266,6 +278,7 @@ pub(super) fn judge(plan: &Scenario, observed: &Observed, anomalies: &mut Vec<An
         let failure = match &operation.outcome {
             Outcome::Ok { .. } => None,
             _ if has_failed_condition => continue,
+            _ if error.is_some_and(|error| is_at_unmetered_limit(plan, error)) => None,
             _ if observed
                 .load
                 .is_saturated(&(operation.invoked_micros..operation.completed_micros.unwrap_or(u64::MAX))) =>
@@ -384,11 +397,9 @@ mod tests {
 
     #[test]
     fn a_failure_is_excused_by_its_cause_or_by_a_failed_condition() {
-        for cause in [Cause::NoLocalReplica, Cause::Contention, Cause::Backlog] {
+        for cause in [Cause::NoLocalReplica, Cause::Contention, Cause::Backlog, Cause::Saturation] {
             assert_eq!(verdict(&[3], 10, RecordedError { cause: Some(cause), ..TIMEOUT }), Held::Yes, "{cause:?}");
         }
-        // Only the meters can show saturation.
-        assert_eq!(verdict(&[3], 10, RecordedError { cause: Some(Cause::Saturation), ..TIMEOUT }), Held::No);
         assert_eq!(verdict(&[3], 10, RecordedError { code: ErrorCode::ConditionFailed, cause: None }), Held::Yes);
         assert_eq!(verdict(&[3], 10, RecordedError { code: ErrorCode::Overloaded, cause: None }), Held::No);
     }
