@@ -112,6 +112,10 @@ features! {
     Tables = 4, "a DynamoDB table";
     /// A build refuses to open the metadata of any later cluster version.
     CheckedFormat = 5, "checking the format of the metadata";
+    /// Replica requests and replies leave out the large values that their receiver has.
+    ValueDigests = 5, "sending digests in place of values";
+    /// A large append to a feed is stored as a segment at once, and never passes through the head.
+    DirectSegments = 5, "appending a whole segment to a feed";
     /// Every request between nodes names its type, including those that older builds know only in their released encoding.
     TypedProtocol = 5, "the typed encoding of this request";
     /// A node asks another about a request before it repeats it, and tells it which nodes are slow.

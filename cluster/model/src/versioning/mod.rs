@@ -17,6 +17,8 @@
 
 mod clock_watch;
 mod context;
+#[doc(hidden)]
+pub mod digests;
 mod expiry;
 mod guarded_clock;
 mod hybrid_clock;

@@ -62,6 +62,8 @@ pub(crate) struct Agreement {
     longest_lost: Duration,
     /// How long a ballot waits before its first inquiry. It doubles with each ballot that ends in silence.
     pub(super) silence: Duration,
+    /// The row that the current proposal builds on. The replicas probably have its values.
+    pub(super) base: Option<Bytes>,
 }
 
 /// The result of one ballot.
@@ -127,6 +129,7 @@ impl Agreement {
             took: Duration::ZERO,
             longest_lost: Duration::ZERO,
             silence: Duration::ZERO,
+            base: None,
         }
     }
 
@@ -163,6 +166,11 @@ impl Agreement {
         self.deadline.saturating_since(self.started)
     }
 
+    fn is_new_write(&self) -> bool {
+        let proposer = &self.pending.state().proposer;
+        matches!(proposer.wanted, Wanted::Change(_) | Wanted::Stage(..)) && !proposer.may_have_applied()
+    }
+
     fn looks_first(&self) -> bool {
         let proposer = &self.pending.state().proposer;
         proposer.looks_first() && !proposer.may_have_applied()
@@ -193,6 +201,10 @@ impl Coordinator {
         let mut round = None;
         if agreement.looks_first() && !is_busy() {
             round = self.look(agreement, &asking, &mut report).await;
+        }
+        if round.is_none() && agreement.feed.is_some() && agreement.is_new_write() {
+            let until = agreement.started + agreement.timeout() / 3;
+            round = self.await_feed(&agreement.key, until).await.err().map(Round::Failed);
         }
         let round = match round {
             Some(round) => round,
@@ -454,13 +466,16 @@ impl Coordinator {
         let key = agreement.key.clone();
         self.replica.check_proposed(&key, (&row, held), applied(&batch, &results, held));
         led.iter().for_each(|led| led.leadership().note_proposed(&key, ballot.stamp));
+        agreement.base = held.map(|held| held.stored.clone());
         let accept = ReplicaVote { key: key.clone(), ballot: next.map(Into::into), row: Some(row.stored.clone()) };
         match self.gather_votes(ReplicaRequest::Vote(accept), agreement, (asking, asking.required), report).await {
             Ok(Votes { exchange, held, .. }) => {
                 self.replica.check_written(&key, || Some(row.clone()), agreement.level);
                 self.replica.check_chosen(&key, &row);
                 if row.due_for_feed() == Some(0) {
-                    self.note_unpublished(&key);
+                    let is_new = newest.row.is_none_or(|before| before.version() != row.version());
+                    let bytes = row.row.value.as_ref().filter(|_| is_new).map_or(0, Bytes::len);
+                    self.note_unpublished_row(&key, bytes, self.world.clock().now());
                 }
                 let has_it = |node: &NodeId| held.get(node).is_some_and(Option::is_some);
                 if let Some(led) = led.as_ref().filter(|_| has_it(&self.node)) {

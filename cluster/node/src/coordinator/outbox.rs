@@ -5,6 +5,7 @@
 //! ```
 //!
 //! No timer is involved: a lone write leaves as soon as its coordinator waits, in the frame that older nodes know.
+//! Large values that the receiver has are left out of proposals and of replies (`versioning/digests.rs`).
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -13,16 +14,22 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
+use stormglass_model::versioning::digests::{KnownValues, elide};
 use stormglass_world::{Clock, Delivery, Instant, Lane, Tasks, World, linger, probe};
 
 use crate::Feature;
-use crate::message::{BATCH_WRITES_MAX, Header, Message, ReplicaRequest};
+use crate::message::{BATCH_WRITES_MAX, Claim, Digests, Header, Message, ReplicaRequest};
+use crate::metrics::Metrics;
 use crate::replica::{Replica, is_point_read, serve_batch, serve_replica};
 use crate::rpc::Exchanges;
+use crate::wire::{ReplicaGet, ReplicaVote};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// With fewer open exchanges than this, no other write is likely to be about to start.
 const BUSY_EXCHANGES: usize = 6;
+
+/// How long a read of large rows waits for the own replica before it asks the others for everything.
+const OWN_READ_MAX: Duration = Duration::from_millis(20);
 
 /// For one keyspace in one epoch.
 pub(super) struct Outbox {
@@ -37,6 +44,14 @@ pub(super) struct Outbox {
 struct Waiting {
     by_replica: BTreeMap<NodeId, Vec<(u64, ReplicaRequest)>>,
     last_deadline: Instant,
+}
+
+/// The exchange that takes the replies to a request, until when, and up to which size.
+#[derive(Clone, Copy)]
+struct Destination {
+    number: u64,
+    deadline: Instant,
+    reply_bytes_max: usize,
 }
 
 impl Outbox {
@@ -60,6 +75,121 @@ impl Outbox {
         if request.is_batchable() && self.replica.placement().supports(Feature::ReplicaBatches) {
             return self.enqueue(number, to, request, deadline);
         }
+        let destination = Destination { number, deadline, reply_bytes_max };
+        match self.own_read(to, request) {
+            Some(own_read) => {
+                let sending = self.clone().send_after(own_read, destination, to.to_vec(), request.clone());
+                drop(self.replica.world().tasks().spawn("a read of large rows", sending));
+            }
+            None => self.send_now(destination, to, request, None),
+        }
+    }
+
+    /// Sends a proposal without the large values of the row that it builds on. Returns `false`, and sends nothing, if it has none.
+    pub(super) fn send_elided(
+        self: &Arc<Self>,
+        number: u64,
+        to: &[NodeId],
+        request: &ReplicaRequest,
+        base: &Bytes,
+        deadline: Instant,
+    ) -> bool {
+        let ReplicaRequest::Vote(accept @ ReplicaVote { row: Some(_), .. }) = request else { return false };
+        if to == [self.node] || !self.replica.placement().supports(Feature::ValueDigests) {
+            return false;
+        }
+        let known = KnownValues::of([base], number).digests();
+        if known.is_empty() || self.replica.epochs().lineage().divergence().is_some() {
+            return false;
+        }
+        let mut accept = accept.clone();
+        let (elisions, saved) = elide(&mut accept.row, &known, number);
+        if elisions.is_empty() {
+            return false;
+        }
+        probe("digests: a proposal leaves out a value");
+        let digests = Box::new(Digests { known: Vec::new(), elisions });
+        let frame =
+            Message::ReplicaWithDigests(ReplicaRequest::Vote(accept), digests).encode(self.header(number, true));
+        let world = self.replica.world();
+        for node in to {
+            if *node == self.node {
+                self.start_own_part(number, request.clone(), 0);
+                continue;
+            }
+            let mut delivery = Delivery::expiring(Lane::Request, deadline.saturating_since(world.clock().now()));
+            // The values may still be on their way.
+            delivery.is_ordered = true;
+            world.network().send_with(Peer::Node(*node), frame.clone(), delivery);
+            Metrics::add(&self.replica.flow().counters.elided_bytes, saved as u64);
+        }
+        true
+    }
+
+    /// The request that finds, in the own replica, the large values that others would return for this one.
+    fn own_read(&self, to: &[NodeId], request: &ReplicaRequest) -> Option<ReplicaRequest> {
+        let placement = self.replica.placement();
+        let is_worthwhile = self.replica.flow().row_sizes.are_large(placement.keyspace()) && to != [self.node];
+        if !is_worthwhile || !placement.supports(Feature::ValueDigests) {
+            return None;
+        }
+        match request {
+            ReplicaRequest::Scan(_) => Some(request.clone()),
+            ReplicaRequest::Get(ReplicaGet { key })
+            | ReplicaRequest::Vote(ReplicaVote { key, row: None, .. })
+            | ReplicaRequest::Claim(Claim { key, .. })
+                if placement.replicas(placement.partition_of(key)).contains(&self.node) =>
+            {
+                Some(if request.is_write() {
+                    ReplicaRequest::Get(ReplicaGet { key: key.clone() })
+                } else {
+                    request.clone()
+                })
+            }
+            _ => None,
+        }
+    }
+
+    /// Reads the own replica, and then tells the others which values they need not return.
+    async fn send_after(
+        self: Arc<Self>,
+        own_read: ReplicaRequest,
+        destination: Destination,
+        mut to: Vec<NodeId>,
+        request: ReplicaRequest,
+    ) {
+        let Destination { number, reply_bytes_max, .. } = destination;
+        let clock = self.replica.world().clock();
+        let is_own_part = own_read == request && to.contains(&self.node);
+        to.retain(|node| !is_own_part || *node != self.node);
+        let mut own = self.exchanges.open();
+        self.start_own_part(own.number(), own_read, reply_bytes_max);
+        let mut reply = tokio::select! {
+            biased;
+            (_, reply) = own.reply() => Some(reply),
+            () = clock.sleep_until(clock.now() + OWN_READ_MAX) => None,
+        };
+        let known = KnownValues::of(reply.iter_mut().flat_map(|reply| reply.rows_mut()).map(|row| &*row), number);
+        let digests = Digests { known: known.digests(), elisions: Vec::new() };
+        self.exchanges.keep_values(number, known);
+        self.send_now(destination, &to, &request, Some(&digests).filter(|digests| !digests.known.is_empty()));
+        if is_own_part {
+            let reply = match reply {
+                Some(reply) => reply,
+                None => own.reply().await.1,
+            };
+            self.exchanges.deliver(number, self.node, reply);
+        }
+    }
+
+    fn send_now(
+        self: &Arc<Self>,
+        destination: Destination,
+        to: &[NodeId],
+        request: &ReplicaRequest,
+        digests: Option<&Digests>,
+    ) {
+        let Destination { number, deadline, reply_bytes_max } = destination;
         let lifetime = deadline.saturating_since(self.replica.world().clock().now());
         let header = || Header {
             timeout_millis: u32::try_from(lifetime.as_millis() + 1).unwrap_or(0),
@@ -73,7 +203,12 @@ impl Outbox {
             if *node == self.node {
                 self.start_own_part(number, request.clone(), reply_bytes_max);
             } else {
-                let encode = || Message::Replica(request.clone()).encode(header());
+                let encode = || match digests {
+                    Some(digests) => {
+                        Message::ReplicaWithDigests(request.clone(), Box::new(digests.clone())).encode(header())
+                    }
+                    None => Message::Replica(request.clone()).encode(header()),
+                };
                 self.transmit(*node, frame.get_or_insert_with(encode), request.lane(), lifetime);
             }
         }

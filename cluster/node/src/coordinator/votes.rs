@@ -110,6 +110,7 @@ impl Coordinator {
                         Box::pin(allowance.enlarge(&reply)).await.map_err(Round::Failed)?;
                         votes.ask_again(self, from);
                     }
+                    _ if reply.lacks_value => votes.ask_again(self, from),
                     _ => break (from, reply),
                 },
                 node = votes.inquiries.lost() => votes.on_lost(self, node)?,
@@ -204,7 +205,12 @@ impl<'c> Votes<'c> {
             may_be_stored: false,
             cause: None,
         };
-        votes.send(coordinator, &votes.exchange, votes.hedge.as_ref().map_or(&asking.nodes, Hedge::first));
+        let to = votes.hedge.as_ref().map_or(&asking.nodes[..], Hedge::first);
+        let number = votes.exchange.number();
+        let send_elided = |base| coordinator.outbox.send_elided(number, to, &votes.request, base, votes.deadline);
+        if !agreement.base.as_ref().is_some_and(send_elided) {
+            votes.send(coordinator, &votes.exchange, to);
+        }
         votes
     }
 

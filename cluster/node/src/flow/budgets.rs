@@ -21,6 +21,8 @@ const FOLLOW_UP_BYTES_MAX: Limit<usize> = Limit::new("bytes of requests awaiting
 const GUESS_BYTES_MAX: Limit<usize> = Limit::new("bytes first reserved for a reply", 16 << 20, 32);
 const GUESS_BYTES_MIN: usize = 256;
 
+const APPEND_BYTES_MAX: usize = 1 << 20;
+
 pub(crate) struct Budgets {
     /// Requests to the service, running or waiting, with their values.
     pub(crate) requests: Slots,
@@ -35,6 +37,8 @@ pub(crate) struct Budgets {
     /// What replicas may answer to reads of keys, and to scans.
     pub(crate) rows: ReadBudget,
     pub(crate) pages: ReadBudget,
+    /// Appends to feeds. This bounds the queue that they make on a link, so it does not scale.
+    pub(crate) appends: Slots,
     total: AtomicUsize,
 }
 
@@ -49,6 +53,7 @@ impl Default for Budgets {
             replies: Slots::new(usize::MAX),
             rows: for_reads(),
             pages: for_reads(),
+            appends: Slots::within(usize::MAX, APPEND_BYTES_MAX),
             total: REQUEST_MEMORY_MAX.into(),
         };
         budgets.reduce_to(REQUEST_MEMORY_MAX);

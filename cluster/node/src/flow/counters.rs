@@ -11,6 +11,7 @@ pub(crate) struct Counters {
     pub(crate) inquiries: AtomicU64,
     pub(crate) requests_resent: AtomicU64,
     pub(crate) slow_nodes_found: AtomicU64,
+    pub(crate) elided_bytes: AtomicU64,
     logged_shed: AtomicU64,
     logged_dropped: AtomicU64,
 }
@@ -40,6 +41,11 @@ impl Counters {
                 "slow_nodes_found",
                 "Times that this node found a node much slower than the rest.",
                 self.slow_nodes_found.load(Relaxed),
+            ),
+            (
+                "elided_bytes",
+                "Bytes of values that were not sent to a node that had them.",
+                self.elided_bytes.load(Relaxed),
             ),
             ("frames_dropped", "Frames that expired in a send queue, or did not fit.", frames_dropped),
         ]

@@ -3,6 +3,7 @@
 //! | file | decides |
 //! |---|---|
 //! | `window.rs`, `gate.rs` | how many requests run at a time, and which of the others is next |
+//! | `row_sizes.rs` | how many bytes they will probably move |
 //! | `budgets.rs` | how much memory they hold |
 //! | `slow_nodes.rs` | which nodes lose their roles |
 //!
@@ -11,6 +12,7 @@
 mod budgets;
 mod counters;
 mod gate;
+mod row_sizes;
 mod slow_nodes;
 mod window;
 mod working;
@@ -30,6 +32,7 @@ pub(crate) struct Flow {
     pub(crate) budgets: Budgets,
     pub(crate) counters: Counters,
     pub(crate) gate: Gate,
+    pub(crate) row_sizes: row_sizes::RowSizes,
     pub(crate) slow_nodes: SlowNodes,
     pub(crate) working: Arc<Working>,
 }

@@ -89,7 +89,10 @@ impl Inbox {
             (Message::Replica(ReplicaRequest::Inquiry(inquiry)), _) if is_ours() => {
                 self.replicas.answer(node, header.request, &inquiry)
             }
-            (Message::Replica(request), _) => self.replicas.submit(node, header, request),
+            (Message::Replica(request), _) => self.replicas.submit(node, header, request, None),
+            (Message::ReplicaWithDigests(request, digests), _) => {
+                self.replicas.submit(node, header, request, Some(digests))
+            }
             (Message::ReplicaBatch(writes), _) => self.replicas.submit_batch(node, header, writes),
             (Message::ReplicaReply(reply), _) => self.deliver_replies(node, is_ours(), [(header.request, reply)]),
             (Message::ReplicaReplies(replies), _) => self.deliver_replies(node, is_ours(), replies),
@@ -137,13 +140,20 @@ impl Inbox {
     fn deliver_replies(&self, node: NodeId, is_ours: bool, replies: impl IntoIterator<Item = (u64, ReplicaReply)>) {
         let coordinator = self.context.coordinator();
         let mut is_noted = false;
-        for (request, reply) in replies {
+        for (request, mut reply) in replies {
             // From a node of another cluster, accept only refusals.
             if !is_ours && reply.refused.is_none() {
                 return self.count_malformed();
             }
             if !std::mem::replace(&mut is_noted, true) {
                 coordinator.note_reply(node);
+            }
+            if !reply.elisions.is_empty() {
+                let Some(known) = coordinator.exchanges().values(request) else { return self.count_if_late(false) };
+                let elisions = std::mem::take(&mut reply.elisions);
+                if known.restore(reply.rows_mut(), &elisions).is_none() {
+                    return self.count_malformed();
+                }
             }
             self.count_if_late(coordinator.exchanges().deliver(request, node, reply));
         }

@@ -55,6 +55,8 @@ pub(crate) async fn serve_replica(replica: &Replica, request: ReplicaRequest, re
             (Ok(_held), Ok(())) => answer_once_admitted(replica, request, reply_bytes_max).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
+        let read = answer.as_ref().map_or(0, |reply| reply.row_bytes() / reply.rows.len().max(1));
+        replica.flow().row_sizes.note(replica.placement().keyspace(), held.max(read));
         if is_write && answer.is_ok() {
             replica.note_written();
         }

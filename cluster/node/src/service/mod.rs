@@ -183,7 +183,7 @@ impl Service {
         let NodeContext { flow, metrics, world, .. } = &*self.context;
         let arrived = world.clock().now();
         let mut pass = None;
-        if let Some(work) = weight::work(&request, &call) {
+        if let Some(work) = weight::work(&self.context, &request, &call) {
             pass = flow.gate.try_enter(work, arrived);
             if pass.is_none() {
                 Metrics::add(&flow.counters.requests_queued, 1);

@@ -16,11 +16,11 @@ use stormglass_world::{Clock, Delivery, Lane, Tasks, World, linger};
 use super::Admission;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::message::{Header, Inquiry, Message, ReplicaReply, ReplicaRequest};
+use crate::message::{Digests, Header, Inquiry, Message, ReplicaReply, ReplicaRequest};
 use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::repair::Repairs;
-use crate::replica::{is_point_read, outdated, serve_batch, serve_replica};
+use crate::replica::{is_point_read, outdated, serve_batch, serve_replica, serve_with_digests};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::rpc::{RecentRequests, Slot};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
@@ -42,7 +42,13 @@ impl ReplicaService {
     }
 
     /// Starts a request in its own task, or rejects it at once. A duplicate of a write gets no reply.
-    pub(crate) fn submit(self: &Arc<Self>, from: NodeId, header: Header, request: ReplicaRequest) {
+    pub(crate) fn submit(
+        self: &Arc<Self>,
+        from: NodeId,
+        header: Header,
+        request: ReplicaRequest,
+        digests: Option<Box<Digests>>,
+    ) {
         use ReplicaRequest::{Claim, Put, Update, Vote};
         Metrics::add(&self.context.metrics.replica_requests, 1);
         if matches!(request, Put(_) | Update(_) | Vote(_) | Claim(_)) && !self.is_first(from, &header) {
@@ -66,7 +72,12 @@ impl ReplicaService {
         let serving = async move {
             let reply = match service.coordinator(from, &header, &request).await {
                 Ok(coordinator) => {
-                    let reply = serve_replica(coordinator.replica(), request, header.reply_bytes_max as usize).await;
+                    let reply = match digests {
+                        Some(digests) => {
+                            Box::pin(serve_with_digests(coordinator.replica(), request, &header, &digests)).await
+                        }
+                        None => serve_replica(coordinator.replica(), request, header.reply_bytes_max as usize).await,
+                    };
                     linger(&service.context.world, "a replica answers late").await;
                     reply
                 }

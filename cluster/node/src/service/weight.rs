@@ -3,10 +3,12 @@
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use crate::api::{Access, Request};
-use crate::context::Call;
+use crate::api::{Access, RegisterCommand, RegisterOperation, Request};
+use crate::context::{Call, NodeContext};
 use crate::flow::Work;
 use crate::metadata::is_internal;
+use crate::replica::PAGE_BYTES;
+use crate::ring::DATA_KEYSPACE;
 
 /// A request counts as one more for this many bytes.
 const UNIT_BYTES: usize = 8 << 10;
@@ -24,8 +26,25 @@ pub(super) fn bytes(request: &Request) -> usize {
     }
 }
 
+/// The probable size of the rows that it reads or modifies.
+fn stored_bytes(context: &NodeContext, request: &Request, keyspace: &str) -> usize {
+    let reads_row = |command: &RegisterCommand| !matches!(command.operation, RegisterOperation::Write(_));
+    let rows = match request {
+        Request::Get(_) => 1,
+        Request::Register(request) if reads_row(&request.command) => 1,
+        Request::Transact(request) => request.items.iter().filter(|item| reads_row(&item.command)).count(),
+        Request::GetBatch(batch) => batch.items.len(),
+        // The class and the memory budget account for the length of a page.
+        Request::Scan(_) | Request::ReadPage(_) => 2,
+        _ => return 0,
+    };
+    let id =
+        if keyspace.is_empty() { Some(DATA_KEYSPACE) } else { context.keyspaces().get(keyspace).map(|found| found.id) };
+    id.map_or(0, |id| (rows * context.flow.row_sizes.mean(id)).min(PAGE_BYTES))
+}
+
 /// `None` for a request that never waits for admission.
-pub(super) fn work(request: &Request, call: &Call) -> Option<Work> {
+pub(super) fn work(context: &NodeContext, request: &Request, call: &Call) -> Option<Work> {
     // Its coordinator has admitted it, and its value has crossed the link.
     if call.is_forwarded {
         return None;
@@ -49,7 +68,8 @@ pub(super) fn work(request: &Request, call: &Call) -> Option<Work> {
     Some(Work {
         class: xxh3_64_with_seed(operation.keyspace.as_bytes(), u32::from_le_bytes(traits).into()),
         key: operation.key.map_or(call.client.0, |key| xxh3_64(key)),
-        units: (units + of_bytes).clamp(1, u16::MAX.into()) as u32,
+        units: (units + of_bytes + stored_bytes(context, request, operation.keyspace) / UNIT_BYTES)
+            .clamp(1, u16::MAX.into()) as u32,
         timeout: call.timeout,
     })
 }

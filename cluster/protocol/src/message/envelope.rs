@@ -9,10 +9,11 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use prost::Message as _;
 use stormglass_model::order::Order;
+use stormglass_model::versioning::digests::Elision;
 
 use super::{
-    Call, Claim, EncodedReply, EncodedRequest, Header, Inquiry, Message, ReplicaRequest, Return, SenderState, batch,
-    compat,
+    Call, Claim, Digests, EncodedReply, EncodedRequest, Header, Inquiry, Message, ReplicaRequest, Return, SenderState,
+    batch, compat,
 };
 use crate::outcome::Cause;
 use crate::wire::{
@@ -99,12 +100,22 @@ struct Envelope {
     is_working: bool,
     #[prost(uint32, tag = "118")]
     disk_micros: u32,
+    #[prost(message, optional, boxed, tag = "119")]
+    digests: Option<Box<Digests>>,
+    #[prost(message, repeated, tag = "120")]
+    elisions: Vec<Elision>,
+    #[prost(bool, tag = "121")]
+    lacks_value: bool,
 }
 
 impl Message {
     /// The frame of this message.
     #[doc(hidden)]
     pub fn encode(self, header: Header) -> Bytes {
+        self.encode_with(header, None)
+    }
+
+    fn encode_with(self, header: Header, digests: Option<Box<Digests>>) -> Bytes {
         let Header {
             request,
             cluster,
@@ -129,6 +140,7 @@ impl Message {
             mark,
             timeout_millis,
             reply_bytes_max,
+            digests,
             is_descending: matches!(&self, Self::Replica(ReplicaRequest::Scan(scan)) if scan.order == Order::Descending),
             cause: Cause::to_wire(match &self {
                 Self::Reply(EncodedReply::Released(_, cause)) => *cause,
@@ -149,7 +161,12 @@ impl Message {
             Self::Reply(EncodedReply::Typed(returned)) => envelope.returned = Some(returned),
             Self::Replica(ReplicaRequest::Claim(claim)) => envelope.claim = Some(Box::new(claim)),
             Self::Replica(ReplicaRequest::Inquiry(inquiry)) => envelope.inquiry = Some(Box::new(inquiry)),
-            Self::ReplicaReply(reply) => {
+            Self::ReplicaWithDigests(request, digests) => {
+                return Self::Replica(request).encode_with(header, Some(digests));
+            }
+            Self::ReplicaReply(mut reply) => {
+                envelope.elisions = std::mem::take(&mut reply.elisions);
+                envelope.lacks_value = reply.lacks_value;
                 envelope.needed_bytes = reply.needed_bytes;
                 envelope.is_working = reply.is_working;
                 envelope.disk_micros = reply.disk_micros;
@@ -239,10 +256,17 @@ impl Message {
             Self::ReplicaReply(reply) => {
                 reply.set_cause(Cause::from_wire(envelope.cause));
                 reply.needed_bytes = envelope.needed_bytes;
+                reply.elisions = envelope.elisions;
+                reply.lacks_value = envelope.lacks_value;
                 reply.is_working = envelope.is_working;
                 reply.disk_micros = envelope.disk_micros;
             }
             _ => {}
+        }
+        if let Some(digests) = envelope.digests
+            && let Self::Replica(request) = message
+        {
+            return Ok((header, Self::ReplicaWithDigests(request, digests)));
         }
         Ok((header, message))
     }

@@ -19,7 +19,7 @@ use bytes::Bytes;
 
 pub use self::batch::BATCH_WRITES_MAX;
 pub use self::call::{Call, EncodedReply, EncodedRequest, Return};
-pub use self::replica::{Claim, IndexRange, Inquiry, ReplicaReply, ReplicaRequest, ScanRequest};
+pub use self::replica::{Claim, Digests, IndexRange, Inquiry, ReplicaReply, ReplicaRequest, ScanRequest};
 use crate::ring::{DATA_KEYSPACE, Placement};
 use crate::wire::{
     Acknowledgements, GroupMessage, IdentityReply, Mark, MetadataAsk, MetadataReply, Responder, StateHash,
@@ -32,6 +32,8 @@ pub enum Message {
     Request(EncodedRequest),
     Reply(EncodedReply),
     Replica(ReplicaRequest),
+    /// From cluster version 5 on.
+    ReplicaWithDigests(ReplicaRequest, Box<Digests>),
     ReplicaReply(ReplicaReply),
     /// Concurrent writes to one replica, each with its request number. The header has that of the first.
     ReplicaBatch(Vec<(u64, ReplicaRequest)>),

@@ -3,6 +3,7 @@
 
 use bytes::Bytes;
 use stormglass_model::order::Order;
+use stormglass_model::versioning::digests::{Digest, Elision};
 use stormglass_world::Lane;
 
 use crate::outcome::{Cause, Error};
@@ -87,6 +88,17 @@ impl ReplicaRequest {
     }
 }
 
+/// Accompanies a replica request whose rows are large.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Digests {
+    /// The values that the reply may leave out, in order.
+    #[prost(message, repeated, tag = "1")]
+    pub known: Vec<Digest>,
+    /// The values of a proposed row that the acceptor must take from its own.
+    #[prost(message, repeated, tag = "2")]
+    pub elisions: Vec<Elision>,
+}
+
 /// Asks an acceptor to promise a key's whole partition, and for that key's row.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Claim {
@@ -152,9 +164,18 @@ pub struct ReplicaReply {
     pub is_working: bool,
     /// How long the node's disk has recently taken for a write.
     pub disk_micros: u32,
+    /// The values that its rows leave out.
+    pub elisions: Vec<Elision>,
+    /// With the refusal of a proposal: the acceptor needs the whole row.
+    pub lacks_value: bool,
 }
 
 impl ReplicaReply {
+    /// Its encoded rows.
+    pub fn rows_mut(&mut self) -> impl Iterator<Item = &mut Bytes> {
+        self.row.iter_mut().chain(self.rows.iter_mut().map(|row| &mut row.row))
+    }
+
     /// The size of its rows.
     pub fn row_bytes(&self) -> usize {
         self.row.as_ref().map_or(0, Bytes::len)

@@ -12,6 +12,7 @@ use std::future::poll_fn;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
+use stormglass_model::versioning::digests::KnownValues;
 use stormglass_world::NodeId;
 
 use crate::message::ReplicaReply;
@@ -33,6 +34,8 @@ struct Open<R> {
 struct Replies<R> {
     arrived: VecDeque<(NodeId, R)>,
     waiting: Option<Waker>,
+    /// The values that replies may leave out.
+    known: Option<Box<KnownValues>>,
 }
 
 /// One request to one or more nodes. Dropping it unregisters it.
@@ -59,7 +62,7 @@ impl<R> Exchanges<R> {
         let mut open = self.lock();
         let number = open.next;
         open.next = open.next.wrapping_add(1);
-        let earlier = open.replies_to.insert(number, Replies { arrived: VecDeque::new(), waiting: None });
+        let earlier = open.replies_to.insert(number, Replies { arrived: VecDeque::new(), waiting: None, known: None });
         assert!(earlier.is_none(), "an exchange number was used twice");
         drop(open);
         Exchange { number, exchanges: self.clone() }
@@ -76,6 +79,18 @@ impl<R> Exchanges<R> {
             waiting.wake();
         }
         true
+    }
+
+    /// Keeps values for as long as an exchange is open.
+    pub fn keep_values(&self, number: u64, values: KnownValues) {
+        if let Some(replies) = self.lock().replies_to.get_mut(&number) {
+            replies.known.get_or_insert_default().extend(values);
+        }
+    }
+
+    /// The values that an open exchange keeps.
+    pub fn values(&self, number: u64) -> Option<Box<KnownValues>> {
+        self.lock().replies_to.get(&number)?.known.clone()
     }
 
     pub fn open_count(&self) -> usize {

@@ -66,7 +66,7 @@ fn describe(message: &Message) -> (MessageKind, &'static str) {
     match message {
         Message::Request(_) => (MessageKind::ClientMetadata, "request"),
         Message::Reply(_) => (MessageKind::ClientReply, "reply"),
-        Message::Replica(request) => describe_replica_request(request),
+        Message::Replica(request) | Message::ReplicaWithDigests(request, _) => describe_replica_request(request),
         Message::ReplicaBatch(_) => (MessageKind::ReplicaPut, "replica batch"),
         Message::ReplicaReply(_) | Message::ReplicaReplies(_) => (MessageKind::ReplicaReply, "replica reply"),
         Message::Gossip(_) => (MessageKind::Presence, "failure detector"),
