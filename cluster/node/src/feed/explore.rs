@@ -12,9 +12,9 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use prost::Message;
 
-use super::{Head, Segment};
+use super::{Head, Segment, last_versions};
 use crate::replication::transactions::record::search::search;
-use crate::versioning::{Cause, Outbox, Stamp};
+use crate::versioning::{Cause, Outbox, Stamp, StoredChange};
 use crate::world::NodeId;
 
 const WRITES: u64 = 4;
@@ -33,6 +33,10 @@ enum Rule {
     TrimStopsAtVersion,
     /// A full head is stored as a segment before the next replaces it.
     SegmentComesFirst,
+    /// A reserved head takes no small append.
+    ReservationBinds,
+    /// A reserved segment is never replaced.
+    FirstSegmentWins,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,6 +54,12 @@ struct State {
     head: Option<Bytes>,
     segments: BTreeMap<u64, Bytes>,
     publishers: [Publisher; 2],
+}
+
+impl State {
+    fn segment(&self, number: u64) -> Option<Segment> {
+        Segment::decode(self.segments.get(&number)?.clone()).ok()
+    }
 }
 
 fn outbox(bytes: &Bytes) -> Outbox {
@@ -71,32 +81,53 @@ impl Model {
         self.0 != Some(rule)
     }
 
-    fn trim(&self, state: &mut State, head: &Head) {
+    fn trim(&self, state: &mut State, changes: &[StoredChange]) {
         let mut rest = outbox(&state.outbox);
-        for published in head.untrimmed().into_values() {
+        for published in last_versions(changes).into_values() {
             rest.trim(if self.keeps(Rule::TrimStopsAtVersion) { published } else { version(WRITES) });
         }
         state.outbox = rest.encode_to_vec().into();
     }
 
-    fn publish(&self, mut state: State, own: usize) -> State {
+    /// One step. `is_large` is whether the publisher takes its changes for large.
+    fn publish(&self, mut state: State, own: usize, is_large: bool) -> State {
         let mut publisher = std::mem::take(&mut state.publishers[own]);
         let (read, changes) = (head(&publisher.head), outbox(&publisher.outbox).changes(None));
         let mut appended = read.append(changes.clone(), 0);
         appended.is_full = appended.open.changes.len() >= 2;
+        let new = Segment { changes: changes.clone(), appended_micros: 0 };
+        let is_direct = read.is_reserved && (is_large || self.keeps(Rule::ReservationBinds));
+        if is_direct {
+            appended = Head { is_reserved: is_large, ..read.append_segment(&new) };
+        }
         match publisher.step {
             0 => publisher.head = state.head.clone(),
-            1 if self.keeps(Rule::TrimsBeforeReading) => self.trim(&mut state, &read),
+            1 if self.keeps(Rule::TrimsBeforeReading) => {
+                let stored = read.untrimmed_segment().and_then(|number| state.segment(number));
+                self.trim(&mut state, stored.as_ref().map_or(read.untrimmed(), |segment| &segment.changes));
+            }
             2 => publisher.outbox = state.outbox.clone(),
             3 if changes.is_empty() => return state,
             3 if !self.keeps(Rule::HeadComesFirst) => publisher.head = state.head.clone(),
-            3 if !self.keeps(Rule::TrimsAfterAppending) => self.trim(&mut state, &appended),
+            3 if !self.keeps(Rule::TrimsAfterAppending) => self.trim(&mut state, &changes),
+            3 if is_large && !read.is_reserved => {
+                if publisher.head != state.head {
+                    return state;
+                }
+                state.head = Some(read.reserve().encode_to_vec().into());
+                publisher.head = state.head.clone();
+            }
             4 if read.is_full && self.keeps(Rule::SegmentComesFirst) => {
                 state.segments.insert(read.number, read.open.encode_to_vec().into());
             }
-            5 if publisher.head != state.head && self.keeps(Rule::AppendIsConditional) => return state,
+            5 if is_direct
+                && !(state.segments.contains_key(&read.reserved()) && self.keeps(Rule::FirstSegmentWins)) =>
+            {
+                state.segments.insert(read.reserved(), new.encode_to_vec().into());
+            }
+            6 if publisher.head != state.head && self.keeps(Rule::AppendIsConditional) => return state,
             // The publisher goes on with the head that it has written.
-            5 => {
+            6 => {
                 state.head = Some(appended.encode_to_vec().into());
                 publisher = Publisher { head: state.head.clone(), ..Publisher::default() };
             }
@@ -111,7 +142,7 @@ impl Model {
         for own in 0..2 {
             let mut restarted = state.clone();
             restarted.publishers[own] = Publisher::default();
-            all.extend([self.publish(state.clone(), own), restarted]);
+            all.extend([self.publish(state.clone(), own, false), self.publish(state.clone(), own, true), restarted]);
         }
         if state.written < WRITES {
             let (written, mut longer) = (state.written + 1, outbox(&state.outbox));
@@ -123,7 +154,7 @@ impl Model {
 
     fn is_safe(state: &State) -> bool {
         let head = head(&state.head);
-        let stored = (1..head.number).filter_map(|number| Segment::decode(state.segments.get(&number)?.clone()).ok());
+        let stored = (1..head.number).filter_map(|number| state.segment(number));
         let shard = Vec::from_iter(stored.chain([head.open]).flat_map(|it| it.changes).map(|it| it.version().time));
         let waiting = Vec::from_iter(outbox(&state.outbox).changes(None).iter().map(|it| it.version().time));
         let count = shard.len() as u64;
@@ -151,6 +182,8 @@ fn each_rule_is_needed() {
         TrimsAfterAppending,
         TrimStopsAtVersion,
         SegmentComesFirst,
+        ReservationBinds,
+        FirstSegmentWins,
     ];
     assert_eq!(Vec::from_iter(rules.into_iter().filter(|rule| Model(Some(*rule)).explore().is_ok())), []);
 }

@@ -7,15 +7,23 @@
 //! ```
 //!
 //! Any node may publish. An outbox that is read after the trim holds nothing that this head has, and the append fails on any other head.
+//!
+//! A large append bypasses the head, so that its values are written once and no poll reads them:
+//!
+//! ```text
+//!   reserve the next segment in the head ─▶ create it, or take the one that another publisher has created ─▶ move the head past it
+//! ```
+//!
 //! A change's sequence number is its segment times 10,000, plus its place there. The numbers of a shard rise, with gaps.
 //!
-//! This file does no I/O, and `explore.rs` checks its rules. `publisher.rs` runs `publish.rs`, and `read.rs` serves readers.
+//! This file does no I/O, and `explore.rs` checks its rules. `publisher.rs` runs `publish.rs` and `retention.rs`, and `read.rs` serves readers.
 
 #[cfg(test)]
 mod explore;
 mod publish;
 mod publisher;
 mod read;
+mod retention;
 mod store;
 
 use std::collections::BTreeMap;
@@ -59,6 +67,22 @@ pub(crate) struct Head {
     /// The segments up to this one have been deleted.
     #[prost(uint64, tag = "6")]
     pub(crate) deleted: u64,
+    /// Whether the next append must be a whole segment, which may exist already. Set only from cluster version 5 on.
+    #[prost(bool, tag = "7")]
+    is_reserved: bool,
+    /// Whether the last append was the segment before the open one.
+    #[prost(bool, tag = "8")]
+    follows_segment: bool,
+}
+
+/// The keys of some changes, each with its last version there.
+fn last_versions(changes: &[StoredChange]) -> BTreeMap<Bytes, Stamp> {
+    changes.iter().map(|change| (change.key.clone(), change.version())).collect()
+}
+
+/// Whether a head would be full with these changes.
+fn is_large(segment: &Segment) -> bool {
+    segment.encoded_len() >= HEAD_BYTES.get()
 }
 
 /// Where the change at a position is.
@@ -99,20 +123,45 @@ impl Head {
         }
     }
 
-    /// The keys of the last append, each with its last version there.
-    pub(crate) fn untrimmed(&self) -> BTreeMap<Bytes, Stamp> {
-        let last = &self.open.changes[self.open.changes.len().saturating_sub(self.untrimmed as usize)..];
-        last.iter().map(|change| (change.key.clone(), change.version())).collect()
+    /// The changes of the last append, unless that was a whole segment.
+    fn untrimmed(&self) -> &[StoredChange] {
+        &self.open.changes[self.open.changes.len().saturating_sub(self.untrimmed as usize)..]
+    }
+
+    /// The number of the last append, if that was a whole segment.
+    fn untrimmed_segment(&self) -> Option<u64> {
+        self.follows_segment.then(|| self.number - 1)
+    }
+
+    /// The head that takes only a whole segment.
+    fn reserve(&self) -> Self {
+        Self { is_reserved: true, is_full: !self.open.changes.is_empty(), ..self.clone() }
+    }
+
+    /// The number of that segment.
+    fn reserved(&self) -> u64 {
+        self.number + u64::from(self.is_full)
+    }
+
+    /// The head after the reserved segment, which must have been stored. A large one is probably followed by another.
+    fn append_segment(&self, segment: &Segment) -> Self {
+        Self {
+            number: self.reserved() + 1,
+            is_reserved: is_large(segment),
+            follows_segment: true,
+            ..self.without_segment()
+        }
     }
 
     /// The head with further changes. If this one is full, its segment must have been stored.
     pub(crate) fn append(&self, changes: Vec<StoredChange>, now_micros: u64) -> Self {
         let mut next = if self.is_full { self.without_segment() } else { self.clone() };
+        next.follows_segment = false;
         next.untrimmed = changes.len() as u32;
         next.open.changes.extend(changes);
         next.open.appended_micros = now_micros;
         assert!((next.open.changes.len() as u64) < SPAN, "a segment has more changes than sequence numbers");
-        next.is_full = next.open.encoded_len() >= HEAD_BYTES.get();
+        next.is_full = is_large(&next.open);
         next
     }
 
@@ -123,7 +172,13 @@ impl Head {
     }
 
     fn without_segment(&self) -> Self {
-        Self { number: self.number + 1, horizon: self.horizon, deleted: self.deleted, ..Self::default() }
+        Self {
+            number: self.number + 1,
+            horizon: self.horizon,
+            deleted: self.deleted,
+            is_reserved: self.is_reserved,
+            ..Self::default()
+        }
     }
 }
 
