@@ -204,7 +204,8 @@ impl Coordinator {
         }
         if round.is_none() && agreement.feed.is_some() && agreement.is_new_write() {
             let until = agreement.started + agreement.timeout() / 3;
-            round = self.await_feed(&agreement.key, until).await.err().map(Round::Failed);
+            let is_intent = matches!(agreement.pending.state().proposer.wanted, Wanted::Stage(..));
+            round = self.await_feed(&agreement.key, is_intent, until).await.err().map(Round::Failed);
         }
         let round = match round {
             Some(round) => round,
@@ -441,6 +442,9 @@ impl Coordinator {
         let began = self.world.clock().now();
         if began >= agreement.deadline {
             return Round::Failed(not_its_turn());
+        }
+        if self.is_too_late(&asking.nodes, agreement.deadline.saturating_since(began)) && agreement.is_new_write() {
+            return Round::Failed(self.refuse_late());
         }
         let waiting = place.batch();
         let prepared = self.prepare(agreement, asking, report, turn).await;

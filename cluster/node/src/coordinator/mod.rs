@@ -13,6 +13,7 @@ mod allowance;
 mod availability;
 mod caspaxos;
 mod clocks;
+mod congestion;
 mod direct;
 mod drive;
 mod fail_fast;

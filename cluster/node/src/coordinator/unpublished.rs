@@ -65,7 +65,8 @@ struct State {
 }
 
 impl State {
-    fn is_behind(&self, own: Shard, now: Instant) -> bool {
+    /// The size of the overdue writes that hold up those of a shard.
+    fn late_bytes(&self, own: Shard, now: Instant) -> usize {
         let (keyspace, _) = own;
         let mut bytes = 0;
         for (shard, lag) in self.busy.range((keyspace, PartitionId(0))..=(keyspace, PartitionId(u16::MAX))) {
@@ -76,7 +77,7 @@ impl State {
                 bytes += lag.bytes + later.map_or(0, |later| later.bytes);
             }
         }
-        bytes > LAG_BYTES_MAX
+        bytes
     }
 
     fn waiting(&self) -> impl Iterator<Item = Shard> {
@@ -93,10 +94,12 @@ impl Coordinator {
     }
 
     /// Waits until the key's feed has caught up, and refuses the write if that takes too long.
-    pub(super) async fn await_feed(&self, key: &[u8], until: Instant) -> Result<(), Error> {
+    pub(super) async fn await_feed(&self, key: &[u8], is_intent: bool, until: Instant) -> Result<(), Error> {
         let shard = (self.placement.keyspace(), self.placement.partition_of(key));
         let clock = self.world.clock();
-        while self.backlogs().is_behind(shard, clock.now()) {
+        // A transaction needs all its keys, and would starve if each were refused as readily as a single write.
+        let bytes_max = if is_intent { 8 * LAG_BYTES_MAX } else { LAG_BYTES_MAX };
+        while self.backlogs().late_bytes(shard, clock.now()) > bytes_max {
             probe("feed: a backlog delays a write");
             if clock.now() >= until {
                 Metrics::add(&self.flow().counters.requests_shed, 1);
@@ -169,7 +172,7 @@ mod tests {
         let mut state = State::default();
         state.busy.insert((7, PartitionId(0)), Some(Lag { since, bytes: 2 * LAG_BYTES_MAX }));
         let shards = [(7, PartitionId(0)), (7, PartitionId(1)), (8, PartitionId(0))];
-        let after = |age| shards.map(|shard| state.is_behind(shard, since + age));
+        let after = |age| shards.map(|shard| state.late_bytes(shard, since + age) > 0);
         assert_eq!(after(LAG_MAX), [false; 3]);
         assert_eq!(after(2 * LAG_MAX), [true, true, false]);
         assert_eq!(after(LAG_STUCK), [true, false, false]);

@@ -1,0 +1,28 @@
+//! A proposer with full links refuses a write that it could only begin.
+//! Coordinators admit by the mean latency of all keys, which hides one congested proposer among several that have room.
+
+use std::time::Duration;
+
+use super::Coordinator;
+use crate::metrics::Metrics;
+use crate::outcome::{Cause, Error, ErrorCode};
+use crate::world::{ClusterWorld, Network, NodeId, Peer};
+
+/// A write waits for the link to read, to propose and to reply.
+const CROSSINGS: u32 = 3;
+
+impl Coordinator {
+    /// Whether queues, and not distance, would take the time that is left.
+    pub(super) fn is_too_late(&self, replicas: &[NodeId], left: Duration) -> bool {
+        let is_congested = |node: &&NodeId| {
+            **node != self.node && !self.is_avoided(**node) && self.world.network().queued_bytes(Peer::Node(**node)) > 0
+        };
+        CROSSINGS * self.vote_latency.peak() > left && replicas.iter().filter(is_congested).count() > replicas.len() / 2
+    }
+
+    pub(super) fn refuse_late(&self) -> Error {
+        Metrics::add(&self.flow().counters.requests_shed, 1);
+        let reason = format!("the links of {} are overloaded; try again later", self.node);
+        Error::not_applied(ErrorCode::Overloaded, reason).with_cause(Cause::Saturation)
+    }
+}
