@@ -263,7 +263,12 @@ async fn read_body(
             .with_status(StatusCode::REQUEST_TIMEOUT)
     };
     let busy = || Problem::new(ErrorCode::Overloaded, "the memory budget for request bodies is exhausted; retry later");
-    let memory = timeout_at(until, budget.clone().acquire_many_owned(length)).await.map_err(|_| busy())?;
+    let Ok(memory) = tokio::time::timeout(timeout / 3, budget.clone().acquire_many_owned(length)).await else {
+        // A client that is still sending would see a broken connection instead of the refusal.
+        let mut body = http_body_util::Limited::new(body, MAX_VALUE_BYTES);
+        while let Ok(Some(Ok(_))) = timeout_at(until, http_body_util::BodyExt::frame(&mut body)).await {}
+        return Err(busy());
+    };
     let read = timeout_at(until, to_bytes(body, MAX_VALUE_BYTES)).await.map_err(|_| late())?;
     let body = read.map_err(|error| match error.into_inner().is::<http_body_util::LengthLimitError>() {
         true => too_long(),
