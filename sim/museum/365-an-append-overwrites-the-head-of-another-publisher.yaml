@@ -6,7 +6,7 @@ mechanism: >-
 check: reference models
 campaign: storm fuzz swarm
 edits:
-  - item: Publisher::replace
+  - item: ShardWriter::replace
     replace: |-
       Some(condition)
     with: |-

@@ -8,6 +8,6 @@ campaign: storm fuzz swarm
 edits:
   - item: Publisher::append
     replace: |-
-      self.head.is_full
+      shard.head.is_full
     with: |-
-      self.head.is_full && false
+      shard.head.is_full && false

@@ -74,3 +74,8 @@ edits:
       self.slow.load().contains(&node)
     with: |-
       false
+  - item: Coordinator::is_too_late
+    replace: |-
+      CROSSINGS * self.vote_latency.peak() > left
+    with: |-
+      false

@@ -53,3 +53,19 @@ edits:
       Delivery::expiring(lane_of(R::KIND, Lane::Request), timeout)
     with: |-
       Delivery::default()
+  # Every step moves whole rows, and every append passes through the head.
+  - item: Outbox::own_read
+    replace: |-
+      !is_worthwhile
+    with: |-
+      true || !is_worthwhile
+  - item: Outbox::send_elided
+    replace: |-
+      known.is_empty()
+    with: |-
+      true
+  - item: Publisher::append
+    replace: |-
+      is_large(new)
+    with: |-
+      false

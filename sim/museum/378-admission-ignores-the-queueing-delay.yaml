@@ -21,3 +21,8 @@ edits:
       has_time(clock.now())
     with: |-
       true || has_time(clock.now())
+  - item: Coordinator::is_too_late
+    replace: |-
+      CROSSINGS * self.vote_latency.peak() > left
+    with: |-
+      false

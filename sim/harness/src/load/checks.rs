@@ -305,19 +305,21 @@ impl Subject<'_> {
         };
         let idle_timeout = self.record.attempts.iter().find(waits_idly);
         let control = Tally::of(twin.attempts.iter().filter(|attempt| is_within(&attempt.during.start)));
+        let collapses = served * 100 < peak * 80;
+        let refuses_late = own.unknown * 100 >= own.all;
         let violation = if let Some(attempt) = idle_timeout {
             Some(("a request times out on idle machines".to_string(), attempt.during.clone()))
-        } else if control.served * 100 < control.all * 90 {
+        } else if (collapses || refuses_late) && control.served * 100 < control.all * 90 {
             return Err(format!(
                 "the spike is far above three times the capacity: at a third of it, {} of {} requests are served",
                 control.served, control.all
             ));
-        } else if served * 100 < peak * 80 {
+        } else if collapses {
             Some((
                 format!("goodput collapses: {served} requests are served, against {peak} at a third of the load,"),
                 during,
             ))
-        } else if own.unknown * 100 >= own.all {
+        } else if refuses_late {
             Some((format!("requests are not refused early: {} of {} end as unknown", own.unknown, own.all), during))
         } else {
             None

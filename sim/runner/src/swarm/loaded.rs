@@ -189,7 +189,7 @@ fn spike(plan: &mut Scenario, rng: &mut Rng) -> Vec<LoadCheck> {
     resources.link_bytes_per_second *= 4;
     resources.disk_bytes_per_second *= 4;
     resources.kilobyte_micros /= 30;
-    resources.engine_call_micros *= 6;
+    resources.engine_call_micros *= if plan.workload.target == WorkloadKind::Registers { 3 } else { 6 };
     let end = TROUBLE_MICROS + 3 * SECOND;
     plan.load.spikes.push(Spike {
         during: TROUBLE_MICROS..end,
@@ -204,6 +204,9 @@ fn large_values(plan: &mut Scenario, rng: &mut Rng) -> Vec<LoadCheck> {
     let target = one_of(rng, &[WorkloadKind::Registers, WorkloadKind::Registers, WorkloadKind::Keyspace]);
     set_target(plan, target);
     plan.operator.feed = target == WorkloadKind::Registers;
+    if plan.operator.feed && rng.chance(1, 3) {
+        return feed_backlog(plan, rng);
+    }
     plan.workload.key_count = one_of(rng, &[1, 4]);
     plan.workload.operations_per_second = 2;
     plan.workload.burst = 1;
@@ -212,6 +215,20 @@ fn large_values(plan: &mut Scenario, rng: &mut Rng) -> Vec<LoadCheck> {
     plan.load.large_bytes = one_of(rng, &[50_000, 80_000]);
     plan.load.machines[0].resources.link_bytes_per_second = 200_000;
     vec![LoadCheck::Quiescence { micros: 60 * SECOND }]
+}
+
+/// Publishing a write costs more than the write, and must not outlast a spike of them.
+fn feed_backlog(plan: &mut Scenario, rng: &mut Rng) -> Vec<LoadCheck> {
+    let end = TROUBLE_MICROS + 6 * SECOND;
+    plan.workload.key_count = one_of(rng, &[4, 128]);
+    plan.workload.operations_per_second = 15;
+    plan.workload.burst = 1;
+    plan.workload.duration_micros = end + GRACE_MICROS + 5 * SECOND;
+    plan.load.spikes.push(Spike { during: TROUBLE_MICROS..end, per_second: 2 * PER_SECOND });
+    plan.load.large_ppm = 300_000;
+    plan.load.large_bytes = 50_000;
+    plan.load.machines[0].resources.link_bytes_per_second = 1_500_000;
+    vec![LoadCheck::Recovery { micros: GRACE_MICROS }]
 }
 
 /// A burst of scans, whose pages together exceed the memory.

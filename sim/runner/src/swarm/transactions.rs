@@ -11,7 +11,7 @@ use crate::scenario::{
 
 const LATE_CHECKPOINT: &str = "a backup stalls before its checkpoint";
 
-const SITES: [&str; 19] = [
+const SITES: [&str; 20] = [
     LATE_CHECKPOINT,
     "a publisher waits before it appends",
     "a publisher waits before it trims",
@@ -26,6 +26,7 @@ const SITES: [&str; 19] = [
     "a transaction waits before its intents",
     "a transaction's coordinator is taken for dead",
     "bytes in the head of a feed shard",
+    "bytes of a value that a digest replaces",
     "changes in an append to a feed",
     "changes in an outbox",
     "claims are swept again soon",
