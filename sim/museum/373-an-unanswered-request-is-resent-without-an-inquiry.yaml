@@ -76,6 +76,6 @@ edits:
       false
   - item: Coordinator::is_too_late
     replace: |-
-      CROSSINGS * self.vote_latency.peak() > left
+      CROSSINGS * self.vote_latency.usual() > left
     with: |-
       false

@@ -23,6 +23,6 @@ edits:
       true || has_time(clock.now())
   - item: Coordinator::is_too_late
     replace: |-
-      CROSSINGS * self.vote_latency.peak() > left
+      CROSSINGS * self.vote_latency.usual() > left
     with: |-
       false

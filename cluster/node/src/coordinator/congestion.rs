@@ -8,16 +8,21 @@ use crate::metrics::Metrics;
 use crate::outcome::{Cause, Error, ErrorCode};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// A write waits for the link to read, to propose and to reply.
-const CROSSINGS: u32 = 3;
+/// A forwarded write waits for a link on its way here, to read, to propose and to reply.
+const CROSSINGS: u32 = 4;
 
 impl Coordinator {
-    /// Whether queues, and not distance, would take the time that is left.
-    pub(super) fn is_too_late(&self, replicas: &[NodeId], left: Duration) -> bool {
-        let is_congested = |node: &&NodeId| {
+    /// Whether frames are waiting for several of these nodes. For one alone, the fault is probably that node's.
+    pub(crate) fn is_congested(&self, nodes: &[NodeId]) -> bool {
+        let has_queue = |node: &&NodeId| {
             **node != self.node && !self.is_avoided(**node) && self.world.network().queued_bytes(Peer::Node(**node)) > 0
         };
-        CROSSINGS * self.vote_latency.peak() > left && replicas.iter().filter(is_congested).count() > replicas.len() / 2
+        nodes.iter().filter(has_queue).nth(1).is_some()
+    }
+
+    /// Whether queues, and not distance, would take the time that is left.
+    pub(super) fn is_too_late(&self, replicas: &[NodeId], left: Duration) -> bool {
+        CROSSINGS * self.vote_latency.usual() > left && self.is_congested(replicas)
     }
 
     pub(super) fn refuse_late(&self) -> Error {

@@ -19,6 +19,7 @@ const DECAY: u64 = 16;
 #[derive(Debug, Default)]
 pub(super) struct VoteLatency {
     peak_micros: AtomicU64,
+    usual_micros: AtomicU64,
 }
 
 impl VoteLatency {
@@ -27,10 +28,14 @@ impl VoteLatency {
         // A sample that is lost to a concurrent one does no harm.
         let peak = self.peak_micros.load(Ordering::Relaxed);
         self.peak_micros.store((peak - peak / DECAY).max(took.as_micros() as u64), Ordering::Relaxed);
+        let usual = self.usual();
+        let usual = (3 * usual + took.min(2 * usual + TIMEOUT_MIN)) / 4;
+        self.usual_micros.store(usual.as_micros() as u64, Ordering::Relaxed);
     }
 
-    pub(super) fn peak(&self) -> Duration {
-        Duration::from_micros(self.peak_micros.load(Ordering::Relaxed))
+    /// A mean that a few outliers hardly move.
+    pub(super) fn usual(&self) -> Duration {
+        Duration::from_micros(self.usual_micros.load(Ordering::Relaxed))
     }
 
     pub(super) fn has_samples(&self) -> bool {
@@ -54,7 +59,8 @@ impl VoteLatency {
 
     /// The first retransmission timeout of a request. It leaves time for another attempt.
     pub(super) fn retransmission_timeout(&self, request_timeout: Duration) -> Duration {
-        (2 * self.peak()).min(request_timeout / 2).max(TIMEOUT_MIN)
+        let peak = Duration::from_micros(self.peak_micros.load(Ordering::Relaxed));
+        (2 * peak).min(request_timeout / 2).max(TIMEOUT_MIN)
     }
 }
 

@@ -212,7 +212,7 @@ impl Drop for Pass<'_> {
         let mut classes = self.gate.classes();
         let Some(class) = classes.get_mut(&class) else { return };
         class.running -= units;
-        if ending == Ending::Succeeded {
+        if ending.is_success() {
             class.last_change = now;
         }
         class.window.record(

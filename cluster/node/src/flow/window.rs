@@ -27,12 +27,20 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ending {
     Succeeded,
+    /// It succeeded slowly, and this node's links had queues. So it says nothing about the latency without load.
+    Delayed,
     /// It timed out while replies kept arriving late.
     TooSlow,
     /// It timed out in silence, which may be an outage.
     Unanswered,
     /// Any other error.
     Failed,
+}
+
+impl Ending {
+    pub(super) fn is_success(self) -> bool {
+        matches!(self, Self::Succeeded | Self::Delayed)
+    }
 }
 
 /// A request that has ended.
@@ -122,7 +130,7 @@ impl Window {
         let target = self.target(timeout);
         let round = &mut self.round;
         let sums = match ending {
-            Ending::Succeeded => &mut round.successes,
+            Ending::Succeeded | Ending::Delayed => &mut round.successes,
             Ending::TooSlow | Ending::Unanswered => &mut round.timeouts,
             Ending::Failed => return,
         };
@@ -131,7 +139,7 @@ impl Window {
         sums.load += took.div_duration_f64(target);
         sums.took += took;
         round.units += units;
-        round.has_quick_success |= ending == Ending::Succeeded && took < target;
+        round.has_quick_success |= ending.is_success() && took < target;
         round.is_too_slow |= ending == Ending::TooSlow;
         if f64::from(round.units) >= self.size || now.saturating_since(round.began) >= target / 2 {
             let round = std::mem::replace(round, Round { began: now, ..Round::default() });

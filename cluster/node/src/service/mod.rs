@@ -201,6 +201,7 @@ impl Service {
         }
         if let Some(pass) = pass {
             let ending = match &outcome.completed.result {
+                Ok(_) if now.saturating_since(pass.began) >= SLOW_MIN && self.is_congested() => Ending::Delayed,
                 Ok(_) => Ending::Succeeded,
                 Err(error) if error.code != ErrorCode::Timeout || error.cause == Some(Cause::Contention) => {
                     Ending::Failed
@@ -214,6 +215,11 @@ impl Service {
             pass.end(ending, now);
         }
         outcome
+    }
+
+    fn is_congested(&self) -> bool {
+        let coordinator = self.context.coordinator();
+        coordinator.is_congested(coordinator.placement().members())
     }
 
     fn shed(&self) -> Error {
