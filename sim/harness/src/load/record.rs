@@ -136,6 +136,11 @@ impl LoadRecord {
             .any(|used| used.share >= SATURATED)
     }
 
+    /// How many requests were in progress at a time.
+    pub fn in_progress(&self, micros: u64) -> u64 {
+        self.attempts.iter().filter(|attempt| attempt.during.contains(&micros)).count() as u64
+    }
+
     pub(super) fn begun(&self, during: &Range<u64>) -> impl Iterator<Item = &Attempt> + Clone {
         self.attempts.iter().filter(move |attempt| during.contains(&attempt.during.start))
     }

@@ -107,6 +107,8 @@ fn draw_busy_world(plan: &mut Scenario, rng: &mut Rng) {
         0 | 1 => resources.link_bytes_per_second = scale * 100_000,
         2 => {
             resources.disk_bytes_per_second = scale * 120_000;
+            // A restart reads a whole segment, so that shrinks with the disk.
+            plan.cluster.wal_segment_bytes = 64 << 10;
             resources.iops = scale * 1_000;
         }
         _ => {

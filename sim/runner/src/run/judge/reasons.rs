@@ -98,6 +98,19 @@ const REASONS: &[Reason] = &[
         applies: |case| case.request.arrival.client.is_none(),
     },
     Reason {
+        name: "excused: pages exceed the memory",
+        codes: &[Overloaded],
+        applies: |case| {
+            let workload = &case.plan.workload;
+            let in_progress = |micros: u64| case.load.in_progress(micros.saturating_sub(case.zero_micros));
+            let pages = || in_progress(case.request.arrival.at_micros).max(in_progress(case.request.ended_micros));
+            let page_bytes = workload.key_count as u64 * workload.value_bytes_least as u64;
+            let mut memories = case.plan.load.machines.iter().map(|machine| machine.resources.memory_bytes);
+            workload.read_by == crate::scenario::ReadBy::Scan
+                && memories.any(|memory| memory > 0 && pages() * page_bytes > memory / 4)
+        },
+    },
+    Reason {
         // The load checks bound what this lets pass.
         name: "excused: a resource is saturated",
         codes: &[Unavailable, Overloaded, Timeout],
