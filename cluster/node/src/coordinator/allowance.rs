@@ -89,6 +89,9 @@ impl Allowance<'_> {
     /// Whether a reply has the rows, and not only their size.
     pub(crate) fn suffices(&self, reply: &ReplicaReply) -> bool {
         self.budget.note(reply.row_bytes().max(needed(reply)));
+        if let Some(row) = &reply.row {
+            self.coordinator.flow().row_sizes.note(self.coordinator.placement.keyspace(), row.len());
+        }
         reply.needed_bytes == 0
     }
 

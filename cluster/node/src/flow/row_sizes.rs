@@ -1,4 +1,4 @@
-//! How large the rows are that this node's replica has recently read and written, for each keyspace.
+//! How large the rows are that this node has recently read and written, for each keyspace.
 //! A small request, such as a patch or a scan, can move large rows. Admission weighs it by them, and reads decide whether to use digests.
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};

@@ -15,13 +15,14 @@ use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
+use bytes::Bytes;
 use stormglass_world::{Clock, Instant, Lane, World, probe};
 
 use super::linearizable::{Role, execute_as, look};
 use super::liveness::until_dead;
 use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
 use crate::context::{NodeContext, Outcome, Sent, Target};
-use crate::coordinator::Inquiries;
+use crate::coordinator::{Coordinator, Inquiries};
 use crate::metrics::Metrics;
 use crate::outcome::{Error, ErrorCode, Reported};
 use crate::rpc::Numbered;
@@ -69,7 +70,7 @@ pub(super) async fn route(context: &NodeContext, target: &Target, command: &Regi
     let is_read = matches!(command.operation, RegisterOperation::Read) && command.staging.is_none();
     let mut proposer = coordinator.remote_proposer(&command.key, &[]);
     // A scan has just seen the replicas disagree.
-    if is_read && proposer.is_some() && !command.is_for_scan && !coordinator.is_contended(&command.key) {
+    if is_read && proposer.is_some() && !command.is_for_scan && may_look(coordinator, &command.key) {
         if let Some(outcome) = look(context, target, command).await {
             return outcome;
         }
@@ -102,6 +103,14 @@ pub(super) async fn route(context: &NodeContext, target: &Target, command: &Regi
     let outcome = execute_as(context, &target, command, role).await;
     routed.check(&outcome.completed.result);
     outcome
+}
+
+/// A node without the row would get it from several replicas, with its outbox. The proposer returns only the value.
+fn may_look(coordinator: &Coordinator, key: &Bytes) -> bool {
+    let placement = coordinator.placement();
+    let is_costly = coordinator.flow().row_sizes.are_large(placement.keyspace())
+        && !placement.replicas(placement.partition_of(key)).contains(&coordinator.node());
+    !is_costly && !coordinator.is_contended(key)
 }
 
 impl Routed<'_> {

@@ -122,8 +122,8 @@ impl Sender {
                 })
             }
             Target::Table(endpoints) => {
-                let put = json!({ "TableName": "items", "Item": { "k": { "S": key }, "v": { "S": value } } });
-                endpoints[number as usize % endpoints.len()].call("PutItem", put.to_string()).await
+                let put = format!(r#"{{"TableName":"items","Item":{{"k":{{"S":"{key}"}},"v":{{"S":"{value}"}}}}}}"#);
+                endpoints[number as usize % endpoints.len()].call("PutItem", put).await
             }
             Target::Etcd(clients) => {
                 let mut client = clients[number as usize % clients.len()].clone();
