@@ -301,7 +301,8 @@ impl Subject<'_> {
                 attempt.ending != Ending::Served && attempt.during.end - attempt.during.start >= self.timeout_micros;
             // A burst that has long been worked off explains no timeout.
             let second_half = attempt.during.start + self.timeout_micros / 2..attempt.during.end;
-            self.faults.is_empty() && has_timed_out && !self.record.is_saturated(&second_half)
+            let is_metered = attempt.during.end <= self.duration_micros;
+            self.faults.is_empty() && has_timed_out && is_metered && !self.record.is_saturated(&second_half)
         };
         let idle_timeout = self.record.attempts.iter().find(waits_idly);
         let control = Tally::of(twin.attempts.iter().filter(|attempt| is_within(&attempt.during.start)));

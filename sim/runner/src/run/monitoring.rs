@@ -152,7 +152,12 @@ pub(super) fn begin(
         plan: plan.clone(),
         zero,
         rng,
-        cuts: scheduled.iter().filter_map(|fault| cut(fault, &nodes, zero, end)).collect(),
+        // A fault on the leader finds its node only when it begins.
+        cuts: scheduled
+            .iter()
+            .filter(|fault| !plan.faults[fault.fault].is_on_leader)
+            .filter_map(|fault| cut(fault, &nodes, zero, end))
+            .collect(),
         // Operators that move data and restart nodes can interfere at any time.
         faults: scheduled.iter().map(lasts).chain(is_restless.then_some((0, u64::MAX))).collect(),
         clients: BTreeMap::new(),
