@@ -6,8 +6,8 @@
 //!   get   ReplicaGet to R, then to the rest ──▶ R answered ──▶ newest ──▶ written back, if need be ──▶ value
 //! ```
 //!
-//! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. Reads request full rows instead
-//! of digests, so a disagreement costs no second read.
+//! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. A reply leaves out only values
+//! that the coordinator has, so a disagreement costs no second read.
 
 mod allowance;
 mod availability;
