@@ -134,7 +134,8 @@ impl Outbox {
             return None;
         }
         match request {
-            ReplicaRequest::Scan(_) => Some(request.clone()),
+            // A page has memory reserved only as the own replica's reply.
+            ReplicaRequest::Scan(_) if to.contains(&self.node) => Some(request.clone()),
             ReplicaRequest::Get(ReplicaGet { key })
             | ReplicaRequest::Vote(ReplicaVote { key, row: None, .. })
             | ReplicaRequest::Claim(Claim { key, .. })
