@@ -17,7 +17,7 @@ use crate::replication::transactions::record::search::search;
 use crate::versioning::{Cause, Outbox, Stamp, StoredChange};
 use crate::world::NodeId;
 
-const WRITES: u64 = 4;
+const WRITES: u64 = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Rule {
@@ -97,7 +97,7 @@ impl Model {
         appended.is_full = appended.open.changes.len() >= 2;
         let new = Segment { changes: changes.clone(), appended_micros: 0 };
         let is_direct = read.is_reserved && (is_large || self.keeps(Rule::ReservationBinds));
-        if is_direct {
+        if is_direct && state.segments.contains_key(&read.reserved()) {
             appended = Head { is_reserved: is_large, ..read.append_segment(&new) };
         }
         match publisher.step {
