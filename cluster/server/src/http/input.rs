@@ -276,3 +276,21 @@ async fn read_body(
     })?;
     Ok((body, Some(memory.expect("the semaphore is never closed"))))
 }
+
+#[cfg(test)]
+mod tests {
+    use http_body_util::BodyExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_body_that_finds_no_memory_is_read_before_it_is_refused() {
+        let (reader, reads) = std::sync::mpsc::channel();
+        let body = Body::from("value").map_frame(move |frame| {
+            reader.send(()).unwrap();
+            frame
+        });
+        let result = read_body(Body::new(body), &Arc::new(Semaphore::new(0)), Duration::from_millis(30)).await;
+        assert!(result.is_err() && reads.try_recv().is_ok());
+    }
+}
