@@ -49,6 +49,8 @@ fn healthy_cluster(plan: &mut Scenario, rng: &mut Rng) {
     cluster.memtable_bytes = 1 << 20;
     plan.gc_grace_micros = Some(GC_GRACE_MICROS);
     plan.operator.backups = Some(false);
+    // A replay may add a disk error, after which a production node reopens its engine.
+    plan.operator.reopens = true;
     plan.clocks.clear();
     plan.network.loss_ppm = 0;
     plan.network.latency = latency(rng, &[100, 500]);

@@ -103,9 +103,9 @@
 "coordinator: a write-back meets a newer epoch": 79
 "coordinator: an operation restarts in a newer epoch": 1918
 "coordinator: writes share a frame": 2077
-"digests: a proposal leaves out a value": 500
-"digests: a reply leaves out a value": 500
-"digests: an acceptor lacks a value": 500
+"digests: a proposal leaves out a value": 1512
+"digests: a reply leaves out a value": 1704
+"digests: an acceptor lacks a value": 1004
 "disk check: a new address is reported": 153
 "disk check: a rolled-back disk is replaced": 54
 "disk check: a witness contradicts the disk": 45
@@ -113,11 +113,11 @@
 "disk check: an unrecorded start is succeeded": 1658
 "disk check: storing an incarnation is retried": 15
 "disk check: the group confirms the disk": 6761
-"feed: a backlog delays a write": 500
+"feed: a backlog delays a write": 12
 "feed: a cursor has expired": 1568
 "feed: a full head becomes a segment": 2617
 "feed: a full outbox delays a write": 163
-"feed: an append is stored as a segment": 500
+"feed: an append is stored as a segment": 1664
 "feed: another publisher has appended first": 1061
 "feed: publishing fails": 4666
 "feed: segments are deleted after their retention": 1309
