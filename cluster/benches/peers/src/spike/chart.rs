@@ -31,7 +31,7 @@ pub(super) fn draw(runs: &[Run], file: &Path) -> Result<(), Failure> {
             .build_cartesian_2d(0..AFTER.end, 0.0..3.5)?;
         chart
             .configure_mesh()
-            .max_light_lines(0)
+            .light_line_style(plotters::style::TRANSPARENT)
             .x_labels(6)
             .y_labels(4)
             .x_desc("seconds")
