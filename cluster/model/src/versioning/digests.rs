@@ -4,7 +4,7 @@
 //!   stamp │ value │ ballot │ old value in the outbox   ─▶   stamp │ value │ ballot      and: at this offset, the value with this digest
 //! ```
 //!
-//! The receiver restores the exact bytes, or fails. Digests are seeded anew for each request, and never stored.
+//! The receiver restores the exact bytes, or fails. Each request has its own seed, and no digest is stored.
 
 use std::collections::BTreeMap;
 
