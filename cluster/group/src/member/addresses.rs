@@ -172,6 +172,16 @@ impl Addresses {
         if node == local.node { self.moved(local).is_some() } else { self.routes.detour(node).is_some() }
     }
 
+    /// Records where an empty member of a restored cluster was found. It has no previous address, so it would announce no move.
+    pub(super) fn record_detour(&self, local: &mut Local, node: NodeId) {
+        if let Some(address) = self.routes.detour(node).filter(|address| !is_wildcard(address))
+            && let Some(member) = local.members.get(&node)
+            && local.metadata.move_node(node, address, &member.address).is_err()
+        {
+            tracing::warn!("{node} is not at its recorded address; run `stormglass cluster move {node} {address}`");
+        }
+    }
+
     /// The address that this node announces.
     pub(super) fn announced(&self, local: &Local) -> String {
         let recorded = || Some(local.members.get(&local.node)?.address.clone());
@@ -195,6 +205,8 @@ impl Addresses {
         }
         let has_changed = match self.moved(local) {
             Some(_) => local.metadata.supports(Feature::RepeatedMoves) && self.listened.announce(listens),
+            // A joining node may yet learn that it was added at its previous address.
+            None if !local.members.contains_key(&local.node) && !self.listened.settled.is_empty() => false,
             None => self.listened.settle(listens),
         };
         has_changed.then_some(&self.listened)

@@ -172,6 +172,11 @@ impl Restored {
         obstacle.map_or(Ok(()), |message| Err(Error::not_applied(ErrorCode::InvalidState, message)))
     }
 
+    /// The reachable members that start with an empty disk.
+    pub(super) fn empty_members(&self, now: Instant) -> Vec<NodeId> {
+        self.present(now).into_iter().filter(|(_, other)| other.progress.is_none()).map(|(node, _)| node).collect()
+    }
+
     /// The disks of this node and of the reachable members. The others are readmitted when they return.
     pub(super) fn disks(&self, local: &Local) -> BTreeMap<NodeId, RestoredDisk> {
         let disk = |(node, other): (NodeId, Other)| {

@@ -113,10 +113,14 @@ impl Participant {
 
     /// Forms a new single-voter cluster from this node's metadata. A restored node brings the reachable members' disks into it.
     async fn start_alone(&mut self) -> Result<(), Stopped> {
+        let empty = self.restored.as_ref().map_or_else(Vec::new, |restored| restored.empty_members(self.local.now()));
         let restored_disks = self.restored.take().map(|restored| restored.disks(&self.local));
         self.finish_write().await?;
         if let Some(disks) = restored_disks {
             self.local.metadata.know_restored(&disks);
+        }
+        for node in empty {
+            self.addresses.record_detour(&mut self.local, node);
         }
         probe("metadata: a survivor starts a new group");
         recovery::start_alone(&mut self.local);

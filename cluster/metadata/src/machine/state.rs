@@ -404,7 +404,8 @@ impl Metadata {
         Ok(Done::Added(node, address.to_string()))
     }
 
-    fn move_node(&mut self, node: NodeId, address: &str, instead_of: &str) -> Result<Done, Refused> {
+    #[doc(hidden)]
+    pub fn move_node(&mut self, node: NodeId, address: &str, instead_of: &str) -> Result<Done, Refused> {
         check_address(address)?;
         let member = self.member(node)?;
         if member.address != instead_of {
