@@ -307,14 +307,25 @@ impl Coordinator {
             turn = place.turn(clock) => Some(turn),
             () = clock.sleep_until(agreement.deadline) => None,
         };
+        // Its ballot would probably be cut off, and leave the whole batch unknown.
+        let has_time = |now: Instant| agreement.deadline.saturating_since(now) >= now.saturating_since(joined) / 2;
+        let is_too_late = turn.is_some() && !has_time(clock.now());
+        let turn = turn.filter(|_| !is_too_late);
+        if is_too_late && agreement.looks_first() {
+            // The next request's batch may still answer a read, which has no outcome to leave unknown.
+            place.decline_turn();
+            tokio::select! {
+                biased;
+                () = pending.answered() => {}
+                () = clock.sleep_until(agreement.deadline) => {}
+            }
+        }
         if let Some((ended, shared)) = pending.take_answer() {
             probe("paxos: a request is answered by another's batch");
             *report = shared;
             return Round::Ended(ended, None);
         }
-        // Its ballot would probably be cut off, and leave the whole batch unknown.
-        let has_time = |now: Instant| agreement.deadline.saturating_since(now) >= now.saturating_since(joined) / 2;
-        let Some(mut turn) = turn.filter(|_| has_time(clock.now())) else {
+        let Some(mut turn) = turn else {
             probe("paxos: a request times out in the queue");
             return Round::Failed(not_its_turn());
         };

@@ -81,6 +81,8 @@ pub(super) struct PendingState {
     terms: Option<Terms>,
     /// Set while a copy of the proposer is being evaluated for a ballot.
     is_lent: bool,
+    /// Whether it only waits for the ballot of another request.
+    has_declined: bool,
     answer: Option<(Option<Ended>, ConsistencyReport)>,
 }
 
@@ -113,6 +115,7 @@ impl Queues {
     /// Appends a request to a key's queue; `None` if that is full.
     pub(super) fn join(&self, keyspace: u32, key: &[u8], pending: &Arc<Pending>, terms: Terms) -> Option<Place> {
         let queue = self.of(keyspace, key);
+        pending.state().has_declined = false;
         pending.state().terms = Some(terms);
         let place = Place { queue, pending: pending.clone() };
         let mut waiting = lock(&place.queue.waiting);
@@ -151,12 +154,20 @@ impl Place {
         }
     }
 
+    /// The request stays in later batches, but is no longer passed the turn.
+    pub(super) fn decline_turn(&self) {
+        self.pending.state().has_declined = true;
+    }
+
     /// Whether the latest request that can propose for this one has more than twice as much time left.
     fn should_pass(&self, now: Instant) -> bool {
         let Some(terms) = self.pending.state().terms else { return false };
         let time_left = |pending: &Pending| pending.deadline.saturating_since(now);
         let waiting = lock(&self.queue.waiting);
-        let latest = waiting.iter().rev().find(|other| other.state().terms == Some(terms));
+        let latest = waiting.iter().rev().find(|other| {
+            let state = other.state();
+            state.terms == Some(terms) && !state.has_declined
+        });
         latest.is_some_and(|latest| time_left(latest) / 2 > time_left(&self.pending))
     }
 
@@ -181,7 +192,13 @@ impl Drop for Place {
 impl Pending {
     pub(super) fn new(proposer: Proposer, deadline: Instant) -> Arc<Self> {
         Arc::new(Self {
-            state: Mutex::new(PendingState { proposer, terms: None, is_lent: false, answer: None }),
+            state: Mutex::new(PendingState {
+                proposer,
+                terms: None,
+                is_lent: false,
+                has_declined: false,
+                answer: None,
+            }),
             answered: Notify::new(),
             deadline,
         })
