@@ -58,12 +58,14 @@ pub(crate) struct Held {
 
 /// Pins the current tables.
 pub(super) async fn hold(core: &Arc<Core>) -> Result<Held, Error> {
-    core.check_writable()?;
     let manifest = core.manifest.lock().await;
+    // After the wait: a failed rotation leaves its edit in the manifest, but not in the view.
+    core.check_writable()?;
     let state = manifest.as_ref().ok_or(Error::ReadOnly)?.state.clone();
     check_prefix(core, &state)?;
     // The table set changes only under the manifest lock, so this view matches `state`.
-    let tables = core.view.load_full().tables().cloned().collect();
+    let tables: Vec<_> = core.view.load_full().tables().cloned().collect();
+    assert_eq!(tables.len() as u64, state.shape.tables(), "the view and the manifest have the same tables");
     probe("backup: the tables of a checkpoint are held");
     Ok(Held { state, tables: Opaque::new(tables) })
 }
