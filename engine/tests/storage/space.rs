@@ -237,3 +237,37 @@ fn opening_reclaims_the_space_of_unfinished_tables() {
         }
     });
 }
+
+#[test]
+fn a_restart_does_not_let_puts_use_the_reserve() {
+    run(async {
+        let options = Options { segment_bytes: 4 << 10, compression: Compression::None, ..Options::default() };
+        let world = MemoryWorld::new();
+        let mut allowed = AllowedValues::default();
+        let (db, _) = world.open(options.clone()).await.expect("an engine");
+        settle().await;
+        world.disk.leave_room(Some(100_000));
+        fill(&db, &mut allowed, "first").await;
+        let disk = world.disk.after_kill();
+        disk.leave_room(Some(60_000));
+        let (db, _) = MemoryWorld::on(disk).open(options).await.expect("an engine on a full disk");
+        assert!(matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. })));
+        delete(&db, &mut allowed, "first 0000").await;
+    });
+}
+
+#[test]
+fn a_disk_smaller_than_the_memtable_fills_with_tables_and_keeps_a_reserve() {
+    run(async {
+        let world = MemoryWorld::new();
+        let (db, _) =
+            world.open(Options { compression: Compression::None, ..Options::default() }).await.expect("an engine");
+        world.disk.leave_room(Some(12 << 20));
+        for number in 0..64 {
+            db.put(format!("key {number:02}"), vec![7; 64 << 10]).await.expect("a write");
+            settle().await;
+        }
+        assert!(db.statistics().table_bytes() > 1 << 20, "{:?}", db.statistics());
+        assert!(world.disk.content(&Path::new(DIRECTORY).join("RESERVE")).expect("a reserve").len() >= 256 << 10);
+    });
+}

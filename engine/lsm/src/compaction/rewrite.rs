@@ -22,7 +22,7 @@ use crate::format::properties::Properties;
 use crate::merge::Stripes;
 use crate::merge::retain::{Dropped, Readers, Retain};
 use crate::table::{Builder, TableOptions};
-use crate::world::{Disk, DiskError, Instant, Limit};
+use crate::world::{Disk, DiskError, DiskErrorKind, Instant, Limit};
 
 /// Bounds on the size of one append. On a slow device WAL writes queue behind each append, so its size adapts to the device's speed.
 const WRITE_BYTES_MIN: usize = 8 * 1024;
@@ -116,6 +116,8 @@ pub(crate) trait Surroundings: Send {
     fn is_stopped(&self) -> bool;
     /// The monotonic time, used to time appends.
     fn now(&self) -> Instant;
+    /// The disk space that the job must leave to other writers.
+    fn bytes_kept_free(&self) -> u64;
 }
 
 /// Rewrites the input. Syncs the output files but not their directory. Returns `None` if stopped.
@@ -136,6 +138,7 @@ pub(crate) async fn rewrite<C: Cursor, S: Surroundings>(
             Step::Look => {}
             Step::Begin => writer.begin(disk, surroundings).await?,
             Step::Write => {
+                writer.check_space(disk, surroundings.bytes_kept_free()).await?;
                 let began = surroundings.now();
                 writer.write().await?;
                 writer.pace(surroundings.now().saturating_since(began));
@@ -288,6 +291,16 @@ impl<'a> Writer<'a> {
         let (number, path) = surroundings.next_table();
         let file = disk.create(&path).await?;
         self.builder = Some((path, Builder::new(file, number, self.plan.created_micros, self.plan.table)));
+        Ok(())
+    }
+
+    /// Fails if the next append would leave less than `bytes_kept_free`.
+    async fn check_space(&mut self, disk: &AnyDisk, bytes_kept_free: u64) -> Result<(), DiskError> {
+        let (path, builder) = self.builder.as_mut().expect("an output table is open for writing");
+        let needed_bytes = builder.buffered_bytes() as u64 + bytes_kept_free;
+        if bytes_kept_free > 0 && disk.space(path.parent().unwrap_or(path)).await?.available_bytes < needed_bytes {
+            return Err(DiskError::new(DiskErrorKind::NoSpace, "append", path));
+        }
         Ok(())
     }
 

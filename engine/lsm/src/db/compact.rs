@@ -393,6 +393,7 @@ pub(super) async fn remove_files(core: &Arc<Core>, tables: impl Iterator<Item = 
             let _ = core.world.disk().remove(table.table.path()).await;
         }
     }
+    core.release_removed_files().await;
 }
 
 /// Runs a full compaction and waits for it.

@@ -132,6 +132,7 @@ async fn flush(core: &Arc<Core>, frozen: &Arc<Frozen>) -> Result<(), Error> {
     core.pressure.let_go(core, frozen.memtable.allocated_bytes() as u64, began);
     linger(&core.world, "a flush waits before it removes the log").await;
     remove_segments(core, frozen.log.number).await;
+    core.release_removed_files().await;
     Ok(())
 }
 
@@ -241,6 +242,7 @@ impl<'a> Job<'a> {
         for path in self.begun {
             let _ = self.core.world.disk().remove(&path).await;
         }
+        self.core.release_removed_files().await;
         Ok(())
     }
 }
@@ -268,6 +270,10 @@ impl Surroundings for Job<'_> {
 
     fn now(&self) -> Instant {
         self.core.world.clock().now()
+    }
+
+    fn bytes_kept_free(&self) -> u64 {
+        self.core.bytes_kept_free()
     }
 }
 

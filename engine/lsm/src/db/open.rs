@@ -128,6 +128,7 @@ pub(super) async fn open(world: AnyWorld, directory: &Path, options: Options) ->
     core.counters.wal_bytes.store(counters.bytes, std::sync::atomic::Ordering::Relaxed);
     core.counters.wal_syncs.store(counters.syncs, std::sync::atomic::Ordering::Relaxed);
     flush::remove_segments(&core, first_segment).await;
+    space::notice_spent_reserve(&core).await;
     Ok(core)
 }
 

@@ -41,7 +41,7 @@ use crate::world::{Clock, DiskError, Limit, TaskHandle, Tasks, World, probe};
 /// At most this many bytes are rewritten for each byte freed.
 const AMPLIFICATION_MAX: u64 = 16;
 
-/// Less than this is not worth a flush or a rewrite.
+/// Less than this is not worth a flush or a rewrite, unless the disk is full.
 const FREED_BYTES_MIN: Limit<u64> = Limit::new("bytes worth reclaiming", 64 << 10, 1);
 
 /// The pause between tables, so that waiting compactions can start.
@@ -52,6 +52,8 @@ type Open = Arc<OpenTable>;
 /// The newest tombstone that was found to free too little, so that nothing is measured twice.
 #[derive(Debug, Default)]
 struct Measured {
+    /// The fewest bytes that were worth freeing then.
+    bytes_min: u64,
     memtable: Option<Sequence>,
     tables: BTreeMap<u64, Sequence>,
 }
@@ -105,6 +107,10 @@ impl ReclaimerState {
         Box::pin(async move {
             self.db.check_writer()?;
             let core = Arc::clone(&self.db.core);
+            let bytes_min = if core.is_short_of_space() { 1 } else { FREED_BYTES_MIN.get() };
+            if bytes_min != self.measured.bytes_min {
+                self.measured = Measured { bytes_min, ..Measured::default() };
+            }
             let horizon = core.remembered_from();
             let view = core.view.load_full();
             let deleted = Arc::new(view.deleted_ranges(horizon));
@@ -123,8 +129,8 @@ impl ReclaimerState {
                 deleted.iter().filter(|one| view.memtable.covering(&one.start, horizon).is_some()).collect();
             let newest = in_memory.iter().map(|tombstone| tombstone.sequence).max();
             let bytes = view.memtable.allocated_bytes() as u64;
-            let frees_log =
-                newest > self.measured.memtable && frees_enough(view.memtable.cursor(), &in_memory, bytes).await?;
+            let frees_log = newest > self.measured.memtable
+                && frees_enough(view.memtable.cursor(), &in_memory, bytes, bytes_min).await?;
             let is_unflushed = !in_memory.is_empty() || !view.frozen.is_empty();
             let mut no_space = core.trouble().out_of_space.clone().filter(|_| !view.frozen.is_empty());
             drop(view);
@@ -181,7 +187,9 @@ impl ReclaimerState {
         };
         let cursor = open.table.cursor(CursorSettings { fill_cache: false, readahead_bytes: 0 });
         let tally = &open.table.properties().tally;
-        let is_due = frees_enough(cursor, &tombstones, tally.raw_key_bytes + tally.raw_value_bytes).await?;
+        let is_due =
+            frees_enough(cursor, &tombstones, tally.raw_key_bytes + tally.raw_value_bytes, self.measured.bytes_min)
+                .await?;
         if !is_due {
             self.measured.tables.insert(facts.number, newest);
         }
@@ -198,11 +206,12 @@ async fn frees_enough(
     mut cursor: impl Cursor,
     tombstones: &[&RangeTombstone],
     total_bytes: u64,
+    bytes_min: u64,
 ) -> Result<bool, Error> {
-    if total_bytes < FREED_BYTES_MIN.get() {
+    if total_bytes < bytes_min {
         return Ok(false);
     }
-    let wanted = FREED_BYTES_MIN.get().max(total_bytes / AMPLIFICATION_MAX);
+    let wanted = bytes_min.max(total_bytes / AMPLIFICATION_MAX);
     let mut freed = 0;
     for tombstone in tombstones {
         cursor.seek(Seek::AtOrBehind(&tombstone.start));

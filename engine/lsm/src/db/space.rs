@@ -34,7 +34,7 @@ use crate::format::Sequence;
 use crate::format::operation::OperationRef;
 use crate::table::table_number;
 use crate::version::{ManifestContent, VersionEdit};
-use crate::world::{Access, Clock, Directory, Disk, DiskError, DiskErrorKind, File, Rng, World, probe};
+use crate::world::{Access, Clock, Directory, Disk, DiskError, DiskErrorKind, File, Limit, Rng, World, probe};
 
 /// The name of the reserve file.
 const RESERVE: &str = "RESERVE";
@@ -44,6 +44,16 @@ const RESERVE_BYTES_MIN: u64 = 64 * 1024;
 
 /// The reserve is an eighth of the data.
 const RESERVE_SHARE: u64 = 8;
+
+/// On a full disk, flushes and compactions leave a sixteenth of the reserve to the WAL and to other engines.
+const KEPT_FREE_SHARE: u64 = 16;
+
+/// The reserve and the free space are checked whenever the WAL has grown by this much.
+pub(super) const WAL_BYTES_PER_CHECK: Limit<u64> =
+    Limit::new("bytes of WAL between checks of free space", 1 << 20, 4 << 10);
+
+/// The memtable is flushed early unless the disk has room for it this many times.
+const FLUSH_HEADROOM: u64 = 8;
 
 /// Bytes per append to the reserve. Kept small because writers queue behind it on a slow disk.
 const WRITE_BYTES: u64 = 16 * 1024;
@@ -62,6 +72,12 @@ impl<W: World> Db<W> {
     #[doc(hidden)]
     pub async fn write_using_reserve(&self, batch: Batch) -> Result<Sequence, Error> {
         self.handle.write_using_reserve(batch).await
+    }
+
+    /// Whether puts are rejected, or the last flush or compaction has found no space.
+    #[doc(hidden)]
+    pub fn is_short_of_space(&self) -> bool {
+        self.handle.core.is_short_of_space()
     }
 }
 
@@ -127,12 +143,36 @@ pub(super) async fn run(core: Arc<Core>) {
             // The engine also works without a reserve.
             let _ = fill_reserve(&core).await;
         }
+        flush_while_it_fits(&core).await;
         // A task that runs out of space notifies `space_bell`.
         if core.full_disk().is_some() {
             core.rest(&core.space_bell, core.world.clock().now() + RETRY_AFTER).await;
         } else {
             core.space_bell.notified().await;
         }
+    }
+}
+
+/// A WAL is freed only as a whole, so one that has filled the disk could not shrink when a part of its data is deleted.
+async fn flush_while_it_fits(core: &Arc<Core>) {
+    let bytes = core.view.load().memtable.usage().needed_bytes() as u64;
+    if bytes < RESERVE_BYTES_MIN.max(core.reserve_wanted() / 2) || core.is_short_of_space() {
+        return;
+    }
+    let space = core.world.disk().space(&core.directory).await;
+    if space.is_ok_and(|space| space.available_bytes / FLUSH_HEADROOM < bytes) && core.view.load().frozen.is_empty() {
+        commit::send(core, Request::Freeze(oneshot::channel().0));
+    }
+}
+
+/// A disk that was full before a restart still is. Otherwise puts would use up the space that the reserve has freed.
+pub(super) async fn notice_spent_reserve(core: &Core) {
+    if core.reserve_bytes.load(Ordering::Relaxed) == 0
+        && core.held_bytes() > RESERVE_BYTES_MIN
+        && let Err(cause) = look_for_room(core).await
+        && cause.kind == DiskErrorKind::NoSpace
+    {
+        core.set_full_disk(Some(cause));
     }
 }
 
@@ -217,10 +257,30 @@ impl Core {
         removed && disk.sync_dir(&self.directory).await.is_ok()
     }
 
+    pub(super) fn is_short_of_space(&self) -> bool {
+        self.is_troubled.load(Ordering::Acquire) && {
+            let trouble = self.trouble();
+            trouble.full_disk.is_some() || trouble.out_of_space.is_some()
+        }
+    }
+
+    pub(super) fn bytes_kept_free(&self) -> u64 {
+        self.full_disk().map_or(0, |_| self.reserve_wanted() / KEPT_FREE_SHARE)
+    }
+
+    /// Some file systems free the space of a file only once its removal is durable. Correctness does not depend on this sync.
+    pub(super) async fn release_removed_files(&self) {
+        if self.is_short_of_space() {
+            let _ = self.world.disk().sync_dir(&self.directory).await;
+        }
+    }
+
+    fn held_bytes(&self) -> u64 {
+        self.view.load().shape.bytes_total().saturating_add(self.counters.wal_bytes.load(Ordering::Relaxed))
+    }
+
     fn reserve_wanted(&self) -> u64 {
-        let log_bytes = self.counters.wal_bytes.load(Ordering::Relaxed);
-        let held_bytes = self.view.load().shape.bytes_total().saturating_add(log_bytes);
-        let wanted = (held_bytes / RESERVE_SHARE).next_power_of_two().max(RESERVE_BYTES_MIN);
+        let wanted = (self.held_bytes() / RESERVE_SHARE).next_power_of_two().max(RESERVE_BYTES_MIN);
         wanted.min(self.options.memtable_bytes as u64)
     }
 

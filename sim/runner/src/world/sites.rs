@@ -68,6 +68,7 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "bytes in a stored piece of a metadata snapshot",
     "bytes in a writeback of the WAL",
     "bytes in the head of a feed shard",
+    "bytes of WAL between checks of free space",
     "bytes of a value that a digest replaces",
     "bytes of hints waiting to be stored",
     "bytes of readahead in a compaction",

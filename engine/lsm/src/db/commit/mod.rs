@@ -35,7 +35,7 @@ use super::keyspace::user_key;
 use super::options::Durability;
 use super::recent::Recent;
 use super::request::{self, Request, Work, WriteRequest};
-use super::space::puts_something;
+use super::space::{WAL_BYTES_PER_CHECK, puts_something};
 use super::watch::watched;
 use crate::erased::Started;
 use crate::error::Error;
@@ -530,6 +530,9 @@ impl Committer {
         core.counters.wal_syncs.store(wal.syncs, Ordering::Relaxed);
         core.counters.wal_appends.store(wal.appends, Ordering::Relaxed);
         core.counters.wal_bytes_written.store(wal.bytes_written, Ordering::Relaxed);
+        if wal.bytes / WAL_BYTES_PER_CHECK.get() != before.bytes / WAL_BYTES_PER_CHECK.get() {
+            core.space_bell.notify_one();
+        }
     }
 }
 
