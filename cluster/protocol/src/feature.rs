@@ -116,6 +116,22 @@ features! {
     ValueDigests = 5, "sending digests in place of values";
     /// A large append to a feed is stored as a segment at once, and never passes through the head.
     DirectSegments = 5, "appending a whole segment to a feed";
+    /// An item that cancels its transaction holds its key too, so that the cancellation shows one moment.
+    HeldFailures = 5, "holding the key of a failed item";
+    /// A transaction can decline its values, and an item that only reads can state a schema version.
+    TransactionOptions = 5, "this option of a transaction";
+    /// Each change in a feed says how many its transaction has.
+    ChangeCounts = 5, "counting the changes of a transaction";
+    /// Replicas list their unpublished rows, so that a reader can wait for all that was committed.
+    FeedBarrier = 5, "waiting for unpublished changes";
+    /// A feed has a size limit beside its retention.
+    FeedSizeLimits = 5, "a size limit on a change feed";
+    /// A feed remembers that a migration has changed direction.
+    ReversedMigrations = 5, "recording a reversed migration";
+    /// Every accepted loss restarts the feeds that it concerns, and builds the unique indexes again.
+    LossTracking = 5, "reporting a loss of data";
+    /// Transaction records survive a node or a zone, whatever the replication factors of the keyspaces.
+    TolerantRecords = 5, "placing transaction records by the cluster's shape";
     /// Every request between nodes names its type, including those that older builds know only in their released encoding.
     TypedProtocol = 5, "the typed encoding of this request";
     /// A node asks another about a request before it repeats it, and tells it which nodes are slow.

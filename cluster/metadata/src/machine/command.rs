@@ -100,6 +100,10 @@ pub enum Command {
     MakeUnique { keyspace: String, name: String },
     /// Enables a keyspace's change feed or changes its retention; `None` disables it.
     SetFeed { keyspace: String, retention_micros: Option<u64> },
+    /// Limits the size of an enabled change feed; `None` removes the limit.
+    LimitFeed { keyspace: String, max_bytes: Option<u64> },
+    /// Reports that a node is about to give up rows of the keyspace with this id.
+    ReportLoss { id: u32 },
     /// Reports that the feed or unique index with this internal keyspace covers the rows from before it.
     FinishBuild { store: u32, round: u32 },
     /// Creates the keyspace of transaction records, unless it exists.
@@ -141,6 +145,8 @@ impl Command {
             Self::RestoreSchemaVersion { .. } => Some(Feature::RestoredSchemaVersions),
             Self::MakeUnique { .. } | Self::FinishBuild { .. } => Some(Feature::UniqueIndexes),
             Self::SetFeed { .. } => Some(Feature::ChangeFeeds),
+            Self::LimitFeed { .. } => Some(Feature::FeedSizeLimits),
+            Self::ReportLoss { .. } => Some(Feature::LossTracking),
             Self::EnableTransactions => Some(Feature::Transactions),
             Self::DefineTable { .. } => Some(Feature::Tables),
             _ => None,
@@ -162,6 +168,7 @@ impl Command {
             | Self::DropIndex { keyspace, .. }
             | Self::MakeUnique { keyspace, .. }
             | Self::SetFeed { keyspace, .. }
+            | Self::LimitFeed { keyspace, .. }
             | Self::SetSchema { keyspace, .. }
             | Self::Migrate { keyspace, .. }
             | Self::RestoreSchemaVersion { keyspace, .. }

@@ -37,3 +37,8 @@ pub(super) fn adds_data(command: &Command) -> bool {
             | Command::Set { value: Some(_), .. }
     )
 }
+
+/// Whether a command that changes no cache can change the replication factor that transaction records should have.
+pub(super) fn places_records(command: &Command) -> bool {
+    matches!(command, Command::DrainNode { .. } | Command::ResumeNode { .. } | Command::Rules { .. })
+}

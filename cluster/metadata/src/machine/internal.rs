@@ -7,7 +7,7 @@
 //! ```
 //!
 //! They are replicated, repaired, moved and backed up like any other. No client can name one, because their names begin with a slash.
-//! Each follows the replication factor of its keyspace; the first follows the highest of all linearizable keyspaces.
+//! Each follows the replication factor of its keyspace; `record_factor.rs` chooses that of the first.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -51,6 +51,13 @@ pub struct Feed {
     pub retention_micros: u64,
     /// Whether the rows from before the feed have been prepared for it.
     pub is_built: bool,
+    /// Above this size the oldest changes go before their retention has passed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_bytes: Option<u64>,
+    /// The number of the last migration that has changed direction.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub reversed_migration: Option<u32>,
 }
 
 impl Feed {
@@ -163,8 +170,17 @@ impl Metadata {
         self.forget_handover_of(id);
     }
 
+    /// Replaces an internal keyspace with an empty one, and returns its id.
+    pub(super) fn replace_internal(&mut self, name: &str, replication: usize) -> Option<u32> {
+        self.drop_internal(name);
+        let id = with_partitioner(self.new_keyspace_id().ok()?);
+        let settings = Keyspace { id, replication, conflict: Conflict::Linearizable, ..Keyspace::default() };
+        self.table.put(document_of(name), &settings);
+        Some(id)
+    }
+
     /// Begins an epoch in which no node proposes before it has applied this entry, and returns it.
-    fn fence_tracking(&mut self) -> u64 {
+    pub(super) fn fence_tracking(&mut self) -> u64 {
         let epoch = self.plan().map_or(0, |plan| plan.epoch) + 1;
         self.update_handover(|handover| handover.tracking_epoch = Some(epoch));
         self.next_epoch();
@@ -176,19 +192,9 @@ impl Metadata {
         (keyspace.conflict == Conflict::Linearizable).then_some(keyspace).ok_or(Refused::NotLinearizable(name.into()))
     }
 
-    /// The highest of `factor` over the linearizable keyspaces; without any, that of the default keyspace.
-    fn highest_factor(&self, factor: impl Fn(u32, usize) -> usize) -> usize {
-        let catalog = self.keyspaces();
-        let all = catalog.names().filter_map(|name| catalog.get(name));
-        let factors = all.filter(|it| it.conflict == Conflict::Linearizable).map(|it| factor(it.id, it.replication));
-        let default =
-            || factor(stormglass_protocol::ring::DATA_KEYSPACE, self.plan().map_or(1, |plan| plan.replication));
-        factors.max().unwrap_or_else(default)
-    }
-
     pub(super) fn enable_transactions(&mut self) -> Result<Done, Refused> {
         if self.keyspaces().get(TRANSACTIONS).is_none() {
-            self.create_internal(TRANSACTIONS, self.highest_factor(|_, now| now))?;
+            self.create_internal(TRANSACTIONS, self.record_factor(|_, now| now))?;
             // The nodes of a backup are in one epoch, and so agree on whether there are records to hold.
             self.next_epoch();
         }
@@ -204,7 +210,7 @@ impl Metadata {
             (None, Some(retention_micros)) => {
                 let store = Some(self.create_internal(&name, replication)?);
                 let epoch = self.fence_tracking();
-                self.table.put(document, &Feed { store, epoch, retention_micros, is_built: false });
+                self.table.put(document, &Feed { store, epoch, retention_micros, ..Feed::default() });
             }
             (Some(feed), Some(retention_micros)) => self.table.put(document, &Feed { retention_micros, ..feed }),
             (Some(_), None) => {
@@ -213,6 +219,14 @@ impl Metadata {
                 self.drop_internal(&name);
             }
         }
+        Ok(Done::KeyspaceChanged(keyspace.to_string()))
+    }
+
+    pub(super) fn limit_feed(&mut self, keyspace: &str, max_bytes: Option<u64>) -> Result<Done, Refused> {
+        self.linearizable(keyspace)?;
+        let feed = self.keyspaces().feed(keyspace).filter(|feed| feed.store.is_some());
+        let feed = feed.ok_or_else(|| Refused::NoSuchKeyspace(format!("/feed/{keyspace}")))?;
+        self.table.put(format!("feed/{keyspace}"), &Feed { max_bytes, ..feed });
         Ok(Done::KeyspaceChanged(keyspace.to_string()))
     }
 
@@ -249,15 +263,6 @@ impl Metadata {
         Ok(Done::KeyspaceChanged(owner.to_string()))
     }
 
-    /// Builds every unique index again, because a lost claim would let a second document take its value.
-    pub(super) fn rebuild_unique_indexes(&mut self) {
-        for document in Vec::from_iter(self.table.scan("unique/", "").map(|(document, _)| document.to_string())) {
-            if let Some(Uniqueness { store, round, .. }) = self.table.get(&document) {
-                self.table.put(document, &Uniqueness { store, round: round + 1, is_built: false });
-            }
-        }
-    }
-
     /// Removes the claims of an index, if it is unique.
     pub(super) fn forget_uniqueness(&mut self, keyspace: &str, name: &str) {
         let document = format!("unique/{keyspace}/{name}");
@@ -281,10 +286,7 @@ impl Metadata {
     /// Gives a truncated keyspace an empty feed and no claims. It has no rows from before them, so they are built.
     pub(super) fn renew_tracking(&mut self, keyspace: &str, replication: usize) {
         for name in self.internal_of(keyspace) {
-            self.drop_internal(&name);
-            let Ok(id) = self.new_keyspace_id().map(with_partitioner) else { continue };
-            let settings = Keyspace { id, replication, conflict: Conflict::Linearizable, ..Keyspace::default() };
-            self.table.put(document_of(&name), &settings);
+            let Some(id) = self.replace_internal(&name, replication) else { continue };
             let document = name[1..].to_string();
             match document.starts_with("feed/").then(|| self.table.get::<Feed>(&document)).flatten() {
                 Some(feed) => self.table.put(document, &Feed { store: Some(id), is_built: true, ..feed }),
@@ -304,7 +306,7 @@ impl Metadata {
             let targets = self.targets();
             let eventual = |id, now| targets.get(&id).copied().unwrap_or(now);
             let owner = owner_of(name).and_then(|owner| catalog.get(owner));
-            let wanted = owner.map_or_else(|| self.highest_factor(eventual), |it| eventual(it.id, it.replication));
+            let wanted = owner.map_or_else(|| self.record_factor(eventual), |it| eventual(it.id, it.replication));
             if wanted != eventual(own.id, own.replication) {
                 // It fails only if no step is in progress.
                 let _ = self.stop_resizing(own.id);
@@ -316,7 +318,7 @@ impl Metadata {
 }
 
 /// The keyspace whose feed or claims an internal keyspace holds.
-fn owner_of(name: &str) -> Option<&str> {
+pub(super) fn owner_of(name: &str) -> Option<&str> {
     name.split('/').nth(2)
 }
 
@@ -364,7 +366,7 @@ mod tests {
         assert_eq!(Vec::from_iter(metadata.keyspaces().names()), ["users"]);
         assert!(!apply(&mut metadata, Command::DropKeyspace { name: TRANSACTIONS.to_string() }));
         assert!(apply(&mut metadata, Command::SetReplication { keyspace: "users".to_string(), replication: 3 }));
-        assert_eq!(Vec::from_iter(metadata.targets().into_values()), [3; 4]);
+        assert_eq!(Vec::from_iter(metadata.targets().into_values()), [3; 3]);
         assert_eq!(Metadata::decode(&metadata.encode()).unwrap().keyspaces(), metadata.keyspaces());
     }
 
@@ -377,6 +379,33 @@ mod tests {
         assert!(apply(&mut metadata, Command::AcceptLoss { node: NodeId(2) }));
         assert!(!apply(&mut metadata, Command::FinishBuild { store, round: 0 }) && !state(&metadata).is_built);
         assert!(apply(&mut metadata, Command::FinishBuild { store, round: 1 }) && state(&metadata).is_built);
+        assert!(apply(&mut metadata, Command::ReportLoss { id: store }) && !state(&metadata).is_built);
+        assert!(apply(&mut metadata, Command::FinishBuild { store, round: 2 }));
+        metadata.follow(2, Default::default());
+        assert!(!state(&metadata).is_built);
+    }
+
+    #[test]
+    fn an_accepted_loss_restarts_a_feed_once_and_only_if_it_may_have_lost_a_write() {
+        let mut metadata = cluster();
+        let keyspace = Keyspace { replication: 3, conflict: Conflict::Linearizable, ..Keyspace::default() };
+        assert!(apply(&mut metadata, Command::CreateKeyspace { name: "orders".into(), keyspace }));
+        assert!(apply(&mut metadata, Command::SetFeed { keyspace: "orders".into(), retention_micros: Some(5) }));
+        let ids = |metadata: &Metadata| ["users", "orders"].map(|name| metadata.keyspaces().feed(name).unwrap().id());
+        for (node, restarts) in [(2, [true, false]), (2, [false, false]), (3, [true, true])] {
+            let before = ids(&metadata);
+            assert!(apply(&mut metadata, Command::AcceptLoss { node: NodeId(node) }));
+            assert_eq!([0, 1].map(|feed| ids(&metadata)[feed] != before[feed]), restarts);
+        }
+    }
+
+    #[test]
+    fn records_have_three_replicas_until_the_cluster_shrinks() {
+        let mut metadata = cluster();
+        assert_eq!(metadata.keyspaces().get(TRANSACTIONS).unwrap().replication, 3);
+        assert!(apply(&mut metadata, Command::SetReplication { keyspace: String::new(), replication: 1 }));
+        assert!(apply(&mut metadata, Command::DrainNode { node: NodeId(3) }));
+        assert_eq!(metadata.replication_changes()[TRANSACTIONS], (3, 1));
     }
 
     #[test]

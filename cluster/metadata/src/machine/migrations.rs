@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_model::documents::{Reshape, outside_arrays};
 use stormglass_protocol::Feature;
 
+use super::internal::Feed;
 use super::kinds::Kind;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Plan};
@@ -136,6 +137,12 @@ impl Metadata {
             MigrationStep::Close => Migration { changes: Vec::new(), ..before },
         };
         let number = next.number;
+        if *step == MigrationStep::Undo
+            && self.supports(Feature::ReversedMigrations)
+            && let Some(feed) = self.keyspaces().feed(keyspace)
+        {
+            self.table.put(format!("feed/{keyspace}"), &Feed { reversed_migration: Some(number), ..feed });
+        }
         self.table.put(name, &Migration { id: index, ..next });
         // Start an epoch, so that nodes still serving the previous shape cannot reach a quorum.
         if !matches!(step, MigrationStep::Pause | MigrationStep::Resume)

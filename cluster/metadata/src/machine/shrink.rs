@@ -14,6 +14,7 @@ use stormglass_protocol::ring::{DATA_KEYSPACE, Factor, PartitionId, Placement, m
 use stormglass_world::NodeId;
 
 use super::command::Command;
+use super::internal::TRANSACTIONS;
 use super::outcome::{Done, Refused};
 use super::state::Metadata;
 
@@ -42,7 +43,13 @@ impl Metadata {
     pub(super) fn members_needed(&self) -> usize {
         let may_shrink = self.supports(Feature::RemovingDeadNodes);
         let needed = |(_, Factor { now, next })| if may_shrink { next } else { now.max(next) };
-        self.eventual_factors().map(needed).max().unwrap_or(1)
+        // The records follow the members that stay.
+        let records = self.keyspaces().get(TRANSACTIONS).filter(|_| self.supports(Feature::TolerantRecords));
+        self.eventual_factors()
+            .filter(|(id, _)| records.is_none_or(|records| records.id != *id))
+            .map(needed)
+            .max()
+            .unwrap_or(1)
     }
 
     /// The draining nodes whose loss was accepted.

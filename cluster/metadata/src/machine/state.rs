@@ -21,7 +21,7 @@ use stormglass_world::{Limit, NodeId};
 
 use super::check::check;
 use super::command::{Command, Proposal};
-use super::effects::{adds_data, affects_requests};
+use super::effects::{adds_data, affects_requests, places_records};
 use super::keyspaces::Keyspaces;
 use super::outcome::{Done, Reason, Refused, StoredChange};
 use super::rebalance::{OWNERS, arrangement, weight_of};
@@ -271,7 +271,8 @@ impl Metadata {
         let version = self.version();
         if let Ok(done) = &applied {
             probe_named(|| proposal.command.probe_name());
-            if affects_requests(&proposal.command) {
+            let places_records = places_records(&proposal.command) && self.supports(Feature::TolerantRecords);
+            if affects_requests(&proposal.command) || places_records {
                 self.refresh_caches();
                 self.follow_replication();
             }
@@ -325,14 +326,17 @@ impl Metadata {
             Command::MoveNode { node, address, instead_of } => self.move_node(*node, address, instead_of),
             Command::KnowDisk { node, disk, instead_of, speaks } => self.know_disk(*node, *disk, *instead_of, *speaks),
             Command::ReplaceDisk { node, disk, instead_of, speaks } => {
-                self.replace_disk(*node, *disk, *instead_of, *speaks)
+                self.replace_disk(*node, *disk, *instead_of, *speaks).inspect(|_| self.record_losses_with(*node))
             }
             Command::DiskStarted { node, disk, starts, by, speaks } => {
                 self.disk_started(*node, *disk, (*starts, *by), *speaks)
             }
-            Command::DiskRolledBack { node, disk, former } => self.disk_rolled_back(*node, *disk, *former),
+            Command::DiskRolledBack { node, disk, former } => {
+                self.disk_rolled_back(*node, *disk, *former).inspect(|_| self.record_losses_with(*node))
+            }
             Command::DiskFilled { node, disk, epoch, unread } => self.disk_filled(*node, *disk, *epoch, unread),
-            Command::AcceptLoss { node } => self.accept_loss(*node).inspect(|_| self.rebuild_unique_indexes()),
+            Command::AcceptLoss { node } => self.accept_and_record_loss(*node),
+            Command::ReportLoss { id } => self.report_loss(*id),
             Command::Weigh { node, percent } => self.weigh(*node, *percent),
             Command::Balance(balance) => self.set_balance(*balance),
             Command::MovePartitions { after_epoch, to } => self.move_partitions(*after_epoch, to),
@@ -370,6 +374,7 @@ impl Metadata {
             Command::DropIndex { keyspace, name } => self.drop_index(keyspace, name),
             Command::MakeUnique { keyspace, name } => self.make_unique(keyspace, name),
             Command::SetFeed { keyspace, retention_micros } => self.set_feed(keyspace, *retention_micros),
+            Command::LimitFeed { keyspace, max_bytes } => self.limit_feed(keyspace, *max_bytes),
             Command::FinishBuild { store, round } => self.finish_build(*store, *round),
             Command::EnableTransactions => self.enable_transactions(),
             Command::AlterKeyspace { name, keyspace } => self.alter_keyspace(index, name, keyspace),
@@ -404,6 +409,7 @@ impl Metadata {
         Ok(Done::Added(node, address.to_string()))
     }
 
+    /// Changes a member's address, if it still is `instead_of`. A restore calls it outside the log.
     #[doc(hidden)]
     pub fn move_node(&mut self, node: NodeId, address: &str, instead_of: &str) -> Result<Done, Refused> {
         check_address(address)?;

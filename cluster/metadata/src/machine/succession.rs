@@ -55,6 +55,9 @@ impl Metadata {
         if let Some(plan) = self.plan().cloned() {
             self.put_plan(&Plan { epoch: plan.epoch + EPOCHS_UNHEARD_OF, ..plan });
         }
+        if self.supports(Feature::LossTracking) {
+            self.rebuild_unique_indexes();
+        }
         self.refresh_caches();
     }
 
