@@ -292,7 +292,14 @@ async fn load_keyspace(
     target.set_schema(&plan).await?;
     target.set_tracking(&plan).await?;
     if progress.rejected == 0 {
-        (plan.record.stage, plan.record.partitions_done) = (Stage::Done, partitions);
+        plan.record.partitions_done = partitions;
+        for index in plan.source.enforced.iter().filter(|_| plan.record.creates) {
+            // If the wait fails, the next run loads no row again.
+            target.record(&plan).await?;
+            report(Event::Notice(&format!("building the unique index `{index}` of {}", describe_keyspace(&plan.name))));
+            target.await_unique(&plan.name, index).await?;
+        }
+        plan.record.stage = Stage::Done;
         target.record(&plan).await?;
     }
     Ok(progress)

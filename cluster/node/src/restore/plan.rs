@@ -41,7 +41,10 @@ pub(super) struct Definition {
     pub(super) records: Option<u32>,
     /// The names of the unique indexes.
     unique: Vec<String>,
+    /// Those among them that were built.
+    pub(super) enforced: Vec<String>,
     feed_retention: Option<Duration>,
+    feed_max_bytes: Option<u64>,
     table: Option<TableDefinition>,
 }
 
@@ -58,6 +61,10 @@ impl Definition {
             unique: (keyspaces.indexes(name).iter().map(|(index, _)| index.clone()))
                 .filter(|index| keyspaces.uniqueness(name, index).is_some())
                 .collect(),
+            enforced: (keyspaces.indexes(name).iter().map(|(index, _)| index.clone()))
+                .filter(|index| keyspaces.uniqueness(name, index).is_some_and(|state| state.is_built))
+                .collect(),
+            feed_max_bytes: keyspaces.feed(name).and_then(|feed| feed.max_bytes),
             feed_retention: keyspaces.feed(name).and_then(|feed| feed.retention()),
             table: keyspaces.table(name).map(|table| TableDefinition::clone(table)),
             partitions: plan.partitions,
@@ -305,6 +312,13 @@ impl Plan {
                 Feature::UniqueIndexes.needs_upgrade()
             )));
         }
+        if record.creates && source.feed_max_bytes.is_some() && !Feature::FeedSizeLimits.is_in(found.cluster_version) {
+            return Err(refused(format!("cannot be created: {}", Feature::FeedSizeLimits.needs_upgrade())));
+        }
+        for index in source.unique.iter().filter(|index| record.creates && !source.enforced.contains(index)) {
+            notices
+                .push(format!("was still building its unique index `{index}`; that build continues after the restore"));
+        }
         let schema_versions = match &found.keyspace {
             Some(own) if !record.creates && record.stage != Stage::Done => {
                 own.versions_for(&source).map_err(refused)?
@@ -334,7 +348,11 @@ impl Plan {
             keyspace: keyspace(),
             retention_micros: Some(retention.as_micros() as u64),
         });
-        unique.chain(feed).filter(|_| self.record.creates).collect()
+        let limit = self
+            .source
+            .feed_max_bytes
+            .map(|bytes| command::Command::LimitFeed { keyspace: keyspace(), max_bytes: Some(bytes) });
+        unique.chain(feed).chain(limit).filter(|_| self.record.creates).collect()
     }
 
     /// The next change that the keyspace needs before it is loaded. The schema comes after the rows, which may predate it.

@@ -17,7 +17,7 @@ use super::{RestoreError, describe_keyspace};
 use crate::cells::Selection;
 use crate::client::Client;
 use crate::metadata::{Answer, Command, Kind, Metadata, Request, command};
-use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
+use crate::outcome::{Error, ErrorCode, Failure, FailureKind, Level};
 
 /// For how many request timeouts an operation is retried.
 const RETRY_TIMEOUTS: u32 = 6;
@@ -165,6 +165,37 @@ impl<'a> Target<'a> {
             while let Err(failure) = self.clients[0].administer(request.clone(), self.retry.timeout).await {
                 self.retry.back_off(began, failure).await?;
             }
+        }
+        Ok(())
+    }
+
+    /// Waits until a unique index is built. Fails for duplicates, and if the build stands still for as long as a request is retried.
+    pub(super) async fn await_unique(&mut self, keyspace: &str, index: &str) -> Result<(), Failure> {
+        let document = format!("unique/{keyspace}/{index}");
+        let failure = |code, reason: String| {
+            Failure::from(Error::not_applied(
+                code,
+                format!("the unique index `{index}` of `{keyspace}` is not in force: {reason}"),
+            ))
+        };
+        let mut advanced = self.retry.clock.now();
+        let mut rows_seen = 0;
+        while self.page(&document, "").await?.get(&document).is_some_and(|state| state["is_built"] != true) {
+            let obstacle = match self.clients[0].build_progress(keyspace, Some(index), self.retry.timeout).await {
+                Ok(progress) if progress.duplicates > 0 => {
+                    let reason =
+                        format!("remove the duplicates that `stormglass keyspace index list {keyspace}` names");
+                    return Err(failure(ErrorCode::UniqueViolation, reason));
+                }
+                Ok(progress) => {
+                    if std::mem::replace(&mut rows_seen, progress.rows_seen) != progress.rows_seen {
+                        advanced = self.retry.clock.now();
+                    }
+                    progress.obstacle.unwrap_or("its build stands still".to_string())
+                }
+                Err(error) => error.message,
+            };
+            self.retry.back_off(advanced, failure(ErrorCode::Unavailable, obstacle)).await?;
         }
         Ok(())
     }
