@@ -8,6 +8,9 @@
 //!
 //! Another proposer may complete a write that began before the migration, storing an old document where the scan has already passed.
 //! So the migration ends only after a pass that started late enough and rewrote nothing.
+//!
+//! A reader of the change feed may have copied a row that was converted only for that read. After a change of direction, the first pass
+//! therefore rewrites every document that the migration affects.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -225,10 +228,14 @@ impl Backfill {
         let Listed { rows, next, .. } = scan(&self.context, &resolve().await?, &listing).await.completed.result?;
         progress.seen += rows.len() as u64;
         let versions = SchemaVersions::of(Definition { name, catalog: keyspaces });
+        let feed = keyspaces.feed(name).filter(|feed| feed.id().is_some() && progress.passes == 0);
+        let republishes =
+            feed.is_some_and(|feed| migration.is_undone || feed.reversed_migration == Some(migration.number));
         let mut old = Vec::new();
         for (key, (document, _)) in rows {
             match versions.migrate(&document) {
-                Ok(converted) => old.extend(converted.map(|_| key)),
+                Ok(None) if !(republishes && versions.other_form(&document).is_some()) => {}
+                Ok(_) => old.push(key),
                 Err(reason) => progress.left.note(&key, reason),
             }
         }
@@ -236,7 +243,7 @@ impl Backfill {
             probe("backfill: documents are converted");
             let rewriting = keys.iter().map(|key| {
                 Box::pin(async {
-                    let wanted = |rules| Ok(Wanted::Change(conversion(&rules)));
+                    let wanted = |rules| Ok(Wanted::Change(conversion(&rules, republishes)));
                     propose(&self.context, &resolve().await?, key.clone(), wanted).await.completed.result
                 })
             });
@@ -255,10 +262,11 @@ impl Backfill {
 }
 
 /// Converts whatever is stored when the proposal is made: a client may have written since the scan.
-fn conversion(rules: &Rules) -> Update {
+fn conversion(rules: &Rules, republishes: bool) -> Update {
     let versions = SchemaVersions::of(rules.definition().expect("a document keyspace has a name"));
     Update::new(move |current| match current.value.as_ref().map(|stored| versions.migrate(stored)) {
         Some(Ok(value @ Some(_))) => Effect::Write(Written { value, warnings: Vec::new() }),
+        Some(Ok(None)) if republishes => Effect::Write(Written { value: current.value.clone(), warnings: Vec::new() }),
         _ => Effect::Differs,
     })
 }
