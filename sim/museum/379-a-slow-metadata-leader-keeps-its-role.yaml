@@ -11,3 +11,7 @@ edits:
     replace: |-
       self.resign(&reporters).await;
     with: ""
+  - item: SlowNodeDetector::depose_slow_leader
+    replace: |-
+      group.depose(leader);
+    with: ""

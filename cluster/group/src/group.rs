@@ -414,6 +414,12 @@ impl Group {
         self.shared.addresses_sent.fetch_add(1, Ordering::AcqRel);
     }
 
+    /// Starts an election although `leader` is alive, unless another node leads by now.
+    #[doc(hidden)]
+    pub fn depose(&self, leader: NodeId) {
+        let _ = self.shared.inbox.try_send(Event::Depose(leader));
+    }
+
     /// Makes this node's configured address replace the one in the metadata, whatever that is.
     #[doc(hidden)]
     pub fn advertise(&self) {

@@ -43,7 +43,7 @@ use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::ring::Placement;
 use stormglass_protocol::rpc::Lineage;
 use stormglass_protocol::wire::{Acknowledgements, GroupMessage, IdentityReply, Responder, SPEAK_VERSION};
-use stormglass_raft::{Machine, Outputs, Settings};
+use stormglass_raft::{Machine, MessageBody, Outputs, Settings};
 use stormglass_world::{AnyClusterWorld, Clock, NodeId, World, probe};
 use tokio::sync::oneshot;
 
@@ -101,6 +101,8 @@ pub(super) enum Event {
     /// This node's configured address is one that its peers can reach.
     Advertise,
     Clearance(Clearance),
+    /// This leader is too slow.
+    Depose(NodeId),
     Request(Box<Request>, Caller),
     /// Persist all applied state, before a backup copies the disk: a restored node discards its log.
     Persist(oneshot::Sender<()>),
@@ -240,6 +242,7 @@ impl Participant {
             Event::Addresses(addresses) => self.addresses.configure(&self.local, addresses),
             Event::Clearance(clearance) => self.clearance = clearance,
             Event::Advertise => self.addresses.advertise(),
+            Event::Depose(leader) => self.depose(leader),
             Event::Request(request, caller) => self.serve(*request, caller),
             Event::Persist(done) => self.awaiting_persistence.push(done),
             Event::Close(_) => unreachable!("the group task handles `Close`"),
@@ -296,6 +299,22 @@ impl Participant {
             self.rollbacks.filter(message, self.is_held_back()).filter(|_| self.forks.differs_at().is_none())
         {
             let outputs = self.local.machine.receive(message);
+            self.local.outputs.and_then(outputs);
+        }
+    }
+
+    /// Campaigns as if the leader had asked for it. Safety never depends on when an election starts.
+    fn depose(&mut self, leader: NodeId) {
+        let status = self.local.machine.status();
+        let takes_part = !self.is_provisional() && !self.is_held_back() && self.forks.differs_at().is_none();
+        if status.leader == Some(leader) && takes_part {
+            let call = stormglass_raft::Message {
+                from: leader,
+                to: self.local.node,
+                term: status.term,
+                body: MessageBody::Campaign,
+            };
+            let outputs = self.local.machine.receive(call);
             self.local.outputs.and_then(outputs);
         }
     }

@@ -23,7 +23,7 @@ const ROUNDS_TO_CLEAR: u32 = 24;
 /// A node whose control lane is quick may only be draining a backlog. It must be late in this many rounds in a row.
 const ROUNDS_TO_FIND_BUSY: u32 = 14;
 
-/// How long a peer's report that this node is slow counts.
+/// How long a peer's report counts.
 const REPORT_LIFETIME: Duration = Duration::from_secs(5);
 
 const SLOW_REQUEST_LIFETIME: Duration = Duration::from_millis(1_500);
@@ -115,8 +115,8 @@ impl Survey {
 pub(crate) struct SlowNodes {
     /// It may include this node.
     slow: ArcSwap<BTreeSet<NodeId>>,
-    /// When each peer last reported this node as slow.
-    reports: Mutex<BTreeMap<NodeId, Instant>>,
+    /// When each peer last reported, and which nodes it found slow.
+    reports: Mutex<BTreeMap<NodeId, (Instant, Vec<u32>)>>,
     /// Until when a slow client request counts.
     clients_affected_until: Mutex<Instant>,
     /// Rung by any sign of slowness. A cluster without one sends no survey.
@@ -146,23 +146,18 @@ impl SlowNodes {
     }
 
     /// Records the nodes that a peer finds slow.
-    pub(crate) fn hear(&self, from: NodeId, slow: &[u32], own: NodeId, now: Instant) {
-        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        if slow.contains(&own.0.into()) {
-            reports.insert(from, now);
-        } else {
-            reports.remove(&from);
-        }
+    pub(crate) fn hear(&self, from: NodeId, slow: &[u32], now: Instant) {
+        self.reports.lock().unwrap_or_else(PoisonError::into_inner).insert(from, (now, slow.to_vec()));
         if !slow.is_empty() {
             self.bell.notify_one();
         }
     }
 
-    /// The peers that currently find this node slow.
-    pub(crate) fn reporters(&self, now: Instant) -> Vec<NodeId> {
+    /// The peers that currently find a node slow.
+    pub(crate) fn reporters(&self, node: NodeId, now: Instant) -> Vec<NodeId> {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        reports.retain(|_, at| now.saturating_since(*at) < REPORT_LIFETIME);
-        reports.keys().copied().collect()
+        reports.retain(|_, (at, _)| now.saturating_since(*at) < REPORT_LIFETIME);
+        reports.iter().filter(|(_, (_, slow))| slow.contains(&node.0.into())).map(|(peer, _)| *peer).collect()
     }
 }
 

@@ -126,7 +126,7 @@ impl ReplicaService {
         if let Some(about) = inquiry.about {
             reply.is_working = context.flow.working.has(from, about);
         } else {
-            context.flow.slow_nodes.hear(from, &inquiry.slow, context.config.node, context.world.clock().now());
+            context.flow.slow_nodes.hear(from, &inquiry.slow, context.world.clock().now());
             let of_metadata = context.group.as_ref().map(|group| group.db().stalled_for()).unwrap_or_default();
             reply.disk_micros =
                 u32::try_from(context.db().stalled_for().max(of_metadata).as_micros()).unwrap_or(u32::MAX);

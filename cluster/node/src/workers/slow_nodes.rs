@@ -1,11 +1,11 @@
-//! Compares the latencies of the other nodes while anything is slow, and hands over the metadata leadership if this node is the cause.
+//! Compares the latencies of the other nodes while anything is slow, and takes the metadata leadership from a slow node.
 //! A sample is a round trip on the data connection, plus the time for which the peer's disk has been on its current write.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_world::{Clock, World, probe};
+use stormglass_world::{Clock, Instant, World, probe};
 
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
@@ -25,14 +25,19 @@ const ROUND_TIMEOUT: Duration = Duration::from_secs(1);
 /// Rounds before a quiet period of this length no longer count.
 const FORGET_AFTER: Duration = Duration::from_secs(5);
 
+/// How long a slow leader has to resign.
+const RESIGNATION_TIMEOUT: Duration = Duration::from_millis(600);
+
 pub(crate) struct SlowNodeDetector {
     context: Arc<NodeContext>,
     survey: Survey,
+    /// Since when enough nodes have found the metadata leader slow.
+    leader_slow_since: Option<Instant>,
 }
 
 impl SlowNodeDetector {
     pub(crate) fn new(context: Arc<NodeContext>) -> Self {
-        Self { context, survey: Survey::default() }
+        Self { context, survey: Survey::default(), leader_slow_since: None }
     }
 
     async fn run_round(&mut self, coordinator: &Coordinator) {
@@ -104,6 +109,26 @@ impl SlowNodeDetector {
         flow.slow_nodes.set(slow);
     }
 
+    /// A transfer needs a round trip within an election timeout. If the leader is too slow for that, one of its followers campaigns.
+    fn depose_slow_leader(&mut self, reports_needed: usize, now: Instant) {
+        let since = self.leader_slow_since.take();
+        let Some(group) = &self.context.group else { return };
+        let status = &group.view().status;
+        let Some(leader) = status.leader.filter(|leader| self.survey.slow.contains(leader)) else { return };
+        let mut reporters = self.context.flow.slow_nodes.reporters(leader, now);
+        reporters.push(status.node);
+        let candidate = reporters.iter().filter(|node| status.voters.contains(node)).min();
+        if reporters.len() < reports_needed || candidate != Some(&status.node) {
+            return;
+        }
+        if since.is_some_and(|since| now >= since + RESIGNATION_TIMEOUT) {
+            probe("slow nodes: a slow leader is deposed");
+            group.depose(leader);
+        } else {
+            self.leader_slow_since = since.or(Some(now));
+        }
+    }
+
     async fn resign(&self, successors: &[NodeId]) {
         let Some(group) = &self.context.group else { return };
         let status = &group.view().status;
@@ -133,9 +158,10 @@ impl Worker for SlowNodeDetector {
         let next = clock.now() + INTERVAL;
         let coordinator = context.coordinator();
         self.run_round(&coordinator).await;
-        let reporters = slow_nodes.reporters(clock.now());
+        let reporters = slow_nodes.reporters(coordinator.node(), clock.now());
         // One report may be about the link between the two.
-        if reporters.len() >= (coordinator.placement().members().len() / 2).max(2) {
+        let reports_needed = (coordinator.placement().members().len() / 2).max(2);
+        if reporters.len() >= reports_needed {
             // Its own measurements only reflect its own trouble.
             self.survey = Survey::default();
             self.publish([coordinator.node()].into());
@@ -143,6 +169,7 @@ impl Worker for SlowNodeDetector {
         } else {
             self.publish(self.survey.slow.clone());
         }
+        self.depose_slow_leader(reports_needed, clock.now());
         Next::Sleep(next.saturating_since(clock.now()))
     }
 }

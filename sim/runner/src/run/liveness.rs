@@ -19,6 +19,7 @@ use cluster::outcome::{Cause, ErrorCode};
 use cluster::ring::{PartitionId, Placement};
 use cluster::world::NodeId;
 use reports::facts::{AnomalyFact, ExpectationFact, Held};
+use stormglass_harness::load::LoadCheck;
 
 use super::activity::{Reach, Sample, Timeline};
 use super::checks::requests::{FAILED_REQUEST, anomaly};
@@ -156,8 +157,19 @@ impl Judge<'_> {
         working
     }
 
+    /// Settings need the leader too, and a slow one must be detected before it is replaced. `grey_failure` bounds that time as well.
+    fn awaits_new_leader(&self, during: &Range<u64>) -> bool {
+        let is_recent = |began: u64| began <= during.end && during.start < began + self.within_micros;
+        self.plan.workload.target == WorkloadKind::Settings
+            && self.plan.load.checks.iter().any(|check| matches!(check, LoadCheck::GreyFailure { .. }))
+            && self.timeline.disturbances.iter().any(|fault| is_recent(fault.during.start))
+    }
+
     /// Whether a request had to succeed. `partition` is `None` if it needs them all, and `level` if it needs every replica.
     fn is_due(&self, node: NodeId, during: &Range<u64>, partition: Option<PartitionId>, level: Option<Level>) -> bool {
+        if self.awaits_new_leader(during) {
+            return false;
+        }
         let samples = self.samples(during);
         let working = self.working(samples, during);
         let count = |nodes: &[NodeId]| nodes.iter().filter(|node| working.contains(node)).count();
