@@ -140,8 +140,12 @@ impl Metadata {
     /// Accepts the loss of data held only by a node's old disk, so that hand-overs and transfers stop waiting for it.
     pub(super) fn abandon(&mut self, node: NodeId) {
         let is_needed = self.may_block_transfers(node);
+        let epoch = self.plan().map(|plan| plan.epoch).filter(|_| self.supports(Feature::LossTracking));
         let has_changed = self.update_handover(|handover| {
-            handover.abandoned.insert(node);
+            if handover.abandoned.insert(node) {
+                handover.given_up.extend(epoch.map(|epoch| (node, epoch)));
+            }
+            handover.given_up.retain(|other, _| *other != node || is_needed);
             handover.set_backlogs(handover.backlogs());
             handover.abandoned.retain(|other| *other != node || is_needed);
         });

@@ -22,6 +22,7 @@ use crate::message::ReplicaRequest;
 use crate::metadata::Keyspaces;
 use crate::replica::{Replica, forget_entries, forget_promises, generation, keys_of};
 use crate::ring::{KeyspaceGroup, PartitionId, Placement};
+use crate::versioning::ReadRow;
 use crate::wire::{ReplicaHeal, ReplicaRow};
 use crate::world::NodeId;
 
@@ -123,7 +124,15 @@ async fn offer(context: &NodeContext, (keyspace, partition): Range, cursor: &mut
     while let Some(from) = cursor {
         let coordinator = context.coordinator_for(keyspace)?;
         let began = context.world.clock().now();
-        let (page, _) = coordinator.replica().stored_page(partition, from).await.ok()?;
+        let (mut page, _) = coordinator.replica().stored_page(partition, from).await.ok()?;
+        // Feeds and unique indexes have started again without the rows that were given up, so those must not return.
+        let is_tracked =
+            context.keyspaces().tracking(keyspace).is_some() || coordinator.replica().model().is_internal();
+        let given_up =
+            coordinator.placement().handover().and_then(|handover| handover.given_up.get(&coordinator.node()));
+        if let Some(epoch) = given_up.filter(|_| is_tracked) {
+            page.rows.retain(|(_, row)| ReadRow::decode(row.clone()).is_ok_and(|row| row.epoch() > *epoch));
+        }
         if !page.rows.is_empty() {
             // The rows of an unconfirmed disk may be of a diverged epoch.
             coordinator.replica().enter().await.ok()?;

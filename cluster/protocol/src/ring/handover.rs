@@ -53,6 +53,9 @@ pub struct Handover {
     pub factors: BTreeMap<u32, Factor>,
     /// Nodes whose old disks an operator has declared lost.
     pub abandoned: BTreeSet<NodeId>,
+    /// The epoch in which each member was last declared lost, even if it has returned since. From cluster version 5.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub given_up: BTreeMap<NodeId, u64>,
     /// Absent at cluster version 3. Older clients reject a placement with a further document, but ignore a further field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     cluster_version: Option<u32>,
