@@ -121,6 +121,24 @@ fn the_only_replica_stays_refused_across_a_crash_until_the_loss_is_accepted() {
 }
 
 #[test]
+fn an_accepted_loss_of_a_block_expires_the_cursors_of_its_feed() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = ClusterFiles::new(folder.path(), 1, "");
+    let _servers = start(&files);
+    succeed(&files, 1, "keyspace create locks --conflict linearizable");
+    succeed(&files, 1, "keyspace feed enable locks");
+    succeed(&files, 1, "bench --operations 500 --keyspace locks --timeout 10s");
+    let watch = "watch --keyspace locks --start rows --no-follow --timeout 10s";
+    let resume = format!("{watch} --cursor-file {}", folder.path().join("cursor").display());
+    succeed(&files, 1, &resume);
+    succeed(&files, 1, "compact");
+    rot(&files.data(1), "table-", [20, 70]);
+    succeed(&files, 1, "scrub --accept-loss");
+    assert!(run(&files, 1, &resume).err.contains("loss of data"));
+    wait_until("the new feed is built", || run(&files, 1, watch).code == 0);
+}
+
+#[test]
 fn a_dropped_keyspace_leaves_the_disk_and_verify_reads_the_metadata() {
     let folder = tempfile::tempdir().unwrap();
     let files = ClusterFiles::new(folder.path(), 1, "");

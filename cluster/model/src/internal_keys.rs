@@ -14,6 +14,8 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 use super::versioning::TransactionId;
 
 const RECORD: u8 = b'r';
+const HEAD: u8 = b'h';
+const SEGMENT: u8 = b's';
 
 /// A longer value is claimed by this prefix and a hash.
 const CLAIM_BYTES_MAX: usize = 256;
@@ -51,9 +53,17 @@ pub fn claim(value: &[u8]) -> Bytes {
 }
 
 pub fn head(shard: u16) -> Bytes {
-    key(shard, b'h', &[])
+    key(shard, HEAD, &[])
 }
 
 pub fn segment(shard: u16, number: u64) -> Bytes {
-    key(shard, b's', &number.to_be_bytes())
+    key(shard, SEGMENT, &number.to_be_bytes())
+}
+
+pub fn is_head(key: &[u8]) -> bool {
+    key.get(2) == Some(&HEAD)
+}
+
+pub fn is_segment(key: &[u8]) -> bool {
+    key.get(2) == Some(&SEGMENT)
 }

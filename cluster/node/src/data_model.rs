@@ -50,6 +50,17 @@ pub(crate) trait DataModel: Any + Send + Sync {
         stored.value
     }
 
+    /// Converts a stored value to the schema version in which the path of a condition is meant.
+    fn with_path(
+        &self,
+        _keyspace: Definition<'_>,
+        stored: &Tagged,
+        _path: &str,
+        _stated: Stated,
+    ) -> Result<Bytes, Error> {
+        Ok(stored.value.clone())
+    }
+
     /// How a client's value would be served after it was written; `None` if that is unclear. The value need not be valid.
     fn as_served(&self, _keyspace: Definition<'_>, value: Bytes, _stated: Stated) -> Option<Bytes> {
         Some(value)
@@ -189,6 +200,12 @@ impl Rules {
             Some((model, keyspace)) => model.serve(keyspace, stored),
             None => stored.value,
         }
+    }
+
+    /// See [`DataModel::with_path`].
+    pub(crate) fn with_path(&self, stored: &Tagged, path: &str, stated: Stated) -> Result<Bytes, Error> {
+        let (model, keyspace) = self.parts().expect("a linearizable keyspace has a name");
+        model.with_path(keyspace, stored, path, stated)
     }
 
     /// See [`DataModel::as_served`].

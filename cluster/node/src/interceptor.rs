@@ -58,6 +58,7 @@ workers! {
     DroppedKeyspaces: "dropped keyspaces",
     EpochKeeper: "stored epochs",
     FailureDetector: "failure detector",
+    FeedLimits: "feed limits",
     GcClockWriter: "GC clock",
     HintReplay: "replaying hints",
     HintWriter: "storing hints",

@@ -36,6 +36,11 @@ impl Follower {
         Self { follower: requester::Follower::new(start).of_shard(shard), is_at_end: false }
     }
 
+    /// For a reader that never stops, and so need not wait for unpublished changes.
+    pub(crate) fn without_barrier(self) -> Self {
+        Self { follower: self.follower.without_barrier(), ..self }
+    }
+
     /// The place after the last page; `None` until all rows have been read.
     pub fn cursor(&self) -> Option<&Cursor> {
         self.follower.cursor()

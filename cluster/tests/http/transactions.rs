@@ -3,11 +3,12 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
+use std::process::Command;
 
 use serde_json::{Value, json};
 
 use super::served::{Served, header};
-use crate::support::{PATIENCE, wait_until};
+use crate::support::{ClusterFiles, PATIENCE, STORMGLASS, Server, free_ports, stormglass, wait_until};
 
 fn shop() -> Served {
     let served = Served::new();
@@ -150,4 +151,59 @@ fn a_stream_resumes_after_any_event_until_its_cursor_expires() {
     served.must("repair");
     served.must("keyspace feed disable shop");
     assert_eq!(served.expect(410, &format!("GET /v1/changes/shop?after={}", all[2].0), "")["code"], "cursor_expired");
+}
+
+#[test]
+fn a_transaction_without_values_is_whole_in_the_next_page_of_its_feed() {
+    let served = shop();
+    served.expect(400, "PUT /v1/keyspaces/shop/feed?max_size=5", "");
+    served.must("keyspace feed enable shop --max-size 2MiB");
+    served.must("keyspace feed enable shop --retention 2d");
+    assert_eq!(served.expect(200, "GET /v1/keyspaces/shop/feed", "")["max_bytes"], 2 << 20);
+    let add = |key| json!({ "keyspace": "shop", "key": key, "increment": { "path": "n", "by": 1 } });
+    let mut body = json!({ "items": [add("a"), add("b"), { "keyspace": "shop", "key": "absent", "delete": true }] });
+    body["no_values"] = true.into();
+    assert_eq!(served.expect(200, "POST /v1/transactions", &body.to_string())["items"][0].get("value"), None);
+    let page = served.expect(200, "GET /v1/changes/shop?start=oldest&timeout=30s", "");
+    let counts: Value =
+        page["changes"].as_array().unwrap().iter().map(|change| change["transaction_changes"].clone()).collect();
+    assert_eq!((counts, &page["is_at_end"]), (json!([2, 2]), &json!(true)));
+    body["return_values"] = true.into();
+    served.expect(400, "POST /v1/transactions", &body.to_string());
+}
+
+#[test]
+fn a_condition_holds_in_either_version_of_a_migration() {
+    let served = shop();
+    served.expect(200, "PUT /v1/documents/shop/a", r#"{"frozen": true}"#);
+    served.must(r#"keyspace migration begin shop [{"move":{"from":"frozen","to":"flags.frozen"}}]"#);
+    for (condition, status) in
+        [("frozen!=true", 409), ("frozen=true", 200), ("flags.frozen!=true", 409), ("flags.frozen=true", 200)]
+    {
+        for version in [0, 1] {
+            let item = json!({ "keyspace": "shop", "key": "a", "if": [condition], "schema_version": version });
+            served.expect(status, "POST /v1/transactions", &json!({ "items": [item] }).to_string());
+        }
+    }
+}
+
+#[test]
+fn a_stream_ends_with_a_failure_when_its_node_has_no_quorum() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = ClusterFiles::new(folder.path(), 2, "");
+    let address = format!("127.0.0.1:{}", free_ports(1)[0]);
+    let _own =
+        Server::start(Command::new(STORMGLASS).args(["serve", "--http", &address, "--config"]).arg(files.config(1)));
+    let other = files.serve(2);
+    for command in ["keyspace create shop --kind document", "keyspace feed enable shop"] {
+        let line = format!("{command} --timeout 30s --node {}", files.address(1));
+        wait_until(command, || stormglass(&line.split(' ').collect::<Vec<_>>()).code == 0);
+    }
+    let mut stream = TcpStream::connect(address).unwrap();
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    write!(stream, "GET /v1/changes/shop/events?timeout=5s HTTP/1.0\r\nHost: localhost\r\n\r\n").unwrap();
+    let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line == "event: cursor"));
+    other.kill();
+    assert!(lines.take(12).any(|line| line == "event: failure"));
 }

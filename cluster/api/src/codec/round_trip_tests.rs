@@ -116,7 +116,7 @@ fn example(kind: Kind) -> (Request, Reply) {
             pair(TransactRequest { items: vec![register], never_waits: true, ..Default::default() }, reply)
         }
         Kind::AwaitTransaction => {
-            pair(AwaitTransaction { wounds: true, ..Default::default() }, PhaseReply { phase: 3 })
+            pair(AwaitTransaction { wounds: true, ..Default::default() }, PhaseReply { phase: 3, ..Default::default() })
         }
         Kind::ReadFeed => {
             pair(ReadFeed { keyspace, ..Default::default() }, FeedPage { is_at_end: true, ..Default::default() })

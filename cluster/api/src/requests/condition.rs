@@ -8,6 +8,7 @@
 use bytes::Bytes;
 use stormglass_model::documents::{Comparison, DocumentError, Refinement};
 use stormglass_model::versioning::{ReadRow, Stamp, Tagged};
+use stormglass_protocol::outcome::Error;
 use stormglass_protocol::wire;
 
 /// The state of a register.
@@ -52,7 +53,8 @@ pub enum Requirement {
     AnyVersion(Vec<Stamp>),
     /// The key has no value with one of these versions.
     NoVersion(Vec<Stamp>),
-    /// The key has a document that, as a read returns it, passes this [filter](Refinement::filter): a path, a comparison and a JSON value.
+    /// The key has a document that passes this [filter](Refinement::filter): a path, a comparison and a JSON value. During a migration the
+    /// path may be of either schema version.
     Field(String, Comparison, String),
 }
 
@@ -67,27 +69,27 @@ impl From<Condition> for Requirement {
 }
 
 impl Requirement {
-    /// `is_value` compares the stored value with the expected one, which may be in another schema version.
+    /// `is_value` compares the stored value with the expected one, and `with_path` converts it to the schema version of a path.
     #[doc(hidden)]
     pub fn holds(
         &self,
         current: &Current,
         is_value: impl FnOnce(&Tagged, &Bytes) -> bool,
-        serve: impl FnOnce(Tagged) -> Bytes,
-    ) -> bool {
+        with_path: impl FnOnce(&Tagged, &str) -> Result<Bytes, Error>,
+    ) -> Result<bool, Error> {
         let is_among = |versions: &[Stamp]| current.version.is_some_and(|version| versions.contains(&version));
-        match self {
+        Ok(match self {
             Self::Absent => current.value.is_none(),
             Self::Present => current.value.is_some(),
             Self::Version(version) => current.version == Some(*version),
             Self::Value(value) => current.value.as_ref().is_some_and(|stored| is_value(stored, value)),
             Self::AnyVersion(versions) => is_among(versions),
             Self::NoVersion(versions) => current.value.is_none() || !is_among(versions),
-            Self::Field(..) => {
-                let document = current.value.clone().map(serve);
+            Self::Field(path, ..) => {
+                let document = current.value.as_ref().map(|stored| with_path(stored, path)).transpose()?;
                 document.is_some_and(|document| self.filter().is_ok_and(|filter| filter.matches(&document)))
             }
-        }
+        })
     }
 
     /// Empty unless this is about a field.

@@ -24,6 +24,9 @@ pub struct ReadFeed {
     /// Reads only this shard.
     #[prost(uint32, optional, tag = "5")]
     pub shard: Option<u32>,
+    /// Whether the end of what is published counts as the end.
+    #[prost(bool, tag = "6")]
+    pub skips_barrier: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -80,6 +83,8 @@ pub struct Change {
     pub expires: Option<WallTime>,
     /// The transaction that made it.
     pub transaction: Option<TransactionId>,
+    /// How many changes that transaction has made in this keyspace. `None` if it committed below cluster version 5.
+    pub transaction_changes: Option<u32>,
     /// Whether it deletes a value whose TTL has passed.
     pub is_expiry: bool,
 }
@@ -95,6 +100,7 @@ impl From<Sequenced> for Change {
             value: change.new,
             expires: (change.expires_micros != 0).then_some(WallTime { micros: change.expires_micros }),
             transaction: change.transaction,
+            transaction_changes: Some(change.transaction_changes).filter(|count| *count > 0),
             is_expiry: change.is_expiry,
         }
     }

@@ -8,8 +8,14 @@ use stormglass_protocol::Feature;
 
 use super::{Condition, Current, GetReply, Requirement, Staged, WriteOptions, WriteReply};
 
-/// A transaction, and whether it has committed.
-pub type Resolution = (TransactionId, bool);
+/// How a transaction has ended, for one of its keys.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Resolution {
+    pub transaction: TransactionId,
+    pub is_committed: bool,
+    /// How many keys of that keyspace it changes; 0 if that is unknown.
+    pub changes: u32,
+}
 
 /// What nodes do to a row for transactions and feeds. Each can be repeated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,6 +84,12 @@ pub struct Staging {
     /// Whether its client wants the values before and after.
     #[prost(bool, tag = "2")]
     pub returns_values: bool,
+    /// Whether the key gets an intent even if the operation fails.
+    #[prost(bool, tag = "3")]
+    pub holds_failure: bool,
+    /// Whether its client wants no values at all.
+    #[prost(bool, tag = "4")]
+    pub omits_values: bool,
 }
 
 impl RegisterCommand {
@@ -186,6 +198,7 @@ pub enum RegisterReply {
 impl RegisterReply {
     /// Whether the row has a receipt for the request.
     pub fn is_applied(&self) -> bool {
-        matches!(self, Self::Applied(..)) || matches!(self, Self::Staged(staged) if staged.before.reason.is_none())
+        matches!(self, Self::Applied(..))
+            || matches!(self, Self::Staged(staged) if staged.before.reason.is_none() || staged.is_failure_held)
     }
 }

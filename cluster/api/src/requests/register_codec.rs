@@ -12,7 +12,7 @@ use stormglass_protocol::wire::{ChangeCondition, Version};
 use super::payload::protobuf_payloads;
 use super::{
     Condition, Current, GetReply, Payload, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest,
-    Requirement, Segment, Staged, Staging, Upkeep, WriteOptions, WriteReply,
+    Requirement, Resolution, Segment, Staged, Staging, Upkeep, WriteOptions, WriteReply,
 };
 
 protobuf_payloads!(Encoded, EncodedReply);
@@ -115,6 +115,9 @@ struct Encoded {
     never_waits: bool,
     #[prost(bool, tag = "24")]
     is_key_generated: bool,
+    /// Of a commit.
+    #[prost(uint32, tag = "30")]
+    transaction_changes: u32,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -150,9 +153,12 @@ impl Payload for Box<RegisterRequest> {
         let RegisterRequest { keyspace, level, command } = *self;
         let WriteOptions { schema_version, expiry, keeps_expiry } = command.options;
         let mut path = String::new();
+        let mut transaction_changes = 0;
         let operation = Some(match command.operation {
-            RegisterOperation::Upkeep(Upkeep::Resolve((id, true))) => EncodedOperation::Commit(id),
-            RegisterOperation::Upkeep(Upkeep::Resolve((id, false))) => EncodedOperation::Abort(id),
+            RegisterOperation::Upkeep(Upkeep::Resolve(Resolution { transaction, is_committed, changes })) => {
+                transaction_changes = changes;
+                if is_committed { EncodedOperation::Commit(transaction) } else { EncodedOperation::Abort(transaction) }
+            }
             RegisterOperation::Upkeep(Upkeep::Rewrite) => EncodedOperation::Rewrite(true),
             RegisterOperation::Upkeep(Upkeep::ReadOutbox(feed)) => EncodedOperation::ReadOutbox(feed),
             RegisterOperation::Upkeep(Upkeep::Trim(version)) => EncodedOperation::Trim(version.into()),
@@ -187,6 +193,7 @@ impl Payload for Box<RegisterRequest> {
             idempotency_key: command.idempotency_key,
             never_waits: command.never_waits,
             is_key_generated: command.is_key_generated,
+            transaction_changes,
         }
         .into_bytes()
     }
@@ -197,9 +204,13 @@ impl Payload for Box<RegisterRequest> {
         let options = WriteOptions { schema_version, expiry: encoded.expiry.map(Into::into), keeps_expiry };
         let increment = |by| RegisterOperation::Modify(Modification::Increment { path, by });
         let patch = |patch| RegisterOperation::Modify(Modification::Patch(patch));
+        let changes = encoded.transaction_changes;
+        let resolve = |transaction, is_committed| {
+            RegisterOperation::Upkeep(Upkeep::Resolve(Resolution { transaction, is_committed, changes }))
+        };
         let operation = match encoded.operation? {
-            EncodedOperation::Commit(id) => RegisterOperation::Upkeep(Upkeep::Resolve((id, true))),
-            EncodedOperation::Abort(id) => RegisterOperation::Upkeep(Upkeep::Resolve((id, false))),
+            EncodedOperation::Commit(id) => resolve(id, true),
+            EncodedOperation::Abort(id) => resolve(id, false),
             EncodedOperation::Rewrite(_) => RegisterOperation::Upkeep(Upkeep::Rewrite),
             EncodedOperation::ReadOutbox(feed) => RegisterOperation::Upkeep(Upkeep::ReadOutbox(feed)),
             EncodedOperation::Trim(version) => RegisterOperation::Upkeep(Upkeep::Trim(version.try_into().ok()?)),

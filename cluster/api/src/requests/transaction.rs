@@ -1,6 +1,7 @@
 //! A transaction and its reply, what a key's proposer says about one item, and the question that other nodes ask its coordinator.
 //! An item is a request for one key, so whatever a single write can do, an item can.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use stormglass_protocol::outcome::{Error, ErrorCode};
 use stormglass_protocol::wire::Version;
 
 use super::payload::protobuf_payloads;
-use super::{GetReply, Payload, RegisterReply, RegisterRequest, WriteReply, malformed};
+use super::{GetReply, Payload, RegisterReply, RegisterRequest, Resolution, WriteReply, malformed};
 
 protobuf_payloads!(EncodedRequest, AwaitTransaction, PhaseReply, TransactReply);
 
@@ -23,6 +24,7 @@ pub struct TransactRequest {
     pub idempotency_key: Option<Bytes>,
     pub never_waits: bool,
     pub returns_values: bool,
+    pub omits_values: bool,
     /// What a repeat must match, instead of the items.
     pub purpose: Option<Bytes>,
 }
@@ -39,6 +41,8 @@ struct EncodedRequest {
     returns_values: bool,
     #[prost(bytes = "bytes", optional, tag = "5")]
     purpose: Option<Bytes>,
+    #[prost(bool, tag = "6")]
+    omits_values: bool,
 }
 
 impl TransactRequest {
@@ -49,18 +53,18 @@ impl TransactRequest {
 
 impl Payload for TransactRequest {
     fn into_bytes(self) -> Bytes {
-        let Self { items, idempotency_key, never_waits, returns_values, purpose } = self;
+        let Self { items, idempotency_key, never_waits, returns_values, omits_values, purpose } = self;
         let items = items.into_iter().map(|item| Box::new(item).into_bytes()).collect();
-        EncodedRequest { items, idempotency_key, never_waits, returns_values, purpose }.into_bytes()
+        EncodedRequest { items, idempotency_key, never_waits, returns_values, omits_values, purpose }.into_bytes()
     }
 
     fn from_bytes(bytes: Bytes) -> Option<Self> {
-        let EncodedRequest { items, idempotency_key, never_waits, returns_values, purpose } =
+        let EncodedRequest { items, idempotency_key, never_waits, returns_values, omits_values, purpose } =
             EncodedRequest::from_bytes(bytes)?;
         // One more than the limit is enough to refuse it, and a decoded item is large.
         let items = items.into_iter().take(stormglass_model::limits::MAX_TRANSACTION_ITEMS + 1);
         let items = items.map(|item| Some(*Box::<RegisterRequest>::from_bytes(item)?)).collect::<Option<_>>()?;
-        Some(Self { items, idempotency_key, never_waits, returns_values, purpose })
+        Some(Self { items, idempotency_key, never_waits, returns_values, omits_values, purpose })
     }
 }
 
@@ -214,6 +218,12 @@ pub struct Staged {
     /// Whether the transaction had the key, and was aborted.
     #[prost(bool, tag = "5")]
     pub is_lost: bool,
+    /// Whether the key has an intent although `before` has a reason.
+    #[prost(bool, tag = "6")]
+    pub is_failure_held: bool,
+    /// Whether a commit makes a change for the key's feed.
+    #[prost(bool, tag = "7")]
+    pub is_change: bool,
 }
 
 /// Asks a transaction's coordinator for its phase, and waits briefly for a decision. Only nodes send it.
@@ -229,10 +239,30 @@ pub struct AwaitTransaction {
     pub waits: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Message)]
+/// For each keyspace id, how many keys a transaction changes there.
+pub type ChangeCounts = BTreeMap<u32, u32>;
+
+#[derive(Clone, PartialEq, Message)]
 pub struct PhaseReply {
     #[prost(enumeration = "Phase", tag = "1")]
     pub phase: i32,
+    /// Known once it commits, from cluster version 5 on.
+    #[prost(btree_map = "uint32, uint32", tag = "2")]
+    pub changes: ChangeCounts,
+}
+
+impl From<Phase> for PhaseReply {
+    fn from(phase: Phase) -> Self {
+        Self { phase: phase.into(), changes: ChangeCounts::new() }
+    }
+}
+
+impl PhaseReply {
+    /// What becomes of a decided transaction's intents in a keyspace.
+    pub fn resolution(&self, transaction: TransactionId, keyspace: u32) -> Resolution {
+        let changes = self.changes.get(&keyspace).copied().unwrap_or(0);
+        Resolution { transaction, is_committed: self.phase() == Phase::Committed, changes }
+    }
 }
 
 impl AwaitTransaction {

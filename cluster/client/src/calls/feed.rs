@@ -44,10 +44,15 @@ impl Feed {
         Self { follower: self.follower.of_shard(shard.into()), ..self }
     }
 
+    /// Makes polls cheaper, but lets [`Feed::is_at_end`] overlook changes that are committed and not yet published.
+    pub fn without_barrier(self) -> Self {
+        Self { follower: self.follower.without_barrier(), ..self }
+    }
+
     /// The events, one at a time. The stream ends only after an error of the caller, such as `cursor_expired`. After any other error it
     /// tries again when it is polled.
     pub fn stream(self) -> Stream<Event> {
-        Stream::new(self.next_page())
+        Stream::new(self.without_barrier().next_page())
     }
 
     /// Reads the next page, which may be empty. It pauses first if the last one failed or reached the end.
@@ -56,7 +61,7 @@ impl Feed {
         Box::pin(async move { self.follower.next(&mut self.call.requester(), self.call.timeout).await })
     }
 
-    /// Whether the last page reached the end of what was published.
+    /// Whether the pages so far have all that was committed before the last one was requested.
     pub fn is_at_end(&self) -> bool {
         self.follower.is_at_end()
     }

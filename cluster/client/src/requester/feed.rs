@@ -40,6 +40,7 @@ pub struct Watch {
     /// Where the scan continues, until it is done.
     rows_from: Option<Bytes>,
     shard: Option<u16>,
+    skips_barrier: bool,
     /// Tells the shard of a row, if only one is wanted.
     placement: Option<Arc<Placement>>,
 }
@@ -48,13 +49,26 @@ impl Watch {
     /// A reader that has read nothing yet.
     pub fn new(start: Start) -> Self {
         let cursor = if let Start::After(cursor) = &start { Some(cursor.clone()) } else { None };
-        Self { rows_from: (start == Start::AllRows).then(Bytes::new), cursor, start, shard: None, placement: None }
+        Self {
+            rows_from: (start == Start::AllRows).then(Bytes::new),
+            cursor,
+            start,
+            shard: None,
+            skips_barrier: false,
+            placement: None,
+        }
     }
 
     /// Returns only the rows and changes of one shard, so that several readers can share a feed.
     #[must_use]
     pub fn of_shard(self, shard: u16) -> Self {
         Self { shard: Some(shard), ..self }
+    }
+
+    /// Does not wait for changes that are committed but not yet published, which makes a poll cheaper. For a reader that never stops.
+    #[must_use]
+    pub fn without_barrier(self) -> Self {
+        Self { skips_barrier: true, ..self }
     }
 
     /// The place after the last page. `None` before the first, and until all rows have been read.
@@ -71,7 +85,7 @@ pub struct Events {
     pub rows: Vec<Row>,
     /// In order for each shard, and so for each key.
     pub changes: Vec<Change>,
-    /// Whether nothing more had been published. Pause before the next page.
+    /// Whether the reader now has all that was committed before it asked for this page. Pause before the next page.
     pub is_at_end: bool,
 }
 
@@ -118,6 +132,7 @@ impl Requester {
                 is_from_oldest: watch.start == Start::Oldest,
                 limit: u32::try_from(limit).unwrap_or(u32::MAX),
                 shard: watch.shard.map(Into::into),
+                skips_barrier: watch.skips_barrier,
             };
             let FeedPage { changes, next, is_at_end, is_built } =
                 self.execute(request, timeout).await.result.map_err(of_read)?;

@@ -70,6 +70,12 @@ impl Follower {
         self
     }
 
+    /// See [`Watch::without_barrier`].
+    #[must_use]
+    pub fn without_barrier(self) -> Self {
+        Self { watch: self.watch.without_barrier(), ..self }
+    }
+
     /// Whether the last page reached the end of the feed.
     pub fn is_at_end(&self) -> bool {
         self.is_at_end

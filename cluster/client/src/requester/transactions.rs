@@ -132,6 +132,12 @@ impl Transaction {
         self.0.returns_values = true;
         self
     }
+
+    /// Returns versions and reasons, but no values, so that large documents do not exceed the limit of the reply. Needs cluster version 5.
+    pub fn without_values(mut self) -> Self {
+        self.0.omits_values = true;
+        self
+    }
 }
 
 impl From<Vec<Item>> for Transaction {
@@ -161,7 +167,7 @@ pub struct Transacted {
     pub items: Vec<ItemResult>,
 }
 
-/// The state of one key after a transaction. After a cancellation the keys need not have had these states at one moment.
+/// The state of one key after a transaction. All its keys had these states at one moment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ItemResult {

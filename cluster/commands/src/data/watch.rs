@@ -4,13 +4,15 @@
 use std::io::{ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::Args;
 use stormglass_client::calls::Feed;
-use stormglass_client::{Cursor, ErrorCode, Event, Start};
+use stormglass_client::{Cursor, Error, ErrorCode, Event, Start};
 use stormglass_server::follow;
 use stormglass_server::render::event_json;
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::Instant;
 
 use super::keys::warn;
 use crate::arguments::Asked;
@@ -18,6 +20,9 @@ use crate::connection::connect_in;
 use crate::error::{Failed, not_read};
 use crate::output::{is_unread, print, say};
 use crate::values::row_text;
+
+/// How long `--no-follow` waits for a feed that gets none of its unpublished changes.
+const STALL_MAX: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -43,7 +48,7 @@ pub(crate) struct Watch {
     /// Only the changes of this shard.
     #[arg(long, value_name = "N")]
     shard: Option<u16>,
-    /// Exit at the end of what has been published.
+    /// Exit once everything that was committed before has been printed.
     #[arg(long)]
     no_follow: bool,
     /// Like --json, but print a value that is JSON in the field `document`, instead of as a string.
@@ -64,7 +69,8 @@ pub(crate) async fn watch(arguments: &Watch, json: bool) -> Result<ExitCode, Fai
     let mut terminate = listen(SignalKind::terminate())?;
     let following = async {
         let client = connect_in(&arguments.keyspace, &arguments.asked).await?;
-        follow(feed.insert(client.watch(start).shard(arguments.shard)), arguments, json).await
+        let reader = client.watch(start).shard(arguments.shard);
+        follow(feed.insert(if arguments.no_follow { reader } else { reader.without_barrier() }), arguments, json).await
     };
     tokio::select! {
         biased;
@@ -87,6 +93,7 @@ pub(crate) async fn watch(arguments: &Watch, json: bool) -> Result<ExitCode, Fai
 async fn follow(feed: &mut Feed, arguments: &Watch, json: bool) -> Result<(), Failed> {
     let mut addresses: Vec<&str> = arguments.asked.address.split(',').collect();
     let mut is_failing = false;
+    let mut advanced = Instant::now();
     loop {
         let events = match feed.page().await {
             Ok(events) => events,
@@ -117,6 +124,13 @@ async fn follow(feed: &mut Feed, arguments: &Watch, json: bool) -> Result<(), Fa
         }
         if arguments.no_follow && feed.is_at_end() {
             return Ok(());
+        }
+        if !events.is_empty() || feed.cursor().is_none() {
+            advanced = Instant::now();
+        } else if arguments.no_follow && advanced.elapsed() > STALL_MAX {
+            let reason =
+                "committed changes are not reaching the feed; see `stormglass cluster status`, or raise --timeout";
+            return Err(not_read(Error::not_applied(ErrorCode::Timeout, reason)));
         }
     }
 }

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use engine::quantity::format_bytes;
 use stormglass_server::admin::feed_json;
 use stormglass_server::parse;
 
@@ -16,13 +17,13 @@ use crate::output::print;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Feeds {
-    /// Record every change of a linearizable keyspace, or change the retention.
-    #[command(after_help = "Example:\n  stormglass keyspace feed enable orders --retention 7d")]
+    /// Record every change of a linearizable keyspace, or change the limits.
+    #[command(after_help = "Example:\n  stormglass keyspace feed enable orders --retention 7d --max-size 10GiB")]
     Enable(Enable),
     /// Stop recording, and delete the recorded changes. All cursors expire.
     #[command(after_help = "Example:\n  stormglass keyspace feed disable orders")]
     Disable(Named),
-    /// Show the retention, and whether the feed is built.
+    /// Show the limits, and whether the feed is built.
     #[command(after_help = "Example:\n  stormglass keyspace feed status orders")]
     Status(Named),
 }
@@ -34,6 +35,9 @@ pub(crate) struct Enable {
     /// How long changes are kept, from 1s to 365d [default: 1d, or what the feed has].
     #[arg(long, value_name = "TIME", value_parser = parse::retention)]
     retention: Option<Duration>,
+    /// Above this size the oldest changes go early: 1MiB or more, or none [default: none, or what the feed has].
+    #[arg(long, value_name = "SIZE", value_parser = parse::size_limit)]
+    max_size: Option<parse::SizeLimit>,
     /// Do not wait until the existing rows are prepared, which needs all their replicas.
     #[arg(long)]
     no_wait: bool,
@@ -41,9 +45,9 @@ pub(crate) struct Enable {
 
 pub(crate) async fn feeds(command: &Feeds, json: bool) -> Result<ExitCode, Failed> {
     match command {
-        Feeds::Enable(Enable { of: Named { name, asked }, retention, no_wait }) => {
+        Feeds::Enable(Enable { of: Named { name, asked }, retention, max_size, no_wait }) => {
             let mut admin = admin(asked).await?;
-            let entry = admin.enable_feed(name, *retention).await?;
+            let entry = admin.enable_limited_feed(name, *retention, *max_size).await?;
             let code = print_entry(&format!("enabled the change feed of keyspace `{name}`"), entry, json);
             let mut building = Building::new(json);
             while !no_wait
@@ -66,7 +70,8 @@ pub(crate) async fn feeds(command: &Feeds, json: bool) -> Result<ExitCode, Faile
                 _ => format!("being built: {} rows so far", feed.progress.rows_seen),
             };
             let retention = fields["retention"].as_str().unwrap_or_default();
-            print(&if json { fields.to_string() } else { format!("retention {retention}; {stage}") });
+            let limit = feed.max_bytes.map(|bytes| format!("; at most {}", format_bytes(bytes))).unwrap_or_default();
+            print(&if json { fields.to_string() } else { format!("retention {retention}{limit}; {stage}") });
             Ok(ExitCode::SUCCESS)
         }
     }

@@ -9,6 +9,7 @@ use std::borrow::Cow;
 use bytes::Bytes;
 
 use super::json::{self, Json, Work};
+use super::pointer::path_steps;
 use super::shape::{Reshape, Syntax};
 
 /// One of the two schema versions of a migration.
@@ -98,6 +99,21 @@ impl Conversion {
                 (Err(_), Ok(_)) => Inferred::Is(Side::New),
                 _ => Inferred::Ambiguous,
             },
+        }
+    }
+
+    /// Infers the version of the path in a filter.
+    #[doc(hidden)]
+    pub fn infer_path(&self, path: &str) -> Inferred {
+        let Ok(steps) = path_steps(path) else { return Inferred::Either };
+        let follow = |changes: &[Reshape]| {
+            changes.iter().try_fold(steps.clone(), |steps, change| change.follow(steps, self.syntax))
+        };
+        match (follow(&self.forward), follow(&self.backward)) {
+            (Some(_), None) => Inferred::Is(Side::Old),
+            (None, Some(_)) => Inferred::Is(Side::New),
+            (Some(new), Some(old)) if new != steps || old != steps => Inferred::Ambiguous,
+            _ => Inferred::Either,
         }
     }
 

@@ -127,3 +127,21 @@ fn migrate_then_undo_is_the_identity_or_the_document_is_reported() {
     }
     assert!(converted > 200 && reported > 200, "{converted} converted, {reported} reported");
 }
+
+#[test]
+fn a_path_belongs_to_the_version_that_has_a_scalar_there() {
+    let changes = r#"[{"move": {"from": "frozen", "to": "flags.frozen"}}, {"wrap": {"at": "phone"}},
+        {"split": {"at": "name", "by": " ", "into": ["first", "last"]}}, {"move": {"from": "items[].n", "to": "items[].count"}},
+        {"move": {"from": "a", "to": "b"}}, {"move": {"from": "c", "to": "a"}}]"#;
+    let conversion = Conversion::new(&Reshape::read(changes).unwrap());
+    for (inferred, paths) in [
+        (Inferred::Is(Side::Old), "frozen /frozen name items.n items.3.n c c.x"),
+        (Inferred::Is(Side::New), "flags.frozen name.last phone.0 items.count items.0.count b"),
+        (Inferred::Either, "balance flags.other phone items.price"),
+        (Inferred::Ambiguous, "a a.x"),
+    ] {
+        for path in paths.split(' ') {
+            assert_eq!(conversion.infer_path(path), inferred, "{path}");
+        }
+    }
+}

@@ -54,6 +54,18 @@ impl Path {
         Ok(Self { arrays, rest })
     }
 
+    /// How many of a filter's steps lead to this path; `None` if they lead elsewhere. A filter may omit positions in arrays.
+    fn steps_taken(&self, steps: &[String]) -> Option<usize> {
+        let mut rest = steps;
+        for array in &self.arrays {
+            rest = rest.strip_prefix(array.steps())?;
+            if rest.first().is_some_and(|step| pointer::place(step).is_some()) {
+                rest = &rest[1..];
+            }
+        }
+        Some(steps.len() - rest.strip_prefix(self.rest.steps())?.len())
+    }
+
     fn depth(&self) -> usize {
         self.arrays.iter().map(|array| array.steps().len() + 1).sum::<usize>() + self.rest.steps().len()
     }
@@ -248,6 +260,30 @@ impl Reshape {
 
     fn parsed_paths(&self, syntax: Syntax) -> Result<Vec<Path>, DocumentError> {
         self.paths().into_iter().map(|path| Path::parse(path, syntax)).collect()
+    }
+
+    /// Where the scalar at a filter's path is after this transformation; `None` if the documents that it transforms have none there.
+    pub(super) fn follow(&self, mut steps: Vec<String>, syntax: Syntax) -> Option<Vec<String>> {
+        let paths = self.parsed_paths(syntax).ok()?;
+        let Some(taken) = paths[0].steps_taken(&steps) else {
+            let is_destination = paths.get(1).is_some_and(|to| to.steps_taken(&steps).is_some());
+            return (!is_destination).then_some(steps);
+        };
+        let is_below = taken < steps.len();
+        let is_element = is_below && pointer::place(&steps[taken]).is_some();
+        match self {
+            Self::Move { .. } => {
+                steps.splice(taken - paths[0].rest.steps().len()..taken, paths[1].rest.steps().iter().cloned());
+            }
+            Self::Wrap { .. } if is_element => return None,
+            Self::Unwrap { .. } if is_element => drop(steps.remove(taken)),
+            Self::Split { .. } if is_below => return None,
+            Self::Split { into, .. } => steps.extend(into.first().cloned()),
+            Self::Join { .. } if is_below => steps.truncate(taken),
+            Self::Join { .. } => return None,
+            Self::Wrap { .. } | Self::Unwrap { .. } => {}
+        }
+        Some(steps)
     }
 
     /// Transforms a document; `None` if there is nothing to transform.

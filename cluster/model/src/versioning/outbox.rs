@@ -42,6 +42,9 @@ pub struct StoredChange {
     /// Whether it deletes a value whose TTL has passed.
     #[prost(bool, tag = "8")]
     pub is_expiry: bool,
+    /// How many keys of this keyspace its transaction has changed; 0 if that is unknown.
+    #[prost(uint32, tag = "9")]
+    pub transaction_changes: u32,
 }
 
 #[doc(hidden)]
@@ -56,7 +59,7 @@ impl StoredChange {
 #[doc(hidden)]
 pub enum Cause {
     Write,
-    Transaction(TransactionId),
+    Transaction { id: TransactionId, changes: u32 },
     Expiry,
 }
 
@@ -91,7 +94,8 @@ impl Outbox {
             version_node: version.node.0.into(),
             old: old.map(|old| old.value.clone()),
             expires_micros: expires_micros(old),
-            transaction: if let Cause::Transaction(id) = cause { Some(id) } else { None },
+            transaction: if let Cause::Transaction { id, .. } = cause { Some(id) } else { None },
+            transaction_changes: if let Cause::Transaction { changes, .. } = cause { changes } else { 0 },
             is_expiry: cause == Cause::Expiry,
             ..StoredChange::default()
         });

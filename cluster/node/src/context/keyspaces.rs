@@ -212,7 +212,7 @@ impl NodeContext {
     }
 
     /// Waits until this node has applied the metadata of the epoch in which it serves.
-    async fn wait_for_metadata(&self, deadline: Instant) -> Result<(), Error> {
+    pub(crate) async fn wait_for_metadata(&self, deadline: Instant) -> Result<(), Error> {
         self.wait_until(deadline, || self.knows_epoch()).await
     }
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::Notify;
 
-use crate::api::Phase;
+use crate::api::{ChangeCounts, Phase, PhaseReply};
 use crate::versioning::TransactionId;
 use crate::world::NodeId;
 
@@ -23,6 +23,8 @@ pub(crate) struct Transactions {
 #[derive(Debug)]
 struct Entry {
     phase: Mutex<Phase>,
+    /// Set before it commits.
+    changes: Mutex<ChangeCounts>,
     decided: Notify,
 }
 
@@ -39,6 +41,11 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Entry {
+    fn status(&self) -> PhaseReply {
+        let phase = *lock(&self.phase);
+        PhaseReply { phase: phase.into(), changes: lock(&self.changes).clone() }
+    }
+
     /// Returns whether it was in the phase `from`.
     fn change(&self, from: Phase, to: Phase) -> bool {
         let mut phase = lock(&self.phase);
@@ -65,9 +72,15 @@ impl Transactions {
             *last
         };
         let id = TransactionId::new(partition(number), self.node, self.origin, number);
-        let entry = Arc::new(Entry { phase: Mutex::new(Phase::Pending), decided: Notify::new() });
+        let entry =
+            Arc::new(Entry { phase: Mutex::new(Phase::Pending), changes: Mutex::default(), decided: Notify::new() });
         lock(&self.state).1.insert(id, entry.clone());
         Running { table: self.clone(), entry, id }
+    }
+
+    /// A client and a sequence number for a metadata command of this node, which no other command has.
+    pub(crate) fn new_caller(self: &Arc<Self>) -> (u64, u64) {
+        (xxhash_rust::xxh3::xxh3_64(&self.begin(|_| 0).id.to_bytes()), 1)
     }
 
     pub(crate) fn count(&self) -> usize {
@@ -78,8 +91,8 @@ impl Transactions {
         lock(&self.state).1.get(&id).cloned()
     }
 
-    pub(crate) fn phase(&self, id: TransactionId) -> Phase {
-        self.entry(id).map_or(Phase::Unknown, |entry| *lock(&entry.phase))
+    pub(crate) fn status(&self, id: TransactionId) -> PhaseReply {
+        self.entry(id).map_or(Phase::Unknown.into(), |entry| entry.status())
     }
 
     /// Aborts a transaction unless it has begun to commit. Returns whether that was done now.
@@ -88,14 +101,14 @@ impl Transactions {
     }
 
     /// Waits until the phase is none of `undecided`, and returns it.
-    pub(crate) async fn leaves(&self, id: TransactionId, undecided: &[Phase]) -> Phase {
-        let Some(entry) = self.entry(id) else { return Phase::Unknown };
+    pub(crate) async fn leaves(&self, id: TransactionId, undecided: &[Phase]) -> PhaseReply {
+        let Some(entry) = self.entry(id) else { return Phase::Unknown.into() };
         loop {
             let mut decided = pin!(entry.decided.notified());
             decided.as_mut().enable();
-            let phase = *lock(&entry.phase);
-            if !undecided.contains(&phase) {
-                return phase;
+            let status = entry.status();
+            if !undecided.contains(&status.phase()) {
+                return status;
             }
             decided.await;
         }
@@ -103,6 +116,14 @@ impl Transactions {
 }
 
 impl Running {
+    pub(crate) fn status(&self) -> PhaseReply {
+        self.entry.status()
+    }
+
+    pub(crate) fn set_changes(&self, changes: ChangeCounts) {
+        *lock(&self.entry.changes) = changes;
+    }
+
     pub(crate) fn phase(&self) -> Phase {
         *lock(&self.entry.phase)
     }

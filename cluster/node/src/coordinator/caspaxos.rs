@@ -311,7 +311,7 @@ impl Coordinator {
         let has_time = |now: Instant| agreement.deadline.saturating_since(now) >= now.saturating_since(joined) / 2;
         let is_too_late = turn.is_some() && !has_time(clock.now());
         let turn = turn.filter(|_| !is_too_late);
-        if is_too_late && agreement.looks_first() {
+        if is_too_late && agreement.looks_first() && !agreement.is_new_write() {
             // The next request's batch may still answer a read, which has no outcome to leave unknown.
             place.decline_turn();
             tokio::select! {

@@ -9,6 +9,7 @@
 //! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. A reply leaves out only values
 //! that the coordinator has, so a disagreement costs no second read.
 
+mod agendas;
 mod allowance;
 mod availability;
 mod caspaxos;
@@ -64,6 +65,7 @@ use crate::swim::DownNodes;
 use crate::versioning::{ClockWatch, Expires, HybridClock, ReadRow, Row, Stamp};
 use crate::wire::ReplicaPut;
 use crate::world::NodeId;
+pub(crate) use agendas::AgendaPage;
 pub use availability::{Demand, Shortfall};
 pub(crate) use caspaxos::Agreement;
 use direct::Direct;
@@ -78,7 +80,7 @@ pub(crate) use read::ReadOperation;
 pub(crate) use scan::{Listed, Listing, RegisterRead, Registers, ScanOrder};
 pub(crate) use scan_quorum::Through;
 pub(crate) use siblings::NotBegun;
-pub(crate) use unpublished::{Backlog, Shard};
+pub(crate) use unpublished::{Backlog, Shard, ShardLimits};
 pub(crate) use write::join;
 
 /// How long a write waits for the local read of its key's version.

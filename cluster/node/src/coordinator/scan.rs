@@ -95,9 +95,9 @@ pub(crate) struct Listed {
 
 /// One node's page, decoded.
 #[derive(Debug, Clone)]
-struct NodePage {
-    rows: BTreeMap<Bytes, ReadRow>,
-    complete_until: Option<Bytes>,
+pub(super) struct NodePage {
+    pub(super) rows: BTreeMap<Bytes, ReadRow>,
+    pub(super) complete_until: Option<Bytes>,
     /// Rows that do not count as the node's vote.
     undecided: BTreeSet<Bytes>,
 }
@@ -217,7 +217,7 @@ impl Coordinator {
         let started = self.world.clock().now();
         let replicas = (listing.partitions(&self.placement).count() * replication).min(self.placement.members().len());
         let mut allowance = self.reserve(listing.ask(), replicas, started + timeout).await?;
-        let pages = self.gather(listing, through, &mut allowance, newer_epoch).await?;
+        let pages = self.gather(listing.partitions(&self.placement), through, &mut allowance, newer_epoch).await?;
         let (merged, mut next) = merge(through, &pages, listing);
         let sent = pages.values().map(|page| page.rows.len()).sum();
         let mut rows = BTreeMap::new();
@@ -309,16 +309,15 @@ impl Coordinator {
     }
 
     /// Collects pages until every partition has a quorum.
-    async fn gather(
+    pub(super) async fn gather(
         &self,
-        listing: &Listing,
+        partitions: impl Iterator<Item = PartitionId> + Clone,
         through: Through<'_>,
         allowance: &mut Allowance<'_>,
         newer_epoch: &mut Option<u64>,
     ) -> Result<BTreeMap<NodeId, NodePage>, Error> {
         let mut exchange = self.exchanges.open();
         let is_asked = |node: &NodeId| through.level != Level::LocalQuorum || self.placement.is_near(*node, self.node);
-        let partitions = listing.partitions(&self.placement);
         let is_whole = partitions.clone().count() == self.placement.partitions() as usize;
         let is_needed =
             |node: &NodeId| is_whole || partitions.clone().any(|it| self.placement.is_retained_by(it, *node));

@@ -40,11 +40,19 @@ struct Lag {
 /// A keyspace id and one of its partitions.
 pub(crate) type Shard = (u32, PartitionId);
 
+/// What a shard may keep.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ShardLimits {
+    pub(crate) retention_micros: u64,
+    pub(crate) max_bytes: Option<u64>,
+}
+
 /// The work for one shard.
 #[derive(Debug, Default)]
 pub(crate) struct Backlog {
     pub(crate) keys: BTreeSet<Bytes>,
-    pub(crate) checks_retention: bool,
+    /// Set if they are to be applied.
+    pub(crate) limits: Option<ShardLimits>,
     /// The version of a head whose last changes this node has trimmed from their outboxes.
     pub(crate) trimmed: Option<Stamp>,
     lag: Option<Lag>,
@@ -81,7 +89,7 @@ impl State {
     }
 
     fn waiting(&self) -> impl Iterator<Item = Shard> {
-        let has_work = |backlog: &Backlog| backlog.checks_retention || !backlog.keys.is_empty();
+        let has_work = |backlog: &Backlog| backlog.limits.is_some() || !backlog.keys.is_empty();
         let waiting =
             self.backlogs.iter().filter(move |(shard, backlog)| has_work(backlog) && !self.busy.contains_key(shard));
         waiting.map(|(shard, _)| *shard)
@@ -127,8 +135,11 @@ impl Coordinator {
         }
     }
 
-    pub(crate) fn note_retention_check(&self, partition: PartitionId) {
-        self.backlogs().backlogs.entry((self.placement.keyspace(), partition)).or_default().checks_retention = true;
+    pub(crate) fn note_retention_check(&self, partition: PartitionId, limits: ShardLimits) {
+        let mut state = self.backlogs();
+        let noted = &mut state.backlogs.entry((self.placement.keyspace(), partition)).or_default().limits;
+        *noted =
+            Some(ShardLimits { max_bytes: limits.max_bytes.or(noted.and_then(|noted| noted.max_bytes)), ..limits });
         self.unpublished.bell.notify_one();
     }
 

@@ -37,6 +37,8 @@ enum Rule {
     ReservationBinds,
     /// A reserved segment is never replaced.
     FirstSegmentWins,
+    /// Retention keeps the last append while it cannot be trimmed, as on a full disk.
+    RetentionKeepsUntrimmed,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -103,7 +105,10 @@ impl Model {
         match publisher.step {
             0 => publisher.head = state.head.clone(),
             1 if self.keeps(Rule::TrimsBeforeReading) => {
-                let stored = read.untrimmed_segment().and_then(|number| state.segment(number));
+                let stored = read
+                    .untrimmed_segment()
+                    .filter(|number| *number >= head(&state.head).first())
+                    .and_then(|number| state.segment(number));
                 self.trim(&mut state, stored.as_ref().map_or(read.untrimmed(), |segment| &segment.changes));
             }
             2 => publisher.outbox = state.outbox.clone(),
@@ -137,6 +142,15 @@ impl Model {
         state
     }
 
+    /// Retention without a trim. The segment stays in the state, because readers have seen it.
+    fn remove_first_segment(&self, state: &State) -> Option<State> {
+        let head = head(&state.head);
+        let first = state.segment(1).filter(|_| head.first() == 1 && head.number > 1)?;
+        let may_remove = head.first() < head.last_append() || !self.keeps(Rule::RetentionKeepsUntrimmed);
+        let head = Some(head.without_oldest(first.changes.len(), 0).encode_to_vec().into());
+        may_remove.then(|| State { head, ..state.clone() })
+    }
+
     fn successors(&self, state: &State) -> Vec<State> {
         let mut all = Vec::new();
         for own in 0..2 {
@@ -144,6 +158,7 @@ impl Model {
             restarted.publishers[own] = Publisher::default();
             all.extend([self.publish(state.clone(), own, false), self.publish(state.clone(), own, true), restarted]);
         }
+        all.extend(self.remove_first_segment(state));
         if state.written < WRITES {
             let (written, mut longer) = (state.written + 1, outbox(&state.outbox));
             longer.push(version(written), None, Cause::Write);
@@ -184,6 +199,7 @@ fn each_rule_is_needed() {
         SegmentComesFirst,
         ReservationBinds,
         FirstSegmentWins,
+        RetentionKeepsUntrimmed,
     ];
     assert_eq!(Vec::from_iter(rules.into_iter().filter(|rule| Model(Some(*rule)).explore().is_ok())), []);
 }

@@ -16,10 +16,15 @@
 //!
 //! A change's sequence number is its segment times 10,000, plus its place there. The numbers of a shard rise, with gaps.
 //!
-//! This file does no I/O, and `explore.rs` checks its rules. `publisher.rs` runs `publish.rs` and `retention.rs`, and `read.rs` serves readers.
+//! This file does no I/O, and `explore.rs` checks its rules. `publisher.rs` runs `publish.rs` and `retention.rs`, the latter when
+//! `limits.rs` asks for it. `read.rs` and `barrier.rs` serve readers.
 
+mod barrier;
 #[cfg(test)]
 mod explore;
+#[cfg(test)]
+mod explore_barrier;
+mod limits;
 mod publish;
 mod publisher;
 mod read;
@@ -32,6 +37,7 @@ use bytes::Bytes;
 use engine::world::Limit;
 use prost::Message;
 
+pub(crate) use self::limits::FeedLimits;
 pub(crate) use self::publisher::Publisher;
 pub(crate) use self::read::read;
 pub(crate) use crate::api::Cursor;
@@ -73,6 +79,11 @@ pub(crate) struct Head {
     /// Whether the last append was the segment before the open one.
     #[prost(bool, tag = "8")]
     follows_segment: bool,
+    /// The size of the stored segments from the number `counted_from` on. That is 0 until the feed gets a size limit.
+    #[prost(uint64, tag = "9")]
+    stored_bytes: u64,
+    #[prost(uint64, tag = "10")]
+    counted_from: u64,
 }
 
 /// The keys of some changes, each with its last version there.
@@ -83,6 +94,10 @@ fn last_versions(changes: &[StoredChange]) -> BTreeMap<Bytes, Stamp> {
 /// Whether a head would be full with these changes.
 fn is_large(segment: &Segment) -> bool {
     segment.encoded_len() >= HEAD_BYTES.get()
+}
+
+fn bytes_of(segment: &Segment) -> u64 {
+    segment.encoded_len() as u64
 }
 
 /// Where the change at a position is.
@@ -149,13 +164,13 @@ impl Head {
             number: self.reserved() + 1,
             is_reserved: is_large(segment),
             follows_segment: true,
-            ..self.without_segment()
+            ..self.without_segment(bytes_of(&self.open) + bytes_of(segment))
         }
     }
 
     /// The head with further changes. If this one is full, its segment must have been stored.
     pub(crate) fn append(&self, changes: Vec<StoredChange>, now_micros: u64) -> Self {
-        let mut next = if self.is_full { self.without_segment() } else { self.clone() };
+        let mut next = if self.is_full { self.without_segment(bytes_of(&self.open)) } else { self.clone() };
         next.follows_segment = false;
         next.untrimmed = changes.len() as u32;
         next.open.changes.extend(changes);
@@ -165,14 +180,35 @@ impl Head {
         next
     }
 
-    /// The head after retention has removed its oldest segment, which has this many changes.
-    pub(crate) fn without_oldest(&self, changes: usize) -> Self {
-        let next = if self.first() == self.number { self.without_segment() } else { self.clone() };
-        Self { horizon: position(self.first(), changes), ..next }
+    /// The head after retention has removed its oldest segment, which has this many changes and bytes.
+    pub(crate) fn without_oldest(&self, changes: usize, bytes: u64) -> Self {
+        let mut next = if self.first() == self.number { self.without_segment(bytes) } else { self.clone() };
+        next.horizon = position(self.first(), changes);
+        if self.is_counted() {
+            next.stored_bytes = if next.first() == next.number { 0 } else { next.stored_bytes.saturating_sub(bytes) };
+        }
+        next
     }
 
-    fn without_segment(&self) -> Self {
+    /// The segment of the last append, which retention must keep until its changes are trimmed.
+    fn last_append(&self) -> u64 {
+        self.untrimmed_segment().unwrap_or(self.number)
+    }
+
+    /// Whether `bytes` covers all segments.
+    fn is_counted(&self) -> bool {
+        (1..=self.first()).contains(&self.counted_from)
+    }
+
+    fn bytes(&self) -> u64 {
+        self.stored_bytes + bytes_of(&self.open)
+    }
+
+    /// The head with an empty open segment, after `added_bytes` were stored.
+    fn without_segment(&self, added_bytes: u64) -> Self {
         Self {
+            stored_bytes: if self.counted_from == 0 { 0 } else { self.stored_bytes + added_bytes },
+            counted_from: self.counted_from,
             number: self.number + 1,
             horizon: self.horizon,
             deleted: self.deleted,
@@ -193,7 +229,7 @@ mod tests {
             [0, 10_003, 10_004].map(|position| head.locate(position)),
             [Location::Segment(1, 0), Location::Segment(1, 3), Location::Gone]
         );
-        let head = head.without_oldest(3).append(vec![StoredChange::default()], 0);
+        let head = head.without_oldest(3, 0).append(vec![StoredChange::default()], 0);
         assert_eq!(
             [0, 10_002, 10_003, 20_001].map(|position| head.locate(position)),
             [Location::Gone, Location::Gone, Location::Segment(2, 0), Location::Segment(2, 1)]

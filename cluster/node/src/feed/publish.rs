@@ -16,7 +16,7 @@ use super::{APPEND_MAX, Segment, is_large, last_versions};
 use crate::Feature;
 use crate::api::{RegisterCommand, RegisterReply};
 use crate::context::NodeContext;
-use crate::coordinator::{Backlog, Shard};
+use crate::coordinator::{Backlog, Shard, ShardLimits};
 use crate::outcome::Error;
 use crate::register::{Condition, Upkeep};
 use crate::replication::{Store, unexpected};
@@ -53,17 +53,30 @@ pub(crate) async fn publish(
     let Some(rows) = Store::numbered(context, keyspace, None).await? else { return Ok(()) };
     let Some(feed) = Store::numbered(context, store, None).await? else { return Ok(()) };
     let mut publisher = Publisher { context, rows, shard: ShardWriter::open(feed, partition.0).await? };
-    if publisher.shard.version != trimmed {
-        publisher.trim_last_append().await?;
+    let trimming = if publisher.shard.version == trimmed { Ok(()) } else { publisher.trim_last_append().await };
+    // Retention comes first, because on a full disk nothing else succeeds.
+    if let Some(noted) = backlog.limits {
+        let limits = ShardLimits {
+            retention_micros: settings.retention_micros,
+            max_bytes: settings.max_bytes.and(noted.max_bytes),
+        };
+        match expire(&mut publisher.shard, limits, trimming.is_ok()).await {
+            Ok(true) => publisher.rows.target.coordinator.note_retention_check(partition, limits),
+            Ok(false) => {}
+            Err(_) => probe("feed: retention fails"),
+        }
+    }
+    trimming?;
+    backlog.trimmed = publisher.shard.version;
+    // A failing append would use up the reserve with its promises. A row's proposal shows for free whether a majority has space.
+    if let Some(key) = backlog.keys.first().filter(|_| context.db().is_short_of_space()) {
+        publisher.rows.upkeep(key.clone(), Upkeep::Rewrite).await?;
     }
     while !backlog.keys.is_empty() {
         let changes = publisher.collect(&mut backlog.keys).await?;
         if !changes.is_empty() && !publisher.publish(changes).await? {
             return Ok(());
         }
-    }
-    if backlog.checks_retention && expire(&mut publisher.shard, settings.retention_micros).await? {
-        publisher.rows.target.coordinator.note_retention_check(partition);
     }
     backlog.trimmed = publisher.shard.version;
     Ok(())

@@ -5,14 +5,17 @@
 use engine::world::{Instant, probe};
 use prost::Message;
 
+use super::barrier::Barrier;
 use super::store::{head, segment};
 use super::{Cursor, Location, position};
+use crate::Feature;
 use crate::api::{FeedPage, ReadFeed, Sequenced};
 use crate::context::{NodeContext, Target};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::PAGE_BYTES;
 use crate::replication::Store;
+use crate::ring::PartitionId;
 use crate::rpc::together;
 use crate::versioning::StoredChange;
 
@@ -33,7 +36,9 @@ fn expired(why: &str) -> Error {
 }
 
 fn gone() -> Error {
-    expired("the cursor's feed is gone: it was disabled, or its keyspace was truncated or dropped")
+    expired(
+        "the cursor's feed is gone: it was disabled, its keyspace was truncated or dropped, or a loss of data was accepted",
+    )
 }
 
 pub(crate) async fn read(
@@ -95,7 +100,18 @@ pub(crate) async fn read(
     }
     let shards = in_turn(shards, &after);
     let page = FeedPage { changes: Vec::new(), next: after, is_at_end: true, is_built: settings.is_built };
-    fill(&feed, page, &shards, limit).await
+    let page = fill(&feed, page, &shards, limit).await?;
+    let has_barrier = context.coordinator().placement().supports(Feature::FeedBarrier) && !request.skips_barrier;
+    if !page.is_at_end || !has_barrier {
+        return Ok(page);
+    }
+    let rows = Store::numbered(context, placement.keyspace(), Some(deadline)).await?.ok_or_else(gone)?;
+    let shard = request.shard.map(|shard| PartitionId(shard as u16));
+    match Box::pin(Barrier { context, rows, feed: feed.id(), shard, deadline }.pass()).await {
+        Ok(true) => fill(&feed, page, &shards, limit).await,
+        Err(error) if page.changes.is_empty() => Err(error),
+        _ => Ok(FeedPage { is_at_end: false, ..page }),
+    }
 }
 
 /// Each page begins at another shard, so that a busy one does not starve the others.
@@ -131,7 +147,8 @@ async fn ends(feed: &Store<'_>, shards: &[u16], is_oldest: bool) -> Result<Vec<u
 }
 
 async fn fill(feed: &Store<'_>, mut page: FeedPage, shards: &[u16], limit: usize) -> Result<FeedPage, Error> {
-    let (mut bytes, mut failure) = (0, None);
+    let mut bytes: usize = page.changes.iter().map(|earlier| earlier.change.encoded_len()).sum();
+    let mut failure = None;
     for shards in shards.chunks(AT_ONCE) {
         let runs = read_each(shards, |shard| read_run(feed, shard, page.next.positions[usize::from(shard)])).await;
         for (shard, run) in shards.iter().zip(runs) {

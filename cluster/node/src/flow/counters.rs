@@ -12,6 +12,8 @@ pub(crate) struct Counters {
     pub(crate) requests_resent: AtomicU64,
     pub(crate) slow_nodes_found: AtomicU64,
     pub(crate) elided_bytes: AtomicU64,
+    pub(crate) feed_segments_evicted: AtomicU64,
+    logged_evicted: AtomicU64,
     logged_shed: AtomicU64,
     logged_dropped: AtomicU64,
 }
@@ -47,6 +49,11 @@ impl Counters {
                 "Bytes of values that were not sent to a node that had them.",
                 self.elided_bytes.load(Relaxed),
             ),
+            (
+                "feed_segments_evicted",
+                "Segments that a feed's size limit removed before their retention.",
+                self.feed_segments_evicted.load(Relaxed),
+            ),
             ("frames_dropped", "Frames that expired in a send queue, or did not fit.", frames_dropped),
         ]
     }
@@ -57,6 +64,10 @@ impl Counters {
         let shed = since(&self.logged_shed, self.requests_shed.load(Relaxed));
         if shed > 0 {
             tracing::warn!("overloaded: {shed} requests were refused, because they could not have finished in time");
+        }
+        let evicted = since(&self.logged_evicted, self.feed_segments_evicted.load(Relaxed));
+        if evicted > 0 {
+            tracing::info!("change feeds at their size limits removed {evicted} segments before their retention");
         }
         let dropped = since(&self.logged_dropped, frames_dropped);
         if dropped > 0 {

@@ -19,12 +19,13 @@ use stormglass_group::Group;
 use stormglass_world::{Clock, Tasks, World, probe};
 
 use super::{Content, region, sources};
+use crate::Feature;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::hints::Hints;
 use crate::message::{ReplicaReply, ReplicaRequest};
 use crate::metadata::command::{Command, Request};
-use crate::metadata::{Answer, Conflict, Keyspaces, Plan};
+use crate::metadata::{Answer, Conflict, Keyspaces, Plan, is_internal};
 use crate::outcome::{Error, ErrorCode};
 use crate::replica::rebuild::{Candidates, Replacement};
 use crate::replica::{
@@ -66,6 +67,8 @@ struct Pass<'a> {
     accepts_loss: bool,
     /// Nodes that are not contacted again in this pass.
     unreachable: BTreeSet<NodeId>,
+    /// The keyspaces whose loss this pass has reported.
+    reported: BTreeSet<u32>,
 }
 
 impl Healer {
@@ -98,8 +101,15 @@ impl Healer {
         self.is_swept = false;
         // In key order: rows need the system records, and index entries need the rows.
         ranges.sort();
-        let mut pass =
-            Pass { context, group, hints, keyspaces: group.keyspaces(), accepts_loss, unreachable: BTreeSet::new() };
+        let mut pass = Pass {
+            context,
+            group,
+            hints,
+            keyspaces: group.keyspaces(),
+            accepts_loss,
+            unreachable: BTreeSet::new(),
+            reported: BTreeSet::new(),
+        };
         let layout = pass.layout();
         let partitions = context.coordinator().placement().partitions();
         let mut result = Ok(());
@@ -248,11 +258,15 @@ impl Pass<'_> {
         let request = ReplicaRequest::Fill(ReplicaFill { partition: u32::from(partition.0), from });
         let mut candidates = Candidates::new();
         let mut watermark = 0;
+        let mut may_lose_rows = !suffice;
         for node in nodes {
             let page = recheck.during(self.context, self.read_page(&coordinator, node, &request)).await;
             let page = match page.ok_or("a quarantined block was released")? {
                 Ok(page) => page,
-                Err(_) if self.accepts_loss => continue,
+                Err(_) if self.accepts_loss => {
+                    may_lose_rows = true;
+                    continue;
+                }
                 Err(failure) if failure.code == ErrorCode::CorruptData => {
                     return Err(format!("it is corrupt on {node} too; if that lasts, {GIVE_UP}"));
                 }
@@ -273,6 +287,9 @@ impl Pass<'_> {
                 candidates.entry(engine_key(keyspace, partition, &row.key)).or_default().push(row.row);
             }
         }
+        if may_lose_rows {
+            self.report_loss(keyspace).await?;
+        }
         let replica = coordinator.replica();
         let end = range.end.clone();
         for (row, _) in index_entries.range(range.clone()) {
@@ -283,6 +300,19 @@ impl Pass<'_> {
         let replacement = Replacement::Rows { partition, watermark, keeps_siblings, index_entries };
         replica.replace_range(range, &candidates, replacement).await.map_err(|refusal| refusal.reason)?;
         Ok(end)
+    }
+
+    /// Feeds and unique indexes must learn of a loss before the range serves again.
+    async fn report_loss(&mut self, id: u32) -> Result<(), String> {
+        let catalog = self.group.keyspaces();
+        let matters = catalog.tracking(id).is_some() || catalog.name_of(id).is_some_and(is_internal);
+        if matters && !self.reported.contains(&id) && self.group.placement().supports(Feature::LossTracking) {
+            let report = Request::Change(Command::ReportLoss { id });
+            let reported = self.group.execute(report, self.context.transactions.new_caller(), TIMEOUT).await;
+            reported.map_err(|error| format!("the loss cannot be recorded: {}", error.message))?;
+            self.reported.insert(id);
+        }
+        Ok(())
     }
 
     /// A page, or a reply that names a newer epoch.

@@ -3,7 +3,7 @@
 
 use super::Parts;
 use super::bootstrap::AddressReporter;
-use crate::feed::Publisher;
+use crate::feed::{FeedLimits, Publisher};
 use crate::hints::{HintReplay, HintWriter};
 use crate::kinds::documents::{Backfill, IndexBuilder};
 use crate::kinds::wide::CellReclaimer;
@@ -26,6 +26,7 @@ impl Parts {
             spawn(node, Backfill { context: context(), group: group.clone(), migrations: migrations.clone() });
             spawn(node, Agenda::new(context(), group.clone()));
             spawn(node, Publisher::new(context()));
+            spawn(node, FeedLimits::new(context(), group.clone()));
             spawn(node, Builder { context: context(), group: group.clone(), builds: builds.clone() });
             spawn(
                 node,

@@ -249,7 +249,7 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::register::Current;
+    use crate::register::{Current, Resolution};
     use crate::versioning::{Stamp, Tagged, TransactionId};
     use crate::world::NodeId;
 
@@ -345,7 +345,8 @@ mod tests {
     }
 
     fn resolve(number: u64, is_committed: bool) -> Proposer {
-        Proposer::new(Wanted::Upkeep(Upkeep::Resolve((TransactionId::new(0, NodeId(1), 0, number), is_committed))))
+        let transaction = TransactionId::new(0, NodeId(1), 0, number);
+        Proposer::new(Wanted::Upkeep(Upkeep::Resolve(Resolution { transaction, is_committed, changes: 1 })))
     }
 
     #[test]

@@ -57,12 +57,12 @@ impl State {
 
     /// Removes what stands before a request: the intent of a decided transaction, and then an expired value.
     pub(super) fn clear(&mut self, resolution: Option<Resolution>) {
-        if let Some((transaction, is_committed)) = resolution
+        if let Some(Resolution { transaction, is_committed, changes }) = resolution
             && let Some(intent) = self.intent.take_if(|intent| intent.holder.transaction == transaction)
         {
             self.is_changed = true;
             if let Some((version, value)) = intent.write.filter(|_| is_committed) {
-                self.replace(version, value, Cause::Transaction(transaction));
+                self.replace(version, value, Cause::Transaction { id: transaction, changes });
                 self.has_expired = self.staged_has_expired;
             }
         }

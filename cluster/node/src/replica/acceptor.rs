@@ -104,7 +104,7 @@ impl Replica {
             }
             // Every key of the partition would inherit a stamp from the future.
             self.judge(stamp)?;
-            let batch = Batch::new().put(&keys.partition, write(Promise { ballot, told: None }));
+            let batch = self.promise_batch(key).put(&keys.partition, write(Promise { ballot, told: None }));
             if self.write_vote(batch.require(&keys.partition, found.partition_at)).await? {
                 probe("paxos: an acceptor promises a partition");
                 is_first = false;
@@ -127,7 +127,7 @@ impl Replica {
                     return Ok(Err(refused));
                 }
             };
-            let batch = found.guard(Batch::new().put(&keys.promise, write(promise)), &keys);
+            let batch = found.guard(self.promise_batch(key).put(&keys.promise, write(promise)), &keys);
             if self.write_vote(batch).await? {
                 probe("paxos: an acceptor promises a ballot");
                 taken.done(self.world.clock().now());
@@ -173,7 +173,7 @@ impl Replica {
                     return Ok(Err(refused));
                 }
             }
-            let batch = Batch::new().put(&keys.row, &new.stored);
+            let batch = self.accept_batch((key, &keys.row), found.row.as_ref(), &new);
             let batch = match next {
                 Some(next) => {
                     probe("paxos: an accept promises the next ballot");
@@ -183,7 +183,6 @@ impl Replica {
                 None => batch,
             };
             let batch = self.with_entries(found.guard(batch, &keys), key, found.row.as_ref(), Some(&new)).await?;
-            let batch = if new.images().next().is_none() { batch.as_deletion() } else { batch };
             if self.write_vote(batch).await? {
                 taken.into_iter().for_each(|taken| taken.done(self.world.clock().now()));
                 return Ok(Ok(ballot.stamp));

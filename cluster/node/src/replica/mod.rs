@@ -29,6 +29,7 @@ pub(crate) mod merkle_tree;
 mod owner;
 mod promises;
 pub(crate) mod rebuild;
+mod reserve;
 mod scan;
 mod serve;
 mod streaming;
@@ -68,7 +69,7 @@ pub(crate) use epochs::Epochs;
 use failures::Failures;
 pub(crate) use fitness::{HUNG_AFTER, disk_fault};
 pub(crate) use indexes::{
-    Due, IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace,
+    AGENDA, Due, IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace,
 };
 #[doc(hidden)]
 pub use invariants::{expect_durable_votes, watch_rows};

@@ -4,7 +4,9 @@
 use bytes::Bytes;
 
 use super::linearizable::unexpected;
-use crate::api::{GetReply, ItemReply, KeyOf, RegisterCommand, RegisterOperation, RegisterReply, Staged, WriteReply};
+use crate::api::{
+    GetReply, ItemReply, KeyOf, RegisterCommand, RegisterOperation, RegisterReply, Staged, Staging, WriteReply,
+};
 use crate::context::Target;
 use crate::coordinator::vote_failures::result_not_kept;
 use crate::data_model::{Rules, Stated};
@@ -17,11 +19,27 @@ type Change = Box<dyn Fn(&Current) -> Effect + Send + Sync>;
 
 /// A whole value is validated at once. `keyspace` is the id of the key's keyspace.
 pub(super) fn wanted(command: &RegisterCommand, keyspace: u32, rules: Rules) -> Result<Wanted, Error> {
-    let effect = match &command.operation {
-        RegisterOperation::Read if command.staging.is_none() => return Ok(Wanted::Read),
-        RegisterOperation::Upkeep(upkeep) => return Ok(Wanted::Upkeep(*upkeep)),
-        _ => change(command, &rules)?,
-    };
+    Ok(match (&command.operation, command.staging) {
+        (RegisterOperation::Upkeep(upkeep), _) => Wanted::Upkeep(*upkeep),
+        (RegisterOperation::Read, None) => Wanted::Read,
+        (_, None) => Wanted::Change(update(command, keyspace, rules)?),
+        (_, Some(Staging { holder, holds_failure, .. })) => {
+            let update = update(command, keyspace, rules)?;
+            Wanted::Stage(holder, if holds_failure { holding_failure(update) } else { update })
+        }
+    })
+}
+
+/// Reads the key where `update` fails. The intent keeps the key as it is, so the reply can evaluate `update` again for the reason.
+fn holding_failure(update: Update) -> Update {
+    Update::new(move |current| match update.effect(current) {
+        Effect::Write(written) => Effect::Write(written),
+        _ => Effect::Keep,
+    })
+}
+
+fn update(command: &RegisterCommand, keyspace: u32, rules: Rules) -> Result<Update, Error> {
+    let effect = change(command, &rules)?;
     let stated = command.stated();
     let is_outdated = command.revision.is_some_and(|revision| revision != rules.revision());
     let mut requirements = command.requirements.clone();
@@ -29,8 +47,14 @@ pub(super) fn wanted(command: &RegisterCommand, keyspace: u32, rules: Rules) -> 
     let cannot_claim = command.staging.is_none() && rules.tracking(keyspace).is_some_and(|it| !it.unique.is_empty());
     let mut update = Update::new(move |current| {
         let is_value = |stored: &Tagged, expected: &Bytes| is_served_as(&rules, stored, expected, stated);
-        let holds = requirements.iter().all(|requirement| requirement.holds(current, is_value, |it| rules.serve(it)));
-        match if holds && !is_outdated { effect(current) } else { Effect::Differs } {
+        for requirement in &requirements {
+            match requirement.holds(current, is_value, |stored, path| rules.with_path(stored, path, stated)) {
+                Ok(true) => {}
+                Ok(false) => return Effect::Differs,
+                Err(error) => return Effect::Reject(Rejection::Invalid(error)),
+            }
+        }
+        match if is_outdated { Effect::Differs } else { effect(current) } {
             Effect::Write(written) if cannot_claim && !new_claims(&rules, keyspace, current, &written).is_empty() => {
                 Effect::Reject(Rejection::NeedsTransaction)
             }
@@ -39,10 +63,7 @@ pub(super) fn wanted(command: &RegisterCommand, keyspace: u32, rules: Rules) -> 
     });
     update.is_poll = command.condition == Some(Condition::Absent);
     update.returns_value = matches!(command.operation, RegisterOperation::Modify(_));
-    Ok(match command.staging {
-        Some(staging) => Wanted::Stage(staging.holder, update),
-        None => Wanted::Change(update),
-    })
+    Ok(update)
 }
 
 /// What a command does if its conditions hold.
@@ -105,7 +126,7 @@ pub(super) fn reply(
 ) -> Result<RegisterReply, Error> {
     if let Some(staging) = command.staging {
         let keyspace = target.coordinator.placement().keyspace();
-        let item = Item { command, rules, keyspace, returns_values: staging.returns_values };
+        let item = Item { command, rules, keyspace, staging };
         return item.reply(ended).map(|staged| RegisterReply::Staged(Box::new(staged)));
     }
     let is_stored = command.is_for_scan || matches!(command.operation, RegisterOperation::Upkeep(Upkeep::Rewrite));
@@ -135,13 +156,14 @@ struct Item<'a> {
     command: &'a RegisterCommand,
     rules: &'a Rules,
     keyspace: u32,
-    returns_values: bool,
+    staging: Staging,
 }
 
 impl Item<'_> {
     fn reply(&self, ended: Ended) -> Result<Staged, Error> {
         let refused = |before| Staged { before, ..Staged::default() };
         match ended {
+            Ended::Staged(current, None) if self.staging.holds_failure => self.held_without_write(current),
             Ended::Staged(current, write) => Ok(self.held(current, write.map(|write| *write))),
             Ended::Differs(current) => Ok(refused(self.before(current).differing())),
             Ended::Unstaged(current, Rejection::Inapplicable(error)) => {
@@ -159,11 +181,29 @@ impl Item<'_> {
         }
     }
 
+    fn held_without_write(&self, current: Current) -> Result<Staged, Error> {
+        let ended = match update(self.command, self.keyspace, self.rules.clone()).map(|update| update.effect(&current))
+        {
+            Ok(Effect::Keep) => return Ok(self.held(current, None)),
+            Ok(Effect::Differs) => Ended::Differs(current),
+            Ok(Effect::Reject(rejection)) => Ended::Unstaged(current, rejection),
+            // The keyspace's rules have changed since the ballot.
+            Ok(Effect::Write(_)) | Err(_) => Ended::Lost,
+        };
+        Ok(Staged { is_failure_held: true, ..self.reply(ended)? })
+    }
+
+    fn show(&self, current: Current) -> ItemReply {
+        let item = ItemReply::of(served(current, self.rules));
+        if self.staging.omits_values { item.without_value() } else { item }
+    }
+
     /// Only a caller with the read grant learns the state of the key.
     fn before(&self, current: Current) -> ItemReply {
-        match self.returns_values || self.command.reveals_value() {
-            true => ItemReply::of(served(current, self.rules)),
-            false => ItemReply::unread(),
+        if self.staging.returns_values || self.command.reveals_value() {
+            self.show(current)
+        } else {
+            ItemReply::unread()
         }
     }
 
@@ -175,10 +215,11 @@ impl Item<'_> {
         };
         let claims = keys(self.rules.claims(self.keyspace, written.value.as_ref()));
         let new_claims = keys(new_claims(self.rules, self.keyspace, &current, &written));
-        let mut after = ItemReply::of(served(Current { value: written.value, version: Some(version) }, self.rules));
+        let is_change = current.value.is_some() || written.value.is_some();
+        let mut after = self.show(Current { value: written.value, version: Some(version) });
         after.warnings = written.warnings;
-        let is_wanted = self.returns_values || matches!(self.command.operation, RegisterOperation::Modify(_));
+        let is_wanted = self.staging.returns_values || matches!(self.command.operation, RegisterOperation::Modify(_));
         let after = Some(if is_wanted { after } else { after.without_value() });
-        Staged { before: self.before(current), after, claims, new_claims, is_lost: false }
+        Staged { before: self.before(current), after, claims, new_claims, is_change, ..Staged::default() }
     }
 }

@@ -11,7 +11,7 @@ impl Handler<AwaitTransaction> for NodeContext {
         if !call.is_forwarded {
             return Err(Error::invalid_request("only a node may send this request"));
         }
-        Ok(Outcome::of(Ok(PhaseReply { phase: self.await_transaction(request).await.into() })))
+        Ok(Outcome::of(Ok(self.await_transaction(request).await)))
     }
 }
 

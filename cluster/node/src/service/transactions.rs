@@ -12,7 +12,7 @@ use super::data::{DataService, require, route};
 use crate::access::Need;
 use crate::api::{
     BuildReport, BuildStatus, FeedPage, Payload, ReadFeed, RegisterCommand, RegisterOperation, RegisterRequest,
-    TransactReply, TransactRequest,
+    TransactReply, TransactRequest, WriteOptions,
 };
 use crate::context::{Access, Call, Handler, NodeContext, Outcome, Target};
 use crate::limits::{self, MAX_TRANSACTION_BYTES, MAX_TRANSACTION_ITEMS};
@@ -40,7 +40,12 @@ pub(super) fn idempotency(call: &Call, request: &TransactRequest) -> Result<Opti
         RegisterRequest { keyspace, level: 0, command }
     };
     let items = request.items.iter().cloned().map(item).collect();
-    let asked = TransactRequest { items, returns_values: request.returns_values, ..TransactRequest::default() };
+    let asked = TransactRequest {
+        items,
+        returns_values: request.returns_values,
+        omits_values: request.omits_values,
+        ..TransactRequest::default()
+    };
     Idempotency::new(call.caller.name(), key, &asked.into_bytes()).map(Some)
 }
 
@@ -56,15 +61,20 @@ impl TransactionService {
             modification.check().map_err(|error| Error::invalid(ErrorCode::InvalidDocument, error))?;
         }
         let access = if command.is_write() { Access::Write } else { Access::Read };
-        if access == Access::Read && command.options != Default::default() {
-            return Err(Error::invalid_request("a TTL or a schema version needs an item that writes"));
+        let WriteOptions { schema_version, expiry, keeps_expiry } = command.options;
+        if access == Access::Read && (expiry.is_some() || keeps_expiry) {
+            return Err(Error::invalid_request("a TTL needs an item that writes"));
+        }
+        let is_versioned_read = access == Access::Read && schema_version.is_some();
+        if is_versioned_read && command.requirements.is_empty() {
+            return Err(Error::invalid_request("a schema version needs an item that writes or has a condition"));
         }
         let target = self.context.resolve(route(call, keyspace, level, access)).await?;
         if target.conflict != Conflict::Linearizable {
             let reason = "a transaction needs keyspaces created with `--conflict linearizable`";
             return Err(Error::invalid(ErrorCode::UnsupportedOperation, reason));
         }
-        require(&target, Feature::Transactions)?;
+        require(&target, if is_versioned_read { Feature::TransactionOptions } else { Feature::Transactions })?;
         command.options = self.data.settle_options(&target, command.options).await?;
         self.data.statistics.record_access(&target, &command.key, access);
         Ok((target, command))
@@ -83,7 +93,10 @@ impl Handler<TransactRequest> for TransactionService {
             return Err(Error::invalid(ErrorCode::ValueTooLarge, reason));
         }
         let idempotency = idempotency(&call, &request)?;
-        let TransactRequest { items: asked, never_waits, returns_values, .. } = request;
+        let TransactRequest { items: asked, never_waits, returns_values, omits_values, .. } = request;
+        if returns_values && omits_values {
+            return Err(Error::invalid_request("a transaction cannot have both `return_values` and `no_values`"));
+        }
         let (mut items, mut keys) = (Vec::new(), BTreeSet::new());
         for (position, item) in asked.into_iter().enumerate() {
             let named = |error: Error| {
@@ -96,7 +109,10 @@ impl Handler<TransactRequest> for TransactionService {
             let call = Call { timeout: deadline.saturating_since(clock.now()), ..call.clone() };
             items.push(self.resolve(&call, item).await.map_err(named)?);
         }
-        let plan = Plan { items, idempotency, never_waits, returns_values, deadline };
+        if omits_values {
+            items.iter().try_for_each(|(target, _)| require(target, Feature::TransactionOptions))?;
+        }
+        let plan = Plan { items, idempotency, never_waits, returns_values, omits_values, deadline };
         Ok(Outcome::of(transactions::run(&self.context, &plan).await))
     }
 }

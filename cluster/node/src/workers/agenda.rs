@@ -6,7 +6,7 @@
 //! | has an outbox | publishes it | has it proposed again, which reminds the proposer and repairs this replica |
 //! | has expired | deletes it, which the feed then gets | the same |
 //!
-//! A chosen row is on a majority, so some live replica has it. The worker also tells the publisher when to apply the retention.
+//! A chosen row is on a majority, so some live replica has it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,14 +14,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stormglass_group::Group;
-use stormglass_world::{Clock, Instant, Limit, World, probe};
+use stormglass_world::{Clock, Limit, World, probe};
 
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
 use crate::flow::SLOW_MIN;
 use crate::interceptor::WorkerKind;
 use crate::internal_keys;
-use crate::metadata::{Feed, TRANSACTIONS};
+use crate::metadata::TRANSACTIONS;
 use crate::outcome::Error;
 use crate::register::Upkeep;
 use crate::replica::Due;
@@ -51,8 +51,6 @@ const BACKOFF_MAX: u32 = 3;
 /// The rows that one pass takes over from others. It keeps a backlog of the publisher from causing further load.
 const TAKEN_OVER_MAX: usize = 128;
 
-const RETENTION_INTERVAL_MAX: Duration = Duration::from_secs(300);
-
 /// A keyspace id and a key.
 type Row = (u32, Bytes);
 
@@ -61,8 +59,6 @@ pub(crate) struct Agenda {
     group: Group,
     /// The rows of the last pass, and for how many passes each has had this stamp.
     seen: BTreeMap<Row, (Stamp, u32)>,
-    /// When the retention of each keyspace's feed was last applied.
-    retained: BTreeMap<u32, Instant>,
     /// How often the wait before a takeover has doubled.
     backoff: u32,
 }
@@ -79,7 +75,7 @@ struct Pass {
 
 impl Agenda {
     pub(crate) fn new(context: Arc<NodeContext>, group: Group) -> Self {
-        Self { context, group, seen: BTreeMap::new(), retained: BTreeMap::new(), backoff: 0 }
+        Self { context, group, seen: BTreeMap::new(), backoff: 0 }
     }
 
     async fn scan(&self, coordinator: &Coordinator, pass: &mut Pass) {
@@ -125,18 +121,6 @@ impl Agenda {
             }
         }
     }
-
-    fn check_retention(&mut self, coordinator: &Coordinator, feed: Feed) {
-        let (placement, now) = (coordinator.placement(), self.context.world.clock().now());
-        let Some(interval) = feed.retention().map(|retention| (retention / 4).min(RETENTION_INTERVAL_MAX)) else {
-            return;
-        };
-        if self.retained.get(&placement.keyspace()).is_none_or(|last| now >= *last + interval) {
-            self.retained.insert(placement.keyspace(), now);
-            let own = placement.all().filter(|partition| coordinator.proposes_for(*partition));
-            own.for_each(|partition| coordinator.note_retention_check(partition));
-        }
-    }
 }
 
 impl Worker for Agenda {
@@ -144,18 +128,18 @@ impl Worker for Agenda {
 
     async fn step(&mut self) -> Next {
         let catalog = self.group.keyspaces();
-        let feeds = catalog.tracked().filter_map(|(id, tracking)| Some((id, Some(tracking.feed?))));
-        let keyspaces = Vec::from_iter(catalog.get(TRANSACTIONS).map(|it| (it.id, None)).into_iter().chain(feeds));
+        let feeds = catalog.tracked().filter_map(|(id, tracking)| tracking.feed.map(|_| id));
+        let keyspaces: Vec<u32> =
+            catalog.get(TRANSACTIONS).map(|records| records.id).into_iter().chain(feeds).collect();
         if keyspaces.is_empty() {
             self.group.keyspaces_changed(&catalog).await;
             return Next::Continue;
         }
         let context = self.context.clone();
         let (began, mut pass) = (context.world.clock().now(), Pass::default());
-        for (id, feed) in keyspaces {
+        for id in keyspaces {
             let Some(coordinator) = context.coordinator_for(id) else { continue };
             self.scan(&coordinator, &mut pass).await;
-            feed.into_iter().for_each(|feed| self.check_retention(&coordinator, feed));
         }
         let scanning = context.world.clock().now().saturating_since(began);
         // The longest wait first. A row that was tried starts anew, so one that keeps failing holds up no other.

@@ -164,9 +164,8 @@ impl Builder {
 
     /// If that fails, another pass follows.
     async fn finish(&self, store: u32, round: u32) {
-        let client = xxhash_rust::xxh3::xxh3_64(&self.context.transactions.begin(|_| 0).id.to_bytes());
         let request = Request::Change(Command::FinishBuild { store, round });
-        let _ = self.group.execute(request, (client, 1), self.context.timeout(0)).await;
+        let _ = self.group.execute(request, self.context.transactions.new_caller(), self.context.timeout(0)).await;
     }
 
     /// Returns where the next page begins.

@@ -24,6 +24,7 @@ use crate::replica::Refusal;
 use crate::worker::{Next, Status, Worker, spawn, unless_zero};
 
 const RECLAIM_INTERVAL_MILLIS: Limit<u64> = Limit::new("milliseconds between reclaims of space", 5_000, 100);
+const FULL_DISK_INTERVAL: Duration = Duration::from_millis(500);
 const GC_CLOCK_INTERVAL: Duration = Duration::from_secs(60);
 const HEAL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -62,7 +63,7 @@ impl Maintenance {
     pub(crate) fn start_workers(self: &Arc<Self>) {
         let context = &self.context;
         let world = &self.context.world;
-        spawn(context, SpaceReclaimer(context.db().reclaimer()));
+        spawn(context, SpaceReclaimer { reclaimer: context.db().reclaimer(), db: context.db() });
         spawn(context, Scrubber { maintenance: self.clone(), rng: world.rng("scrubbing") });
         spawn(context, SelfHealing(self.clone()));
         spawn(context, GcClockWriter(context.clone()));
@@ -174,7 +175,8 @@ impl Maintenance {
             while !self.heal(false).await && clock.now() < deadline {
                 self.context.sleep(HEAL_INTERVAL).await;
             }
-            if task == MaintenanceTask::ScrubAcceptingLoss {
+            // A loss restarts a feed, and the first pass cannot rebuild the keyspace that it has thereby removed.
+            if task == MaintenanceTask::ScrubAcceptingLoss && !self.heal(true).await {
                 self.heal(true).await;
             }
         }
@@ -190,7 +192,10 @@ impl Status for Maintenance {
     }
 }
 
-struct SpaceReclaimer(engine::Reclaimer<AnyWorld>);
+struct SpaceReclaimer {
+    reclaimer: engine::Reclaimer<AnyWorld>,
+    db: engine::Db<AnyWorld>,
+}
 
 impl Worker for SpaceReclaimer {
     const KIND: WorkerKind = WorkerKind::SpaceReclaimer;
@@ -201,8 +206,9 @@ impl Worker for SpaceReclaimer {
 
     async fn step(&mut self) -> Next {
         // Retried next time. A full, failed or corrupt disk is reported elsewhere.
-        let _ = self.0.run().await;
-        Next::Sleep(Duration::from_millis(RECLAIM_INTERVAL_MILLIS.get()))
+        let _ = self.reclaimer.run().await;
+        let interval = Duration::from_millis(RECLAIM_INTERVAL_MILLIS.get());
+        Next::Sleep(if self.db.is_short_of_space() { interval.min(FULL_DISK_INTERVAL) } else { interval })
     }
 }
 

@@ -17,6 +17,7 @@ use stormglass_node::wire::IndexState;
 use super::Admin;
 use crate::Error;
 use crate::members::Dial;
+use crate::parse::SizeLimit;
 use crate::render::{index_json, object_of_key};
 
 /// An enabled change feed.
@@ -25,6 +26,8 @@ use crate::render::{index_json, object_of_key};
 pub struct FeedStatus {
     /// How long changes are kept at least.
     pub retention: Duration,
+    /// The size above which they go earlier.
+    pub max_bytes: Option<u64>,
     /// Whether it covers the rows from before it.
     pub is_built: bool,
     /// Empty once it is built.
@@ -55,6 +58,21 @@ impl<W: Dial> Admin<W> {
         self.set_feed(keyspace, Some(retention.or(own).unwrap_or(Feed::RETENTION_DEFAULT))).await
     }
 
+    /// Like `enable_feed`, and also sets the size limit if one is given.
+    pub async fn enable_limited_feed(
+        &mut self,
+        keyspace: &str,
+        retention: Option<Duration>,
+        limit: Option<SizeLimit>,
+    ) -> Result<u64, Error> {
+        let Some(SizeLimit { max_bytes }) = limit else { return self.enable_feed(keyspace, retention).await };
+        self.require(Feature::FeedSizeLimits).await?;
+        self.enable_feed(keyspace, retention).await?;
+        self.commit(Command::LimitFeed { keyspace: keyspace.to_string(), max_bytes }).await.map_err(|error| {
+            Error::Incomplete(format!("the feed is enabled, but may lack its size limit: {error}; repeat the request"))
+        })
+    }
+
     /// Fails if the keyspace has none.
     pub async fn feed(&mut self, keyspace: &str) -> Result<FeedStatus, Error> {
         self.keyspace(keyspace).await?;
@@ -63,6 +81,7 @@ impl<W: Dial> Admin<W> {
         let retention = feed.retention().ok_or_else(none)?;
         Ok(FeedStatus {
             retention,
+            max_bytes: feed.max_bytes,
             is_built: feed.is_built,
             progress: self.progress(feed.is_built, keyspace, None).await?,
         })
@@ -119,7 +138,13 @@ pub fn feed_json(feed: &FeedStatus) -> Value {
     let (unit, size) = units.into_iter().find(|(_, size)| micros.is_multiple_of(*size)).unwrap_or(("us", 1));
     let retention = format!("{}{unit}", micros / size);
     let progress = &feed.progress;
-    json!({ "retention": retention, "is_built": feed.is_built, "rows_seen": progress.rows_seen, "obstacle": progress.obstacle })
+    json!({
+        "retention": retention,
+        "max_bytes": feed.max_bytes,
+        "is_built": feed.is_built,
+        "rows_seen": progress.rows_seen,
+        "obstacle": progress.obstacle,
+    })
 }
 
 /// Like [`index_json`], for an index that may be unique.

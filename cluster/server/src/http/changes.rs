@@ -43,6 +43,9 @@ const EVENT_STREAM: &str = "text/event-stream";
 /// An idle stream gets a comment this often, so that proxies keep it open and a vanished client is noticed.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
+/// A stream ends once its reads have failed for this long, so that its client can try another node.
+const OUTAGE_MAX: Duration = Duration::from_secs(10);
+
 const PLACE: &[Parameter] = &[
     IN_KEYSPACE,
     Parameter::query("after", "A cursor. It takes precedence over `start`."),
@@ -58,7 +61,9 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(reading(path, "get_feed", "Show the change feed").returns(200, "Its state.", one), get);
     let retention =
         Parameter::query("retention", "How long changes are kept, from `1s` to `365d`. A new feed's default is `1d`.");
-    api.add(changing(Method::PUT, path, "enable_feed", "Enable the change feed").takes(&[retention]), enable);
+    let max_size =
+        Parameter::query("max_size", "The size above which the oldest changes go early, such as `10GiB`; or `none`.");
+    api.add(changing(Method::PUT, path, "enable_feed", "Enable the change feed").takes(&[retention, max_size]), enable);
     api.add(changing(Method::DELETE, path, "disable_feed", "Disable the change feed, and delete its changes"), disable);
     let read = |path, name, summary| Endpoint::new(Method::GET, path, name, summary).open_to(Rule::Read).takes(PLACE);
     let start = Parameter::query("start", "Where to begin: `now`, which is the default, or `oldest`.");
@@ -84,7 +89,9 @@ async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 async fn enable<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let mut admin = input.admin(&served);
-    let entry = admin.enable_feed(&input.keyspace, input.parameters.parsed("retention", parse::retention)?).await;
+    let retention = input.parameters.parsed("retention", parse::retention)?;
+    let limit = input.parameters.parsed("max_size", parse::size_limit)?;
+    let entry = admin.enable_limited_feed(&input.keyspace, retention, limit).await;
     committed(&mut admin, &input, entry).await
 }
 
@@ -135,7 +142,7 @@ async fn list<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 async fn stream<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let (start, shard) = place(&input, single(&input.headers, HeaderName::from_static("last-event-id"))?)?;
-    let (mut follower, mut client) = (Follower::new(start, shard), input.client(&served));
+    let (mut follower, mut client) = (Follower::new(start, shard).without_barrier(), input.client(&served));
     // A failure of the first page gets its own status.
     let first = next_text(&mut follower, &mut client, &input).await.map_err(not_read)?;
     let (sender, receiver) = mpsc::channel(1);
@@ -151,7 +158,7 @@ async fn stream<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     Ok(([(CONTENT_TYPE, EVENT_STREAM), (CACHE_CONTROL, "no-store")], Body::new(Events(receiver))).into_response())
 }
 
-/// Ends when the client is gone, or when repeating a read cannot help.
+/// Ends when the client is gone, or when repeating a read does not help.
 async fn send_events<W: Dial>(
     sender: &mpsc::Sender<String>,
     mut text: String,
@@ -159,16 +166,24 @@ async fn send_events<W: Dial>(
     input: &Input,
 ) -> Option<()> {
     let mut sent = Instant::now();
+    let mut failing_since = None;
     loop {
         if !text.is_empty() || sent.elapsed() >= KEEP_ALIVE {
             sender.send(if text.is_empty() { ":\n\n".to_string() } else { text }).await.ok()?;
             sent = Instant::now();
         }
         text = match next_text(&mut follower, &mut client, input).await {
-            Err(error) if error.code.is_caller_error() => {
+            Err(error)
+                if error.code.is_caller_error()
+                    || failing_since.get_or_insert_with(Instant::now).elapsed() >= OUTAGE_MAX =>
+            {
                 return sender.send(format!("event: failure\ndata: {}\n\n", not_read(error).into_json())).await.ok();
             }
-            text => text.unwrap_or_default(),
+            Err(_) => String::new(),
+            Ok(text) => {
+                failing_since = None;
+                text
+            }
         };
     }
 }

@@ -72,6 +72,8 @@ struct OldValue {
 #[derive(ToSchema)]
 pub(super) struct Feed {
     retention: String,
+    /// Its size limit.
+    max_bytes: Option<u64>,
     /// Whether it covers the rows from before it.
     is_built: bool,
     rows_seen: u64,
@@ -86,7 +88,7 @@ pub(super) struct ChangePage {
     after: String,
     /// The path and query of the next page.
     next: String,
-    /// Whether nothing more had been published.
+    /// Whether the reader now has all that was committed before this request.
     is_at_end: bool,
 }
 
@@ -109,6 +111,8 @@ struct Change {
     expires: Option<String>,
     /// The id of the transaction that made it.
     transaction: Option<String>,
+    /// How many changes that transaction has made in this keyspace.
+    transaction_changes: Option<u32>,
 }
 
 #[derive(ToSchema)]

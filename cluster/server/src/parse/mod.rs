@@ -135,6 +135,25 @@ pub fn retention(text: &str) -> Result<std::time::Duration, String> {
         .ok_or_else(|| format!("invalid retention `{text}`: expected 1s to 365d"))
 }
 
+/// The size limit of a change feed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SizeLimit {
+    /// `None` for no limit.
+    pub max_bytes: Option<u64>,
+}
+
+/// Parses a size such as `10GiB`, or `none`.
+pub fn size_limit(text: &str) -> Result<SizeLimit, String> {
+    if text.eq_ignore_ascii_case("none") {
+        return Ok(SizeLimit { max_bytes: None });
+    }
+    match stormglass_world::quantity::bytes(text) {
+        Ok(bytes) if bytes >= 1 << 20 => Ok(SizeLimit { max_bytes: Some(bytes) }),
+        _ => Err(format!("invalid size limit `{text}`: expected 1MiB or more, such as `10GiB`, or `none`")),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -29,6 +29,9 @@ pub(crate) struct NewTransaction {
     /// Return the old and the new value of every write. It needs the read grant.
     #[serde(default)]
     return_values: bool,
+    /// Return versions and reasons, but no values.
+    #[serde(default)]
+    no_values: bool,
 }
 
 /// A key, any conditions, and at most one of `value`, `value_base64`, `document`, `delete`, `patch`, `merge` and `increment`.
@@ -127,11 +130,13 @@ pub fn transaction(bytes: Vec<u8>) -> Result<Transaction, String> {
     if !json.trim_start().starts_with('{') {
         return Err("expected a JSON object with `items`".to_string());
     }
-    let NewTransaction { items, no_wait, return_values } = serde_json::from_str(&json).map_err(|it| it.to_string())?;
+    let NewTransaction { items, no_wait, return_values, no_values } =
+        serde_json::from_str(&json).map_err(|it| it.to_string())?;
     let convert =
         |(position, item): (_, TransactionItem)| item.parse().map_err(|it| format!("items[{position}]: {it}"));
     let transaction = Transaction::new(items.into_iter().enumerate().map(convert).collect::<Result<Vec<_>, _>>()?);
     let transaction = if no_wait { transaction.without_waiting() } else { transaction };
+    let transaction = if no_values { transaction.without_values() } else { transaction };
     Ok(if return_values { transaction.returning_values() } else { transaction })
 }
 

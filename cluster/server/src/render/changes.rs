@@ -71,6 +71,7 @@ fn change_fields(change: &Change) -> Map<String, Value> {
     fields.insert("shard".to_string(), change.shard.into());
     fields.insert("sequence".to_string(), change.sequence.into());
     fields.extend(change.transaction.map(|id| ("transaction".to_string(), id.to_string().into())));
+    fields.extend(change.transaction_changes.map(|count| ("transaction_changes".to_string(), count.into())));
     add_value(&mut fields, change.value.as_deref());
     fields
 }

@@ -105,6 +105,10 @@ impl DataModel for Documents {
         SchemaVersions::of(keyspace).serve(stored)
     }
 
+    fn with_path(&self, keyspace: Definition<'_>, stored: &Tagged, path: &str, stated: Stated) -> Result<Bytes, Error> {
+        SchemaVersions::of(keyspace).with_path(stored, path, stated)
+    }
+
     fn as_served(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Option<Bytes> {
         check(&value).ok()?;
         let versions = SchemaVersions::of(keyspace);

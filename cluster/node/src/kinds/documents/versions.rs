@@ -84,6 +84,29 @@ impl SchemaVersions {
         self.migrate(&stored).ok().flatten().unwrap_or(stored).value
     }
 
+    /// The document in the version that has the path of a condition. If the path names a different field in each, that is the served one.
+    pub(super) fn with_path(&self, stored: &Tagged, path: &str, stated: Stated) -> Result<Bytes, Error> {
+        let stated = self.stated_side(stated)?;
+        let Some(conversion) = &self.conversion else { return Ok(stored.value.clone()) };
+        let side = match conversion.infer_path(path) {
+            Inferred::Is(side) => side,
+            Inferred::Ambiguous if stated == Some(self.target.other()) => {
+                let served = self.number(self.target);
+                let reason = format!(
+                    "`{path}` names a different field in each version of the open migration; write the item in schema version {served}"
+                );
+                return Err(Error::invalid(ErrorCode::AmbiguousSchemaVersion, reason));
+            }
+            Inferred::Ambiguous => self.target,
+            Inferred::Either => return Ok(self.serve(stored.clone())),
+        };
+        if self.side_of(conversion, stored).is_none_or(|own| own == side) {
+            return Ok(stored.value.clone());
+        }
+        let converted = conversion.convert(&stored.value, side).map_err(|reason| self.inconvertible(side, &reason))?;
+        Ok(converted.unwrap_or(stored.value.clone()))
+    }
+
     /// The same document in the version that it is not stored in, if it differs there.
     pub(super) fn other_form(&self, stored: &Tagged) -> Option<Bytes> {
         let conversion = self.conversion.as_ref()?;
@@ -122,13 +145,7 @@ impl SchemaVersions {
         let other = conversion.convert(&current.value, own.other()).map(|other| other.unwrap_or(current.value.clone()));
         match (side, other) {
             (Some(side), Ok(other)) if side != own => Ok(self.store(self.tagged(apply(Some(&other))?, side))),
-            (Some(side), Err(reason)) if side != own => {
-                let has = self.number(own);
-                let wanted = self.number(side);
-                let reason =
-                    format!("the document has schema version {has} and cannot be converted to {wanted}: {reason}");
-                Err(Rejection::Invalid(Error::invalid(ErrorCode::SchemaVersionMismatch, reason)))
-            }
+            (Some(side), Err(reason)) if side != own => Err(Rejection::Invalid(self.inconvertible(side, &reason))),
             (Some(_), _) | (None, Err(_)) => in_place(),
             (None, Ok(other)) => {
                 let (served, unserved) =
@@ -204,6 +221,13 @@ impl SchemaVersions {
                 format!("invalid schema version {number}: the keyspace accepts {accepted}"),
             )
         })
+    }
+
+    fn inconvertible(&self, wanted: Side, reason: &str) -> Error {
+        let has = self.number(wanted.other());
+        let wanted = self.number(wanted);
+        let reason = format!("the document has schema version {has} and cannot be converted to {wanted}: {reason}");
+        Error::invalid(ErrorCode::SchemaVersionMismatch, reason)
     }
 
     fn ambiguous(&self, what: &str) -> Error {

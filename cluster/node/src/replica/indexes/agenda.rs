@@ -16,12 +16,14 @@ use engine::{Batch, Expected, ScanLimits};
 use super::prefix;
 use crate::documents::{entry, key_of};
 use crate::internal_keys;
+use crate::message::ScanRequest;
+use crate::replica::scan::{Merged, ReplicaPage};
 use crate::replica::{Refusal, Replica, engine_key};
 use crate::ring::PartitionId;
-use crate::versioning::{ReadRow, Stamp};
+use crate::versioning::{ReadRow, Row, Stamp};
 
 /// The number of a secondary index is a log index, and never 0.
-pub(super) const AGENDA: u64 = 0;
+pub(crate) const AGENDA: u64 = 0;
 
 /// A row whose time has come.
 pub(crate) struct Due {
@@ -51,6 +53,35 @@ impl Replica {
             return batch;
         }
         after.into_iter().fold(before.into_iter().fold(batch, Batch::delete), |batch, entry| batch.put(entry, []))
+    }
+
+    /// One page of the keys that are due at once, each with an empty row that has its version.
+    pub(super) async fn scan_agenda(&self, request: &ScanRequest) -> Result<ReplicaPage, Refusal> {
+        let keyspace = self.placement.keyspace();
+        let limits = ScanLimits { entries: request.limit as usize, bytes: self.page_bytes() };
+        let mut page = Merged::new(limits.entries, limits.bytes, request.order);
+        let snapshot = self.db.snapshot();
+        for partition in self.placement.held_by(self.node) {
+            let prefix_bytes = self.agenda_key(partition, 0, &[]).len();
+            let from = Bound::Included(self.agenda_key(partition, 0, &request.from));
+            let until = Bound::Excluded(self.agenda_key(partition, 1, &[]));
+            let found = self.read_entries((from, until), limits, request.order, &snapshot).await?;
+            if let Some(next) = found.next {
+                page.cut_before(&next.slice(prefix_bytes..));
+            }
+            for (entry, _) in found.entries {
+                page.add(entry.slice(prefix_bytes..), Bytes::new());
+            }
+        }
+        let mut page = page.into_page();
+        for (key, _) in std::mem::take(&mut page.rows) {
+            let stored =
+                self.db.get_at(&engine_key(keyspace, self.placement.partition_of(&key), &key), &snapshot).await;
+            if let Some(stored) = stored.map_err(|error| Refusal::of_read(&error))? {
+                page.rows.push((key, Row { stamp: self.decode(stored.value)?.version(), value: None }.encode()));
+            }
+        }
+        Ok(page)
     }
 
     /// Up to `limit` rows of a partition that are due at this time. It deletes the entries that their rows no longer have.

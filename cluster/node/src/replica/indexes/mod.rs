@@ -32,7 +32,7 @@ use crate::documents::{IndexDefinition, ValueFormat};
 use crate::ring::PartitionId;
 use crate::versioning::ReadRow;
 
-pub(crate) use agenda::Due;
+pub(crate) use agenda::{AGENDA, Due};
 pub(crate) use build::Work;
 pub(crate) use usage::IndexUsage;
 

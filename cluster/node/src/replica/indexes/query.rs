@@ -12,7 +12,7 @@ use std::ops::Bound;
 use bytes::Bytes;
 use engine::{ScanLimits, Snapshot};
 
-use super::{Stage, prefix};
+use super::{AGENDA, Stage, prefix};
 use crate::documents::{Query, key_of};
 use crate::message::{IndexRange, ScanRequest};
 use crate::order::Order;
@@ -46,6 +46,9 @@ impl Replica {
         let limit = request.limit as usize;
         let order = request.order;
         self.check_page(limit)?;
+        if range.id == AGENDA {
+            return self.scan_agenda(request).await;
+        }
         let keyspace = self.placement.keyspace();
         let snapshot = self.db.snapshot();
         // Use the same snapshot: an index is incomplete before it is built and after it is dropped.

@@ -13,7 +13,10 @@ use super::cleanup::Leftovers;
 use super::intents::conflict;
 use super::record::Record;
 use super::{AT_ONCE, Plan, claims, not_applied};
-use crate::api::{ItemReply, KeyOf, Phase, RegisterCommand, RegisterReply, Staged, Staging, TransactReply};
+use crate::Feature;
+use crate::api::{
+    ChangeCounts, ItemReply, KeyOf, Phase, RegisterCommand, RegisterReply, Staged, Staging, TransactReply,
+};
 use crate::context::{NodeContext, Running};
 use crate::internal_keys;
 use crate::limits::MAX_TRANSACTION_BYTES;
@@ -75,7 +78,9 @@ pub(super) fn cancelled(items: impl IntoIterator<Item = ItemReply>) -> TransactR
 }
 
 pub(super) fn too_large() -> Error {
-    let reason = format!("the values in the reply would exceed {MAX_TRANSACTION_BYTES} bytes; ask for fewer");
+    let reason = format!(
+        "the values in the reply would exceed {MAX_TRANSACTION_BYTES} bytes; ask for fewer, or with `no_values` for none"
+    );
     Error::invalid(ErrorCode::ValueTooLarge, reason)
 }
 
@@ -90,12 +95,15 @@ impl Attempt<'_> {
         }
         if is_cancelled(&staged) {
             probe("transaction: an item cancels it");
-            return Ok(Some(cancelled(staged.into_iter().map(|it| it.before))));
+            let is_one_moment = self.held.is_empty() || self.still_holds_keys(pending).await?;
+            return Ok(is_one_moment.then(|| cancelled(staged.into_iter().map(|item| item.before))));
         }
+        self.running.set_changes(self.count_changes(&staged));
         let reply = self.reply(staged)?;
         if let Some(idempotency) = &self.plan.idempotency {
             let command = idempotency.remember(self.records, &reply);
-            let Staged { before, is_lost, .. } = self.stage(vec![(self.records, command)], false).await?.remove(0);
+            let Staged { before, is_lost, .. } =
+                self.stage(vec![(self.records, command)], Staging::default()).await?.remove(0);
             match before.reason() {
                 Some(reason) if reason.code != ErrorCode::ConditionFailed => return Err(reason),
                 Some(_) => {
@@ -108,6 +116,26 @@ impl Attempt<'_> {
         }
         linger(&self.context.world, "a transaction waits before its commit").await;
         Ok(self.commit(pending).await?.then_some(reply))
+    }
+
+    fn supports(&self, feature: Feature) -> bool {
+        self.records.target.coordinator.placement().supports(feature)
+    }
+
+    /// Another node can abort it through its record, and then write its keys.
+    async fn still_holds_keys(&self, pending: Stamp) -> Result<bool, Error> {
+        let record = self.records.get(internal_keys::record(self.running.id)).await.map_err(not_applied)?;
+        Ok(record.version == Some(pending) && self.running.phase() == Phase::Pending)
+    }
+
+    fn count_changes(&self, staged: &[Staged]) -> ChangeCounts {
+        let mut counts = ChangeCounts::new();
+        for (item, (target, _)) in staged.iter().zip(&self.plan.items) {
+            if item.is_change && self.supports(Feature::ChangeCounts) {
+                *counts.entry(target.coordinator.placement().keyspace()).or_default() += 1;
+            }
+        }
+        counts
     }
 
     /// Returns the record's version.
@@ -124,11 +152,14 @@ impl Attempt<'_> {
     async fn stage_items(&mut self) -> Result<Option<Vec<Staged>>, Error> {
         let (plan, mut all) = (self.plan, Vec::new());
         let (mut bytes_left, mut bytes_written) = (MAX_TRANSACTION_BYTES, 0);
+        let Plan { returns_values, omits_values, .. } = *plan;
+        let holds_failure = plan.items.len() > 1 && self.supports(Feature::HeldFailures);
+        let options = Staging { returns_values, omits_values, holds_failure, ..Staging::default() };
         for items in plan.items.chunks(AT_ONCE) {
             let stores =
                 Vec::from_iter(items.iter().map(|it| Store::of(self.context, it.0.clone(), Some(plan.deadline))));
             let commands = stores.iter().zip(items.iter().map(|(_, command)| command.clone())).collect();
-            for mut staged in self.stage(commands, plan.returns_values).await? {
+            for mut staged in self.stage(commands, options).await? {
                 match bytes_left.checked_sub(staged.before.bytes()) {
                     Some(left) => bytes_left = left,
                     None => staged.before = staged.before.without_value(),
@@ -150,9 +181,10 @@ impl Attempt<'_> {
     pub(super) async fn stage(
         &mut self,
         commands: Vec<(&Store<'_>, RegisterCommand)>,
-        returns_values: bool,
+        options: Staging,
     ) -> Result<Vec<Staged>, Error> {
-        let (staging, never_waits) = (Some(Staging { holder: self.holder, returns_values }), self.plan.never_waits);
+        let staging = Some(Staging { holder: self.holder, ..options });
+        let never_waits = self.plan.never_waits;
         let keys =
             Vec::from_iter(commands.iter().map(|(store, it)| KeyOf { keyspace: store.id(), key: it.key.clone() }));
         let running = commands.into_iter().map(|(store, command)| {
@@ -184,7 +216,7 @@ impl Attempt<'_> {
     fn reply(&self, staged: Vec<Staged>) -> Result<TransactReply, Error> {
         let mut items = Vec::new();
         for (Staged { before, after, .. }, (_, command)) in staged.into_iter().zip(&self.plan.items) {
-            if before.is_value_omitted && (after.is_none() || self.plan.returns_values) {
+            if before.is_value_omitted && !self.plan.omits_values && (after.is_none() || self.plan.returns_values) {
                 return Err(too_large());
             }
             let mut item = after.clone().unwrap_or(before.clone());
@@ -204,7 +236,9 @@ impl Attempt<'_> {
         if !self.running.change(Phase::Pending, Phase::Committing) {
             return Ok(false);
         }
-        let record = Record::new(Phase::Committed, self.held.iter().cloned().collect()).to_bytes();
+        let mut record = Record::new(Phase::Committed, self.held.iter().cloned().collect());
+        record.changes = self.running.status().changes;
+        let record = record.to_bytes();
         let key = internal_keys::record(self.running.id);
         let written = self.records.write(key, Some(record), Some(Condition::Version(pending))).await;
         let phase = match &written {

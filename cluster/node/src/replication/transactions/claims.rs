@@ -13,7 +13,7 @@ use engine::world::probe;
 use super::super::Store;
 use super::attempt::Attempt;
 use super::{AT_ONCE, not_applied};
-use crate::api::{GetReply, KeyOf, RegisterCommand, RegisterOperation, Staged};
+use crate::api::{GetReply, KeyOf, RegisterCommand, RegisterOperation, Staged, Staging};
 use crate::context::NodeContext;
 use crate::metadata::UniqueIndex;
 use crate::outcome::{Error, ErrorCode};
@@ -102,20 +102,26 @@ pub(super) async fn take(attempt: &mut Attempt<'_>, staged: &mut [Staged]) -> Re
     };
     let mut reasons =
         Vec::from_iter(wanted.iter().filter(is_shared).map(|(item, _, index)| (*item, index.violation())));
-    for wanted in wanted.chunks(AT_ONCE).take(if reasons.is_empty() { usize::MAX } else { 0 }) {
+    for wanted in wanted.chunks(AT_ONCE) {
+        if !reasons.is_empty() {
+            break;
+        }
         let commands = wanted.iter().map(|(item, claim, index)| {
             let owner = RegisterOperation::Write(Some(plan.items[*item].1.key.clone()));
             (&index.claims, RegisterCommand::new(claim.key.clone(), owner))
         });
-        let claimed = attempt.stage(commands.collect(), true).await?;
+        let claimed = attempt.stage(commands.collect(), Staging { returns_values: true, ..Staging::default() }).await?;
         if claimed.iter().any(|claimed| claimed.is_lost) {
             return Ok(false);
         }
         let checks = wanted.iter().zip(&claimed).map(|((item, claim, index), Staged { before, .. })| async move {
-            // What the transaction's own documents will hold has been compared already.
+            // What the transaction writes has been compared already, unless it was staged before the index, whose build then waits for it.
+            // The build does not wait for a document that is only read.
             let is_own = |owner: &Bytes| {
-                (0..plan.items.len())
-                    .any(|own| keyspace_of(own) == keyspace_of(*item) && plan.items[own].1.key == owner)
+                let mut items = plan.items.iter().enumerate();
+                items.any(|(own, (_, command))| {
+                    keyspace_of(own) == keyspace_of(*item) && command.key == owner && command.is_write()
+                })
             };
             let is_taken = match before.value.as_ref().filter(|owner| !is_own(owner)) {
                 Some(owner) => index.holds(owner, &claim.key).await?,

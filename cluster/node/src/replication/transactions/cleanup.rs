@@ -9,7 +9,7 @@ use stormglass_world::{Clock, Instant, Limit, TaskHandle, Tasks, World, linger, 
 use super::super::Store;
 use super::AT_ONCE;
 use super::intents::{ask_coordinator, consult_record};
-use crate::api::{AwaitTransaction, KeyOf, Phase};
+use crate::api::{AwaitTransaction, KeyOf, Phase, PhaseReply};
 use crate::context::{NodeContext, Running};
 use crate::internal_keys;
 use crate::metadata::TRANSACTIONS;
@@ -51,20 +51,20 @@ impl Leftovers {
     async fn clean_up(self, context: &NodeContext) -> Result<(), Error> {
         linger(&context.world, "a transaction waits before it is resolved").await;
         let records = Store::named(context, TRANSACTIONS, None).await?;
-        let phase = match self.running.phase() {
-            Phase::Unknown => consult_record(&records, self.running.id, true).await?.state(),
-            phase => phase,
+        let status = match self.running.phase() {
+            Phase::Unknown => consult_record(&records, self.running.id, true).await?.status(),
+            _ => self.running.status(),
         };
         if let Some(time) = self.settled_at {
             context.world.clock().sleep_until(time).await;
         }
-        finish(context, &records, (self.running.id, phase), &self.keys).await
+        finish(context, &records, (self.running.id, status), &self.keys).await
     }
 }
 
 /// Ends a transaction whose record this node's replica holds, unless its coordinator is at work.
 pub(crate) async fn finish_abandoned(context: &NodeContext, id: TransactionId) -> Result<(), Error> {
-    if ask_coordinator(context, AwaitTransaction { id, wounds: false, waits: false }).await != Phase::Unknown {
+    if ask_coordinator(context, AwaitTransaction { id, wounds: false, waits: false }).await.phase() != Phase::Unknown {
         return Ok(());
     }
     let records = Store::named(context, TRANSACTIONS, None).await?;
@@ -76,13 +76,36 @@ pub(crate) async fn finish_abandoned(context: &NodeContext, id: TransactionId) -
     if record.state() == Phase::Committed {
         probe("transaction: a worker finishes a committed one");
     }
-    finish(context, &records, (id, record.state()), &record.keys).await
+    finish(context, &records, (id, record.status()), &record.keys).await
 }
 
 async fn finish(
     context: &NodeContext,
     records: &Store<'_>,
-    (id, phase): (TransactionId, Phase),
+    (id, status): (TransactionId, PhaseReply),
+    keys: &[KeyOf],
+) -> Result<(), Error> {
+    resolve(context, (id, status), keys).await?;
+    records.write(internal_keys::record(id), None, None).await.map(drop)
+}
+
+/// Resolves some keys of a transaction, if it has committed.
+pub(crate) async fn resolve_committed(
+    records: &Store<'_>,
+    id: TransactionId,
+    is_wanted: impl Fn(&KeyOf) -> bool,
+) -> Result<(), Error> {
+    let mut record = consult_record(records, id, false).await?;
+    if record.state() != Phase::Committed {
+        return Ok(());
+    }
+    record.keys.retain(is_wanted);
+    resolve(records.context, (id, record.status()), &record.keys).await
+}
+
+async fn resolve(
+    context: &NodeContext,
+    (id, status): (TransactionId, PhaseReply),
     keys: &[KeyOf],
 ) -> Result<(), Error> {
     let mut stores = BTreeMap::new();
@@ -91,18 +114,18 @@ async fn finish(
             stores.insert(*keyspace, Store::numbered(context, *keyspace, None).await?);
         }
     }
-    let resolve = Upkeep::Resolve((id, phase == Phase::Committed));
+    let resolve = |keyspace| Upkeep::Resolve(status.resolution(id, keyspace));
     let mut results = Vec::new();
     for keys in keys.chunks(AT_ONCE) {
         // The keys of a keyspace that is gone need nothing.
-        let resolving =
-            keys.iter().filter_map(|it| Some(stores[&it.keyspace].as_ref()?.upkeep(it.key.clone(), resolve)));
+        let resolving = keys.iter().filter_map(|KeyOf { keyspace, key }| {
+            Some(stores[keyspace].as_ref()?.upkeep(key.clone(), resolve(*keyspace)))
+        });
         let resolving = resolving.map(|resolution| async move {
             context.stall("a transaction stalls before it resolves a key").await;
             resolution.await
         });
         results.extend(together(resolving.map(Box::pin).collect()).await);
     }
-    results.into_iter().collect::<Result<(), Error>>()?;
-    records.write(internal_keys::record(id), None, None).await.map(drop)
+    results.into_iter().collect()
 }

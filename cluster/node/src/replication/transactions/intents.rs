@@ -14,7 +14,7 @@ use bytes::Bytes;
 use stormglass_world::{Clock, Instant, World, probe};
 
 use super::record::{Record, visible};
-use crate::api::{AwaitTransaction, Phase, RegisterCommand, RegisterOperation};
+use crate::api::{AwaitTransaction, Phase, PhaseReply, RegisterCommand, RegisterOperation};
 use crate::context::{NodeContext, Target};
 use crate::internal_keys;
 use crate::metadata::TRANSACTIONS;
@@ -76,7 +76,9 @@ pub(crate) fn pass<'a>(
 ) -> Pin<Box<dyn Future<Output = Result<Passed, Error>> + Send + 'a>> {
     Box::pin(async move {
         let coordinator = &target.coordinator;
-        let resolve = |id, phase| ControlFlow::Continue(Some((id, phase == Phase::Committed)));
+        let resolve = |id, status: PhaseReply| {
+            ControlFlow::Continue(Some(status.resolution(id, coordinator.placement().keyspace())))
+        };
         match obstacle {
             Ended::Blocked(Some(holder)) => {
                 probe("transaction: a write meets an intent");
@@ -89,8 +91,8 @@ pub(crate) fn pass<'a>(
                     _ => (false, !matches!(approach, Approach::Refusing)),
                 };
                 match phase_of(context, AwaitTransaction { id, wounds, waits }, deadline).await? {
-                    Phase::Pending => Err(conflict()),
-                    phase => Ok(resolve(id, phase)),
+                    status if status.phase() == Phase::Pending => Err(conflict()),
+                    status => Ok(resolve(id, status)),
                 }
             }
             Ended::Blocked(None) => {
@@ -112,11 +114,12 @@ pub(crate) fn pass<'a>(
                 // Only a proposal can decide that a value has expired, and an intent blocks it.
                 let wounds = has_expired(&current);
                 let waits = wounds || matches!(approach, Approach::Waiting);
-                let phase = phase_of(context, AwaitTransaction { id, wounds, waits }, deadline).await?;
+                let status = phase_of(context, AwaitTransaction { id, wounds, waits }, deadline).await?;
+                let phase = status.phase();
                 Ok(match visible(current, *intent, phase) {
                     // A value that has expired only since the row was read still counts.
                     Some(current) if phase == Phase::Pending || !has_expired(&current) => ControlFlow::Break(current),
-                    _ => resolve(id, phase),
+                    _ => resolve(id, status),
                 })
             }
             _ => Err(unexpected()),
@@ -125,21 +128,22 @@ pub(crate) fn pass<'a>(
 }
 
 /// Never `Committing`, and `Pending` only if the request does not wait. `Unknown` means that there is no record.
-async fn phase_of(context: &NodeContext, request: AwaitTransaction, deadline: Instant) -> Result<Phase, Error> {
+async fn phase_of(context: &NodeContext, request: AwaitTransaction, deadline: Instant) -> Result<PhaseReply, Error> {
     let clock = context.world.clock();
     let mut committing_since = None;
     let finding = async {
         loop {
-            match ask_coordinator(context, request).await {
+            let status = ask_coordinator(context, request).await;
+            match status.phase() {
                 Phase::Pending if request.waits => {}
                 Phase::Committing
                     if request.waits
                         && clock.now() < *committing_since.get_or_insert(clock.now()) + COMMIT_PATIENCE => {}
                 Phase::Unknown | Phase::Committing => {
                     let records = Store::named(context, TRANSACTIONS, Some(deadline)).await?;
-                    return Ok(consult_record(&records, request.id, request.waits).await?.state());
+                    return Ok(consult_record(&records, request.id, request.waits).await?.status());
                 }
-                phase => return Ok(phase),
+                _ => return Ok(status),
             }
         }
     };
@@ -152,10 +156,10 @@ async fn phase_of(context: &NodeContext, request: AwaitTransaction, deadline: In
 }
 
 /// `Unknown` also if the coordinator does not answer.
-pub(crate) async fn ask_coordinator(context: &NodeContext, request: AwaitTransaction) -> Phase {
+pub(crate) async fn ask_coordinator(context: &NodeContext, request: AwaitTransaction) -> PhaseReply {
     let (node, own) = (request.id.coordinator(), context.coordinator());
     if context.world.buggify().fires("a transaction's coordinator is taken for dead") {
-        return Phase::Unknown;
+        return Phase::Unknown.into();
     }
     if node == own.node() {
         return context.await_transaction(request).await;
@@ -163,16 +167,16 @@ pub(crate) async fn ask_coordinator(context: &NodeContext, request: AwaitTransac
     let silence = if own.knows_latency() { own.retransmission_timeout(2 * SILENCE_MAX) } else { SILENCE_UNMEASURED };
     for _ in 0..2 {
         if own.is_avoided(node) {
-            return Phase::Unknown;
+            return Phase::Unknown.into();
         }
         if let Some(reply) = context.call_node(node, request, AwaitTransaction::WAIT + silence).await {
-            return reply.result.map_or(Phase::Unknown, |reply| reply.phase());
+            return reply.result.unwrap_or(Phase::Unknown.into());
         }
     }
     probe("transaction: its coordinator is silent");
     // It is probably also the proposer of the record.
     own.suspect(node);
-    Phase::Unknown
+    Phase::Unknown.into()
 }
 
 /// Reads a record. With `aborts`, a pending one is aborted first.
@@ -197,7 +201,10 @@ pub(crate) async fn consult_record(records: &Store<'_>, id: TransactionId, abort
 
 impl NodeContext {
     /// Answers for a transaction of this node.
-    pub(crate) async fn await_transaction(&self, AwaitTransaction { id, wounds, waits }: AwaitTransaction) -> Phase {
+    pub(crate) async fn await_transaction(
+        &self,
+        AwaitTransaction { id, wounds, waits }: AwaitTransaction,
+    ) -> PhaseReply {
         if wounds && self.transactions.wound(id) {
             probe("transaction: an older request aborts a younger one");
         }
@@ -205,7 +212,7 @@ impl NodeContext {
         tokio::select! {
             biased;
             phase = self.transactions.leaves(id, undecided) => phase,
-            () = self.sleep(AwaitTransaction::WAIT) => self.transactions.phase(id),
+            () = self.sleep(AwaitTransaction::WAIT) => self.transactions.status(id),
         }
     }
 }

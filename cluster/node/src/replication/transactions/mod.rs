@@ -20,7 +20,7 @@ mod snapshot;
 
 use stormglass_world::{Clock, Instant, World, probe};
 
-pub(crate) use self::cleanup::finish_abandoned;
+pub(crate) use self::cleanup::{finish_abandoned, resolve_committed};
 pub(crate) use self::idempotency::Idempotency;
 use super::Store;
 use super::linearizable::unexpected;
@@ -40,6 +40,7 @@ pub(crate) struct Plan {
     pub(crate) idempotency: Option<Idempotency>,
     pub(crate) never_waits: bool,
     pub(crate) returns_values: bool,
+    pub(crate) omits_values: bool,
     pub(crate) deadline: Instant,
 }
 
@@ -80,7 +81,8 @@ pub(crate) async fn run_one(
     deadline: Instant,
 ) -> Result<RegisterReply, Error> {
     let never_waits = item.1.never_waits;
-    let plan = Plan { items: vec![item], idempotency, never_waits, returns_values: false, deadline };
+    let plan =
+        Plan { items: vec![item], idempotency, never_waits, returns_values: false, omits_values: false, deadline };
     run(context, &plan).await?.items.pop().ok_or_else(unexpected)?.into_single()
 }
 
@@ -93,8 +95,8 @@ pub(crate) fn not_applied(error: Error) -> Error {
 pub(crate) async fn records(context: &NodeContext, deadline: Instant) -> Result<Store<'_>, Error> {
     if let Some(group) = context.group.as_ref().filter(|group| group.keyspaces().get(TRANSACTIONS).is_none()) {
         let left = deadline.saturating_since(context.world.clock().now());
-        let client = xxhash_rust::xxh3::xxh3_64(&context.transactions.begin(|_| 0).id.to_bytes());
-        Box::pin(group.execute(Request::Change(Command::EnableTransactions), (client, 1), left)).await?;
+        Box::pin(group.execute(Request::Change(Command::EnableTransactions), context.transactions.new_caller(), left))
+            .await?;
     }
     Store::named(context, TRANSACTIONS, Some(deadline)).await
 }

@@ -13,6 +13,8 @@
 #[cfg(test)]
 mod explore;
 #[cfg(test)]
+mod explore_cancellations;
+#[cfg(test)]
 mod explore_claims;
 #[cfg(test)]
 pub(crate) mod search;
@@ -20,11 +22,12 @@ pub(crate) mod search;
 use bytes::Bytes;
 use prost::Message;
 
+use crate::api::{ChangeCounts, PhaseReply};
 pub(crate) use crate::api::{KeyOf, Phase};
 use crate::register::Current;
 use crate::versioning::Intent;
 
-/// See the module.
+/// The register that decides a transaction.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Record {
     #[prost(enumeration = "Phase", tag = "1")]
@@ -32,11 +35,13 @@ pub(crate) struct Record {
     /// The keys that may have intents. Only a committed record is sure to list all claims.
     #[prost(message, repeated, tag = "2")]
     pub(crate) keys: Vec<KeyOf>,
+    #[prost(btree_map = "uint32, uint32", tag = "3")]
+    pub(crate) changes: ChangeCounts,
 }
 
 impl Record {
     pub(crate) fn new(phase: Phase, keys: Vec<KeyOf>) -> Self {
-        Self { phase: phase.into(), keys }
+        Self { phase: phase.into(), keys, changes: ChangeCounts::new() }
     }
 
     /// A missing record has the phase `Unknown`. `None` if it is malformed.
@@ -50,6 +55,10 @@ impl Record {
 
     pub(crate) fn state(&self) -> Phase {
         self.phase()
+    }
+
+    pub(crate) fn status(&self) -> PhaseReply {
+        PhaseReply { phase: self.phase, changes: self.changes.clone() }
     }
 }
 

@@ -39,7 +39,8 @@ async fn collect(context: &NodeContext, plan: &Plan) -> Result<Vec<ItemReply>, E
         let stores = Vec::from_iter(items.iter().map(|it| Store::of(context, it.0.clone(), Some(plan.deadline))));
         let reads = stores.iter().zip(items).map(|(store, (_, command))| Box::pin(store.get(command.key.clone())));
         for read in together(reads.collect()).await {
-            all.push(ItemReply::of(read?));
+            let item = ItemReply::of(read?);
+            all.push(if plan.omits_values { item.without_value() } else { item });
         }
         if all.iter().map(ItemReply::bytes).sum::<usize>() > MAX_TRANSACTION_BYTES {
             return Err(too_large());

@@ -18,6 +18,8 @@ enum Rule {
     TakerHoldsClaim,
     /// A claim is free only if its owner lacks the value.
     TakerChecksOwner,
+    /// That includes an owner that the transaction has read before the index existed.
+    TakerChecksReadOwner,
     BuildChecksOwner,
     SweepChecksOwner,
     /// A transaction writes the claim even if that names its document already.
@@ -46,6 +48,8 @@ struct State {
     has_value: [bool; 2],
     claim: Claim,
     takers: [Step; 2],
+    /// Whether the transaction of document 1 has had an intent on document 0, without a write, since before the index.
+    reads_other: bool,
     /// The document that the build is at; 2 once the index is built, and the sweep has begun.
     built: usize,
     worker: Step,
@@ -68,13 +72,18 @@ impl Model {
 
     fn write(&self, mut state: State, own: usize) -> Option<State> {
         match std::mem::take(&mut state.takers[own]) {
+            Step::Idle if own == 0 && state.reads_other => return None,
             Step::Idle if state.has_value[own] => state.has_value[own] = false,
             Step::Idle if self.is_held(&state) => return None,
             Step::Idle => state.takers[own] = Step::Read(state.claim),
-            Step::Read(claim) if self.is_taken(&state, claim, Rule::TakerChecksOwner) => {}
+            Step::Read(claim) if state.reads_other && !self.keeps(Rule::TakerChecksReadOwner) => {
+                state.takers[own] = Step::Free(claim)
+            }
+            Step::Read(claim) if self.is_taken(&state, claim, Rule::TakerChecksOwner) => state.reads_other = false,
             Step::Read(claim) => state.takers[own] = Step::Free(claim),
             Step::Free(claim) => {
                 state.has_value[own] = true;
+                state.reads_other = false;
                 if claim.0 != Some(own) || self.keeps(Rule::TakerRewritesClaim) {
                     state.claim = (Some(own), state.claim.1 + 1);
                 }
@@ -120,6 +129,7 @@ impl Model {
             all.filter(|next| next.claim.1 <= VERSIONS_MAX).collect()
         };
         let is_safe = |state: &State| state.built < 2 || state.has_value != [true; 2];
+        search(State { has_value: [true, false], reads_other: true, ..State::default() }, successors, is_safe)?;
         // Both had the value before the index, and either may give it up.
         search(State { has_value: [true; 2], ..State::default() }, successors, is_safe)
     }
@@ -137,6 +147,7 @@ fn each_rule_is_needed() {
     let rules = [
         TakerHoldsClaim,
         TakerChecksOwner,
+        TakerChecksReadOwner,
         BuildChecksOwner,
         SweepChecksOwner,
         TakerRewritesClaim,
