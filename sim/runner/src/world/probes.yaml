@@ -44,6 +44,7 @@
 "command: FinishBuild": 8271
 "command: GiveUpMoving": 101
 "command: KnowDisk": 160
+"command: LimitFeed": 1000
 "command: MakeUnique": 5612
 "command: Migrate": 1266
 "command: MoveNode": 153
@@ -55,6 +56,7 @@
 "command: ReleaseName": 99
 "command: RemoveNode": 105
 "command: ReplaceDisk": 462
+"command: ReportLoss": "only `scrub --accept-loss` sends it, which no generated operator runs"
 "command: Resize": 72
 "command: RestoreSchemaVersion": 16
 "command: ResumeNode": 633
@@ -117,10 +119,13 @@
 "feed: a cursor has expired": 1568
 "feed: a full head becomes a segment": 2617
 "feed: a full outbox delays a write": 163
+"feed: a reader waits for an unpublished change": 1000
 "feed: an append is stored as a segment": 1664
 "feed: another publisher has appended first": 1061
 "feed: publishing fails": 4666
+"feed: retention fails": 100
 "feed: segments are deleted after their retention": 1309
+"feed: the size limit removes segments": 1000
 "flush: a failed attempt is retried": 2413
 "flush: a manifest edit fails": 1054
 "flush: a table cannot be opened": 1179
@@ -316,6 +321,7 @@
 "scan: rows that differ are read again": 2173
 "scan: too many replicas refuse": 686
 "slow nodes: a node is found to be slow": 2334
+"slow nodes: a slow leader is deposed": 10
 "slow nodes: a slow leader resigns": 67
 "space: a full disk has room again": 2015
 "space: a write waits for the reserve": 32

@@ -1,6 +1,8 @@
 //! Each worker is held to its own promise. Where others could cover for it, a drill gives it work that only it can do.
 //! Drills wait for timers of up to a minute, so a run has only some.
 
+mod feeds;
+
 use std::ops::Bound;
 use std::path::Path;
 
@@ -12,8 +14,7 @@ use cluster::metadata::command::Command;
 use cluster::metadata::{Conflict, Keyspace, Kind};
 use cluster::node::Node;
 use cluster::world::{NodeId, Peer};
-use stormglass_client::requester::Watch;
-use stormglass_client::{Bytes, Client, Level, Start};
+use stormglass_client::{Bytes, Client, Level};
 
 use super::super::judge::Episode;
 use super::super::models::TIMEOUT;
@@ -34,6 +35,8 @@ enum Drill {
     Retention,
     Expiry,
     SlowNode,
+    FeedLimits,
+    Minority,
     FirstGroup,
     BitRot,
     Clock,
@@ -54,6 +57,7 @@ fn drill_of(worker: WorkerKind) -> Option<Drill> {
         AntiEntropy => Some(Drill::MissedWrite),
         CellReclaimer | GcClockWriter => Some(Drill::Retention),
         Agenda | Publisher => Some(Drill::Expiry),
+        FeedLimits => Some(Drill::FeedLimits),
         AddressReporter => Some(Drill::FirstGroup),
         Scrubber | SelfHealing => Some(Drill::BitRot),
         ClockComparison | TimeWriter => Some(Drill::Clock),
@@ -62,7 +66,7 @@ fn drill_of(worker: WorkerKind) -> Option<Drill> {
 
 pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
     let mut drills: Vec<Drill> =
-        WorkerKind::ALL.iter().filter_map(|worker| drill_of(*worker)).chain([Drill::Backup]).collect();
+        WorkerKind::ALL.iter().filter_map(|worker| drill_of(*worker)).chain([Drill::Backup, Drill::Minority]).collect();
     drills.sort_unstable();
     drills.dedup();
     // Consecutive seeds take the drills in turn.
@@ -72,6 +76,7 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
         let node = one_of(&mut calm.session.rng, &members);
         let other = members.iter().copied().find(|other| *other != node);
         let has_group = calm.plan.cluster.metadata;
+        let is_current = calm.plan.version.is_none();
         let mut drilled = Drilled { calm, node, keyspace: format!("drill-{drill:?}"), members };
         let result = match (drill, other) {
             (Drill::Backup, _) => drilled.backup().await,
@@ -89,6 +94,8 @@ pub(super) async fn run(calm: &mut Calm<'_>) -> Outcome {
             (Drill::Outage, Some(other)) => drilled.outage(other).await,
             (Drill::MissedWrite, Some(other)) => drilled.missed_writes(other).await,
             (Drill::SlowNode, Some(other)) if drilled.members.len() > 2 => drilled.slow_node(other).await,
+            (Drill::FeedLimits, _) if is_current => drilled.feed_limits().await,
+            (Drill::Minority, Some(other)) if is_current && drilled.members.len() > 2 => drilled.minority(other).await,
             (Drill::Retention, _) => drilled.retention().await,
             (Drill::BitRot, Some(_)) => drilled.bit_rot().await,
             _ => Ok(()),
@@ -228,6 +235,45 @@ impl Drilled<'_, '_> {
         Ok(())
     }
 
+    /// A new keyspace with three replicas has transactions while this node is cut off, whatever keyspaces there were before.
+    async fn minority(&mut self, other: NodeId) -> Outcome {
+        let Calm { simulator, cluster, .. } = *self.calm;
+        let before = self.calm.node(other)?.keyspaces();
+        cluster.judge.begin(Episode::Drill);
+        let replication = one_of(&mut self.calm.session.rng, &[1, 2]);
+        self.create(Kind::Document, replication).await?.put("k", "{}").idempotency_key("first").await?;
+        for name in before
+            .names()
+            .filter(|name| before.get(name).is_some_and(|keyspace| keyspace.conflict == Conflict::Linearizable))
+        {
+            self.calm.session.try_change(Command::DropKeyspace { name: name.to_string() }).await?;
+        }
+        let name = format!("{}-later", self.keyspace);
+        let client = self.calm.session.client_of(other, &name);
+        let is_settled = async || {
+            client
+                .requester()
+                .topology(TIMEOUT, false)
+                .await
+                .is_ok_and(|topology| topology.replication_changes().is_empty())
+        };
+        self.calm.within(60, "the replication factors settle", is_settled).await?;
+        let others = cluster.nodes().filter(|node| *node != self.node).map(Peer::Node).collect();
+        let partition = simulator.network().split(&[vec![Peer::Node(self.node)], others]);
+        simulator.sleep_micros(4 * SECOND).await;
+        let keyspace = Keyspace { replication: 3, conflict: Conflict::Linearizable, ..Keyspace::default() };
+        self.calm.session.node = other;
+        self.calm.session.try_change(Command::CreateKeyspace { name, keyspace }).await?;
+        for key in ["a", "b", "c", "d"] {
+            let commits = async || client.put(key, "v").idempotency_key(key).await.is_ok();
+            self.calm.within(5, "a transaction commits without one node", commits).await?;
+        }
+        simulator.network().unblock(partition);
+        simulator.sleep_micros(4 * SECOND).await;
+        cluster.judge.end(Episode::Drill);
+        Ok(())
+    }
+
     /// Another node notices that this one is slow, and later that it has recovered.
     async fn slow_node(&mut self, other: NodeId) -> Outcome {
         self.create(Kind::Kv, self.members.len()).await?;
@@ -299,26 +345,6 @@ impl Drilled<'_, '_> {
         self.calm
             .within(61, "the clock of GC is stored", async || system_record(&node, "gc").await != clock_before)
             .await
-    }
-
-    /// An expiry reaches the feed even if no client reads the key.
-    async fn expiry(&mut self) -> Outcome {
-        let client = self.create(Kind::Document, self.members.len()).await?;
-        let enable = Command::SetFeed { keyspace: self.keyspace.clone(), retention_micros: Some(60 * SECOND) };
-        self.calm.session.try_change(enable).await?;
-        // The build would read the key.
-        self.calm.simulator.sleep_micros(SECOND).await;
-        client.put("k", "{}").ttl(TIMEOUT).await?;
-        let mut watch = Watch::new(Start::Oldest);
-        let has_expired = async || {
-            client
-                .requester()
-                .watch(&mut watch, 10, TIMEOUT)
-                .await
-                .is_ok_and(|page| page.changes.iter().any(|change| change.is_expiry))
-        };
-        self.calm.simulator.sleep_micros(SECOND).await;
-        self.calm.within(5, "the feed has an expiry", has_expired).await
     }
 
     /// A cluster with static membership restarts with a metadata group, which has no addresses at first.

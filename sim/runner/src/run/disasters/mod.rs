@@ -8,6 +8,7 @@
 //! The other checks assume one cluster id and one metadata log, so this runs when they have their observations, on keyspaces of its
 //! own. It stays within what the database promises: some witness of a rollback is reachable, and some member calls an empty founder.
 
+mod constraints;
 mod events;
 mod full_disks;
 mod mistakes;
@@ -152,6 +153,7 @@ impl Drill<'_> {
         }
         self.lineage.push(metadata.cluster());
         self.replace_keyspaces(&metadata).await?;
+        let mut copy = self.create_constraints(&metadata).await?;
         for _ in 0..self.rng.within(1..4) {
             if self.nodes.len() < 3 {
                 break;
@@ -163,6 +165,7 @@ impl Drill<'_> {
             self.follow_runbooks().await?;
             self.write(8).await;
             outcome.writes_checked += self.check_rows().await?;
+            self.check_constraints(&mut copy).await?;
         }
         Ok(())
     }

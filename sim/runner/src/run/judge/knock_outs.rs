@@ -98,7 +98,7 @@ fn acknowledgement(request: &Request, node: NodeId) -> Option<Reply> {
             Reply::ExchangeMarks(MarksSeen { marks: request.mark.into_iter().collect() })
         }
         Request::AwaitTransaction(request) if request.wounds => {
-            Reply::AwaitTransaction(PhaseReply { phase: Phase::Aborted.into() })
+            Reply::AwaitTransaction(PhaseReply::from(Phase::Aborted))
         }
         _ => return None,
     })

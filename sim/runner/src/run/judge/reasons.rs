@@ -50,6 +50,7 @@ const REASONS: &[Reason] = &[
             InvalidConsistencyLevel,
             InvalidDocument,
             SchemaVersionMismatch,
+            AmbiguousSchemaVersion,
             UnsupportedOperation,
             IndexNotFound,
             CursorExpired,
@@ -161,6 +162,11 @@ const REASONS: &[Reason] = &[
         name: "excused: mistaken operator",
         codes: &[InvalidRequest],
         applies: |case| case.request.arrival.kind == Kind::Metadata && case.meets(Episode::Disaster),
+    },
+    Reason {
+        name: "excused: feed restarted after a loss",
+        codes: &[CursorExpired],
+        applies: |case| case.meets(Episode::Disaster),
     },
     Reason { name: "excused: disaster", codes: OUTAGE, applies: |case| case.meets(Episode::Disaster) },
     Reason {

@@ -13,7 +13,7 @@ use super::items::{Body, ItemGenerator, Recent, SLOTS, key_name};
 use super::keyspace::{Index, Keyspace};
 use super::listing::Listing;
 use super::possible::PossibleStates;
-use super::reference::{Action, Definition, Outcome};
+use super::reference::{Action, Definition, Enforced, Outcome};
 use super::request::Request;
 use super::session::{Session, not_yet};
 use super::siblings::Siblings;
@@ -139,7 +139,7 @@ impl Driver {
             let others = std::iter::repeat_with(|| self.grammar.kind(&mut session.rng));
             kinds.extend(others.filter(|kind| CONCURRENT.contains(kind)).take(count));
         }
-        let definitions = self.definitions(session);
+        let mut definitions = self.definitions(session);
         let spread_micros = one_of(&mut session.rng, &[1, 1_000, 5_000, 30_000]);
         let mut tasks = Vec::new();
         for kind in kinds {
@@ -148,6 +148,17 @@ impl Driver {
             }
             let request = self.draw_request(session, kind, keyspace, slots);
             tasks.extend(request.map(|request| session.simulator.spawn(request.send())));
+        }
+        // A unique index may come and go while they run.
+        let changed = &mut self.keyspaces[keyspace];
+        if self.grammar.has(Rule::UniqueIndexes)
+            && changed.has_documents
+            && changed.is_linearizable
+            && kind == Kind::Transact
+            && session.rng.chance(1, 6)
+        {
+            definitions[keyspace].uniqueness = Enforced::Perhaps;
+            changed.renew_unique(session).await;
         }
         let group = self.groups.len() - 1;
         let mut all = Vec::new();
@@ -202,6 +213,8 @@ impl Driver {
             idempotency_key: repeats.then(|| rng.next_u64().to_string().into()),
             returns_values: rng.chance(1, 3),
             waits: repeats || rng.chance(7, 8),
+            omits_values: rng.chance(1, 6) && session.has_always(Feature::TransactionOptions),
+            holds_failures: session.has_always(Feature::HeldFailures),
             is_undisturbed: session.is_undisturbed,
             timeout: session.timeout,
             clients: (0..if repeats { ATTEMPTS_MAX } else { 1 }).map(|_| self.draw_client(session)).collect(),
@@ -238,11 +251,19 @@ impl Driver {
     }
 
     pub(super) async fn compare_restored(&self, session: &mut Session, keyspace: usize) -> Result<(), Error> {
+        let was_unique = self.keyspaces[keyspace].is_unique_index_built(session) && {
+            session.require_current_metadata();
+            session.is_change_everywhere()
+        };
         let name = restore::copy(session, &self.keyspaces[keyspace].name).await.map_err(not_yet)?;
         let mut definitions = self.definitions(session);
         // Like a backfill, a restore gives rows new versions.
         definitions[keyspace].was_migrated = true;
         if session.choose_node() {
+            let uniqueness = session.catalog().and_then(|catalog| catalog.uniqueness(&name, &Index::Email.name()));
+            if was_unique && !uniqueness.is_some_and(|uniqueness| uniqueness.is_built) {
+                session.wrong("a restore has ended before its unique index is in force");
+            }
             Listing::all(keyspace, self.groups.len(), &mut session.rng)
                 .compare(session, &name, &self.groups, &definitions)
                 .await?;

@@ -2,17 +2,21 @@
 //!
 //! ```text
 //!   each change    follows the last one of its key: a higher version, and that one's value as its old value
-//!   at the end     the replica equals the keyspace, and every acknowledged write has come
+//!   a last page    every acknowledged write has come, and as many changes of its transaction as each says
+//!   at the end     the replica equals the keyspace
 //! ```
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use cluster::Feature;
 use cluster::metadata::Feed;
+use cluster::metadata::command::Command;
 use engine::world::Rng;
 use stormglass_client::requester::Watch;
 use stormglass_client::{Bytes, Change, Error, ErrorCode, Stamp, Start, TransactionId};
 
+use super::items::parse;
 use super::session::{Session, not_yet};
 use crate::fault::dice::one_of;
 
@@ -22,6 +26,7 @@ type Writes = BTreeMap<(Bytes, Option<Stamp>), Option<TransactionId>>;
 pub(super) struct Follower {
     keyspace: String,
     retention: Duration,
+    was_limited: bool,
     page_size: usize,
     watch: Watch,
     replica: Replica,
@@ -34,6 +39,8 @@ struct Replica {
     /// Those that were acknowledged since it has had a cursor.
     awaited: Writes,
     sequences: BTreeMap<u16, u64>,
+    /// What each change of a transaction says about their number.
+    counts: BTreeMap<TransactionId, Vec<Option<u32>>>,
 }
 
 impl Replica {
@@ -47,6 +54,9 @@ impl Replica {
             return Err(format!("it comes after the version {later:?}"));
         }
         self.changes.insert((change.key.clone(), version), change.transaction);
+        if let Some(id) = change.transaction {
+            self.counts.entry(id).or_default().push(change.transaction_changes);
+        }
         // A feed has values as they are stored, and a scan as they are served.
         let is_as_stored = |known| !was_migrated || self.changes.contains_key(&(change.key.clone(), known));
         match self.rows.get(&change.key) {
@@ -59,6 +69,21 @@ impl Replica {
         self.rows.insert(change.key.clone(), (version, change.value.clone()));
         Ok(())
     }
+
+    fn check_complete(&self, has_counts: bool) -> Result<(), String> {
+        for (write, id) in &self.awaited {
+            // A single write may have run as a transaction.
+            if !self.changes.get(write).is_some_and(|own| id.is_none() || own == id) {
+                return Err(format!("the feed lacks {write:?} of {id:?}"));
+            }
+            if let Some(counts) = id.map(|id| &self.counts[&id])
+                && counts.iter().any(|count| count.map_or(has_counts, |count| count as usize != counts.len()))
+            {
+                return Err(format!("the changes of {id:?} have the counts {counts:?}"));
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Follower {
@@ -66,6 +91,7 @@ impl Follower {
         Self {
             keyspace: keyspace.to_string(),
             retention: if rng.chance(1, 4) { Feed::RETENTION_MIN } else { Feed::RETENTION_DEFAULT },
+            was_limited: false,
             page_size: one_of(rng, &[3, 100, 100]),
             watch: Watch::new(Start::AllRows),
             replica: Replica::default(),
@@ -81,6 +107,24 @@ impl Follower {
         self.replica = Replica::default();
     }
 
+    /// Starts again, and reads the rows as they are now.
+    pub(super) async fn copy_rows(&mut self, session: &mut Session) -> Result<(), Error> {
+        self.restart();
+        while self.watch.cursor().is_none() {
+            self.read(session, true).await?;
+        }
+        Ok(())
+    }
+
+    /// Now and then gives the feed a size limit, or removes it.
+    pub(super) async fn vary(&mut self, session: &mut Session) {
+        if session.has_always(Feature::FeedSizeLimits) && session.rng.chance(1, 4) {
+            let max_bytes = one_of(&mut session.rng, &[None, Some(1 << 10), Some(32 << 10)]);
+            self.was_limited |= max_bytes.is_some();
+            session.change(Command::LimitFeed { keyspace: self.keyspace.clone(), max_bytes }).await;
+        }
+    }
+
     /// Notes an acknowledged write of a value.
     pub(super) fn expect(&mut self, key: Bytes, version: Option<Stamp>, transaction: Option<TransactionId>) {
         if self.watch.cursor().is_some() {
@@ -94,7 +138,7 @@ impl Follower {
         if let Some(cursor) = self.watch.cursor().filter(|_| session.rng.chance(1, 4)) {
             self.watch = Watch::new(Start::After(cursor.to_string().parse().expect("it is a cursor")));
         }
-        let may_expire = self.retention == Feed::RETENTION_MIN || !session.has_true_clocks;
+        let may_expire = self.retention == Feed::RETENTION_MIN || self.was_limited || !session.has_true_clocks;
         let mut requester = session.client(&self.keyspace).requester();
         let page = match requester.watch(&mut self.watch, self.page_size, session.timeout).await {
             Err(error) if error.code == ErrorCode::CursorExpired && may_expire => {
@@ -107,20 +151,24 @@ impl Follower {
         for change in page.changes {
             session.compared(format_args!("{change:?}"), self.replica.apply(&change, was_migrated));
         }
+        if page.is_at_end && session.has_always(Feature::FeedBarrier) {
+            session.compared("the end of a feed", self.replica.check_complete(true));
+        }
         Ok(page.is_at_end)
     }
 
     /// Fails while the feed lags.
     pub(super) async fn catch_up(&mut self, session: &mut Session, was_migrated: bool) -> Result<(), Error> {
-        while !self.read(session, was_migrated).await? {}
-        let Replica { rows, changes, awaited, .. } = &self.replica;
-        // A single write may have run as a transaction.
-        let has_come = |write, id: &Option<_>| changes.get(write).is_some_and(|own| id.is_none() || own == id);
-        if let Some(missing) = awaited.iter().find(|(write, id)| !has_come(*write, id)) {
-            return Err(not_yet(format!("the feed lacks {missing:?}")));
+        while !self.read(session, was_migrated).await? {
+            if !session.pause(1).await {
+                return Err(not_yet("the feed has no end"));
+            }
         }
+        self.replica.check_complete(false).map_err(not_yet)?;
+        let rows = &self.replica.rows;
+        let has_values = !was_migrated || session.has_always(Feature::ReversedMigrations);
         let comparable =
-            |key: &Bytes, version, value: &Bytes| (key.clone(), version, (!was_migrated).then(|| value.clone()));
+            |key: &Bytes, version, value: &Bytes| (key.clone(), version, has_values.then(|| parse(Some(value))));
         let own: Vec<_> = rows
             .iter()
             .filter_map(|(key, (version, value))| Some(comparable(key, *version, value.as_ref()?)))

@@ -49,6 +49,8 @@ pub(super) struct DrawnItem {
     pub(super) body: Body,
     pub(super) requirements: Vec<Requirement>,
     pub(super) schema_version: Option<u32>,
+    /// Whether it states the version that is not served, and a path in its conditions names a different field in each version.
+    pub(super) is_ambiguous: bool,
 }
 
 /// The last version and the last whole value that each key was given, so that conditions on them often hold.
@@ -99,7 +101,7 @@ impl ItemGenerator<'_> {
                 // A batch of plain puts is another request.
                 (Kind::WriteBatch, _) if items.is_empty() => Action::Delete,
                 (Kind::Register, _) | (Kind::Transact, 3..6) => self.modification(key),
-                _ => Action::Put(self.entry(key)),
+                _ => Action::Put(self.entry(key, items.last())),
             };
             let mut drawn = self.encode(Item::new(key, action));
             if !only_reads {
@@ -139,8 +141,13 @@ impl ItemGenerator<'_> {
         record
     }
 
-    fn entry(&mut self, key: Key) -> Entry {
-        let record = self.record(key);
+    fn entry(&mut self, key: Key, previous: Option<&DrawnItem>) -> Entry {
+        let mut record = self.record(key);
+        // Applications move and copy unique values between the keys of a request.
+        let source = previous.and_then(|previous| self.recent.values.get(&previous.item.key));
+        if let Some(email) = parse(source).get("email").filter(|_| self.rng.chance(1, 2)) {
+            record.fields.insert(EMAIL, email.clone());
+        }
         let Keyspace { old, new, .. } = &self.keyspaces[key.keyspace];
         let blocks = key.slot == BLOCKED && self.migrates(key) && self.written_version(key).0 == old.number;
         let blocked = blocks.then(|| old.structure.blocked(&new.structure, &record)).flatten();
@@ -180,6 +187,7 @@ impl ItemGenerator<'_> {
             name: key_name(self.group, item.key.slot),
             schema_version: (item.is_write() && self.migrates(item.key)).then_some(number),
             requirements: Vec::new(),
+            is_ambiguous: false,
             body,
             item,
         }
@@ -204,14 +212,33 @@ impl ItemGenerator<'_> {
             _ => (0, 0),
         };
         for _ in 0..count {
-            let (condition, requirement) = self.condition(item.key, kinds);
-            item.conditions.push(condition);
+            let (condition, requirement) = self.condition(drawn, kinds);
+            drawn.item.conditions.push(condition);
             drawn.requirements.push(requirement);
         }
     }
 
-    fn condition(&mut self, key: Key, kinds: u64) -> (Condition, Requirement) {
+    /// The path of a field in either version of an open migration. Without a stated version, an ambiguous one is as served.
+    fn path(&mut self, drawn: &mut DrawnItem, field: usize) -> String {
+        let keyspace = &self.keyspaces[drawn.item.key.keyspace];
+        let served = keyspace.served();
+        if !keyspace.is_migrating {
+            return served.structure.path(field);
+        }
+        let versions = [&keyspace.old, &keyspace.new];
+        let mut path = one_of(self.rng, &versions).structure.path(field);
+        if versions.iter().any(|version| version.structure.has_other_field_at(&path, field)) {
+            drawn.is_ambiguous = drawn.schema_version.is_some_and(|stated| stated != served.number);
+            if !drawn.is_ambiguous {
+                path = served.structure.path(field);
+            }
+        }
+        path
+    }
+
+    fn condition(&mut self, drawn: &mut DrawnItem, kinds: u64) -> (Condition, Requirement) {
         use Comparison::{AtLeast, AtMost, Equal, Greater, Less, NotEqual};
+        let key = drawn.item.key;
         match (self.rng.below(kinds), self.recent.versions.get(&key).copied(), self.recent.values.get(&key)) {
             (0, Some(version), _) => (Condition::Version(version), Requirement::Version(version)),
             (1, _, Some(value)) => (Condition::Document(parse(Some(value))), Requirement::Value(value.clone())),
@@ -220,12 +247,12 @@ impl ItemGenerator<'_> {
             (4, Some(version), _) => (Condition::OtherVersion(version), Requirement::NoVersion(vec![version])),
             (3..6, ..) => (Condition::Present, Requirement::Present),
             _ => {
-                let field = one_of(self.rng, &[RANK, WORD, TAGS, BALANCE, EMAIL, COUNTER]);
+                let field = one_of(self.rng, &[RANK, WORD, TAGS, BALANCE, EMAIL, COUNTER, COUNTER, COUNTER]);
                 let comparison = one_of(self.rng, &[Equal, NotEqual, Less, AtMost, Greater, AtLeast]);
                 let number = self.rng.below(VALUES);
                 let value =
                     if (field == WORD) == self.rng.chance(7, 8) { json!(format!("w{number}")) } else { json!(number) };
-                let path = self.keyspaces[key.keyspace].served().structure.path(field);
+                let path = self.path(drawn, field);
                 (
                     Condition::Field(field, comparison, value.clone()),
                     Requirement::Field(path, comparison, value.to_string()),

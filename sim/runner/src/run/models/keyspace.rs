@@ -145,12 +145,16 @@ impl Keyspace {
                 self.indexes.insert(index);
             }
         } else if session.rng.chance(1, 3) {
-            // Dropping it destroys the evidence.
-            self.check_local_indexes(session).await;
-            if session.change(Command::DropIndex { keyspace, name: index.name() }).await {
-                self.indexes.remove(&index);
-                self.is_unique &= index != Index::Email;
-            }
+            self.drop_index(session, index).await;
+        }
+    }
+
+    async fn drop_index(&mut self, session: &mut Session, index: Index) {
+        // Dropping it destroys the evidence.
+        self.check_local_indexes(session).await;
+        if session.change(Command::DropIndex { keyspace: self.name.clone(), name: index.name() }).await {
+            self.indexes.remove(&index);
+            self.is_unique &= index != Index::Email;
         }
     }
 
@@ -176,6 +180,16 @@ impl Keyspace {
         }
     }
 
+    /// Replaces the unique index with a new one.
+    pub(super) async fn renew_unique(&mut self, session: &mut Session) {
+        if self.is_unique {
+            self.drop_index(session, Index::Email).await;
+        }
+        if session.pause(1).await {
+            self.make_unique(session).await;
+        }
+    }
+
     pub(super) async fn toggle_schema(&mut self, session: &mut Session) {
         let is_wanted = self.has_schema != Some(true);
         let text = json!({ "properties": { "n": { "minimum": 0 } } }).to_string();
@@ -193,6 +207,10 @@ impl Keyspace {
             && session.change(Command::SetFeed { keyspace: self.name.clone(), retention_micros }).await
         {
             self.follower = follower;
+        } else if let Some(follower) = &mut self.follower
+            && session.pause(1).await
+        {
+            follower.vary(session).await;
         }
     }
 
@@ -238,15 +256,23 @@ impl Keyspace {
         true
     }
 
-    /// Begins the migration, or reverses, pauses or resumes it.
+    /// Begins the migration, or reverses, pauses or resumes it. Often the next step comes before the backfill can act.
     pub(super) async fn migrate(&mut self, session: &mut Session) {
-        let step = if self.is_migrating {
-            let toggle = if self.is_paused { MigrationStep::Resume } else { MigrationStep::Pause };
-            one_of(&mut session.rng, &[MigrationStep::Undo, toggle])
-        } else {
-            MigrationStep::Begin { changes: self.changes.clone() }
-        };
-        self.take_step(session, step).await;
+        loop {
+            let step = if self.is_migrating {
+                let toggle = if self.is_paused { MigrationStep::Resume } else { MigrationStep::Pause };
+                one_of(&mut session.rng, &[MigrationStep::Undo, toggle])
+            } else {
+                MigrationStep::Begin { changes: self.changes.clone() }
+            };
+            if !(self.take_step(session, step).await && session.rng.chance(1, 2) && session.pause(1).await) {
+                return;
+            }
+            if let Some(follower) = self.follower.as_mut().filter(|_| session.rng.chance(1, 2)) {
+                let copied = follower.copy_rows(session).await;
+                session.accept("reading the rows for a feed", copied);
+            }
+        }
     }
 
     async fn take_step(&mut self, session: &mut Session, step: MigrationStep) -> bool {

@@ -193,6 +193,8 @@ pub(super) async fn send_every_request(session: &mut Session, plan: &Scenario, m
     if may_back_up && session.rng.chance(1, 6) {
         let keyspace = &mut driver.keyspaces[0];
         keyspace.change_index(session, keyspace::Index::Rank).await;
+        keyspace.make_unique(session).await;
+        session.pause(PAUSE_MICROS).await;
         keyspace.migrate(session).await;
         while !session.is_change_everywhere() && session.pause(1_000).await {}
         if let Err(error) = Box::pin(driver.compare_restored(session, 0)).await {

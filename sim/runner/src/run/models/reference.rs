@@ -124,6 +124,8 @@ pub(super) struct Returned {
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Outcome {
     Applied(Vec<Returned>),
+    /// What each key held, and whether its condition failed. `None` if the item has another reason.
+    Cancelled(Vec<(Returned, Option<bool>)>),
     /// These two concern a single item.
     ConditionFailed(Returned),
     SchemaViolation,
@@ -317,6 +319,14 @@ impl Operation {
             let apply = |version| item.apply(&row, self.during, version, definition);
             match &self.outcome {
                 Outcome::ConditionFailed(returned) if may_fail && row.explains(returned, definition) => rows.push(row),
+                Outcome::Cancelled(items) => {
+                    let (returned, has_failed) = &items[place];
+                    if has_failed.is_none_or(|has_failed| if has_failed { may_fail } else { may_hold })
+                        && row.explains(returned, definition)
+                    {
+                        rows.push(row);
+                    }
+                }
                 Outcome::SchemaViolation if definition.schema != Enforced::No && apply(None).violates_schema() => {
                     rows.push(before.clone());
                 }

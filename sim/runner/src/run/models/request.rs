@@ -22,6 +22,9 @@ pub(super) struct Request {
     pub(super) clients: Vec<Client>,
     pub(super) idempotency_key: Option<Bytes>,
     pub(super) returns_values: bool,
+    pub(super) omits_values: bool,
+    /// Whether the cluster version lets a cancellation show one moment.
+    pub(super) holds_failures: bool,
     pub(super) waits: bool,
     pub(super) is_undisturbed: bool,
     pub(super) timeout: Duration,
@@ -130,6 +133,8 @@ impl Request {
         let mut transaction = Transaction::new(self.items.iter().map(DrawnItem::in_transaction));
         if self.returns_values {
             transaction = transaction.returning_values();
+        } else if self.omits_values {
+            transaction = transaction.without_values();
         }
         if !self.waits {
             transaction = transaction.without_waiting();
@@ -139,6 +144,11 @@ impl Request {
         let mut reply = Reply::default();
         match call.timeout(self.timeout).detailed().await {
             Err(error) => reply.outcomes.extend(self.outcome(Err(error))?.map(|outcome| (all, outcome))),
+            Ok(done)
+                if self.omits_values && !self.returns_values && done.items.iter().any(|item| item.value.is_some()) =>
+            {
+                return Err(format!("it has declined its values, but gets {done:?}"));
+            }
             Ok(done) if done.is_committed => {
                 let returned = |(result, drawn): (&ItemResult, &DrawnItem)| Returned {
                     old_document: (self.returns_values && drawn.item.is_write())
@@ -150,13 +160,15 @@ impl Request {
                     .push((all, Outcome::Applied(done.items.iter().zip(&self.items).map(returned).collect())));
                 reply.transaction = done.id;
             }
-            // Its keys need not have had their states at one moment, so only the first reason is compared.
             Ok(done) => {
                 let mut reasons =
                     done.items.iter().enumerate().filter_map(|(place, item)| Some((place, item.reason.clone()?)));
                 let (place, reason) = reasons.next().ok_or("a transaction was cancelled without a reason")?;
                 reply.outcomes.extend(match self.outcome(Err(reason))? {
                     Some(Outcome::UniqueViolation) => Some((all, Outcome::UniqueViolation)),
+                    Some(Outcome::ConditionFailed(_)) if self.holds_failures => {
+                        Some((all, Outcome::Cancelled(done.items.iter().map(of_cancelled_item).collect())))
+                    }
                     Some(Outcome::ConditionFailed(_)) => {
                         Some((place..place + 1, Outcome::ConditionFailed(of_item(&done.items[place]))))
                     }
@@ -177,6 +189,7 @@ impl Request {
             ErrorCode::ConditionFailed => Some(Outcome::ConditionFailed(Returned::default())),
             ErrorCode::SchemaViolation => Some(Outcome::SchemaViolation),
             ErrorCode::UniqueViolation => Some(Outcome::UniqueViolation),
+            ErrorCode::AmbiguousSchemaVersion if self.items.iter().any(|drawn| drawn.is_ambiguous) => None,
             code if blames_caller(&error) => return Err(format!("refused as {code}: {}; {self:?}", error.message)),
             _ => None,
         })
@@ -246,4 +259,12 @@ fn of_item(item: &ItemResult) -> Returned {
     let document = (!item.is_value_omitted).then(|| parse(item.value.as_ref()));
     let expires = (!item.is_value_omitted).then_some(item.expires.map(|time| time.micros));
     Returned { document, version: item.version, expires, old_document: None }
+}
+
+fn of_cancelled_item(item: &ItemResult) -> (Returned, Option<bool>) {
+    let has_failed = match &item.reason {
+        None => Some(false),
+        Some(reason) => (reason.code == ErrorCode::ConditionFailed).then_some(true),
+    };
+    (of_item(item), has_failed)
 }

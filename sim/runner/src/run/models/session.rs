@@ -7,6 +7,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
+use cluster::Feature;
 use cluster::metadata::command::{Command, Request};
 use cluster::metadata::{Answer, Keyspaces};
 use cluster::world::{ClientId, NodeId};
@@ -39,6 +40,8 @@ pub(in crate::run) struct Session {
     pub(super) has_true_clocks: bool,
     /// Whether the run has no judge, and nothing in it can make an outcome unknown before its deadline.
     pub(super) is_undisturbed: bool,
+    /// The cluster version at the start, if the run has an older one.
+    first_version: Option<u32>,
     clients: BTreeMap<NodeId, Client>,
     routed: Option<Client>,
     last_client: u64,
@@ -73,6 +76,7 @@ impl Session {
                 && !plan.cluster.buggify
                 && plan.version.is_none()
                 && !plan.is_generated,
+            first_version: plan.version.as_ref().map(|version| version.start),
             clients: BTreeMap::new(),
             routed: None,
             last_client: MODEL_CLIENTS.start + (number << 32),
@@ -88,6 +92,11 @@ impl Session {
         }
         session.require_current_metadata();
         session
+    }
+
+    /// Whether the cluster has had a feature from its start.
+    pub(super) fn has_always(&self, feature: Feature) -> bool {
+        self.first_version.is_none_or(|version| feature.is_in(version))
     }
 
     /// Sends further requests only to nodes that have applied what any has by now.

@@ -97,6 +97,11 @@ impl Structure {
         self.fields[field].path.join(".")
     }
 
+    /// Whether a field other than this one is at the path.
+    pub(super) fn has_other_field_at(&self, path: &str, field: usize) -> bool {
+        (0..self.fields.len()).any(|other| other != field && self.path(other) == path)
+    }
+
     /// A record whose `EMAIL` no other group of keys has.
     pub(super) fn record(&self, group: u64, rng: &mut Rng) -> Record {
         let value = |field: usize, rng: &mut Rng| match field {
