@@ -112,6 +112,8 @@ features! {
     Tables = 4, "a DynamoDB table";
     /// A build refuses to open the metadata of any later cluster version.
     CheckedFormat = 5, "checking the format of the metadata";
+    /// A table's description records the bounds of its streams, when its class changed, and the settings of the local mode.
+    ExtendedTables = 5, "keeping a disabled stream";
     /// Replica requests and replies leave out the large values that their receiver has.
     ValueDigests = 5, "sending digests in place of values";
     /// A large append to a feed is stored as a segment at once, and never passes through the head.
