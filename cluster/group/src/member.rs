@@ -100,6 +100,8 @@ pub(super) enum Event {
     Addresses(BTreeMap<NodeId, String>),
     /// This node's configured address is one that its peers can reach.
     Advertise,
+    /// Start an election now.
+    Campaign,
     Clearance(Clearance),
     Request(Box<Request>, Caller),
     /// Persist all applied state, before a backup copies the disk: a restored node discards its log.
@@ -240,6 +242,7 @@ impl Participant {
             Event::Addresses(addresses) => self.addresses.configure(&self.local, addresses),
             Event::Clearance(clearance) => self.clearance = clearance,
             Event::Advertise => self.addresses.advertise(),
+            Event::Campaign => self.local.outputs.and_then(self.local.machine.time_out()),
             Event::Request(request, caller) => self.serve(*request, caller),
             Event::Persist(done) => self.awaiting_persistence.push(done),
             Event::Close(_) => unreachable!("the group task handles `Close`"),

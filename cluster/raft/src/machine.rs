@@ -235,6 +235,15 @@ impl Machine {
         self.finish()
     }
 
+    /// Ends the election timeout at once.
+    #[doc(hidden)]
+    pub fn time_out(&mut self) -> Outputs {
+        if !self.is_leader() {
+            self.pre_campaign();
+        }
+        self.finish()
+    }
+
     /// Handles an incoming message.
     pub fn receive(&mut self, message: Message) -> Outputs {
         if message.to == self.id && message.from != self.id && self.is_of_this_term(&message) {

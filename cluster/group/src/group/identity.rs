@@ -22,6 +22,12 @@ impl Group {
         let _ = self.shared.inbox.try_send(Event::InitialMembers(nodes));
     }
 
+    /// Skips the election timeout, for a node that can never have peers. Any other may be an old copy, and must listen for a leader first.
+    #[doc(hidden)]
+    pub fn campaign(&self) {
+        let _ = self.shared.inbox.try_send(Event::Campaign);
+    }
+
     /// Tells a node without a cluster that `from` knows it as a member of `cluster`.
     #[doc(hidden)]
     pub fn deliver_membership_notice(&self, from: NodeId, cluster: u64) {
