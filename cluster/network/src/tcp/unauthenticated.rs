@@ -86,6 +86,14 @@ impl AuthenticationSlot {
         }
     }
 
+    /// Lets it send this much more, for a credential that covers the body of a request. The other bounds stay.
+    #[doc(hidden)]
+    pub fn allow(&self, bytes: usize) {
+        let raise = |left: usize| left.checked_add(bytes).filter(|raised| *raised != UNLIMITED);
+        // An error means that nothing is counted any more.
+        let _ = self.bytes_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, raise);
+    }
+
     fn is_authenticated(&self) -> bool {
         self.bytes_left.load(Ordering::Relaxed) == UNLIMITED
     }
