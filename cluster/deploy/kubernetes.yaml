@@ -2,7 +2,8 @@
 #
 #   hosts() { for name in stormglass-client stormglass-$1.stormglass; do echo $name $name.NAMESPACE{,.svc,.svc.cluster.local}; done | xargs | tr ' ' ,; }
 #   stormglass cert init $(for i in 1 2 3; do echo n$i=$(hosts $i); done)
-#   kubectl create secret generic stormglass-certs --from-file=certs/ca.crt \
+#   (umask 077; openssl rand -hex 32 > certs/dynamodb.key)    # only once: a new one invalidates all access keys
+#   kubectl create secret generic stormglass-certs --from-file=certs/ca.crt --from-file=certs/dynamodb.key \
 #       $(for n in $(ls certs | grep '^n[0-9]'); do echo --from-file=$n.crt=certs/$n/tls.crt --from-file=$n.key=certs/$n/tls.key; done) \
 #       --dry-run=client -o yaml | kubectl apply -f -
 #
@@ -20,6 +21,8 @@ data:
       n2: stormglass-2.stormglass:7101
       n3: stormglass-3.stormglass:7101
     http: 0.0.0.0:8101
+    dynamodb: 0.0.0.0:8000
+    dynamodb_key: /certs/dynamodb.key
     memory_bytes: 1GiB
     json: true
 ---
@@ -31,14 +34,14 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: stormglass }
-  ports: [{ name: node, port: 7101 }, { name: https, port: 8101 }]
+  ports: [{ name: node, port: 7101 }, { name: https, port: 8101 }, { name: dynamodb, port: 8000 }]
 ---
 apiVersion: v1
 kind: Service
 metadata: { name: stormglass-client }
 spec:
   selector: { app.kubernetes.io/name: stormglass }
-  ports: [{ name: node, port: 7101 }, { name: https, port: 8101 }]
+  ports: [{ name: node, port: 7101 }, { name: https, port: 8101 }, { name: dynamodb, port: 8000 }]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -88,11 +91,11 @@ spec:
             - { name: STORMGLASS_SERVE_SECURITY_CA, value: /certs/ca.crt }
             - { name: STORMGLASS_SERVE_SECURITY_CERTIFICATE, value: "/certs/n$(INDEX).crt" }
             - { name: STORMGLASS_SERVE_SECURITY_KEY, value: "/certs/n$(INDEX).key" }
-          ports: [{ name: node, containerPort: 7101 }, { name: https, containerPort: 8101 }]
+          ports: [{ name: node, containerPort: 7101 }, { name: https, containerPort: 8101 }, { name: dynamodb, containerPort: 8000 }]
           # Recovery may take long. A node without a quorum is not ready, but restarting it would not help.
           startupProbe: { httpGet: { path: /health, port: https, scheme: HTTPS }, periodSeconds: 5, failureThreshold: 360 }
           livenessProbe: { httpGet: { path: /health, port: https, scheme: HTTPS }, timeoutSeconds: 5, failureThreshold: 6 }
-          readinessProbe: { httpGet: { path: /ready, port: https, scheme: HTTPS }, periodSeconds: 5, timeoutSeconds: 4 }
+          readinessProbe: { httpGet: { path: /ready, port: dynamodb, scheme: HTTPS }, periodSeconds: 5, timeoutSeconds: 4 }
           # Gives the service time to stop routing to the pod.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
           resources: { requests: { cpu: "1", memory: 2Gi }, limits: { memory: 2Gi } }
