@@ -73,7 +73,8 @@ impl Capacity {
         }
         self.add(table, None, write_units(old).max(write_units(new)).max(1.0));
         for index in &table.description.indexes {
-            let [old_key, new_key] = [old, new].map(|item| index.key.payloads(item?));
+            let [old_key, new_key] =
+                [old, new].map(|item| index.key.payloads(item.filter(|item| index.key.covers(item))?));
             let old = old.filter(|_| old_key.is_some()).map(|item| table.project(index, item));
             let new = new.filter(|_| new_key.is_some()).map(|item| table.project(index, item));
             let (removed, added) = (write_units(old.as_ref()), write_units(new.as_ref()));

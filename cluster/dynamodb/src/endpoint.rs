@@ -13,7 +13,7 @@ use stormglass_node::world::ClusterWorld;
 use stormglass_world::any::{AnyClusterWorld, BoxFuture};
 
 use crate::error::{Error, ErrorKind, Result};
-use crate::operations::{self, Call, Shared, expiry};
+use crate::operations::{self, Call, Shared, definition, expiry, sizes};
 use crate::request::Members;
 use crate::store::{NodeStore, Store};
 use crate::value::NESTING_MESSAGE;
@@ -44,10 +44,29 @@ pub struct Response {
 }
 
 impl Endpoint {
+    /// For development: it counts items at once, and accepts and echoes settings that it does not implement, such as encryption.
+    pub fn local() -> Self {
+        let mut endpoint = Self::default();
+        endpoint.shared.is_local = true;
+        endpoint
+    }
+
     /// Executes a request on `node`. `target` is its header `X-Amz-Target`.
     pub async fn serve<W: ClusterWorld>(&self, node: &Node<W>, origin: Origin, target: &str, body: &[u8]) -> Response {
+        self.serve_at(None, node, origin, target, body).await
+    }
+
+    /// Like [`Endpoint::serve`], with the request's header `Host`, which `DescribeEndpoints` returns.
+    pub async fn serve_at<W: ClusterWorld>(
+        &self,
+        host: Option<&str>,
+        node: &Node<W>,
+        origin: Origin,
+        target: &str,
+        body: &[u8],
+    ) -> Response {
         match NodeStore::new(node, origin) {
-            Ok(store) => self.serve_from(&store, target, body).await,
+            Ok(store) => self.answer(Call { host, ..self.call(&store) }, target, body).await,
             Err(error) => self.refuse(error),
         }
     }
@@ -55,8 +74,16 @@ impl Endpoint {
     /// Like [`Endpoint::serve`], on any store.
     #[doc(hidden)]
     pub fn serve_from<'a>(&'a self, store: &'a dyn Store, target: &'a str, body: &'a [u8]) -> BoxFuture<'a, Response> {
+        self.answer(self.call(store), target, body)
+    }
+
+    fn call<'a>(&'a self, store: &'a dyn Store) -> Call<'a> {
+        Call { store, shared: &self.shared, host: None }
+    }
+
+    fn answer<'a>(&'a self, call: Call<'a>, target: &'a str, body: &'a [u8]) -> BoxFuture<'a, Response> {
         Box::pin(async move {
-            match self.execute(store, target, body).await {
+            match Self::execute(call, target, body).await {
                 Ok(reply) => self.respond(200, &reply),
                 Err(error) => self.refuse(error),
             }
@@ -68,16 +95,28 @@ impl Endpoint {
         self.respond(error.status(), &error.into_json())
     }
 
-    /// Deletes the items whose time to live has passed, and never returns. Any number of nodes may do that at once.
+    /// Deletes expired items and streams, estimates the sizes of tables, and never returns. Any number of nodes may do that at once.
     pub async fn expire_items<W: ClusterWorld>(&self, node: &Node<W>) {
         let clock = node.world().clock();
         loop {
             clock.sleep_until(clock.now() + SWEEP_INTERVAL).await;
             self.sweep(node).await;
+            self.estimate_sizes(&node.erased()).await;
         }
     }
 
-    /// One round of [`Endpoint::expire_items`].
+    fn estimate_sizes<'a>(&'a self, node: &'a Node<AnyClusterWorld>) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            let store = || NodeStore::new(node, Credential::Node.into());
+            for name in store().map(|store| sizes::outdated(self.call(&store))).unwrap_or_default() {
+                if let Err(error) = async { sizes::refresh(self.call(&store()?), &name).await }.await {
+                    tracing::debug!("cannot count the items of `{name}` now: {}", error.message);
+                }
+            }
+        })
+    }
+
+    /// The deletions of one round of [`Endpoint::expire_items`].
     #[doc(hidden)]
     pub async fn sweep<W: ClusterWorld>(&self, node: &Node<W>) {
         self.sweep_erased(&node.erased()).await;
@@ -87,9 +126,12 @@ impl Endpoint {
         Box::pin(async move {
             let store = || NodeStore::new(node, Credential::Node.into());
             for name in store().map(|store| store.table_names()).unwrap_or_default() {
+                if let Err(error) = async { definition::settle_streams(self.call(&store()?), &name).await }.await {
+                    tracing::debug!("cannot update the streams of `{name}` now: {}", error.message);
+                }
                 let mut next = Some(None);
                 while let (Some(from), Ok(store)) = (next.take(), store()) {
-                    match expiry::sweep_page(Call { store: &store, shared: &self.shared }, &name, from).await {
+                    match expiry::sweep_page(self.call(&store), &name, from).await {
                         Ok(boundary) => next = boundary.map(Some),
                         Err(error) => {
                             tracing::debug!("cannot delete the expired items of `{name}` now: {}", error.message)
@@ -100,7 +142,7 @@ impl Endpoint {
         })
     }
 
-    async fn execute(&self, store: &dyn Store, target: &str, body: &[u8]) -> Result<Json> {
+    async fn execute(call: Call<'_>, target: &str, body: &[u8]) -> Result<Json> {
         let unknown = || Error::new(ErrorKind::UnknownOperation, "");
         let (service, operation) = target.split_once('.').ok_or_else(unknown)?;
         if !matches!(service, "DynamoDB_20120810" | "DynamoDBStreams_20120810") {
@@ -110,7 +152,7 @@ impl Endpoint {
             reason if reason.starts_with("recursion limit") => Error::invalid(NESTING_MESSAGE),
             _ => Error::new(ErrorKind::Serialization, ""),
         })?;
-        operations::execute(Call { store, shared: &self.shared }, operation, Members::of(&request)?).await
+        operations::execute(call, operation, Members::of(&request)?).await
     }
 
     fn respond(&self, status: u16, body: &Json) -> Response {

@@ -34,6 +34,9 @@ pub enum ErrorKind {
     InternalServerError,
     /// Nothing was applied.
     ServiceUnavailable,
+    DuplicateItem,
+    TableNotFound,
+    PolicyNotFound,
 }
 
 /// Why a request failed.
@@ -111,10 +114,11 @@ impl Error {
         }
     }
 
-    /// As one of the reasons of a cancelled transaction.
+    /// As one of the reasons of a cancelled transaction, or the error of one statement of a batch.
     pub(crate) fn into_reason(self) -> Json {
         let code = match self.kind {
             ErrorKind::Validation => "ValidationError".to_string(),
+            ErrorKind::ServiceUnavailable => "ThrottlingError".to_string(),
             kind => format!("{kind:?}"),
         };
         let mut reason = json!({ "Code": code, "Message": self.message });

@@ -6,6 +6,7 @@
 //!   endpoint     one HTTP request and its response, without any socket
 //!   operations   one file for each group of operations: validation, then calls of the store
 //!   store        what the operations need from a node, as a trait object, so that they are compiled once for all worlds
+//!   partiql      statements, parsed into the trees of expressions
 //!   table        a table's description and keys          capacity   consumed capacity units
 //!   expression   conditions, updates and projections     request    the members of a request, and their constraints
 //!   value        attribute values and numbers            error      DynamoDB's errors
@@ -18,6 +19,7 @@ mod endpoint;
 mod error;
 mod expression;
 mod operations;
+mod partiql;
 mod request;
 #[doc(hidden)]
 pub mod store;

@@ -102,10 +102,19 @@ impl<'a> Members<'a> {
     }
 }
 
-/// The table that an ARN names, or whose index or stream it names.
+/// What follows `table/` in an ARN.
+fn resource_of_arn(arn: &str) -> Option<&str> {
+    arn.strip_prefix("arn:aws:dynamodb:")?.splitn(3, ':').nth(2)?.strip_prefix("table/")
+}
+
+/// The name in the ARN of a table; `None` for that of an index, a stream or a backup.
 pub(crate) fn table_of_arn(arn: &str) -> Option<&str> {
-    let resource = arn.strip_prefix("arn:aws:dynamodb:")?.splitn(3, ':').nth(2)?;
-    resource.strip_prefix("table/")?.split('/').next().filter(|name| is_name(name))
+    resource_of_arn(arn).filter(|name| is_name(name))
+}
+
+/// The table's name and the label in the ARN of a stream.
+pub(crate) fn stream_of_arn(arn: &str) -> Option<(&str, &str)> {
+    resource_of_arn(arn)?.split_once("/stream/").filter(|(name, _)| is_name(name))
 }
 
 fn has_name_letters(name: &str) -> bool {

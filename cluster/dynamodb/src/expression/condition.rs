@@ -1,7 +1,7 @@
 //! Conditions and filters.
 //!
 //! ```text
-//!   condition = all {OR all}        all = test {AND test}        operand = path | :value | size(path)
+//!   condition = all {OR all}        all = test {AND test}        operand = path | :value | size(path | :value)
 //!   test = NOT test | (condition) | function(operands) | operand comparator operand | operand BETWEEN operand AND operand | operand IN (operands)
 //! ```
 
@@ -17,13 +17,13 @@ use crate::value::{Item, Value};
 pub(super) const PREDICATES: [&str; 5] =
     ["attribute_exists", "attribute_not_exists", "attribute_type", "begins_with", "contains"];
 const IN_OPERANDS_MAX: usize = 100;
-const TYPE_NAMES: [&str; 10] = ["B", "NULL", "SS", "BOOL", "L", "BS", "N", "NS", "S", "M"];
+pub(crate) const TYPE_NAMES: [&str; 10] = ["B", "NULL", "SS", "BOOL", "L", "BS", "N", "NS", "S", "M"];
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Operand {
     Path(Path),
     Value(Arc<Value>),
-    Size(Path),
+    Size(Box<Operand>),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub(crate) enum Condition {
     Between(Operand, Operand, Operand),
     In(Operand, Vec<Operand>),
     Exists(Path, bool),
-    HasType(Path, Operand),
+    HasType(Operand, Operand),
     BeginsWith(Operand, Operand),
     Contains(Operand, Operand),
     All(Vec<Condition>),
@@ -51,7 +51,7 @@ pub(crate) enum Condition {
 }
 
 impl Comparator {
-    const SYMBOLS: [(&str, Self); 6] = [
+    pub(crate) const SYMBOLS: [(&str, Self); 6] = [
         ("=", Self::Equal),
         ("<>", Self::NotEqual),
         ("<", Self::Less),
@@ -78,7 +78,13 @@ impl Operand {
         match parser.peek_call() {
             Some("size") => {
                 let [operand] = parser.call(Self::parse)?;
-                operand.into_path("size").map(Self::Size)
+                let Some(value) = operand.constant() else {
+                    return Ok(Self::Size(Box::new(Self::Path(operand.into_path("size")?))));
+                };
+                if size(value).is_none() {
+                    parser.note_operand_type("size", value);
+                }
+                Ok(Self::Size(Box::new(operand)))
             }
             Some(name) => Err(misplaced(name)),
             None => parser.value().map_or_else(|| parser.path().map(Self::Path), |value| Ok(Self::Value(value))),
@@ -92,24 +98,35 @@ impl Operand {
         }
     }
 
-    pub(super) fn constant(&self) -> Option<&Arc<Value>> {
+    pub(crate) fn constant(&self) -> Option<&Arc<Value>> {
         if let Self::Value(value) = self { Some(value) } else { None }
     }
 
     fn evaluate<'v>(&'v self, item: &'v Item) -> Option<Cow<'v, Value>> {
-        let size = match self {
-            Self::Path(path) => return path.find(item).map(Cow::Borrowed),
-            Self::Value(value) => return Some(Cow::Borrowed(value)),
-            Self::Size(path) => match path.find(item)? {
-                Value::String(text) => text.encode_utf16().count(),
-                Value::Binary(bytes) => bytes.len(),
-                Value::Set(members) => members.len(),
-                Value::List(elements) => elements.len(),
-                Value::Map(members) => members.len(),
-                _ => return None,
-            },
-        };
-        Some(Cow::Owned(Value::Number((size as u64).into())))
+        match self {
+            Self::Path(path) => path.find(item).map(Cow::Borrowed),
+            Self::Value(value) => Some(Cow::Borrowed(value)),
+            Self::Size(operand) => Some(Cow::Owned(Value::Number((size(&*operand.evaluate(item)?)? as u64).into()))),
+        }
+    }
+
+    fn path(&self) -> Option<&Path> {
+        match self {
+            Self::Path(path) => Some(path),
+            Self::Value(_) => None,
+            Self::Size(operand) => operand.path(),
+        }
+    }
+}
+
+fn size(value: &Value) -> Option<usize> {
+    match value {
+        Value::String(text) => Some(text.encode_utf16().count()),
+        Value::Binary(bytes) => Some(bytes.len()),
+        Value::Set(members) => Some(members.len()),
+        Value::List(elements) => Some(elements.len()),
+        Value::Map(members) => Some(members.len()),
+        _ => None,
     }
 }
 
@@ -179,6 +196,10 @@ impl Condition {
             ("attribute_type", Some(Value::String(_)), _)
             | ("begins_with", Some(Value::String(_) | Value::Binary(_)), _) => {}
             ("attribute_type" | "begins_with", Some(other), _) => parser.note_operand_type(name, other),
+            ("attribute_type", None, _) => parser.note(format!(
+                "Incorrect operand type for operator or function; operator or function: {name}, operand type: {{{}}}",
+                TYPE_NAMES.join(",")
+            )),
             ("contains", _, Operand::Path(path)) if first == second => parser.note(format!(
                 "The first operand must be distinct from the remaining operands for this operator or function; \
                  operator: contains, first operand: {path}"
@@ -186,7 +207,8 @@ impl Condition {
             _ => {}
         }
         Ok(match name {
-            "attribute_type" => Self::HasType(first.into_path(name)?, second),
+            "attribute_type" if first.constant().is_some() => Self::HasType(first, second),
+            "attribute_type" => Self::HasType(Operand::Path(first.into_path(name)?), second),
             "begins_with" => Self::BeginsWith(first, second),
             _ => Self::Contains(first, second),
         })
@@ -248,10 +270,9 @@ impl Condition {
             }
             Self::In(it, candidates) => candidates.iter().any(|candidate| compare(it, Comparator::Equal, candidate)),
             Self::Exists(path, is_wanted) => path.find(item).is_some() == *is_wanted,
-            Self::HasType(path, kind) => matches!(
-                (path.find(item), kind.evaluate(item).as_deref()),
-                (Some(value), Some(Value::String(kind))) if value.type_name() == kind
-            ),
+            Self::HasType(subject, kind) => {
+                both(subject, kind, |value, kind| matches!(kind, Value::String(kind) if value.type_name() == kind))
+            }
             Self::BeginsWith(whole, prefix) => both(whole, prefix, begins_with),
             Self::Contains(whole, part) => both(whole, part, contains),
             Self::All(parts) => parts.iter().all(|part| part.holds(item)),
@@ -269,15 +290,11 @@ impl Condition {
             Self::Between(it, low, high) => (None, vec![it, low, high]),
             Self::In(it, candidates) => (None, [it].into_iter().chain(candidates).collect()),
             Self::Exists(path, _) => (Some(path), Vec::new()),
-            Self::HasType(path, kind) => (Some(path), vec![kind]),
+            Self::HasType(subject, kind) => (None, vec![subject, kind]),
             Self::All(parts) | Self::Any(parts) => return parts.iter().flat_map(Self::paths).collect(),
             Self::Not(inner) => return inner.paths(),
         };
-        let of_operands = operands.into_iter().filter_map(|operand| match operand {
-            Operand::Path(path) | Operand::Size(path) => Some(path),
-            Operand::Value(_) => None,
-        });
-        path.into_iter().chain(of_operands).collect()
+        path.into_iter().chain(operands.into_iter().filter_map(Operand::path)).collect()
     }
 }
 

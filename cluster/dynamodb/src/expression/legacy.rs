@@ -9,7 +9,7 @@ use super::update::{Action, Term};
 use super::{Comparator, Condition, Operand, Path, Update};
 use crate::error::{Error, Result};
 use crate::request::{self, Constraints, Members};
-use crate::value::{Dialect, Problem, Value, read_value};
+use crate::value::{Dialect, Problem, Value, check_name_length, read_value};
 
 fn value(json: &Json) -> Result<Arc<Value>> {
     read_value(json, Dialect::Single).map(Arc::new).map_err(Problem::error)
@@ -21,7 +21,10 @@ fn values(entry: Members<'_>) -> Result<Option<Vec<Arc<Value>>>> {
 
 /// The entries of a map from attribute names.
 fn entries<'a>(request: Members<'a>, member: &str) -> Result<Vec<(&'a str, Members<'a>)>> {
-    let entry = |(name, entry): (&'a String, _)| Ok((name.as_str(), Members::of(entry)?));
+    let entry = |(name, entry): (&'a String, _)| {
+        check_name_length(name)?;
+        Ok((name.as_str(), Members::of(entry)?))
+    };
     request.object(member)?.into_iter().flat_map(|map| map.0).map(entry).collect()
 }
 
@@ -139,7 +142,11 @@ fn expectation(name: &str, entry: Members<'_>) -> Result<Condition> {
             format!("Value or AttributeValueList must be used with ComparisonOperator: {operator}")
         }
         (Some(operator), _, single, list) => {
-            return test(name, operator, list.unwrap_or(Vec::from_iter(single))).map_err(Error::of_request);
+            let test = test(name, operator, list.unwrap_or(Vec::from_iter(single))).map_err(Error::of_request)?;
+            if operator == "NOT_CONTAINS" {
+                return Ok(Condition::All(vec![Condition::Exists(Path::of(name), true), test]));
+            }
+            return Ok(test);
         }
         (None, Some(false), None, _) => return Ok(Condition::Exists(Path::of(name), false)),
         (None, Some(false), Some(_), _) => "Value cannot be used when Exists is false".to_string(),

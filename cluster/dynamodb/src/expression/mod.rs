@@ -15,9 +15,9 @@ mod projection;
 mod scope;
 mod update;
 
-pub(crate) use self::condition::{Comparator, Condition, Operand};
+pub(crate) use self::condition::{Comparator, Condition, Operand, TYPE_NAMES};
 pub(crate) use self::key_condition::{KeyCondition, KeyTest};
-pub(crate) use self::path::Path;
+pub(crate) use self::path::{Path, Step};
 pub(crate) use self::projection::Projection;
 pub(crate) use self::scope::Scope;
-pub(crate) use self::update::Update;
+pub(crate) use self::update::{Action, Term, Update};

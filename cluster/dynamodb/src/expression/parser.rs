@@ -235,7 +235,11 @@ impl<'p, 'a> Parser<'p, 'a> {
             if self.take(".") {
                 path.steps.push(Step::Name(self.name()?));
             } else if self.take("[") {
-                path.steps.push(Step::Index(self.peek().parse().map_err(|_| self.syntax_error())?));
+                let index: usize = self.peek().parse().map_err(|_| self.syntax_error())?;
+                if u32::try_from(index).is_err() {
+                    self.note(format!("List index is not within the allowable range; index: [{index}]"));
+                }
+                path.steps.push(Step::Index(index));
                 self.at += 1;
                 self.expect("]")?;
             } else {

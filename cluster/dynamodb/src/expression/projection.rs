@@ -7,7 +7,7 @@ use super::Path;
 use super::parser::{Parsed, Parser};
 use super::path::Step;
 use crate::error::{Error, Result};
-use crate::value::{Item, Value};
+use crate::value::{Item, Value, check_name_length};
 
 /// Sorted paths, of which none lies within another.
 #[derive(Debug, Clone)]
@@ -25,7 +25,8 @@ impl Projection {
         Self(paths)
     }
 
-    pub(super) fn of_names(names: &[&str]) -> Result<Self> {
+    pub(crate) fn of_names(names: &[&str]) -> Result<Self> {
+        names.iter().try_for_each(|name| check_name_length(name))?;
         let mut seen = BTreeSet::new();
         match names.iter().find(|name| name.is_empty() || !seen.insert(**name)) {
             Some(&"") => Err(Error::invalid("Empty attribute name")),

@@ -1,6 +1,6 @@
 //! The placeholders of a request, `#name` and `:value`, and which of them its expressions have used.
 //!
-//! A request has either expressions or legacy parameters.
+//! A request has either expressions or legacy parameters. Only `KeyConditions` goes with a filter or a projection of either kind.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use super::parser::{Parsed, Parser};
 use super::{Condition, Projection, Update};
 use crate::error::{Error, Result};
 use crate::request::{self, Members};
-use crate::value::{Dialect, Value, read_value};
+use crate::value::{Dialect, Value, check_name_length, read_value};
 
 const NAMES: &str = "ExpressionAttributeNames";
 const VALUES: &str = "ExpressionAttributeValues";
@@ -34,7 +34,8 @@ impl<'a> Scope<'a> {
     pub(crate) fn new(request: Members<'a>, legacy: &[&str], expressions: &[&str], dialect: Dialect) -> Result<Self> {
         let present = |names: &[&str]| Vec::from_iter(names.iter().copied().filter(|it| request.has(it))).join(", ");
         let (legacy, given) = (present(legacy), present(expressions));
-        if !legacy.is_empty() && !given.is_empty() {
+        let is_compatible = legacy == "KeyConditions" && !request.has("KeyConditionExpression");
+        if !legacy.is_empty() && !given.is_empty() && !is_compatible {
             return Err(invalid(format!(
                 "Can not use both expression and non-expression parameters in the same request: \
                  Non-expression parameters: {{{legacy}}} Expression parameters: {{{given}}}"
@@ -58,6 +59,7 @@ impl<'a> Scope<'a> {
                     "{NAMES} contains invalid value: Empty attribute name for key {placeholder}"
                 )));
             }
+            check_name_length(name)?;
             scope.names.insert(placeholder, (name, false));
         }
         for (placeholder, value) in placeholders(VALUES, ':', values)? {

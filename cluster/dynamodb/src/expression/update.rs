@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::condition::PREDICATES;
 use super::parser::{Parsed, Parser};
-use super::path::Step;
+use super::path::{Step, check_disjoint};
 use super::{Path, Projection};
 use crate::error::{Error, Result};
 use crate::value::{self, DEPTH_MAX, ITEM_BYTES_MAX, Item, Number, Value};
@@ -18,7 +18,7 @@ use crate::value::{self, DEPTH_MAX, ITEM_BYTES_MAX, Item, Number, Value};
 const SECTIONS: [&str; 4] = ["SET", "REMOVE", "ADD", "DELETE"];
 
 #[derive(Debug, Clone)]
-pub(super) enum Term {
+pub(crate) enum Term {
     Path(Path),
     Value(Arc<Value>),
     IfNotExists(Path, Box<Term>),
@@ -28,7 +28,7 @@ pub(super) enum Term {
 }
 
 #[derive(Debug, Clone)]
-pub(super) enum Action {
+pub(crate) enum Action {
     Set(Term),
     Remove,
     Add(Arc<Value>),
@@ -221,6 +221,18 @@ impl Update {
         let update = Self { actions: sections.into_iter().flatten().collect(), is_legacy: false };
         parser.note_overlap(&Vec::from_iter(update.paths()));
         Ok(update)
+    }
+
+    pub(crate) fn of_actions(actions: Vec<(Path, Action)>) -> Result<Self> {
+        let update = Self { actions, is_legacy: false };
+        check_disjoint(&update.paths().collect::<Vec<_>>()).map_err(Error::invalid)?;
+        Ok(update)
+    }
+
+    /// Whether it has actions, and all of them take something away. It then creates no item.
+    pub(crate) fn only_removes(&self) -> bool {
+        !self.actions.is_empty()
+            && self.actions.iter().all(|(_, action)| matches!(action, Action::Remove | Action::Delete(_)))
     }
 
     /// The paths that it changes.

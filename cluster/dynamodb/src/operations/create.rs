@@ -7,8 +7,10 @@ use serde_json::{Value as Json, json};
 use stormglass_node::tables::KeyAttribute;
 
 use super::describe::{NO_TABLE_NAME, Status, table_json};
+use super::echoed::Settings;
 use super::schema::{self, Elements, GLOBAL_INDEXES_MAX, IndexDraft, NO_DEFINITION, in_java_order};
-use super::{Call, tags};
+use super::sizes::Sizes;
+use super::{Call, definition, tags};
 use crate::error::{Error, ErrorKind, Result};
 use crate::request::{Constraints, Members};
 use crate::table::{Description, Index, KeySchema, Table};
@@ -173,14 +175,15 @@ pub(super) async fn await_indexes(call: Call<'_>, table: &Table, attempts: u32) 
 }
 
 pub(super) async fn create_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
-    let table = read(request, call.store.now_micros())?;
-    let has_feed = table.description.stream.as_ref().map(|_| true);
-    call.store.define(&table.name, table.definition(), has_feed).await.map_err(|error| match error.kind {
-        ErrorKind::ResourceInUse => Error::new(error.kind, format!("Table already exists: {}", table.name)),
+    let mut table = read(request, call.store.now_micros())?;
+    let settings = Settings::read(request, call.echoes())?;
+    settings.apply(&mut table.description);
+    let name = table.name.clone();
+    let table = definition::create(call, table).await.map_err(|error| match error.kind {
+        ErrorKind::ResourceInUse => Error::new(error.kind, format!("Table already exists: {name}")),
         _ => error,
     })?;
-    let feed = call.store.feed(&table.name);
-    let table = table.with_feed(feed);
+    settings.log(&name);
     await_indexes(call, &table, 1_000).await;
-    Ok(json!({ "TableDescription": table_json(&table, Status::Creating, &[]) }))
+    Ok(json!({ "TableDescription": table_json(&table, Status::Creating, &[], &Sizes::default()) }))
 }

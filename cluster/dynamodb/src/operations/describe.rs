@@ -1,12 +1,14 @@
 //! DescribeTable, DeleteTable and ListTables, and the description that they return.
-//! Item counts and sizes are 0: DynamoDB updates them only every six hours, and a node does not keep them.
+//! DescribeLimits and DescribeEndpoints are here too.
 
 use serde_json::{Value as Json, json};
 use stormglass_node::access::Need;
 use stormglass_node::tables::index_name;
 
 use super::create::await_indexes;
+use super::echoed::{encryption_json, warm_json};
 use super::schema::on_demand_json;
+use super::sizes::{self, Sizes};
 use super::{Call, object};
 use crate::error::{Error, Result};
 use crate::request::{Constraints, Members};
@@ -43,7 +45,8 @@ fn throughput_json(throughput: Throughput) -> Json {
     ])
 }
 
-fn index_json(table: &Table, index: &Index, status: Status, unbuilt: &[String]) -> Json {
+fn index_json(table: &Table, index: &Index, status: Status, unbuilt: &[String], sizes: &Sizes) -> Json {
+    let size = sizes.indexes.get(&index.name).copied().unwrap_or_default();
     let projection = match index.included.as_deref() {
         None => json!({ "ProjectionType": "ALL" }),
         Some([]) => json!({ "ProjectionType": "KEYS_ONLY" }),
@@ -57,21 +60,22 @@ fn index_json(table: &Table, index: &Index, status: Status, unbuilt: &[String]) 
         ("IndexArn", Some(format!("{}/index/{}", table.arn(), index.name).into())),
         ("KeySchema", Some(index.key.json())),
         ("Projection", Some(projection)),
-        ("ItemCount", Some(0.into())),
-        ("IndexSizeBytes", Some(0.into())),
+        ("ItemCount", Some(size.items.into())),
+        ("IndexSizeBytes", Some(size.bytes.into())),
         ("IndexStatus", if_global(status.into())),
         ("Backfilling", if_global(true.into()).filter(|_| is_backfilling)),
         ("ProvisionedThroughput", if_global(throughput_json(index.throughput))),
         ("OnDemandThroughput", on_demand_json(index.on_demand)),
+        ("WarmThroughput", if_global(warm_json(index.warm, index.throughput))),
     ])
 }
 
 /// `unbuilt` has the node's names of the indexes that it is building.
-pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String]) -> Json {
+pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String], sizes: &Sizes) -> Json {
     let description = &table.description;
     let indexes = |is_local| {
         let own = description.indexes.iter().filter(|index| index.is_local == is_local);
-        Some(Vec::from_iter(own.map(|index| index_json(table, index, status, unbuilt))))
+        Some(Vec::from_iter(own.map(|index| index_json(table, index, status, unbuilt, sizes))))
             .filter(|all| !all.is_empty())
             .map(Json::from)
     };
@@ -82,6 +86,12 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String]) -> J
         let summary = || json!({ member: "PAY_PER_REQUEST", "LastUpdateToPayPerRequestDateTime": created_seconds });
         description.throughput.is_none().then(summary)
     };
+    let class = |class: &str| {
+        object([
+            ("TableClass", Some(class.into())),
+            ("LastUpdateDateTime", description.class_changed_seconds.map(Json::from)),
+        ])
+    };
     let (stream, enabled) = (description.stream.as_ref(), description.enabled_stream());
     object([
         ("TableName", Some(table.name.as_str().into())),
@@ -91,25 +101,28 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String]) -> J
         ("CreationDateTime", Some(created_seconds.into())),
         ("KeySchema", Some(description.key.json())),
         ("AttributeDefinitions", Some(definitions.collect())),
-        ("ItemCount", Some(0.into())),
-        ("TableSizeBytes", Some(0.into())),
+        ("ItemCount", Some(sizes.table.items.into())),
+        ("TableSizeBytes", Some(sizes.table.bytes.into())),
         ("ProvisionedThroughput", Some(throughput_json(description.throughput.unwrap_or_default()))),
         ("BillingModeSummary", mode("BillingMode")),
         ("TableThroughputModeSummary", mode("TableThroughputMode")),
         ("OnDemandThroughput", on_demand_json(description.on_demand)),
+        ("WarmThroughput", Some(warm_json(description.echoed.warm, description.throughput.unwrap_or_default()))),
+        ("SSEDescription", encryption_json(description)),
         ("GlobalSecondaryIndexes", indexes(false)),
         ("LocalSecondaryIndexes", indexes(true)),
         ("StreamSpecification", enabled.map(|stream| json!({ "StreamEnabled": true, "StreamViewType": stream.view }))),
         ("LatestStreamArn", stream.map(|stream| table.stream_arn(stream).into())),
         ("LatestStreamLabel", stream.map(|stream| stream.label.as_str().into())),
-        ("TableClassSummary", description.class.as_ref().map(|class| json!({ "TableClass": class }))),
+        ("TableClassSummary", description.class.as_deref().map(class)),
         ("DeletionProtectionEnabled", Some(description.is_protected.into())),
     ])
 }
 
 pub(super) async fn describe_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let table = call.latest_table(table_name(request)?).await?;
-    Ok(json!({ "Table": table_json(&table, Status::Active, &await_indexes(call, &table, 1).await) }))
+    let sizes = sizes::of(call, &table).await?;
+    Ok(json!({ "Table": table_json(&table, Status::Active, &await_indexes(call, &table, 1).await, &sizes) }))
 }
 
 pub(super) async fn delete_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
@@ -120,8 +133,9 @@ pub(super) async fn delete_table(call: Call<'_>, request: Members<'_>) -> Result
         let reason = "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
         return Err(Error::invalid(reason));
     }
+    let sizes = sizes::of(call, &table).await.unwrap_or_default();
     call.store.drop_table(name).await?;
-    Ok(json!({ "TableDescription": table_json(&table, Status::Deleting, &[]) }))
+    Ok(json!({ "TableDescription": table_json(&table, Status::Deleting, &[], &sizes) }))
 }
 
 pub(super) async fn list_tables(call: Call<'_>, request: Members<'_>) -> Result<Json> {
@@ -146,11 +160,7 @@ pub(super) fn limits() -> Json {
     })
 }
 
-/// Tools such as Terraform read this for every table.
-pub(super) async fn continuous_backups(call: Call<'_>, request: Members<'_>) -> Result<Json> {
-    call.latest_table(table_name(request)?).await?;
-    let recovery = json!({ "PointInTimeRecoveryStatus": "DISABLED" });
-    Ok(
-        json!({ "ContinuousBackupsDescription": { "ContinuousBackupsStatus": "DISABLED", "PointInTimeRecoveryDescription": recovery } }),
-    )
+/// Sends a client back to the address that it has used, which may be a load balancer's.
+pub(super) fn endpoints(call: Call<'_>) -> Json {
+    json!({ "Endpoints": [{ "Address": call.host, "CachePeriodInMinutes": 1_440 }] })
 }

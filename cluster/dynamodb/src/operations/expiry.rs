@@ -7,6 +7,7 @@ use futures_util::future::join_all;
 use serde_json::{Value as Json, json};
 use stormglass_node::tables;
 
+use super::definition::change_table;
 use super::describe::table_name;
 use super::{Call, object};
 use crate::error::{Error, Result};
@@ -46,7 +47,7 @@ pub(super) async fn update(call: Call<'_>, request: Members<'_>) -> Result<Json>
         };
         Err(Error::invalid(problem))
     };
-    call.change_table(name, change).await?;
+    change_table(call, name, change).await?;
     Ok(json!({ "TimeToLiveSpecification": { "AttributeName": attribute, "Enabled": is_enabled } }))
 }
 

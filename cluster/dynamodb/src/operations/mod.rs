@@ -3,13 +3,18 @@
 
 mod batch;
 mod create;
+pub(crate) mod definition;
 mod describe;
+mod echoed;
 pub(crate) mod expiry;
 mod get;
 mod locks;
 mod mutation;
 mod schema;
 mod search;
+mod select;
+pub(crate) mod sizes;
+mod statements;
 mod streams;
 mod tags;
 mod transact;
@@ -20,6 +25,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use serde_json::{Map, Value as Json};
+use stormglass_node::Feature;
 use stormglass_node::access::Need;
 
 use self::locks::Locks;
@@ -27,7 +33,7 @@ use self::mutation::Verb;
 use crate::error::{Error, ErrorKind, Result};
 use crate::request::Members;
 use crate::store::Store;
-use crate::table::{Description, Table};
+use crate::table::Table;
 
 /// What the requests to one node share.
 #[derive(Default)]
@@ -35,6 +41,9 @@ pub(crate) struct Shared {
     /// Parsed descriptions, which may be outdated.
     tables: Mutex<BTreeMap<String, Arc<Table>>>,
     locks: Locks,
+    estimates: sizes::Estimates,
+    /// Whether this is the local mode.
+    pub(crate) is_local: bool,
 }
 
 /// One request in progress.
@@ -42,6 +51,8 @@ pub(crate) struct Shared {
 pub(crate) struct Call<'a> {
     pub(crate) store: &'a dyn Store,
     pub(crate) shared: &'a Shared,
+    /// Where the client has reached the endpoint.
+    pub(crate) host: Option<&'a str>,
 }
 
 pub(crate) async fn execute(call: Call<'_>, operation: &str, request: Members<'_>) -> Result<Json> {
@@ -69,7 +80,12 @@ async fn execute_other(call: Call<'_>, operation: &str, request: Members<'_>) ->
         "DeleteTable" => describe::delete_table(call, request).await,
         "ListTables" => describe::list_tables(call, request).await,
         "DescribeLimits" => Ok(describe::limits()),
-        "DescribeContinuousBackups" => describe::continuous_backups(call, request).await,
+        "DescribeContinuousBackups" => echoed::describe_backups(call, request).await,
+        "DescribeEndpoints" if call.host.is_some() => Ok(describe::endpoints(call)),
+        "UpdateContinuousBackups" if call.echoes() => echoed::update_backups(call, request).await,
+        "PutResourcePolicy" if call.echoes() => echoed::put_policy(call, request).await,
+        "GetResourcePolicy" if call.echoes() => echoed::get_policy(call, request).await,
+        "DeleteResourcePolicy" if call.echoes() => echoed::replace_policy(call, request, None).await,
         "UpdateTimeToLive" => expiry::update(call, request).await,
         "DescribeTimeToLive" => expiry::describe(call, request).await,
         "TagResource" => tags::tag(call, request).await,
@@ -79,9 +95,9 @@ async fn execute_other(call: Call<'_>, operation: &str, request: Members<'_>) ->
         "DescribeStream" => streams::describe(call, request).await,
         "GetShardIterator" => streams::shard_iterator(call, request).await,
         "GetRecords" => streams::records(call, request).await,
-        "ExecuteStatement" | "BatchExecuteStatement" | "ExecuteTransaction" => {
-            Err(Error::new(ErrorKind::UnknownOperation, format!("Stormglass does not support PartiQL ({operation})")))
-        }
+        "ExecuteStatement" => statements::execute(call, request).await,
+        "BatchExecuteStatement" => statements::batch(call, request).await,
+        "ExecuteTransaction" => statements::transaction(call, request).await,
         _ => Err(Error::new(ErrorKind::UnknownOperation, format!("Stormglass does not support {operation:.80}"))),
     }
 }
@@ -94,6 +110,16 @@ fn object<const N: usize>(members: [(&str, Option<Json>); N]) -> Json {
 impl Call<'_> {
     fn now_seconds(self) -> u64 {
         self.store.now_micros() / 1_000_000
+    }
+
+    /// Whether every node keeps the extended fields of a description.
+    fn is_extended(self) -> bool {
+        self.store.supports(Feature::ExtendedTables)
+    }
+
+    /// Whether settings without an effect are accepted.
+    fn echoes(self) -> bool {
+        self.shared.is_local && self.is_extended()
     }
 
     fn known_table(self, name: &str) -> Result<Option<Arc<Table>>> {
@@ -127,23 +153,5 @@ impl Call<'_> {
         self.store.authorize(Need::Describe(name))?;
         self.store.catch_up().await?;
         self.known_table(name)?.ok_or_else(|| Error::not_found(Some(format!("Table: {name}"))))
-    }
-
-    /// Changes a description by compare-and-set, and returns the table before and after.
-    async fn change_table(
-        self,
-        name: &str,
-        change: impl Fn(&mut Description) -> Result<()>,
-    ) -> Result<(Arc<Table>, Table)> {
-        self.store.authorize(Need::Admin(name))?;
-        loop {
-            let before = self.latest_table(name).await?;
-            let mut after = Table::clone(&before);
-            change(&mut after.description)?;
-            let [had_stream, has_stream] = [&*before, &after].map(|table| table.description.enabled_stream().is_some());
-            if self.store.define(name, after.definition(), (had_stream != has_stream).then_some(has_stream)).await? {
-                return Ok((before, after.with_feed(self.store.feed(name))));
-            }
-        }
     }
 }

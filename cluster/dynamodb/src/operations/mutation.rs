@@ -33,8 +33,10 @@ pub(super) struct Draft {
     /// The item of a put, and otherwise the key.
     pub(super) given: Item,
     pub(super) update: Update,
-    condition: Option<Condition>,
-    returns_old_on_failure: bool,
+    pub(super) condition: Option<Condition>,
+    pub(super) returns_old_on_failure: bool,
+    /// Whether a failed condition means that the item is a duplicate.
+    pub(super) is_insert: bool,
 }
 
 #[derive(Debug)]
@@ -51,6 +53,20 @@ pub(super) struct Images {
     pub(super) new: Option<Item>,
 }
 
+impl Images {
+    /// What `ReturnValues` selects; `None` if that is nothing.
+    pub(super) fn returned(self, values: &str, update: &Update) -> Option<Item> {
+        let attributes = match values {
+            "ALL_OLD" => self.old,
+            "ALL_NEW" => self.new,
+            "UPDATED_OLD" => self.old.map(|old| update.projection().apply(&old)),
+            "UPDATED_NEW" => self.new.map(|new| update.written().apply(&new)),
+            _ => None,
+        };
+        attributes.filter(|attributes| !attributes.is_empty())
+    }
+}
+
 impl Verb {
     /// The member with the item or the key, and its name in the API model.
     pub(super) fn subject(self) -> (&'static str, &'static str) {
@@ -59,12 +75,23 @@ impl Verb {
 }
 
 impl Draft {
+    pub(super) fn new(verb: Verb, given: Item) -> Self {
+        Self {
+            verb,
+            given,
+            update: Update::default(),
+            condition: None,
+            returns_old_on_failure: false,
+            is_insert: false,
+        }
+    }
+
     /// Without a condition or an update.
     pub(super) fn plain(verb: Verb, request: Members<'_>, dialect: Dialect) -> Result<Self> {
         let read = if verb == Verb::Put { read_item } else { read_key };
         let given =
             request.object(verb.subject().0)?.map(|given| read(given, dialect)).transpose()?.unwrap_or_default();
-        Ok(Self { verb, given, update: Update::default(), condition: None, returns_old_on_failure: false })
+        Ok(Self::new(verb, given))
     }
 
     pub(super) fn read(verb: Verb, request: Members<'_>, dialect: Dialect) -> Result<Self> {
@@ -108,9 +135,15 @@ impl Mutation {
 
     /// What becomes of the item. The fault of a failed condition is `Other`.
     pub(super) fn decide(&self, stored: &Stored) -> std::result::Result<Images, Refusal> {
-        let Draft { verb, given, update, condition, returns_old_on_failure } = &self.draft;
+        let Draft { verb, given, update, condition, returns_old_on_failure, is_insert } = &self.draft;
         let old = stored.as_ref().map(|(item, _)| decode(item)).transpose().map_err(Refusal::Fatal)?;
         if condition.as_ref().is_some_and(|condition| !condition.holds(old.as_ref().unwrap_or(&Item::new()))) {
+            if *is_insert {
+                return Err(Refusal::Other(Error::new(
+                    ErrorKind::DuplicateItem,
+                    "Duplicate primary key exists in table",
+                )));
+            }
             let failed = Error::new(ErrorKind::ConditionalCheckFailed, "The conditional request failed");
             return Err(Refusal::Other(
                 failed.with("Item", old.as_ref().filter(|_| *returns_old_on_failure).map(item_json)),
@@ -124,7 +157,7 @@ impl Mutation {
                 let before = old.as_ref().unwrap_or(given);
                 let after = update.apply(before).map_err(Refusal::Other)?;
                 self.table.check_index_keys(&after, Some(before))?;
-                Some(after)
+                (old.is_some() || !update.only_removes()).then_some(after)
             }
         };
         Ok(Images { old, new })

@@ -176,7 +176,7 @@ pub(super) fn read_stream<'r>(
     )))
 }
 
-/// Its label depends on its feed, which does not exist yet.
+/// It gets its label when it is stored.
 pub(super) fn new_stream(view: Option<&str>, now_micros: u64) -> Result<Stream> {
     let view =
         view.ok_or_else(|| Error::parameter("If StreamEnabled is true then StreamViewType must be specified as well"))?;
@@ -185,13 +185,14 @@ pub(super) fn new_stream(view: Option<&str>, now_micros: u64) -> Result<Stream> 
         view: view.to_string(),
         created_seconds: now_micros / 1_000_000,
         is_enabled: true,
+        span: None,
     })
 }
 
 /// Refuses the settings that would promise what a table here does not have.
 pub(super) fn refuse_unsupported(request: Members<'_>) -> Result<()> {
-    if request.object("SSESpecification")?.map(|it| it.flag("Enabled")).transpose()?.flatten() == Some(true) {
-        return Err(Error::unsupported("SSESpecification; encrypt the nodes' disks instead"));
+    if request.text("GlobalTableSettingsReplicationMode")?.is_some_and(|mode| mode != "DISABLED") {
+        return Err(Error::unsupported("GlobalTableSettingsReplicationMode"));
     }
     request.refuse(&[
         "VectorIndexes",
@@ -199,8 +200,7 @@ pub(super) fn refuse_unsupported(request: Members<'_>) -> Result<()> {
         "ReplicaUpdates",
         "GlobalTableWitnessUpdates",
         "MultiRegionConsistency",
-        "ResourcePolicy",
-        "WarmThroughput",
+        "GlobalTableSourceArn",
     ])
 }
 
@@ -261,7 +261,9 @@ impl<'r> IndexDraft<'r> {
         is_local: bool,
         constraints: &mut Constraints,
     ) -> Result<Self> {
-        given.refuse(&["WarmThroughput"])?;
+        if is_local {
+            given.refuse(&["WarmThroughput"])?;
+        }
         let name_path = format!("{prefix}indexName");
         let local_name = if is_local { constraints.name(&name_path, given.text("IndexName")?) } else { "" };
         let elements = read_elements(given, prefix, if is_local { 2 } else { 8 }, constraints)?;
@@ -273,6 +275,10 @@ impl<'r> IndexDraft<'r> {
             if let Some(names) = &included {
                 let shown = format!("[{}]", names.join(", "));
                 constraints.length(&format!("{prefix}projection.nonKeyAttributes"), shown, names.len(), 1..=20);
+                for (place, name) in (1..).zip(names) {
+                    let path = format!("{prefix}projection.nonKeyAttributes.{place}.member");
+                    constraints.length(&path, name, name.chars().count(), 1..=255);
+                }
             }
         }
         let name = if is_local { local_name } else { constraints.name(&name_path, given.text("IndexName")?) };
@@ -300,6 +306,10 @@ impl<'r> IndexDraft<'r> {
                 }
             }
         }
+        let mut seen = BTreeSet::new();
+        if let Some(repeated) = self.included.iter().flatten().find(|name| !seen.insert(**name)) {
+            return Err(Error::parameter(format!("Duplicate element in NonKeyAttributes: {repeated}")));
+        }
         let included = match (self.projection, &self.included) {
             (Some("ALL"), None) => None,
             (Some("KEYS_ONLY"), None) => Some(Vec::new()),
@@ -313,6 +323,14 @@ impl<'r> IndexDraft<'r> {
             }
         };
         let (is_local, throughput) = (table_key.is_some(), self.throughput.unwrap_or_default());
-        Ok(Index { name: name.to_string(), is_local, key, included, throughput, on_demand: self.on_demand })
+        Ok(Index {
+            name: name.to_string(),
+            is_local,
+            key,
+            included,
+            throughput,
+            on_demand: self.on_demand,
+            warm: [None; 2],
+        })
     }
 }

@@ -4,13 +4,14 @@
 //!   a range of positions ─▶ pages of the store ─▶ up to `Limit` items or 1 MiB ─▶ the filter ─▶ the projection
 //! ```
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use serde_json::Value as Json;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::tables::index_name;
 
-use super::get::{require_attributes, shown};
+use super::get::require_attributes;
 use super::schema::in_java_order;
 use super::{Call, object};
 use crate::capacity::Capacity;
@@ -25,18 +26,19 @@ const PAGE_BYTES: usize = 1 << 20;
 const SEGMENTS_MAX: i64 = 1_000_000;
 const SELECTIONS: [&str; 4] = ["SPECIFIC_ATTRIBUTES", "COUNT", "ALL_ATTRIBUTES", "ALL_PROJECTED_ATTRIBUTES"];
 
-/// What a query and a scan have in common.
-struct Search<'r> {
-    index: Option<&'r str>,
-    select: Option<&'r str>,
-    limit: usize,
-    is_consistent: bool,
-    is_descending: bool,
-    start: Option<Item>,
-    filter: Option<Condition>,
-    projection: Option<Projection>,
+/// What a query, a scan and a SELECT have in common.
+#[derive(Default)]
+pub(super) struct Search<'r> {
+    pub(super) index: Option<&'r str>,
+    pub(super) select: Option<&'r str>,
+    pub(super) limit: usize,
+    pub(super) is_consistent: bool,
+    pub(super) is_descending: bool,
+    pub(super) start: Option<Item>,
+    pub(super) filter: Option<Condition>,
+    pub(super) projection: Option<Projection>,
     /// The segment, and their number.
-    segment: Option<(u64, u64)>,
+    pub(super) segment: Option<(u64, u64)>,
 }
 
 /// Checks the constraints of the API model, and returns the table's name.
@@ -107,7 +109,7 @@ impl<'r> Search<'r> {
         })
     }
 
-    async fn table(&self, call: Call<'_>, name: &str) -> Result<Arc<Table>> {
+    pub(super) async fn table(&self, call: Call<'_>, name: &str) -> Result<Arc<Table>> {
         let table = call.table(name).await?;
         if self.index.is_none_or(|name| table.description.indexes.iter().any(|index| index.name == name)) {
             return Ok(table);
@@ -117,7 +119,7 @@ impl<'r> Search<'r> {
         call.table(name).await
     }
 
-    fn view<'t>(&self, table: &'t Table) -> Result<View<'t>> {
+    pub(super) fn view<'t>(&self, table: &'t Table) -> Result<View<'t>> {
         let Some(name) = self.index else { return Ok(View { table, index: None }) };
         let index = table.description.indexes.iter().find(|index| index.name == name);
         if self.is_consistent && index.is_none_or(|index| !index.is_local) {
@@ -169,14 +171,32 @@ impl<'r> Search<'r> {
         self.select == Some("ALL_ATTRIBUTES") || paths.any(|path| !view.table.is_projected(index, &path.attribute))
     }
 
-    async fn run(&self, call: Call<'_>, view: View<'_>, mut bounds: Bounds, mut capacity: Capacity) -> Result<Json> {
+    async fn run(&self, call: Call<'_>, view: View<'_>, bounds: Bounds, mut capacity: Capacity) -> Result<Json> {
+        let found = self.collect(call, view, vec![bounds], &mut capacity).await?;
+        Ok(object([
+            ("Count", Some(found.count.into())),
+            ("ScannedCount", Some(found.scanned.into())),
+            ("Items", (self.select != Some("COUNT")).then(|| found.items.iter().map(item_json).collect())),
+            ("LastEvaluatedKey", found.last_key.as_ref().map(item_json)),
+            ("ConsumedCapacity", capacity.of_one()),
+        ]))
+    }
+
+    /// Reads one response from these ranges, in their order.
+    pub(super) async fn collect(
+        &self,
+        call: Call<'_>,
+        view: View<'_>,
+        ranges: Vec<Bounds>,
+        capacity: &mut Capacity,
+    ) -> Result<Found> {
+        let mut ranges = VecDeque::from(ranges);
         self.check_projected(view)?;
         let mut found = Found { fetches: self.fetches(view), ..Found::default() };
         let mut last = None;
         let is_cut = 'pages: loop {
-            if bounds.is_empty() {
-                break false;
-            }
+            ranges.retain(|bounds| !bounds.is_empty());
+            let Some(bounds) = ranges.front_mut() else { break false };
             let range = Range {
                 table: &view.table.name,
                 index: view.index.map(|index| index.key.attributes().cloned().collect()),
@@ -193,7 +213,9 @@ impl<'r> Search<'r> {
             };
             for (_, stored, _) in page.rows {
                 let item = last.insert(decode(&stored)?);
-                if self.segment.is_none_or(|(segment, total)| view.segment_of(item, total) == segment) {
+                if view.index.is_none_or(|index| index.key.covers(item))
+                    && self.segment.is_none_or(|(segment, total)| view.segment_of(item, total) == segment)
+                {
                     found.add(self, view, item);
                 }
                 if found.scanned == self.limit || found.bytes.max(found.fetched_bytes) >= PAGE_BYTES {
@@ -201,7 +223,7 @@ impl<'r> Search<'r> {
                 }
             }
             match page.next {
-                None => break false,
+                None => drop(ranges.pop_front()),
                 Some(_) if last.is_some() && call.store.is_late() => break true,
                 Some(next) if self.is_descending => bounds.until = next,
                 Some(next) => bounds.from = next,
@@ -211,21 +233,17 @@ impl<'r> Search<'r> {
         if found.fetches {
             capacity.read(view.table, None, found.fetched_bytes, self.is_consistent);
         }
-        Ok(object([
-            ("Count", Some(found.count.into())),
-            ("ScannedCount", Some(found.scanned.into())),
-            ("Items", (self.select != Some("COUNT")).then(|| found.items.into())),
-            ("LastEvaluatedKey", last.filter(|_| is_cut).map(|last| item_json(&view.place_of(last)))),
-            ("ConsumedCapacity", capacity.of_one()),
-        ]))
+        Ok(Found { last_key: last.filter(|_| is_cut).map(|last| view.place_of(last)), ..found })
     }
 }
 
 /// The items of a response so far.
 #[derive(Default)]
-struct Found {
+pub(super) struct Found {
     fetches: bool,
-    items: Vec<Json>,
+    pub(super) items: Vec<Item>,
+    /// Where the next response continues.
+    pub(super) last_key: Option<Item>,
     count: usize,
     scanned: usize,
     bytes: usize,
@@ -245,10 +263,9 @@ impl Found {
             self.count += 1;
             match (search.select, &search.projection) {
                 (Some("COUNT"), _) => {}
-                (Some("ALL_ATTRIBUTES"), _) | (_, Some(_)) => {
-                    self.items.push(shown(visible, search.projection.as_ref()))
-                }
-                _ => self.items.push(item_json(projected)),
+                (_, Some(projection)) => self.items.push(projection.apply(visible)),
+                (Some("ALL_ATTRIBUTES"), None) => self.items.push(visible.clone()),
+                _ => self.items.push(projected.clone()),
             }
         }
     }

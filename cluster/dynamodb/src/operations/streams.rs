@@ -1,4 +1,4 @@
-//! DynamoDB Streams, on the table's change feed. A stream has one shard for each partition, and no shard ever ends.
+//! DynamoDB Streams, on the table's change feed. A stream has one shard for each partition, and its shards end when it is disabled.
 //!
 //! ```text
 //!   iterator   the stream's ARN | shard | when it was issued | the feed's cursor        sequence number   1 │ position (20) │ shard (5)
@@ -9,7 +9,7 @@ use stormglass_node::client::{Change, Cursor, Start};
 
 use super::{Call, object};
 use crate::error::{Error, ErrorKind, Result};
-use crate::request::{Constraints, Members, table_of_arn};
+use crate::request::{Constraints, Members, stream_of_arn};
 use crate::table::{REGION, Stream, Table, View};
 use crate::value::{self, decode, item_json};
 
@@ -25,17 +25,28 @@ fn sequence_number(shard: u16, position: u64) -> String {
     format!("1{position:020}{shard:05}")
 }
 
+fn position_in(cursor: &Cursor, shard: u16) -> u64 {
+    cursor.positions.get(usize::from(shard)).copied().unwrap_or(0)
+}
+
 fn iterator(call: Call<'_>, arn: &str, shard: u16, cursor: &Cursor) -> String {
     format!("{arn}|{shard}|{}|{cursor}", call.now_seconds())
 }
 
+fn listed<'t>(call: Call<'_>, table: &'t Table) -> impl Iterator<Item = &'t Stream> + use<'t> {
+    let now_seconds = call.now_seconds();
+    table.description.streams().filter(move |stream| !stream.has_expired(now_seconds))
+}
+
+fn no_shard() -> Error {
+    Error::new(ErrorKind::ResourceNotFound, "Requested resource not found: Shard does not exist")
+}
+
 async fn find(call: Call<'_>, arn: &str) -> Result<(std::sync::Arc<Table>, Stream)> {
-    let name =
-        table_of_arn(arn).filter(|_| arn.contains("/stream/")).ok_or_else(|| Error::invalid("Invalid StreamArn"))?;
+    let (name, label) = stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))?;
     let missing = || Error::not_found(Some(format!("Stream: {arn}")));
     let of = |table: std::sync::Arc<Table>| {
-        let stream =
-            table.description.stream.clone().filter(|stream| arn.ends_with(&format!("/stream/{}", stream.label)))?;
+        let stream = listed(call, &table).find(|stream| stream.label == label)?.clone();
         Some((table, stream))
     };
     let if_missing = |error: Error| if error.kind == ErrorKind::ResourceNotFound { missing() } else { error };
@@ -54,13 +65,18 @@ pub(super) async fn list(call: Call<'_>, request: Members<'_>) -> Result<Json> {
         Some(name) => vec![call.latest_table(name).await?.name.clone()],
         None => call.store.table_names(),
     };
-    let after = request.text("ExclusiveStartStreamArn")?.and_then(table_of_arn);
+    let after = request.text("ExclusiveStartStreamArn")?;
+    let after = after.map(|arn| stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))).transpose()?;
     let mut streams = Vec::new();
-    for name in names.iter().filter(|name| Some(name.as_str()) > after) {
+    for name in &names {
         let Some(table) = call.known_table(name)? else { continue };
-        let entry =
-            |stream| json!({ "StreamArn": table.stream_arn(stream), "StreamLabel": stream.label, "TableName": name });
-        streams.extend(table.description.stream.as_ref().map(entry));
+        let mut own: Vec<_> =
+            listed(call, &table).filter(|stream| Some((name.as_str(), stream.label.as_str())) > after).collect();
+        own.sort_by_key(|stream| &stream.label);
+        for stream in own {
+            streams
+                .push(json!({ "StreamArn": table.stream_arn(stream), "StreamLabel": stream.label, "TableName": name }));
+        }
     }
     let last = streams.get(limit - 1).filter(|_| streams.len() > limit).map(|last| last["StreamArn"].clone());
     streams.truncate(limit);
@@ -71,15 +87,32 @@ pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Jso
     let mut constraints = Constraints::default();
     let arn = constraints.required("streamArn", request.text("StreamArn")?).unwrap_or_default();
     let limit = constraints.within("limit", request.integer("Limit")?, 1..=i64::MAX).unwrap_or(100).min(100) as usize;
+    let after = request.text("ExclusiveStartShardId")?;
+    let mut parent = None;
+    if let Some(filter) = request.object("ShardFilter")? {
+        constraints.one_of("shardFilter.type", filter.text("Type")?, &["CHILD_SHARDS"]);
+        parent = filter.text("ShardId")?;
+    }
+    for (path, id) in [("exclusiveStartShardId", after), ("shardFilter.shardId", parent)] {
+        if let Some(id) = id {
+            constraints.length(path, id, id.len(), 28..=65);
+        }
+    }
     constraints.finish()?;
     let (table, stream) = find(call, arn).await?;
-    let after = request.text("ExclusiveStartShardId")?;
     // No shard has children.
-    let count = if stream.is_enabled && !request.has("ShardFilter") { call.store.shards() } else { 0 };
+    let count = if stream.is_in(table.feed) && !request.has("ShardFilter") { call.store.shards() } else { 0 };
     let mut shards = Vec::from_iter((0..count).filter(|shard| Some(shard_id(*shard).as_str()) > after));
     let last = shards.get(limit - 1).filter(|_| shards.len() > limit).map(|last| shard_id(*last).into());
     shards.truncate(limit);
-    let shard = |shard: usize| json!({ "ShardId": shard_id(shard), "SequenceNumberRange": { "StartingSequenceNumber": sequence_number(shard as u16, 0) } });
+    let shard = |shard: usize| {
+        let number = |position| Json::from(sequence_number(shard as u16, position));
+        let range = object([
+            ("StartingSequenceNumber", Some(number(0))),
+            ("EndingSequenceNumber", stream.end(shard as u16).map(number)),
+        ]);
+        json!({ "ShardId": shard_id(shard), "SequenceNumberRange": range })
+    };
     let description = object([
         ("StreamArn", Some(table.stream_arn(&stream).into())),
         ("StreamLabel", Some(stream.label.as_str().into())),
@@ -107,9 +140,8 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
     constraints.finish()?;
     let (table, stream) = find(call, arn).await?;
     let shard = id.strip_prefix(SHARD_PREFIX).and_then(|number| u16::from_str_radix(number, 16).ok());
-    let shard = shard.filter(|shard| stream.is_enabled && usize::from(*shard) < call.store.shards());
-    let shard = shard
-        .ok_or_else(|| Error::new(ErrorKind::ResourceNotFound, "Requested resource not found: Shard does not exist"))?;
+    let shard = shard.filter(|shard| stream.is_in(table.feed) && usize::from(*shard) < call.store.shards());
+    let shard = shard.ok_or_else(no_shard)?;
     let position = match (kind.ends_with("SEQUENCE_NUMBER"), sequence) {
         (false, None) => None,
         (false, Some(_)) => return Err(Error::parameter("SequenceNumber should not be passed for this iterator type")),
@@ -123,13 +155,15 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
     let (_, mut cursor) =
         call.store.changes(&table.name, shard, if kind == "LATEST" { Start::Now } else { Start::Oldest }, 1).await?;
     // The feed may have been replaced meanwhile.
-    find(call, arn).await?;
-    // Position 0 stands for the start of the shard, whatever has been trimmed.
-    if let Some(position) =
-        position.map(|it: u64| it.saturating_add((kind == "AFTER_SEQUENCE_NUMBER").into())).filter(|it| *it > 0)
-    {
-        cursor.seek(shard, position);
+    if find(call, arn).await?.0.feed != table.feed {
+        return Err(no_shard());
     }
+    let position = match position {
+        // Position 0 has no record. It stands for the start of the shard, whatever has been trimmed.
+        None | Some(0) => position_in(&cursor, shard),
+        Some(position) => position.saturating_add((kind == "AFTER_SEQUENCE_NUMBER").into()),
+    };
+    cursor.seek(shard, position.max(stream.start(shard)));
     Ok(json!({ "ShardIterator": iterator(call, arn, shard, &cursor) }))
 }
 
@@ -190,8 +224,22 @@ pub(super) async fn records(call: Call<'_>, request: Members<'_>) -> Result<Json
         ));
     }
     let (table, stream) = find(call, arn).await?;
+    if !stream.is_in(table.feed) {
+        return Err(no_shard());
+    }
+    let from = position_in(&cursor, shard);
+    let end = stream.end(shard);
+    if end.is_some_and(|end| from >= end) {
+        return Ok(json!({ "Records": [] }));
+    }
     let (changes, cursor) = call.store.changes(&table.name, shard, Start::After(cursor), limit).await?;
-    let records =
-        changes.iter().filter_map(|change| record(&table, &stream, change).transpose()).collect::<Result<Vec<_>>>()?;
-    Ok(json!({ "Records": records, "NextShardIterator": iterator(call, arn, shard, &cursor) }))
+    let own = changes.iter().filter(|change| end.is_none_or(|end| change.sequence < end));
+    let records = own.filter_map(|change| record(&table, &stream, change).transpose()).collect::<Result<Vec<_>>>()?;
+    // Everything before the end has been published, so a cursor that stands still has it all.
+    let next = position_in(&cursor, shard);
+    let continues = end.is_none_or(|end| from < next && next < end);
+    Ok(object([
+        ("Records", Some(records.into())),
+        ("NextShardIterator", continues.then(|| iterator(call, arn, shard, &cursor).into())),
+    ]))
 }

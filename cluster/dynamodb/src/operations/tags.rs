@@ -4,14 +4,15 @@
 use serde_json::{Value as Json, json};
 
 use super::Call;
+use super::definition::change_table;
 use crate::error::{Error, ErrorKind, Result};
-use crate::request::{Members, table_of_arn};
+use crate::request::{Constraints, Members, table_of_arn};
 use crate::table::{ACCOUNT, Description};
 
 const TAGS_MAX: usize = 50;
 
 /// The ARN, and its table's name.
-fn resource(request: Members<'_>) -> Result<(&str, &str)> {
+pub(super) fn resource(request: Members<'_>) -> Result<(&str, &str)> {
     let arn =
         request.text("ResourceArn")?.filter(|arn| !arn.is_empty()).ok_or_else(|| Error::invalid("Invalid TableArn"))?;
     let invalid = || Error::invalid(format!("Invalid TableArn: Invalid ResourceArn provided as input {arn}"));
@@ -24,7 +25,9 @@ fn if_missing(error: Error, instead: Error) -> Error {
 
 pub(super) fn read(request: Members<'_>) -> Result<Vec<(&str, &str)>> {
     let mut tags = Vec::new();
-    for tag in request.objects("Tags")?.unwrap_or_default() {
+    let mut constraints = Constraints::default();
+    for (place, tag) in (1..).zip(request.objects("Tags")?.unwrap_or_default()) {
+        constraints.required(&format!("tags.{place}.member.value"), tag.get("Value"));
         let (key, value) = (tag.text("Key")?.unwrap_or_default(), tag.text("Value")?.unwrap_or_default());
         if !(1..=128).contains(&key.chars().count()) {
             return Err(Error::parameter("Tag key must be between 1 and 128 characters"));
@@ -35,7 +38,7 @@ pub(super) fn read(request: Members<'_>) -> Result<Vec<(&str, &str)>> {
         }
         tags.push((key, value));
     }
-    Ok(tags)
+    constraints.finish().map(|()| tags)
 }
 
 pub(super) fn add(description: &mut Description, tags: &[(&str, &str)]) -> Result<()> {
@@ -53,7 +56,7 @@ pub(super) async fn tag(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     if tags.is_empty() {
         return Err(Error::invalid("Atleast one Tag needs to be provided as Input."));
     }
-    let changed = call.change_table(name, |description| add(description, &tags)).await;
+    let changed = change_table(call, name, |description| add(description, &tags)).await;
     changed.map(|_| json!({})).map_err(|error| if_missing(error, Error::not_found(Some(format!("ResourcArn: {arn}")))))
 }
 
@@ -66,11 +69,15 @@ pub(super) async fn untag(call: Call<'_>, request: Members<'_>) -> Result<Json> 
         description.tags.retain(|key, _| !keys.contains(&key.as_str()));
         Ok(())
     };
-    call.change_table(name, remove).await.map(|_| json!({})).map_err(|error| if_missing(error, Error::not_found(None)))
+    change_table(call, name, remove).await.map(|_| json!({})).map_err(|error| if_missing(error, Error::not_found(None)))
 }
 
 pub(super) async fn list(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let (arn, name) = resource(request)?;
+    // All tags fit one page, so no token is ever issued.
+    if request.text("NextToken")?.is_some_and(|token| !token.is_empty()) {
+        return Err(Error::invalid("Invalid NextToken"));
+    }
     let denied = format!(
         "User: arn:aws:iam::{ACCOUNT}:root is not authorized to perform: dynamodb:ListTagsOfResource on resource: {arn}"
     );

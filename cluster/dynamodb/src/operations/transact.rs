@@ -9,6 +9,7 @@
 //! The node stores a `ClientRequestToken` with the commit. A repeat may find its own conditions false, so it asks before it is cancelled.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -26,8 +27,8 @@ use crate::capacity::{Capacity, asks_for_metrics};
 use crate::error::{Error, ErrorKind, Result};
 use crate::request::{Constraints, Members};
 use crate::store::{Address, Effect, Stored, Token, Transacted, Write};
-use crate::table::Refusal;
-use crate::value::{self, Dialect, decode, item_json, read_key};
+use crate::table::{Refusal, Table};
+use crate::value::{self, Dialect, Item, decode, item_json, read_key};
 
 const ACTIONS: [(&str, &str, Verb); 4] = [
     ("Put", "put", Verb::Put),
@@ -97,12 +98,26 @@ pub(super) async fn get(call: Call<'_>, request: Members<'_>) -> Result<Json> {
         Ok((key, projection(*get, Dialect::Multiple)?))
     };
     let gets = gets.iter().map(read).collect::<Result<Vec<_>>>()?;
-    let (mut tables, mut addresses) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
     for (name, (key, _)) in names.into_iter().zip(&gets) {
-        let table = call.table(name).await?;
-        addresses.push(table.key(key).map(|key| Address { table: name.to_string(), key }).map_err(Error::from));
-        tables.push(table);
+        keys.push((call.table(name).await?, key.clone()));
     }
+    let mut responses = Vec::new();
+    for ((_, projection), item) in gets.iter().zip(read_together(call, &keys, &mut capacity).await?) {
+        let item = item.map(|item| projection.as_ref().map(|projection| projection.apply(&item)).unwrap_or(item));
+        responses.push(object([("Item", item.filter(|item| !item.is_empty()).as_ref().map(item_json))]));
+    }
+    Ok(object([("Responses", Some(responses.into())), ("ConsumedCapacity", capacity.of_all())]))
+}
+
+/// Reads the items with these keys at one moment.
+pub(super) async fn read_together(
+    call: Call<'_>,
+    keys: &[(Arc<Table>, Item)],
+    capacity: &mut Capacity,
+) -> Result<Vec<Option<Item>>> {
+    let addresses: Vec<Result<Address>> =
+        keys.iter().map(|(table, key)| Ok(Address { table: table.name.clone(), key: table.key(key)? })).collect();
     if addresses.iter().any(Result::is_err) {
         return Err(cancelled(addresses.into_iter().map(Result::err)));
     }
@@ -110,16 +125,23 @@ pub(super) async fn get(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     check_distinct(addresses.iter())?;
     let stored = call.store.get_together(&addresses).await;
     let stored =
-        stored.map_err(|it| if it.kind == ErrorKind::TransactionConflict { conflict(gets.len(), &[0]) } else { it })?;
+        stored.map_err(|it| if it.kind == ErrorKind::TransactionConflict { conflict(keys.len(), &[0]) } else { it })?;
     capacity.begin_transaction(false);
-    let mut responses = Vec::new();
-    for ((table, (_, projection)), stored) in tables.iter().zip(&gets).zip(stored) {
+    let mut items = Vec::new();
+    for ((table, _), stored) in keys.iter().zip(stored) {
         let item = stored.map(|item| decode(&item)).transpose()?;
         capacity.read(table, None, item.as_ref().map_or(0, value::size), true);
-        let item = item.map(|item| projection.as_ref().map(|it| it.apply(&item)).unwrap_or(item));
-        responses.push(object([("Item", item.filter(|item| !item.is_empty()).as_ref().map(item_json))]));
+        items.push(item);
     }
-    Ok(object([("Responses", Some(responses.into())), ("ConsumedCapacity", capacity.of_all())]))
+    Ok(items)
+}
+
+/// The `ClientRequestToken`, for the actions in `member`.
+pub(super) fn read_token(request: Members<'_>, member: &str, constraints: &mut Constraints) -> Result<Option<Token>> {
+    let Some((token, actions)) = request.text("ClientRequestToken")?.zip(request.get(member)) else { return Ok(None) };
+    constraints.length("clientRequestToken", token, token.chars().count(), 1..=36);
+    let digest = xxhash_rust::xxh3::xxh3_128(actions.to_string().as_bytes());
+    Ok(Some((Bytes::from(token.to_string()), Bytes::copy_from_slice(&digest.to_be_bytes()))))
 }
 
 /// A validated TransactWriteItems, before its tables are known.
@@ -143,8 +165,7 @@ fn read_writes(request: Members<'_>) -> Result<Writes<'_>> {
         }
         entries_actions.push(actions);
     }
-    let token = request.text("ClientRequestToken")?;
-    token.into_iter().for_each(|token| constraints.length("clientRequestToken", token, token.chars().count(), 1..=36));
+    let token = read_token(request, "TransactItems", &mut constraints)?;
     let capacity = Capacity::asked(request, &mut constraints)?;
     let has_metrics = asks_for_metrics(request, &mut constraints)?;
     constraints.finish()?;
@@ -172,9 +193,6 @@ fn read_writes(request: Members<'_>) -> Result<Writes<'_>> {
     constraints.finish()?;
     let drafts =
         named.into_iter().map(|(name, verb, action)| Ok((name, Draft::read(verb, action, Dialect::Multiple)?)));
-    let digest =
-        || xxhash_rust::xxh3::xxh3_128(request.0["TransactItems"].to_string().as_bytes()).to_be_bytes().to_vec();
-    let token = token.map(|token| (Bytes::from(token.to_string()), digest().into()));
     Ok(Writes { drafts: drafts.collect::<Result<_>>()?, token, capacity, has_metrics })
 }
 
@@ -195,6 +213,20 @@ fn reason<T>(result: std::result::Result<T, Refusal>) -> Result<Result<T>> {
 
 pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let Writes { drafts, token, mut capacity, has_metrics } = read_writes(request)?;
+    let mutations = write_together(call, drafts, token, &mut capacity).await?;
+    Ok(object([
+        ("ConsumedCapacity", capacity.of_all()),
+        ("ItemCollectionMetrics", has_metrics.then(|| metrics(&mutations)).flatten()),
+    ]))
+}
+
+/// Applies all drafts, each to the table that it names, or none.
+pub(super) async fn write_together(
+    call: Call<'_>,
+    drafts: Vec<(&str, Draft)>,
+    token: Option<Token>,
+    capacity: &mut Capacity,
+) -> Result<Vec<Mutation>> {
     let bytes: usize = drafts.iter().map(|(_, draft)| value::size(&draft.given)).sum();
     let mut actions = Vec::new();
     for (name, draft) in drafts {
@@ -217,10 +249,7 @@ pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> 
             false => capacity.write(table, old.as_ref(), new.as_ref()),
         }
     }
-    Ok(object([
-        ("ConsumedCapacity", capacity.of_all()),
-        ("ItemCollectionMetrics", has_metrics.then(|| metrics(&mutations)).flatten()),
-    ]))
+    Ok(mutations)
 }
 
 struct Attempts<'a> {

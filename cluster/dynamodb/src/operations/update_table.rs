@@ -6,10 +6,12 @@ use std::collections::BTreeSet;
 use serde_json::{Value as Json, json};
 use stormglass_node::tables::KeyAttribute;
 
-use super::Call;
 use super::create::{await_indexes, check_limits};
+use super::definition::change_table;
 use super::describe::{Status, table_json, table_name};
+use super::echoed::Settings;
 use super::schema::{self, IndexDraft};
+use super::{Call, sizes};
 use crate::error::{Error, ErrorKind, Result};
 use crate::request::{Constraints, Members};
 use crate::table::{Description, OnDemand, Throughput};
@@ -44,9 +46,8 @@ impl<'r> IndexChange<'r> {
             }
             (None, None, Some(delete)) => Self::Delete(name(delete, "delete")?),
             (None, Some(update), None) => {
-                update.refuse(&["WarmThroughput"])?;
                 let name = name(update, "update")?;
-                if !update.has("OnDemandThroughput") {
+                if !update.has("OnDemandThroughput") && !update.has("WarmThroughput") {
                     constraints.required(
                         &format!("{prefix}update.provisionedThroughput"),
                         update.get("ProvisionedThroughput"),
@@ -147,6 +148,7 @@ impl<'r> Changes<'r> {
             "DeletionProtectionEnabled",
             "TableClass",
             "SSESpecification",
+            "WarmThroughput",
         ];
         if indexes.is_empty() && on_demand == [None; 2] && !settings.iter().any(|member| request.has(member)) {
             return Err(Error::invalid(
@@ -228,7 +230,19 @@ impl<'r> Changes<'r> {
 
 pub(super) async fn update_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let changes = Changes::read(request)?;
-    let (before, mut after) = call.change_table(changes.name, |it| changes.apply(it, call.store.now_micros())).await?;
+    let settings = Settings::read(request, call.echoes())?;
+    let change = |description: &mut Description| {
+        changes.apply(description, call.store.now_micros())?;
+        settings.apply(description);
+        if changes.class.is_some() && call.is_extended() {
+            description.class_changed_seconds = Some(call.now_seconds());
+        }
+        Ok(())
+    };
+    let (before, mut after) = change_table(call, changes.name, change).await?;
+    settings.log(changes.name);
+    // The change is made, so nothing may fail the request any more.
+    let sizes = sizes::of(call, &after).await.unwrap_or_default();
     // The index of a small table is ready by the time of the response.
     let unbuilt = await_indexes(call, &after, 50).await;
     // The response shows a removed maximum as it was given, and the throughput as it was.
@@ -239,5 +253,5 @@ pub(super) async fn update_table(call: Call<'_>, request: Members<'_>) -> Result
         (throughput.read, throughput.write) = (was.read, was.write);
     }
     let status = if changes.throughput.is_some() { Status::Updating } else { Status::Active };
-    Ok(json!({ "TableDescription": table_json(&after, status, &unbuilt) }))
+    Ok(json!({ "TableDescription": table_json(&after, status, &unbuilt, &sizes) }))
 }

@@ -3,7 +3,7 @@
 
 use serde_json::Value as Json;
 
-use super::mutation::{Draft, Images, Verb};
+use super::mutation::{Draft, Verb};
 use super::{Call, object};
 use crate::capacity::{Capacity, asks_for_metrics, collection_metrics};
 use crate::error::{Error, Result};
@@ -79,17 +79,10 @@ pub(super) async fn write_item(call: Call<'_>, verb: Verb, request: Members<'_>)
     let mutation = draft.on(call.table(table).await?)?;
     let (table, update) = (&mutation.table, &mutation.draft.update);
     update.check_size()?;
-    let Images { old, new } = mutation.apply(call, values != "NONE" || capacity.is_wanted()).await?;
-    capacity.write(table, old.as_ref(), new.as_ref());
-    let attributes = match values {
-        "ALL_OLD" => old,
-        "ALL_NEW" => new,
-        "UPDATED_OLD" => old.map(|old| update.projection().apply(&old)),
-        "UPDATED_NEW" => new.map(|new| update.written().apply(&new)),
-        _ => None,
-    };
+    let images = mutation.apply(call, values != "NONE" || capacity.is_wanted()).await?;
+    capacity.write(table, images.old.as_ref(), images.new.as_ref());
     Ok(object([
-        ("Attributes", attributes.filter(|it| !it.is_empty()).as_ref().map(item_json)),
+        ("Attributes", images.returned(values, update).as_ref().map(item_json)),
         ("ConsumedCapacity", capacity.of_one()),
         ("ItemCollectionMetrics", has_metrics.then(|| collection_metrics(table, &mutation.draft.given)).flatten()),
     ]))

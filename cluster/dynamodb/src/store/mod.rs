@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use stormglass_node::Feature;
 use stormglass_node::access::Need;
 use stormglass_node::client::{Change, Cursor, Start};
 use stormglass_node::metadata::TableDefinition;
@@ -140,6 +141,10 @@ pub trait Store: Send + Sync {
     /// Writes all keys or none.
     fn transact(&self, writes: Vec<Write>, token: Option<Token>) -> Pending<'_, Transacted>;
 
+    /// Whether the cluster's version has a feature.
+    fn supports(&self, feature: Feature) -> bool;
+    /// For each shard of a table's feed, the position after the changes that were committed before this call.
+    fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>>;
     /// The number of shards of every stream.
     fn shards(&self) -> usize;
     /// The next changes in one shard of a table's feed, and the cursor after them. Only a start after a cursor returns any.

@@ -10,10 +10,11 @@ use futures_util::future::BoxFuture;
 use stormglass_node::Feature;
 use stormglass_node::access::{Caller, Need, Origin};
 use stormglass_node::client::{
-    Change, Changed, Client, Condition, Cursor, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
+    Change, Changed, Client, Condition, Cursor, Events, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
 };
+use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::metadata::command::{Command, Request};
-use stormglass_node::metadata::{Answer, TableDefinition};
+use stormglass_node::metadata::{Answer, Refused, TableDefinition};
 use stormglass_node::node::Node;
 use stormglass_node::outcome::{self, ErrorCode, Level};
 use stormglass_node::tables::index_name;
@@ -26,6 +27,9 @@ use crate::error::{Error, ErrorKind, Result};
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_FOR: Duration = Duration::from_secs(1);
 const POLL: Duration = Duration::from_millis(2);
+
+/// Longer than the publisher's pause between two appends.
+const PUBLISHING: Duration = Duration::from_millis(250);
 
 /// The tables of a cluster, as one request reaches them through the node in this process.
 pub struct NodeStore {
@@ -86,12 +90,31 @@ impl NodeStore {
         }
     }
 
+    /// One page of a feed, and the cursor after it.
+    async fn watch(&self, table: &str, watch: &Watch, limit: usize) -> Result<(Events, Cursor)> {
+        let read = self.call(table, |mut client, left| async move {
+            let mut watch = watch.clone();
+            Ok((client.watch(&mut watch, limit, left).await?, watch.cursor().cloned()))
+        });
+        let (page, cursor) = read.await?;
+        Ok((page, cursor.ok_or_else(|| Error::new(ErrorKind::InternalServerError, "the feed has no cursor"))?))
+    }
+
     /// Sends a request to the metadata group, and waits until this node has applied everything that it has seen or done.
     async fn administer(&self, request: Request) -> std::result::Result<(), outcome::Error> {
         let request = &request;
-        let answer =
-            self.call("", |mut client, left| async move { Ok(client.administer(request.clone(), left).await?) });
-        let (Answer::Changed { index } | Answer::Documents { applied: index, .. }) = answer.await? else {
+        let answer = loop {
+            let attempt =
+                self.call("", |mut client, left| async move { Ok(client.administer(request.clone(), left).await?) });
+            match attempt.await {
+                // One step of a command may time out during an election that the request can outlast.
+                Err(error) if error.code == ErrorCode::Timeout && !error.is_unknown() && !self.is_late() => {
+                    self.sleep(POLL).await;
+                }
+                result => break result?,
+            }
+        };
+        let (Answer::Changed { index } | Answer::Documents { applied: index, .. }) = answer else {
             return Ok(());
         };
         while self.node.group().is_some_and(|group| group.view().status.applied < index) {
@@ -151,6 +174,10 @@ impl Store for NodeStore {
         Box::pin(async {
             match self.administer(Request::Change(command)).await {
                 Err(error) if error.code == ErrorCode::Conflict && !error.is_unknown() => Ok(false),
+                // A table of this name was deleted while the command was on its way.
+                Err(error) if error.message == Refused::KeyspaceWasRemoved(name.to_string()).to_string() => {
+                    Err(Error::new(ErrorKind::ResourceInUse, error.message))
+                }
                 // A leader of an older build can only say that it does not understand the command.
                 Err(mut error) if error.code == ErrorCode::UpgradeRequired => {
                     error.message = Feature::Tables.needs_upgrade();
@@ -263,6 +290,24 @@ impl Store for NodeStore {
         })
     }
 
+    fn supports(&self, feature: Feature) -> bool {
+        self.node.group().is_some_and(|group| group.placement().supports(feature))
+    }
+
+    fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>> {
+        Box::pin(async move {
+            self.sleep(PUBLISHING).await;
+            let (_, mut cursor) = self.watch(table, &Watch::new(Start::Now), 1).await?;
+            loop {
+                let (page, next) = self.watch(table, &Watch::new(Start::After(cursor)), MAX_SCAN_ROWS).await?;
+                if page.is_at_end {
+                    return Ok(next.positions);
+                }
+                cursor = next;
+            }
+        })
+    }
+
     fn shards(&self) -> usize {
         self.node.group().map_or(0, |group| group.placement().partitions() as usize)
     }
@@ -275,13 +320,8 @@ impl Store for NodeStore {
         limit: usize,
     ) -> Pending<'a, (Vec<Change>, Cursor)> {
         Box::pin(async move {
-            let start = &start;
-            let read = self.call(table, |mut client, left| async move {
-                let mut watch = Watch::new(start.clone()).of_shard(shard);
-                Ok((client.watch(&mut watch, limit, left).await?.changes, watch.cursor().cloned()))
-            });
-            let (changes, cursor) = read.await?;
-            Ok((changes, cursor.ok_or_else(|| Error::new(ErrorKind::InternalServerError, "the feed has no cursor"))?))
+            let (page, cursor) = self.watch(table, &Watch::new(start).of_shard(shard), limit).await?;
+            Ok((page.changes, cursor))
         })
     }
 }

@@ -1,4 +1,5 @@
 //! The stored description of a table. Its serde names are a format: add fields with a default, and rename none.
+//! An older build drops the fields that it does not know, so those marked "extended" are set only with `Feature::ExtendedTables`.
 //!
 //! Throughput, the billing mode and the table class are stored and reported, and limit nothing.
 
@@ -7,6 +8,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use stormglass_node::tables::KeyAttribute;
+
+use super::Stream;
 
 /// Only a global index has several attributes in a part.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -38,14 +41,28 @@ pub(crate) struct Index {
     pub(crate) included: Option<Vec<String>>,
     pub(crate) throughput: Throughput,
     pub(crate) on_demand: OnDemand,
+    /// Extended, and only echoed.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) warm: Warm,
 }
 
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Stream {
-    pub(crate) label: String,
-    pub(crate) view: String,
-    pub(crate) created_seconds: u64,
-    pub(crate) is_enabled: bool,
+/// The read and write units of `WarmThroughput`.
+pub(crate) type Warm = [Option<i64>; 2];
+
+/// The settings that the local mode stores and reports, without any effect.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Echoed {
+    /// The ARN of the KMS key.
+    pub(crate) encryption_key: Option<String>,
+    /// The period of point-in-time recovery.
+    pub(crate) recovery_days: Option<i64>,
+    pub(crate) policy: Option<String>,
+    pub(crate) warm: Warm,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -66,6 +83,15 @@ pub(crate) struct Description {
     /// The attribute with the time of expiry.
     pub(crate) time_to_live: Option<String>,
     pub(crate) tags: BTreeMap<String, String>,
+    /// Extended: the disabled streams before the latest, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) earlier_streams: Vec<Stream>,
+    /// Extended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) class_changed_seconds: Option<u64>,
+    /// Extended.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) echoed: Echoed,
 }
 
 impl KeySchema {
@@ -88,9 +114,5 @@ impl Description {
     pub(crate) fn attribute(&self, name: &str) -> Option<&KeyAttribute> {
         let of_indexes = self.indexes.iter().flat_map(|index| index.key.attributes());
         self.key.attributes().chain(of_indexes).find(|attribute| attribute.name == name)
-    }
-
-    pub(crate) fn enabled_stream(&self) -> Option<&Stream> {
-        self.stream.as_ref().filter(|stream| stream.is_enabled)
     }
 }

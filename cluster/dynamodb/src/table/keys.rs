@@ -49,6 +49,11 @@ impl KeySchema {
         self.attributes().map(|it| payload(it, item.get(&it.name)?).filter(|payload| !payload.is_empty())).collect()
     }
 
+    /// Whether an index with this key has the item. One from before the index may have a value that is too long for it.
+    pub(crate) fn covers(&self, item: &Item) -> bool {
+        self.payloads(item).is_some() && self.oversize(item).is_none()
+    }
+
     /// The problem with the size of an item's key, if any.
     fn oversize(&self, item: &Item) -> Option<Error> {
         let bytes =

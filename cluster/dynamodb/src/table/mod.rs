@@ -2,19 +2,22 @@
 //!
 //! ```text
 //!   description   what CreateTable and UpdateTable have said; it is stored in the cluster's metadata
+//!   stream        which part of the change feed each stream is
 //!   keys          checks keys and items against it          ranges   turns a key condition into a range of keys
 //! ```
 
 mod description;
 mod keys;
 mod ranges;
+mod stream;
 
 use stormglass_node::metadata::TableDefinition;
 use stormglass_node::tables::KeyAttribute;
 
-pub(crate) use self::description::{Description, Index, KeySchema, OnDemand, Stream, Throughput};
+pub(crate) use self::description::{Description, Index, KeySchema, OnDemand, Throughput, Warm};
 pub(crate) use self::keys::{Refusal, mismatch};
 pub(crate) use self::ranges::{Bounds, View};
+pub(crate) use self::stream::Stream;
 use crate::error::{Error, Result};
 
 /// All tables are in this region and account.
@@ -38,15 +41,9 @@ impl Table {
         Ok(Self { name: name.to_string(), revision: definition.id, feed: None, description })
     }
 
-    /// A restore, a truncation or an operator may replace the feed. Its stream then gets another ARN, so that no consumer resumes at a
-    /// sequence number that now means another change.
     pub(crate) fn with_feed(mut self, feed: Option<u32>) -> Self {
         if let Some(stream) = self.description.stream.as_mut().filter(|stream| stream.is_enabled) {
-            stream.is_enabled = feed.is_some();
-            // A label must look like a time, so it has room for only some of the bits.
-            let milliseconds = stream.created_seconds * 1_000 + u64::from(feed.unwrap_or(0) & 0xff_ffff);
-            let time = jiff::Timestamp::from_millisecond(milliseconds as i64).unwrap_or_default();
-            stream.label = time.strftime("%Y-%m-%dT%H:%M:%S%.3f").to_string();
+            stream.follow(feed);
         }
         Self { feed, ..self }
     }

@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value as Json};
 
-use super::{DEPTH_MAX, Item, Number, Value};
+use super::{DEPTH_MAX, Item, Number, Value, check_name_length};
 use crate::error::{Error, ErrorKind};
 use crate::request::{self, Members};
 
@@ -91,9 +91,12 @@ pub(crate) fn read_value(json: &Json, dialect: Dialect) -> Result<Value, Problem
 }
 
 fn read_map(map: Members<'_>, dialect: Dialect, depth: usize) -> Result<Item, Problem> {
-    let member = |(name, json): (&String, _)| match name.is_empty() {
-        true => Err(Problem::other("Empty attribute name")),
-        false => Ok((name.clone(), read(json, dialect, depth)?)),
+    let member = |(name, json): (&String, _)| {
+        if name.is_empty() {
+            return Err(Problem::other("Empty attribute name"));
+        }
+        check_name_length(name).map_err(Problem::Other)?;
+        Ok((name.clone(), read(json, dialect, depth)?))
     };
     map.0.iter().map(member).collect()
 }

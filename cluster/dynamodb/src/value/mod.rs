@@ -13,7 +13,11 @@ pub(crate) use self::json::{Dialect, NESTING_MESSAGE, Problem, item_json, read_i
 pub(crate) use self::number::Number;
 pub(crate) use self::stored::{decode, encode};
 
+use crate::error::Error;
+
 pub(crate) const ITEM_BYTES_MAX: usize = 400 << 10;
+
+const NAME_BYTES_MAX: usize = 65_535;
 
 /// The most levels of values, counting the attribute itself.
 pub(crate) const DEPTH_MAX: usize = 32;
@@ -91,4 +95,11 @@ impl Value {
 
 pub(crate) fn size(item: &Item) -> usize {
     item.iter().map(|(name, value)| name.len() + value.size()).sum()
+}
+
+pub(crate) fn check_name_length(name: &str) -> Result<(), Error> {
+    if name.len() > NAME_BYTES_MAX {
+        return Err(Error::parameter("Attribute name is too large, must be less than 65536 bytes"));
+    }
+    Ok(())
 }
