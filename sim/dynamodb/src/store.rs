@@ -260,6 +260,14 @@ impl Store for FaultyStore {
         })
     }
 
+    fn supports(&self, feature: stormglass_node::Feature) -> bool {
+        self.node.supports(feature)
+    }
+
+    fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>> {
+        self.node.feed_ends(table)
+    }
+
     fn shards(&self) -> usize {
         self.node.shards()
     }
