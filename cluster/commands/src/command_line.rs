@@ -19,13 +19,14 @@ use crate::error::Failed;
 use crate::keyspace::arguments::Keyspace;
 use crate::output::wrapped_at;
 use crate::serve::arguments::Serve;
+use crate::serve::local::{self, Local};
 use crate::storage::arguments::{
     Backup, Backups, Checkpoint, ExplainKey, Inspect, Maintain, Restore, Statistics, Verify,
 };
 
 /// The headings of `stormglass --help`. clap cannot group subcommands, so `with_groups` lists them.
 pub const GROUPS: [(&str, &[&str]); 9] = [
-    ("Run a node", &["serve", "demo"]),
+    ("Run a node", &["serve", "local", "demo"]),
     (
         "Read and write data",
         &[
@@ -86,7 +87,7 @@ pub(crate) enum Chosen {
 /// Parses the arguments of this process, and warns of those that have no effect.
 pub(crate) fn parse(extension: &Extension) -> Result<(Arguments, Chosen), clap::Error> {
     let mut declared = with_groups(declaration(extension));
-    let matches = declared.try_get_matches_from_mut(std::env::args_os())?;
+    let matches = declared.try_get_matches_from_mut(local::with_long_options(std::env::args_os()))?;
     let arguments = Arguments::from_arg_matches(&matches)?;
     let command = if matches.subcommand_name().is_some_and(Command::has_subcommand) {
         Chosen::Own(Box::new(Command::from_arg_matches(&matches)?))
@@ -153,6 +154,8 @@ pub(crate) struct Arguments {
 pub(crate) enum Command {
     /// Run a node until it is interrupted.
     Serve(Serve),
+    /// Serve DynamoDB's protocol for development and tests.
+    Local(Local),
     /// Read a key's value.
     Get(Get),
     /// Store a value under a key.
@@ -301,6 +304,6 @@ impl Command {
         use Command::{Manuals, Relink, Restore, Serve, Statistics, Verify};
         let is_offline = matches!(self, Inspect(_) | Verify(_) | Explain(_) | Statistics(_) | Flush(_) | Relink(_))
             || matches!(self, Checkpoint(_) | Backup(_) | Backups(_) | Restore(_));
-        !(is_offline || matches!(self, Serve(_) | Cert(_) | Completions { .. } | Manuals { .. }))
+        !(is_offline || matches!(self, Serve(_) | Self::Local(_) | Cert(_) | Completions { .. } | Manuals { .. }))
     }
 }

@@ -60,7 +60,12 @@ pub fn main(extension: &Extension) -> ExitCode {
         Err(error) => return usage_error(&error),
     };
     let json = arguments.json;
-    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
+    let mut builder = match &chosen {
+        // A test waits for each response, and handing its request to another thread would cost more than executing it.
+        Chosen::Own(command) if matches!(**command, Command::Local(_)) => tokio::runtime::Builder::new_current_thread(),
+        _ => tokio::runtime::Builder::new_multi_thread(),
+    };
+    let runtime = match builder.enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return Failed::environment(format!("cannot start the async runtime: {error}")).report(json),
     };
@@ -108,6 +113,7 @@ async fn dispatch(command: Command, extension: &Extension, json: bool) -> Result
         Command::Completions { shell } => Ok(manuals::completions(declaration(extension), shell, json)),
         Command::Manuals { directory } => manuals::manuals(declaration(extension), &directory, json),
         Command::Serve(serve) => boxed(serve::serve(&serve, json)).await,
+        Command::Local(local) => boxed(serve::local::local(&local, json)).await,
         Command::Get(get) => match get.target.data.clone() {
             Some(data) => boxed(embedded::get(&data, &get, json)).await,
             None => boxed(keys::get(&get, json)).await,

@@ -9,6 +9,7 @@
 //!   members       connections to the other nodes
 //!   security      a secured node's connections, tokens and audit log
 //!   tls           certificates: loading, reloading, verifying and issuing
+//!   local         the databases of the local mode: nodes without a network
 //!   parse         parameters shared with the command line
 //!   render        JSON shared with the command line
 //!   compat        released functions that nothing here uses
@@ -24,6 +25,8 @@ pub mod diagnostics;
 mod error;
 pub mod follow;
 pub mod http;
+#[doc(hidden)]
+pub mod local;
 pub mod members;
 mod metrics;
 pub mod parse;

@@ -12,6 +12,7 @@ mod cgroup;
 mod check;
 mod descriptors;
 mod former_cluster;
+pub(crate) mod local;
 pub(crate) mod log;
 mod monitor;
 mod network;

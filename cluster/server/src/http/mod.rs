@@ -12,6 +12,7 @@ mod access;
 mod batch;
 mod cells;
 mod changes;
+mod compression;
 mod conditions;
 mod connection;
 mod counters;
@@ -124,6 +125,15 @@ impl Listener {
     pub fn with_connections_max(self, connections_max: usize) -> Self {
         Self { connections_max, ..self }
     }
+
+    /// Lets every web page use it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_any_origin(mut self) -> Self {
+        self.site.admits_any_origin = true;
+        self
+    }
+
     /// The bound address.
     pub fn local_addr(&self) -> std::io::Result<SocketAddr> {
         self.socket.local_addr()
@@ -138,7 +148,11 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
     if address.parse::<SocketAddr>().is_err() {
         origins.extend(format!("http://{address}").parse());
     }
-    Ok(Listener { socket, site: Site { origins, security }, connections_max: CONNECTIONS_MAX })
+    Ok(Listener {
+        socket,
+        site: Site { origins, admits_any_origin: false, security },
+        connections_max: CONNECTIONS_MAX,
+    })
 }
 
 /// Serves until `stop` completes, then finishes in-flight requests. `fixed` lists the members of a cluster without metadata.

@@ -68,6 +68,7 @@ impl Origin {
 /// The names under which the node may be used.
 pub(super) struct Site {
     pub(super) origins: Vec<Origin>,
+    pub(super) admits_any_origin: bool,
     pub(super) security: Option<Arc<NodeSecurity>>,
 }
 
@@ -129,7 +130,7 @@ pub(super) async fn guard(
     if let Some(origin) = shared {
         share_with(origin, headers);
     }
-    if !site.origins.is_empty() {
+    if site.admits_any_origin || !site.origins.is_empty() {
         headers.append(VARY, HeaderValue::from_static("Origin"));
     }
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
@@ -144,6 +145,7 @@ fn admit(request: &Request, site: &Site, connection: &Connection) -> Result<Opti
     for value in request.headers().get_all(ORIGIN) {
         let text = String::from_utf8_lossy(value.as_bytes());
         match text.parse::<Origin>() {
+            _ if site.admits_any_origin => shared = Some(value.clone()),
             Ok(origin) if site.origins.contains(&origin) => shared = Some(value.clone()),
             Ok(origin) if site.is_own(&origin, connection) => {}
             _ => return Err(format!("requests from the origin `{text}` are not allowed; see `serve --http-origin`")),

@@ -2,6 +2,7 @@
 //! Generic code is compiled in the crate that chooses its types. That happens here, because this package is optimised and the commands are not.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
@@ -9,7 +10,9 @@ use stormglass_node::world::real::RealClusterWorld;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
+use super::dynamodb::serve_local;
 use super::{Listener, serve, serve_dynamodb};
+use crate::local::Databases;
 use crate::security::AccessKeys;
 
 /// Spawns [`serve`].
@@ -30,6 +33,11 @@ pub fn spawn_dynamodb(
     stop: watch::Receiver<()>,
 ) -> JoinHandle<()> {
     tokio::spawn(serve_dynamodb(listener, node, keys, changed(stop)))
+}
+
+/// Serves DynamoDB's protocol from the databases of the local mode.
+pub fn spawn_local(listener: Listener, databases: Arc<Databases>, stop: watch::Receiver<()>) -> JoinHandle<()> {
+    tokio::spawn(serve_local(listener, databases, changed(stop)))
 }
 
 async fn changed(mut stop: watch::Receiver<()>) {

@@ -21,5 +21,5 @@ pub use self::audit::AuditLog;
 pub use self::inbound::{Attached, NodeSecurity};
 pub use self::outbound::ClientSecurity;
 pub use self::signature::AccessKeys;
-pub(crate) use self::signature::Signature;
+pub(crate) use self::signature::{Signature, claimed_identity};
 pub use self::token::BearerToken;

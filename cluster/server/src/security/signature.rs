@@ -13,6 +13,7 @@ use std::path::Path;
 use axum::http::HeaderMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use ring::digest::{SHA256, digest};
 use ring::hmac;
 use stormglass_dynamodb::{Error, ErrorKind};
@@ -63,6 +64,29 @@ impl AccessKeys {
     }
 }
 
+/// The access key id and the region that a request names, unchecked.
+pub(crate) fn claimed_identity(headers: &HeaderMap) -> Option<(&str, &str)> {
+    let (_, credential) = headers.get("authorization")?.to_str().ok()?.split_once("Credential=")?;
+    let mut parts = credential.split('/');
+    parts.next().zip(parts.nth(1))
+}
+
+/// `Date` may have HTTP's format, which is not the one that is signed.
+fn basic_date(date: &str) -> String {
+    let parsed = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(date);
+    parsed.map_or_else(|_| date.to_string(), |time| time.strftime("%Y%m%dT%H%M%SZ").to_string())
+}
+
+/// The parameters, uniformly encoded and sorted.
+fn canonical_query(query: &str) -> String {
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+    let encode = |text| percent_encode(&percent_decode_str(text).collect::<Vec<_>>(), ENCODED).to_string();
+    let pairs = query.split('&').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+    let mut pairs: Vec<_> = pairs.map(|(name, value)| [encode(name), encode(value)]).collect();
+    pairs.sort();
+    pairs.iter().map(|pair| pair.join("=")).collect::<Vec<_>>().join("&")
+}
+
 /// The `Authorization` header of a request.
 #[derive(Debug)]
 pub(crate) struct Signature<'h> {
@@ -72,7 +96,8 @@ pub(crate) struct Signature<'h> {
     scope: &'h str,
     signed_headers: &'h str,
     signature: &'h str,
-    date: &'h str,
+    /// In the basic format of ISO 8601.
+    date: String,
 }
 
 impl<'h> Signature<'h> {
@@ -92,7 +117,8 @@ impl<'h> Signature<'h> {
         if !["host", "x-amz-target"].iter().all(|needed| signed_headers.split(';').any(|name| name == *needed)) {
             return Err(incomplete("'host' and 'x-amz-target' among its 'SignedHeaders'"));
         }
-        let date = header("x-amz-date").ok_or_else(|| incomplete("existence of a 'X-Amz-Date' header"))?;
+        let date = header("x-amz-date").map(str::to_string).or_else(|| header("date").map(basic_date));
+        let date = date.ok_or_else(|| incomplete("existence of a 'X-Amz-Date' header"))?;
         Ok(Self { headers, key_id, scope, signed_headers, signature, date })
     }
 
@@ -102,8 +128,8 @@ impl<'h> Signature<'h> {
         is_digest.then(|| self.key_id.to_ascii_lowercase())
     }
 
-    /// Checks a `POST /` with this body.
-    pub(crate) fn verify(&self, keys: &AccessKeys, body: &[u8], now_seconds: i64) -> Result<(), Error> {
+    /// Checks a `POST /` with this query string and body.
+    pub(crate) fn verify(&self, keys: &AccessKeys, query: &str, body: &[u8], now_seconds: i64) -> Result<(), Error> {
         let invalid = |reason: String| Error::new(ErrorKind::InvalidSignature, reason);
         let signed = jiff::fmt::strtime::parse("%Y%m%dT%H%M%SZ%z", format!("{}+0000", self.date))
             .and_then(|it| it.to_timestamp());
@@ -122,7 +148,7 @@ impl<'h> Signature<'h> {
         let (_, secret) = keys.of_token(&self.token_digest().unwrap_or_default());
         let given =
             (0..self.signature.len()).step_by(2).map(|at| u8::from_str_radix(self.signature.get(at..at + 2)?, 16).ok());
-        let (key, text) = self.signed_text(&secret, body);
+        let (key, text) = self.signed_text(&secret, query, body);
         let mismatch = "The request signature we calculated does not match the signature you provided. \
                         Check your AWS Secret Access Key and signing method.";
         hmac::verify(&key, text.as_bytes(), &given.collect::<Option<Vec<_>>>().unwrap_or_default())
@@ -130,7 +156,7 @@ impl<'h> Signature<'h> {
     }
 
     /// The signing key, and the string to sign.
-    fn signed_text(&self, secret: &str, body: &[u8]) -> (hmac::Key, String) {
+    fn signed_text(&self, secret: &str, query: &str, body: &[u8]) -> (hmac::Key, String) {
         let line = |name: &str| {
             let values = self.headers.get_all(name).iter().map(|value| {
                 Vec::from_iter(String::from_utf8_lossy(value.as_bytes()).split_ascii_whitespace()).join(" ")
@@ -139,10 +165,24 @@ impl<'h> Signature<'h> {
         };
         let sha256 = |bytes: &[u8]| hex(digest(&SHA256, bytes).as_ref());
         let lines = String::from_iter(self.signed_headers.split(';').take(100).map(line));
-        let canonical = format!("POST\n/\n\n{lines}\n{}\n{}", self.signed_headers, sha256(body));
+        let query = canonical_query(query);
+        let canonical = format!("POST\n/\n{query}\n{lines}\n{}\n{}", self.signed_headers, sha256(body));
         let key = |bytes: &[u8]| hmac::Key::new(hmac::HMAC_SHA256, bytes);
         let derive = |before: hmac::Key, part: &str| key(hmac::sign(&before, part.as_bytes()).as_ref());
         let signing = self.scope.split('/').fold(key(format!("AWS4{secret}").as_bytes()), derive);
         (signing, format!("{ALGORITHM}\n{}\n{}\n{}", self.date, self.scope, sha256(canonical.as_bytes())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_query_and_the_date_are_signed_in_their_canonical_forms() {
+        assert_eq!(canonical_query("b=%7e%2f&a-b=x:y&a&&b=1"), "a=&a-b=x%3Ay&b=1&b=~%2F");
+        for date in ["Sun, 06 Nov 1994 08:49:37 GMT", "19941106T084937Z"] {
+            assert_eq!(basic_date(date), "19941106T084937Z");
+        }
     }
 }
