@@ -72,7 +72,7 @@ fn an_update_computes_exactly_and_a_failed_condition_returns_the_item() {
 }
 
 #[test]
-fn deep_and_long_input_and_partiql_are_refused() {
+fn deep_and_long_input_and_unsupported_operations_are_refused() {
     let (node, _folder) = single();
     let deep = format!("{}p = r{}", "(".repeat(2_000), ")".repeat(2_000));
     for filter in [deep, format!("{}p = r", "NOT ".repeat(1_000)), vec!["p = r"; 1_000].join(" OR ")] {
@@ -82,9 +82,8 @@ fn deep_and_long_input_and_partiql_are_refused() {
         node.refuses("ValidationException", "GetItem", json!({ "TableName": "things", "Key": key("a", number) }));
     }
     assert_eq!(node.send("PutItem", "{\"Item\":".repeat(100_000).as_bytes()).0, 400);
-    let refusal =
-        node.refuses("UnknownOperationException", "ExecuteStatement", json!({ "Statement": "SELECT * FROM things" }));
-    assert!(refusal.to_string().contains("PartiQL"), "{refusal}");
+    let refusal = node.refuses("UnknownOperationException", "CreateBackup", json!({ "TableName": "things" }));
+    assert!(refusal.to_string().contains("CreateBackup"), "{refusal}");
 }
 
 #[test]

@@ -3,18 +3,14 @@
 
 use serde_json::{Value, json};
 
-use super::{Endpoint, definitions, item, key, key_schema, query, single, table, with};
+use super::{Endpoint, definitions, describe, item, key, key_schema, query, single, table, with};
 use crate::support::{ClusterFiles, wait_until};
 
 fn fill(node: &Endpoint) {
     (0..20).for_each(|sort| drop(node.must("PutItem", json!({ "TableName": "things", "Item": item("a", sort) }))));
 }
 
-fn describe(node: &Endpoint, name: &str) -> Value {
-    node.must("DescribeTable", json!({ "TableName": name }))["Table"].take()
-}
-
-fn await_indexes(node: &Endpoint, name: &str) {
+pub(super) fn await_indexes(node: &Endpoint, name: &str) {
     wait_until("the indexes are built", || {
         describe(node, name)["GlobalSecondaryIndexes"]
             .as_array()
@@ -58,6 +54,8 @@ fn an_index_added_later_has_the_old_items_and_a_new_table_of_the_same_name_has_n
 #[test]
 fn the_stream_has_each_change_once_and_marks_an_expiry() {
     let (node, _folder) = single();
+    node.must("CreateTable", table("counted"));
+    node.must("PutItem", json!({ "TableName": "counted", "Item": item("a", 1) }));
     let lifetime = json!({ "Enabled": true, "AttributeName": "expires" });
     node.must("UpdateTimeToLive", json!({ "TableName": "things", "TimeToLiveSpecification": lifetime }));
     let yesterday = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() - 86_400;
@@ -86,6 +84,8 @@ fn the_stream_has_each_change_once_and_marks_an_expiry() {
         (&records[2]["dynamodb"]["OldImage"], &records[2]["userIdentity"]["Type"]),
         (&expired, &json!("Service"))
     );
+    // The same round of background work counts the items.
+    wait_until("the items are counted", || describe(&node, "counted")["ItemCount"] == 1);
 }
 
 #[test]

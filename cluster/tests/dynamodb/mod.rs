@@ -4,7 +4,12 @@
 mod errors;
 mod items;
 mod lifecycle;
+mod local;
 mod signatures;
+mod statements;
+mod streams;
+mod tables;
+mod transport;
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -29,19 +34,42 @@ impl Endpoint {
         Self { port, address: files.address(node), server: Server::start(&mut serve) }
     }
 
+    /// The local mode on a free port.
+    fn local(options: &[&str]) -> Self {
+        let server = Server::start(Command::new(STORMGLASS).args(["local", "-port", "0"]).args(options));
+        let (_, rest) = server.greeting.split_once("serves on 127.0.0.1:").unwrap();
+        Self { port: rest.split(',').next().unwrap().parse().unwrap(), address: String::new(), server }
+    }
+
+    /// Returns the status, the head and the body. Each of `headers` ends its line.
+    fn exchange(&self, line: &str, headers: &str, body: &[u8]) -> (u16, String, Vec<u8>) {
+        let mut stream = TcpStream::connect(("127.0.0.1", self.port)).unwrap();
+        let length = body.len();
+        let head = format!(
+            "{line} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}Content-Length: {length}\r\n\r\n"
+        );
+        stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
+        let mut answer = Vec::new();
+        stream.read_to_end(&mut answer).unwrap();
+        let body = answer.split_off(answer.windows(4).position(|bytes| bytes == b"\r\n\r\n").unwrap() + 4);
+        let head = String::from_utf8(answer).unwrap();
+        (head[9..12].parse().unwrap(), head, body)
+    }
+
+    fn post(&self, operation: &str, headers: &str, body: &[u8]) -> (u16, String, Vec<u8>) {
+        self.exchange("POST /", &format!("X-Amz-Target: DynamoDB_20120810.{operation}\r\n{headers}"), body)
+    }
+
     /// Returns the status and the body.
     pub(crate) fn send(&self, operation: &str, body: &[u8]) -> (u16, Value) {
-        let mut stream = TcpStream::connect(("127.0.0.1", self.port)).unwrap();
-        let head = format!(
-            "POST / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nX-Amz-Target: DynamoDB_20120810.{operation}"
-        );
-        stream
-            .write_all(&[format!("{head}\r\nContent-Length: {}\r\n\r\n", body.len()).as_bytes(), body].concat())
-            .unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        let (head, body) = answer.split_once("\r\n\r\n").unwrap();
-        (head[9..12].parse().unwrap(), serde_json::from_str(body).unwrap())
+        let (status, _, body) = self.post(operation, "", body);
+        (status, serde_json::from_slice(&body).unwrap())
+    }
+
+    /// Into `things`.
+    #[track_caller]
+    fn put(&self, item: Value) {
+        self.must("PutItem", things(json!({ "Item": item })));
     }
 
     /// Repeats the request after server errors, as an SDK does.
@@ -135,4 +163,20 @@ pub(crate) fn single() -> (Endpoint, tempfile::TempDir) {
     let node = Endpoint::start(&ClusterFiles::new(folder.path(), 1, ""), 1);
     node.must("CreateTable", table("things"));
     (node, folder)
+}
+
+/// The local mode with the table `things`.
+fn in_memory() -> Endpoint {
+    let node = Endpoint::local(&["-inMemory"]);
+    node.must("CreateTable", table("things"));
+    node
+}
+
+/// A request for the table `things`.
+fn things(request: Value) -> Value {
+    with(request, json!({ "TableName": "things" }))
+}
+
+fn describe(node: &Endpoint, name: &str) -> Value {
+    node.must("DescribeTable", json!({ "TableName": name }))["Table"].take()
 }

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::{item, key, table};
+use super::{item, key, table, things, with};
 use crate::security::secured::{Secured, run_in};
 use crate::support::{ClusterFiles, free_ports, lacks, printed, wait_until};
 
@@ -31,6 +31,7 @@ fn a_signature_proves_a_principal_and_its_grants_apply() {
     let (owner, reader) =
         (access_key("owner", "--admin things --read things --write things"), access_key("reader", "--read things"));
     let error_of = |user: &str, operation: &str, request: &Value| {
+        std::fs::write(node.folder.path().join("request.json"), request.to_string()).unwrap();
         let mut curl = Command::new("curl");
         curl.current_dir(&node.folder).args([
             "-s",
@@ -39,7 +40,7 @@ fn a_signature_proves_a_principal_and_its_grants_apply() {
             "--cacert",
             "certs/root/ca.crt",
             "-d",
-            &request.to_string(),
+            "@request.json",
         ]);
         curl.args([
             "-H",
@@ -50,13 +51,19 @@ fn a_signature_proves_a_principal_and_its_grants_apply() {
         curl.args(
             ["--aws-sigv4", "aws:amz:eu-west-1:dynamodb", "--user", user].into_iter().filter(|_| !user.is_empty()),
         );
-        let answer = printed(curl.arg(format!("https://127.0.0.1:{port}/")).output().unwrap()).out;
+        let answer = printed(curl.arg(format!("https://127.0.0.1:{port}/?via=proxy")).output().unwrap()).out;
         let answer: Value = serde_json::from_str(&answer).unwrap();
         answer["__type"].as_str().unwrap_or_default().rsplit('#').next().unwrap().to_string()
     };
     let (put, get) =
         (json!({ "TableName": "things", "Item": item("a", 1) }), json!({ "TableName": "things", "Key": key("a", 1) }));
     let (wrong_secret, unknown_key) = (format!("{owner}x"), format!("{}:x", "A".repeat(64)));
+    // Larger than what a connection may otherwise send before it has authenticated.
+    let large = things(json!({ "Item": with(item("a", 2), json!({ "text": { "S": "x".repeat(390_000) } })) }));
+    let select = json!({ "Statement": "SELECT * FROM things" });
+    let delete = json!({ "Statement": "DELETE FROM things WHERE p = 'a' AND r = 2" });
+    let returning = json!({ "Statement": "DELETE FROM things WHERE p = 'a' AND r = 2 RETURNING ALL OLD *" });
+    let writer = access_key("writer", "--write things");
     for (user, operation, request, expected) in [
         (&reader[..], "CreateTable", &table("things"), "AccessDeniedException"),
         (&owner, "CreateTable", &table("others"), "AccessDeniedException"),
@@ -66,12 +73,28 @@ fn a_signature_proves_a_principal_and_its_grants_apply() {
         (&reader, "PutItem", &put, "AccessDeniedException"),
         (&reader, "TransactWriteItems", &json!({ "TransactItems": [{ "Put": put }] }), "AccessDeniedException"),
         (&reader, "DeleteTable", &json!({ "TableName": "things" }), "AccessDeniedException"),
+        (&owner, "PutItem", &large, ""),
+        (&reader, "ExecuteStatement", &select, ""),
+        (&reader, "ExecuteStatement", &delete, "AccessDeniedException"),
+        (&reader, "ExecuteTransaction", &json!({ "TransactStatements": [delete] }), "AccessDeniedException"),
+        (&writer, "ExecuteStatement", &select, "AccessDeniedException"),
+        (&writer, "ExecuteStatement", &returning, "AccessDeniedException"),
+        (&writer, "ExecuteStatement", &delete, ""),
         (&wrong_secret, "GetItem", &get, "InvalidSignatureException"),
         (&unknown_key, "GetItem", &get, "UnrecognizedClientException"),
         ("", "GetItem", &get, "MissingAuthenticationTokenException"),
     ] {
         assert_eq!(error_of(user, operation, request), expected, "{operation} as {user}");
     }
+    let connections_of = |user: &str| {
+        let mut curl = Command::new("curl");
+        curl.current_dir(&node.folder).args(["-s", "--noproxy", "*", "--cacert", "certs/root/ca.crt", "-d", "{}"]);
+        curl.args(["--aws-sigv4", "aws:amz:eu-west-1:dynamodb", "--user", user, "-w", "<%{num_connects}>"]);
+        curl.args(["-H", "X-Amz-Target: DynamoDB_20120810.DescribeLimits", "-A", &"x".repeat(20_000)]);
+        printed(curl.args(vec![format!("https://127.0.0.1:{port}/"); 12]).output().unwrap()).out.matches("<1>").count()
+    };
+    assert_eq!(connections_of(&owner), 1);
+    assert!(connections_of(&wrong_secret) > 1, "a wrong signature has lifted the limit on a connection's input");
     node.revoke("reader");
     assert_eq!(error_of(&reader, "GetItem", &get), "UnrecognizedClientException");
 }

@@ -1,4 +1,4 @@
-//! The targets for DynamoDB's expressions and numbers: requests to a real node, which keeps its data between cases.
+//! The targets for DynamoDB's expressions, statements and numbers: requests to a real node, which keeps its data between cases.
 //! None may get a server error, and a number must be read back with its value.
 
 use serde_json::{Value, json};
@@ -35,6 +35,17 @@ const UPDATES: &[&str] = &[
 ];
 const KEY_CONDITIONS: &[&str] =
     &["p = V", "p = V and r > V", "(r between V and V) and p = V", "p = V and begins_with(r, V)"];
+const STATEMENTS: &[&str] = &[
+    "select P, P from things where C",
+    "select * from things where p in [ V, 'a'] and r > V order by p, r desc",
+    "select * from \"things\".\"by-g\" where g = V and P is not missing -- é",
+    "insert into things value {'p': 'a', 'r': 1, 'a': V, 'l': [ V, V], 'm': { V: << V, V>>}}",
+    "update things set P = V remove P where p = 'a' and r = 1 returning modified old *",
+    "update things set P = P + V, l = list_append(l, V) set b = set_add(b, V) where p = 'a' and r = 1",
+    "delete from things /* é */ where p = 'a' and r = 1 and C returning all old *;",
+    "exists(select * from things where p = V and r = V and C)",
+];
+const LITERALS: &[&str] = &["'a'", "'é''s'", "''", "1", "-.5e+3", "null", "<<1, 2>>", "[{'a': true}]"];
 const PATHS: &[&str] =
     &["a", "b", "l", "m", "g", "r", "#n", "m.a", "m.#n.b", "l[0]", "l[1].a", "l[4294967296]", "a[0][0]"];
 
@@ -103,6 +114,19 @@ pub(super) fn expressions(inputs: &mut Inputs) {
         request["ExpressionAttributeNames"]["#n"] = inputs.pick(&["a", "a.b", "p"]).into();
     }
     send(operation, &request);
+}
+
+pub(super) fn statements(inputs: &mut Inputs) {
+    let whole = expand(inputs, STATEMENTS, 3).replace("#n", "\"a.b\"").replace(":0", "?");
+    let whole = whole.replace(":1", inputs.pick(LITERALS)).replace(":2", inputs.pick(LITERALS));
+    let statement = text(inputs, whole);
+    let parameters: Vec<_> = statement.matches('?').map(|_| value(inputs, 2)).collect();
+    let request = json!({ "Statement": statement, "Parameters": (!parameters.is_empty()).then_some(parameters) });
+    match inputs.below(6) {
+        0 => send("BatchExecuteStatement", &json!({ "Statements": [request] })),
+        1 => send("ExecuteTransaction", &json!({ "TransactStatements": [request] })),
+        _ => send("ExecuteStatement", &request),
+    };
 }
 
 pub(super) fn numbers(inputs: &mut Inputs) {

@@ -39,5 +39,6 @@ targets! {
     typed_payloads: wire::typed_payloads, 10_000;
     wire_messages: wire::messages, 20_000;
     dynamodb_expressions: dynamodb::expressions, 1_500;
+    dynamodb_statements: dynamodb::statements, 1_500;
     dynamodb_numbers: dynamodb::numbers, 500;
 }
