@@ -30,7 +30,7 @@ def encoded(operation: str, request: Json) -> bytes:
     return f"POST / HTTP/1.1\r\n{lines}Content-Length: {len(body)}\r\n\r\n{body}".encode()
 
 
-def rate(server: Server, requests: list[bytes], clients: int) -> float:
+def rate(server: Server, requests: list[bytes], clients: int, seconds: float = SECONDS) -> float:
     """Each client waits for its answer. Sockets are used directly, so that the load costs little."""
     selector, done, began = selectors.DefaultSelector(), 0, time.monotonic()
 
@@ -53,7 +53,7 @@ def rate(server: Server, requests: list[bytes], clients: int) -> float:
             assert head[9:12] == b"200", answer
             answer.clear()
             done += 1
-            goes_on = time.monotonic() < began + SECONDS
+            goes_on = time.monotonic() < began + seconds
             if goes_on and b"Connection: close" not in head:
                 connection.sendall(random.choice(requests))
                 continue
@@ -71,7 +71,8 @@ def load(server: Server, name: str, items: list[Json]) -> None:
             left = server.must("BatchWriteItem", {"RequestItems": left})["UnprocessedItems"]
 
 
-def gets_and_puts(label: str, server: Server) -> None:
+def prepare(server: Server) -> dict[str, list[bytes]]:
+    """Loads a table, and returns requests for its items."""
     server.must("CreateTable", table("plain", "plain"))
     while server.must("DescribeTable", {"TableName": "plain"})["Table"]["TableStatus"] != "ACTIVE":
         time.sleep(0.1)
@@ -83,7 +84,11 @@ def gets_and_puts(label: str, server: Server) -> None:
         for version in range(20)
     ]
     gets = [encoded("GetItem", {"TableName": "plain", "Key": {"p": it["p"]}, "ConsistentRead": True}) for it in items]
-    rates = [rate(server, requests, clients) for requests in (gets, puts) for clients in (1, 32)]
+    return {"gets": gets, "puts": puts}
+
+
+def gets_and_puts(label: str, server: Server) -> None:
+    rates = [rate(server, requests, clients) for requests in prepare(server).values() for clients in (1, 32)]
     print(f"| {label} | " + " | ".join(f"{figure:,.0f}" for figure in rates) + " |", flush=True)
 
 

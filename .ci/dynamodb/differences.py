@@ -74,6 +74,18 @@ RESULTS: dict[str, Callable[[Case], bool]] = {
     "a table always says whether it is protected (API: TableDescription)": lambda case: case.differs_only_in(
         "DeletionProtectionEnabled"
     ),
+    "tables and global indexes have a warm throughput (API: TableDescription)": lambda case: case.differs_only_in(
+        "DeletionProtectionEnabled", "WarmThroughput"
+    ),
+    "an update that only removes creates no item (API: AttributeValueUpdate, DELETE)": lambda case: (
+        case.mentions("REMOVE|DELETE")
+        and case.ours.get("stored", {}) is None
+        and set(case.theirs["stored"]) <= {"p", "r"}
+    ),
+    "NOT_CONTAINS expects a string, a binary, a set or a list (API: ExpectedAttributeValue)": lambda case: (
+        "NOT_CONTAINS" in str(case.request.get("Expected"))
+        and case.ours.get("error") == "ConditionalCheckFailedException" != case.theirs.get("error")
+    ),
     "a scan of a local index is charged to it (API: ConsumedCapacity)": lambda case: (
         (case.operation, case.request.get("IndexName")) == ("Scan", "by-o")
         and case.differs_only_in("Table", "LocalSecondaryIndexes")
@@ -104,6 +116,7 @@ REFUSALS = {
     "an index key has the size limit of a key (Guide: Constraints)": "(hashkey|range keys) has exceeded",
     "AttributesToGet has at least one name (API: Query, Scan)": "at 'attributesToGet'",
     "a key attribute has a name (API: KeySchemaElement, AttributeDefinition)": "Value '' at '[^']*attributeName'",
+    "an index projects an attribute once (API: Projection)": "Duplicate element in NonKeyAttributes",
     "document paths do not overlap (Guide: Expressions)": "paths (overlap|conflict)",
     "every placeholder is defined (Guide: Expression attribute names, values)": "used in .* is not defined",
     "a global index returns only what it projects (API: Query, Select)": "does not project",

@@ -6,6 +6,7 @@ import json
 import os
 import socket
 import subprocess
+import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -91,6 +92,18 @@ def nodes(program: str, folder: Path, count: int, settings: str = "") -> list[Se
         arguments = [os.path.abspath(program), "serve", "--config", str(config), "--dynamodb", f"127.0.0.1:{port}"]
         servers.append(Server(arguments, port, folder / f"n{number}.log"))
     return servers
+
+
+def local(program: str, folder: Path, *options: str) -> Server:
+    port = free_port()
+    return Server([os.path.abspath(program), "local", "--port", str(port), *options], port, folder / "local.log")
+
+
+def isolate() -> None:
+    """Runs this script again in a network namespace that has only loopback, unless it is in one."""
+    if socket.if_nameindex() != [(1, "lo")] and "STORMGLASS_ISOLATED" not in os.environ:
+        command = ["unshare", "-Urn", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, *sys.argv]
+        os.execvpe(command[0], command, os.environ | {"STORMGLASS_ISOLATED": "1"})
 
 
 def emulator(program: str, folder: Path, *options: str) -> Server:
