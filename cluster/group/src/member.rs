@@ -100,6 +100,8 @@ pub(super) enum Event {
     Addresses(BTreeMap<NodeId, String>),
     /// This node's configured address is one that its peers can reach.
     Advertise,
+    /// Start an election now.
+    Campaign,
     Clearance(Clearance),
     /// This leader is too slow.
     Depose(NodeId),
@@ -243,6 +245,7 @@ impl Participant {
             Event::Clearance(clearance) => self.clearance = clearance,
             Event::Advertise => self.addresses.advertise(),
             Event::Depose(leader) => self.depose(leader),
+            Event::Campaign => self.local.outputs.and_then(self.local.machine.time_out()),
             Event::Request(request, caller) => self.serve(*request, caller),
             Event::Persist(done) => self.awaiting_persistence.push(done),
             Event::Close(_) => unreachable!("the group task handles `Close`"),
