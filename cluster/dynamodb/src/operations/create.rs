@@ -71,6 +71,10 @@ fn check_all_used(description: &Description) -> Result<()> {
     if std::collections::BTreeSet::from_iter(&used).len() == description.defined.len() {
         return Ok(());
     }
+    let mut seen = std::collections::BTreeSet::new();
+    if let Some(name) = description.defined.iter().find(|name| !seen.insert(*name)) {
+        return Err(Error::parameter(format!("Duplicate AttributeName in AttributeDefinitions: {name}")));
+    }
     Err(Error::parameter(match description.indexes.is_empty() {
         true => "Number of attributes in KeySchema does not exactly match number of attributes defined in AttributeDefinitions".to_string(),
         false => format!(
