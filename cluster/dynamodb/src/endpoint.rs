@@ -83,6 +83,20 @@ impl Endpoint {
         self.sweep_erased(&node.erased()).await;
     }
 
+    /// Like [`Endpoint::sweep`], on any store.
+    #[doc(hidden)]
+    pub fn sweep_from<'a>(&'a self, store: &'a dyn Store) -> BoxFuture<'a, Result<()>> {
+        Box::pin(async move {
+            for name in store.table_names() {
+                let mut next = Some(None);
+                while let Some(from) = next {
+                    next = expiry::sweep_page(Call { store, shared: &self.shared }, &name, from).await?.map(Some);
+                }
+            }
+            Ok(())
+        })
+    }
+
     fn sweep_erased<'a>(&'a self, node: &'a Node<AnyClusterWorld>) -> BoxFuture<'a, ()> {
         Box::pin(async move {
             let store = || NodeStore::new(node, Credential::Node.into());
