@@ -1,6 +1,7 @@
 //! Lends the supervision of a user's commands to other parts of `storm`.
 //! Not a stable API.
 
+use std::fs::File;
 use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
@@ -28,6 +29,20 @@ pub fn run(
     time: Duration,
     cancel: &AtomicBool,
 ) -> Result<(Option<String>, String), Error> {
+    run_logged(command, captures, time, cancel).map(|(failure, tail, _)| (failure, tail))
+}
+
+/// Like [`run`], and also returns a file with all the captured output.
+///
+/// # Errors
+///
+/// Those of [`run`].
+pub fn run_logged(
+    command: &mut Command,
+    captures: bool,
+    time: Duration,
+    cancel: &AtomicBool,
+) -> Result<(Option<String>, String, File), Error> {
     Error::require_linux()?;
     let failed = Error::io(Path::new("a temporary file"));
     let log = tempfile::NamedTempFile::new().map_err(&failed)?;
@@ -39,5 +54,5 @@ pub fn run(
         Outcome::Exited(127) => Some("was not found (status 127)".to_string()),
         outcome => Some(outcome.to_string()),
     };
-    Ok((failure, process::tail(log.path())))
+    Ok((failure, process::tail(log.path()), log.into_file()))
 }
