@@ -37,6 +37,31 @@ fn a_stale_read_is_found_shrunk_and_replayed_and_spares_a_consistent_read() {
 }
 
 #[test]
+fn each_failed_test_keeps_its_own_fault_and_a_flaky_one_blames_none() {
+    if Command::new("curl").arg("--version").output().is_err() {
+        return eprintln!("skipped: curl is not installed");
+    }
+    let script = READS_ITS_WRITES.replace("seq 20", "seq 2");
+    let two_tests =
+        script.replace(r#"echo "write $n is missing"; exit 1"#, r#"echo; echo "FAIL: $n"; s=1"#) + "; exit $s";
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path().to_str().unwrap();
+    let options = format!("--seeds 1 --faults stale-read@GetItem.1,stale-read@GetItem.2 --out {folder}/out");
+    let (_, report) = storm(&options, &["sh", "-c", &two_tests]);
+    let faults: Vec<_> =
+        report["failures"].as_array().unwrap().iter().map(|found| &found["faults"][0]["fault"]).collect();
+    assert_eq!(faults, ["stale-read@GetItem.1", "stale-read@GetItem.2"]);
+    assert_eq!(storm(&options, &["sh", "-c", &two_tests]), (1, report), "a resumed campaign reports the same");
+
+    let flaky =
+        format!("{script}; echo >>{folder}/runs; [ $(($(wc -l <{folder}/runs) % 3)) = 0 ]").replace("exit 1", ":");
+    let (_, report) = storm("--seeds 1 --faults reset@PutItem.1", &["sh", "-c", &flaky]);
+    assert_eq!(report["failures"][0]["shrinking"], "not_repeatable");
+    assert_eq!(storm("--seeds 1 --faults conflict", &["sh", "-c", &script]).1["verdict"], "vacuous");
+    assert_eq!(storm("--seeds 1 --faults none", &["sh", "-c", &script]).0, 0);
+}
+
+#[test]
 fn a_command_that_proves_nothing_does_not_pass() {
     let (code, report) = storm("--seeds 1..50", &["true"]);
     assert_eq!((code, report["verdict"].as_str(), report["seeds"].as_u64()), (1, Some("vacuous"), Some(1)));

@@ -13,6 +13,7 @@ mod check_command;
 mod commands;
 mod determinism;
 mod dynamodb;
+mod dynamodb_control;
 mod features;
 mod full_runs;
 mod histories;

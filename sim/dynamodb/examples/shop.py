@@ -13,6 +13,8 @@ import boto3
 if TYPE_CHECKING:
     from mypy_boto3_dynamodb.type_defs import WriteRequestTypeDef
 
+TRANSIENT = ["TransactionConflict", "ThrottlingError", "ProvisionedThroughputExceeded"]
+
 
 class Shop:
     def __init__(self) -> None:
@@ -64,7 +66,7 @@ class CarefulShop(Shop):
             left = self.db.batch_write_item(RequestItems=left)["UnprocessedItems"]
 
     def credit(self, account: str, cents: int) -> None:
-        """The SDK gives a transaction a request token, so its own retries apply once. It does not retry a conflict."""
+        """The SDK gives a transaction a request token, so its own retries apply once. It retries no cancellation."""
         while True:
             try:
                 self.db.transact_write_items(
@@ -81,7 +83,7 @@ class CarefulShop(Shop):
                 )
                 return
             except self.db.exceptions.TransactionCanceledException as error:
-                if "TransactionConflict" not in str(error):
+                if not any(reason in str(error) for reason in TRANSIENT):
                     raise
                 time.sleep(0.05)
 

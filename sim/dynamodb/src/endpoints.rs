@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use engine::world::{TaskHandle, Tasks, World};
-use stormglass_dynamodb::store::{NodeStore, Store};
-use stormglass_dynamodb::{Endpoint, Response};
+use stormglass_dynamodb::store::NodeStore;
+use stormglass_dynamodb::{Endpoint, Error, Response};
 use stormglass_node::access::Credential;
 use stormglass_node::node::Node;
 use stormglass_node::world::NodeId;
@@ -47,23 +47,28 @@ impl Endpoints {
         }
     }
 
-    /// `wrap` may put faults between the endpoint and its node.
-    pub(crate) async fn send<S: Store + 'static>(
+    /// Runs `work` with the endpoint and the store of a node.
+    pub(crate) async fn with_store<T, F>(
         &self,
         choice: u64,
-        (target, body): (String, Bytes),
-        wrap: impl FnOnce(NodeStore) -> S + Send + 'static,
-    ) -> Option<Response> {
+        work: impl FnOnce(Arc<Endpoint>, NodeStore) -> F + Send + 'static,
+    ) -> Option<Result<T, Error>>
+    where
+        T: Send + 'static,
+        F: Future<Output = T> + Send + 'static,
+    {
         let replication = Some(self.stage.replication);
-        let serve = move |endpoint: Arc<Endpoint>, node| async move {
-            let mut store = match NodeStore::new(&node, Credential::Node.into()) {
-                Ok(store) => store,
-                Err(error) => return endpoint.refuse(error),
-            };
+        let run = move |endpoint, node| async move {
+            let mut store = NodeStore::new(&node, Credential::Node.into())?;
             store.replication = replication;
-            endpoint.serve_from(&wrap(store), &target, &body).await
+            Ok(work(endpoint, store).await)
         };
-        self.on_node(choice, serve).await
+        self.on_node(choice, run).await
+    }
+
+    pub(crate) async fn send(&self, choice: u64, (target, body): (String, Bytes)) -> Option<Response> {
+        let serve = |endpoint: Arc<Endpoint>, store| async move { endpoint.serve_from(&store, &target, &body).await };
+        Some(self.with_store(choice, serve).await?.unwrap_or_else(|error| Endpoint::default().refuse(error)))
     }
 
     /// Deletes the expired items.

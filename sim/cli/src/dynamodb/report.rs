@@ -1,68 +1,70 @@
 //! What `storm dynamodb` prints: each fault beside the request that it hit, a command that replays a failure, and a summary.
 //! Requests and output come from the application, so their control characters are escaped.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use reports::facts::Verdict;
-use serde_json::{Value as Json, json};
-use stormglass_sim_dynamodb::{Exchange, Fault};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use stormglass_harness::campaign::CaseResult;
+use stormglass_sim_dynamodb::{Exchange, Faults};
 use stormglass_syscalls::supervise::printable;
 
 use super::Dynamodb;
 use super::shrink::{Shrinking, Shrunk};
 use super::trial::Trial;
 
-const REQUEST_BYTES_KEPT: usize = 1_000;
 const COLUMNS: usize = 76;
 const REQUEST_LINES_SHOWN: usize = 3;
 const FAULTS_SHOWN: usize = 20;
 
 /// A fault that has changed an answer.
-#[derive(Debug)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Hit {
-    pub(super) fault: Fault,
-    pub(super) request_number: u64,
+    pub(super) fault: String,
+    pub(super) fault_by_key: String,
+    kind: String,
+    effect: String,
+    operation: String,
+    request_number: u64,
     /// The start of the body.
-    pub(super) request: String,
+    request: String,
 }
 
-pub(super) fn hits(exchange: &Exchange) -> impl Iterator<Item = Hit> + use<> {
-    let request =
-        String::from_utf8_lossy(&exchange.request[..exchange.request.len().min(REQUEST_BYTES_KEPT)]).into_owned();
-    let request_number = exchange.number;
-    exchange.faults.clone().into_iter().map(move |fault| Hit { fault, request_number, request: request.clone() })
+pub(super) fn hits(exchange: &Exchange) -> impl Iterator<Item = Hit> {
+    exchange.hits().map(|[fault, by_key]| Hit {
+        fault: fault.to_string(),
+        fault_by_key: by_key.to_string(),
+        kind: fault.kind.name().to_string(),
+        effect: fault.kind.effect().to_string(),
+        operation: fault.call.operation,
+        request_number: exchange.number,
+        request: exchange.request(),
+    })
 }
 
 impl Hit {
     pub(super) fn line(&self, json: bool) -> String {
         if json {
-            return self.json().to_string();
+            return json!(self).to_string();
         }
-        let mut text = format!("  {}\n    request {} {}", self.fault, self.request_number, self.fault.kind.effect());
+        let mut text = format!("  {}\n    request {} {}", self.fault, self.request_number, self.effect);
         let request: Vec<char> = printable(&self.request).chars().collect();
         for line in request.chunks(COLUMNS - 4).take(REQUEST_LINES_SHOWN) {
             write!(text, "\n    {}", String::from_iter(line)).expect("strings grow");
         }
         text + if request.len() > (COLUMNS - 4) * REQUEST_LINES_SHOWN { "..." } else { "" }
     }
-
-    fn json(&self) -> Json {
-        json!({
-            "fault": self.fault.to_string(),
-            "kind": self.fault.kind.name(),
-            "operation": self.fault.operation,
-            "request_number": self.request_number,
-            "request": self.request,
-        })
-    }
 }
 
-/// A failing seed.
+/// One way in which a seed fails.
+#[derive(Serialize, Deserialize)]
 pub(super) struct Failure {
     seed: u64,
     outcome: String,
     output: String,
+    symptoms: BTreeSet<String>,
     pub(super) faults: Vec<Hit>,
     shrunk_from: usize,
     shrinking: Shrinking,
@@ -70,17 +72,19 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    pub(super) fn new(arguments: &Dynamodb, seed: u64, Shrunk { trial, from, shrinking }: Shrunk) -> Self {
-        let names = Vec::from_iter(trial.hits.iter().map(|hit| hit.fault.to_string()));
-        let mut words = vec!["storm".to_string(), "dynamodb".to_string()];
-        words.extend(arguments.scenario.iter().map(|path| path.to_string_lossy().into_owned()));
-        words.extend(arguments.port.map(|port| format!("--port={port}")));
-        let faults = if names.is_empty() { "none".to_string() } else { names.join(",") };
-        words.extend(["--seed".into(), seed.to_string(), "--faults".into(), faults, "--".into()]);
-        words.extend(arguments.command.iter().map(|word| word.to_string_lossy().into_owned()));
-        let replay = arguments.seeds.map(|_| Vec::from_iter(words.iter().map(|word| for_shell(word))).join(" "));
-        let outcome = trial.failure.unwrap_or_default();
-        Self { seed, outcome, output: trial.output, faults: trial.hits, shrunk_from: from, shrinking, replay }
+    pub(super) fn new(arguments: &Dynamodb, seed: u64, Shrunk { trial, from, naming, shrinking }: Shrunk) -> Self {
+        let replay = arguments.seeds.map(|_| arguments.replay_command(seed, &Faults::only(trial.faults(naming))));
+        let Trial { failure, output, symptoms, hits: faults, .. } = trial;
+        Self {
+            seed,
+            outcome: failure.unwrap_or_default(),
+            output,
+            symptoms,
+            faults,
+            shrunk_from: from,
+            shrinking,
+            replay,
+        }
     }
 
     pub(super) fn text(&self) -> String {
@@ -91,7 +95,7 @@ impl Failure {
             Shrinking::Minimal => format!("It needs {count} of the seed's {from} faults:"),
             Shrinking::OutOfTime => format!("--shrink-time ran out at {count} of the seed's {from} faults:"),
             Shrinking::NotRepeatable => {
-                "It passed with the same faults again, so its requests vary between runs:".to_string()
+                "Equal runs gave different results, so these faults may not be the cause:".to_string()
             }
         };
         let mut lines = vec![format!("seed {}: the command {}", self.seed, self.outcome)];
@@ -103,59 +107,82 @@ impl Failure {
         lines.extend(self.replay.iter().map(|replay| format!("Replay: {replay}")));
         lines.join("\n") + "\n"
     }
-
-    fn json(&self) -> Json {
-        json!({
-            "seed": self.seed,
-            "outcome": self.outcome,
-            "output": self.output,
-            "faults": Vec::from_iter(self.faults.iter().map(Hit::json)),
-            "shrunk_from": self.shrunk_from,
-            "shrinking": self.shrinking,
-            "replay": self.replay,
-        })
-    }
 }
 
-fn for_shell(word: &str) -> String {
-    let is_plain = !word.is_empty() && word.chars().all(|it| it.is_ascii_alphanumeric() || "-_./,@=:+".contains(it));
-    if is_plain { word.to_string() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+/// The first run of a seed, and its shrunk failures.
+#[derive(Serialize, Deserialize)]
+pub(super) struct SeedResult {
+    requests: u64,
+    withstood: u64,
+    /// The driver stores it.
+    #[serde(skip)]
+    virtual_micros: u64,
+    faults: BTreeMap<String, u64>,
+    pub(super) failures: Vec<Failure>,
+}
+
+impl SeedResult {
+    pub(super) fn new(trial: &Trial, failures: Vec<Failure>) -> Self {
+        let mut faults = BTreeMap::new();
+        for hit in &trial.hits {
+            *faults.entry(hit.kind.clone()).or_default() += 1;
+        }
+        let Trial { requests, withstood, virtual_micros, .. } = *trial;
+        Self { requests, withstood, virtual_micros, faults, failures }
+    }
+
+    pub(super) fn case_result(&self) -> CaseResult {
+        let mut result = match self.failures.iter().flat_map(|failure| &failure.symptoms).next() {
+            Some(symptom) => CaseResult::fails(symptom, self.failures.iter().map(Failure::text).collect::<String>()),
+            None => CaseResult::holds(),
+        };
+        result.virtual_micros = self.virtual_micros;
+        result.with_details(self)
+    }
 }
 
 /// All runs, without those of shrinking.
 #[derive(Default)]
 pub(super) struct Report {
-    seeds: u64,
+    pub(super) seeds: u64,
     requests: u64,
+    withstood: u64,
+    expects_faults: bool,
     has_idle_run: bool,
     pub(super) is_interrupted: bool,
     /// With a scenario: how far the longest run has come in it.
     virtual_micros: Option<u64>,
-    faults: BTreeMap<&'static str, u64>,
-    pub(super) failures: Vec<Failure>,
+    faults: BTreeMap<String, u64>,
+    failures: Vec<Failure>,
 }
 
 impl Report {
-    pub(super) fn new(has_scenario: bool) -> Self {
-        Self { virtual_micros: has_scenario.then_some(0), ..Self::default() }
+    pub(super) fn new(arguments: &Dynamodb) -> Self {
+        let virtual_micros = arguments.scenario.as_ref().map(|_| 0);
+        Self { virtual_micros, expects_faults: !arguments.faults.is_none(), ..Self::default() }
     }
 
-    pub(super) fn count(&mut self, trial: &Trial) {
+    pub(super) fn add(&mut self, result: SeedResult, virtual_micros: u64) {
         self.seeds += 1;
-        self.requests += trial.requests;
-        self.has_idle_run |= trial.requests == 0 && !trial.has_failed();
-        self.virtual_micros = self.virtual_micros.map(|longest| longest.max(trial.virtual_micros));
-        for hit in &trial.hits {
-            *self.faults.entry(hit.fault.kind.name()).or_default() += 1;
+        self.requests += result.requests;
+        self.withstood += result.withstood;
+        self.has_idle_run |= result.requests == 0 && result.failures.is_empty();
+        self.virtual_micros = self.virtual_micros.map(|longest| longest.max(virtual_micros));
+        for (kind, count) in result.faults {
+            *self.faults.entry(kind).or_default() += count;
         }
+        self.failures.extend(result.failures);
     }
 
     pub(super) fn verdict(&self) -> Verdict {
-        match (self.failures.is_empty(), self.has_idle_run) {
-            (false, _) => Verdict::Fails,
-            (true, true) => Verdict::Vacuous,
-            (true, false) if self.is_interrupted => Verdict::Undecided,
-            (true, false) => Verdict::Holds,
+        if !self.failures.is_empty() {
+            Verdict::Fails
+        } else if !self.has_idle_run && (self.is_interrupted || self.seeds == 0) {
+            Verdict::Undecided
+        } else if self.has_idle_run || (self.expects_faults && self.faults.is_empty() && self.withstood == 0) {
+            Verdict::Vacuous
+        } else {
+            Verdict::Holds
         }
     }
 
@@ -166,16 +193,22 @@ impl Report {
             self.requests,
             self.faults.values().sum::<u64>()
         )];
-        lines.extend(self.faults.iter().map(|(kind, count)| format!("  {kind:<14}{count:>7}")));
+        lines.extend(self.faults.iter().map(|(kind, count)| format!("  {kind:<15}{count:>6}")));
+        if self.withstood > 0 {
+            lines.push(format!("stale reads that ConsistentRead prevented: {}", self.withstood));
+        }
         let reach = |micros| format!("The longest run met the scenario's faults up to {:.1} s.", micros as f64 / 1e6);
         lines.extend(self.virtual_micros.map(reach));
         if self.has_idle_run {
             lines.push("The command sent no request. Does its client read AWS_ENDPOINT_URL_DYNAMODB?".to_string());
+        } else if self.verdict() == Verdict::Vacuous {
+            lines.push("No fault struck. Try more seeds, or other --faults.".to_string());
         }
         if self.is_interrupted {
             lines.push("Interrupted: the remaining seeds were not tried.".to_string());
         }
-        let failing = Vec::from_iter(self.failures.iter().map(|failure| failure.seed.to_string()));
+        let mut failing: Vec<_> = self.failures.iter().map(|failure| failure.seed.to_string()).collect();
+        failing.dedup();
         lines.push(match self.verdict() {
             Verdict::Fails => format!("FAILS for seeds: {}", failing.join(" ")),
             verdict => verdict.word().to_uppercase(),
@@ -184,7 +217,6 @@ impl Report {
     }
 
     pub(super) fn json(&self) -> String {
-        let failures = Vec::from_iter(self.failures.iter().map(Failure::json));
         json!({
             "verdict": self.verdict(),
             "interrupted": self.is_interrupted,
@@ -192,7 +224,8 @@ impl Report {
             "requests": self.requests,
             "virtual_micros": self.virtual_micros,
             "faults": self.faults,
-            "failures": failures,
+            "withstood": self.withstood,
+            "failures": self.failures,
         })
         .to_string()
     }

@@ -1,18 +1,24 @@
-//! Reduces a failing run to faults of which none can be left out.
-//! It removes runs of faults, and halves their length until it is one.
+//! Reduces a failing seed to the fewest faults for each of its symptoms.
+//!
+//! Faults are named by key, which survives another order of the requests. If that does not repeat the failure, the keys are random,
+//! and they are named by arrival. A result counts as minimal only if it keeps failing while runs without faults keep passing.
 
-use stormglass_sim_dynamodb::Fault;
+use serde::{Deserialize, Serialize};
+use stormglass_sim_dynamodb::{Fault, shrink};
 
-use super::trial::Trial;
+use super::trial::{Naming, Trial};
+
+/// Whether each run of the confirmation has the faults. The pattern has no period that a flaky test could share.
+const CONFIRMATION: [bool; 5] = [false, true, true, false, true];
 
 /// How far a failure was shrunk.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Shrinking {
     NotTried,
     Minimal,
     OutOfTime,
-    /// The same faults did not fail the command again.
+    /// The same faults gave different results.
     NotRepeatable,
 }
 
@@ -21,83 +27,57 @@ pub(super) struct Shrunk {
     pub(super) trial: Trial,
     /// The faults of the first run.
     pub(super) from: usize,
+    pub(super) naming: Naming,
     pub(super) shrinking: Shrinking,
 }
 
+/// Why there is no further run.
+pub(super) enum Halt<E> {
+    OutOfTime,
+    Error(E),
+}
+
+type Rerun<'a, E> = &'a dyn Fn(Vec<Fault>) -> Result<Trial, Halt<E>>;
+
 impl Shrunk {
     pub(super) fn untried(trial: Trial) -> Self {
-        Self { from: trial.hits.len(), trial, shrinking: Shrinking::NotTried }
+        Self { from: trial.hits.len(), trial, naming: Naming::ByArrival, shrinking: Shrinking::NotTried }
+    }
+
+    fn reduce<E>(&mut self, symptom: &str, rerun: Rerun<'_, E>) -> Result<Shrinking, Halt<E>> {
+        let failing = |faults| rerun(faults).map(|trial| trial.symptoms.contains(symptom).then_some(trial));
+        if failing(self.trial.faults(Naming::ByKey))?.is_some() {
+            self.naming = Naming::ByKey;
+        } else if failing(self.trial.faults(Naming::ByArrival))?.is_none() {
+            return Ok(Shrinking::NotRepeatable);
+        }
+        shrink(&mut self.trial, |trial| trial.faults(self.naming), failing)?;
+        for has_faults in CONFIRMATION.into_iter().filter(|_| !self.trial.hits.is_empty()) {
+            let faults = if has_faults { self.trial.faults(self.naming) } else { Vec::new() };
+            if failing(faults)?.is_some() != has_faults {
+                return Ok(Shrinking::NotRepeatable);
+            }
+        }
+        Ok(Shrinking::Minimal)
     }
 }
 
-pub(super) fn shrink<E>(
-    mut trial: Trial,
-    mut rerun: impl FnMut(&[Fault]) -> Result<Trial, E>,
-    has_time: impl Fn() -> bool,
-) -> Result<Shrunk, E> {
-    let faults_of = |trial: &Trial| Vec::from_iter(trial.hits.iter().map(|hit| hit.fault.clone()));
-    let from = trial.hits.len();
-    // An interruption ends a run with an error, which must not discard the failure.
-    let mut rerun = |faults: &[Fault]| match has_time().then(|| rerun(faults)) {
-        Some(Err(_)) if !has_time() => Ok(None),
-        result => result.transpose(),
-    };
-    if rerun(&faults_of(&trial))?.is_some_and(|again| !again.has_failed()) {
-        return Ok(Shrunk { trial, from, shrinking: Shrinking::NotRepeatable });
-    }
-    let (mut length, mut start, mut has_shrunk) = (from, 0, false);
-    let shrinking = loop {
-        let mut faults = faults_of(&trial);
-        if start >= faults.len() {
-            // Without one fault, an earlier one may have become needless.
-            if faults.is_empty() || (length == 1 && !has_shrunk) {
-                break Shrinking::Minimal;
-            }
-            (length, start, has_shrunk) = (length.min(faults.len()).div_ceil(2), 0, false);
+/// One result for each symptom that no earlier result shows.
+pub(super) fn shrink_each<E>(trial: &Trial, rerun: Rerun<'_, E>) -> Result<Vec<Shrunk>, E> {
+    let mut results: Vec<Shrunk> = Vec::new();
+    for symptom in &trial.symptoms {
+        let shows =
+            |known: &Shrunk| known.shrinking != Shrinking::NotRepeatable && known.trial.symptoms.contains(symptom);
+        if results.iter().any(shows) {
             continue;
         }
-        faults.drain(start..(start + length).min(faults.len()));
-        match rerun(&faults)? {
-            None => break Shrinking::OutOfTime,
-            Some(smaller) if smaller.has_failed() && smaller.hits.len() < trial.hits.len() => {
-                (trial, has_shrunk) = (smaller, true)
-            }
-            Some(_) => start += length,
-        }
-    };
-    Ok(Shrunk { trial, from, shrinking })
-}
-
-#[cfg(test)]
-mod tests {
-    use stormglass_sim_dynamodb::FaultKind;
-
-    use super::super::report::Hit;
-    use super::*;
-
-    fn trial(faults: &[Fault], needed: &[u64]) -> Trial {
-        let fails = needed.iter().all(|number| faults.iter().any(|fault| fault.number == *number));
-        let hits = faults.iter().map(|fault| Hit { fault: fault.clone(), request_number: 0, request: String::new() });
-        Trial { failure: fails.then(String::new), hits: hits.collect(), ..Trial::default() }
+        let mut shrunk = Shrunk::untried(trial.clone());
+        shrunk.shrinking = match shrunk.reduce(symptom, rerun) {
+            Ok(shrinking) => shrinking,
+            Err(Halt::OutOfTime) => Shrinking::OutOfTime,
+            Err(Halt::Error(error)) => return Err(error),
+        };
+        results.push(shrunk);
     }
-
-    #[test]
-    fn exactly_the_needed_faults_remain() {
-        let all = Vec::from_iter((1..=100).map(|number| Fault {
-            kind: FaultKind::StaleRead,
-            operation: "GetItem".into(),
-            number,
-        }));
-        for needed in [&[][..], &[1], &[100], &[7, 8], &[3, 50, 99]] {
-            let mut runs = 0;
-            let rerun = |faults: &[Fault]| {
-                runs += 1;
-                Ok::<_, ()>(trial(faults, needed))
-            };
-            let shrunk = shrink(trial(&all, needed), rerun, || true).unwrap();
-            assert_eq!(Vec::from_iter(shrunk.trial.hits.iter().map(|hit| hit.fault.number)), needed);
-            assert_eq!((shrunk.from, shrunk.shrinking), (100, Shrinking::Minimal));
-            assert!(runs <= 2 + 16 * needed.len(), "{runs} runs for {needed:?}");
-        }
-    }
+    Ok(results)
 }

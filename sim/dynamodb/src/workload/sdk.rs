@@ -62,7 +62,7 @@ impl Sdk {
         let mut answer = Answer { body: Json::Null, error: String::new(), in_doubt: 0 };
         for attempt in 0..ATTEMPTS {
             let sent = (format!("DynamoDB_20120810.{operation}"), request.to_string().into());
-            let response = self.endpoints.send(self.rng.next_u64(), sent, |store| store).await;
+            let response = self.endpoints.send(self.rng.next_u64(), sent).await;
             answer.body = response.as_ref().and_then(|it| serde_json::from_slice(&it.body).ok()).unwrap_or_default();
             let kind = answer.body["__type"].as_str().and_then(|kind| kind.rsplit('#').next());
             answer.error =

@@ -1,0 +1,190 @@
+//! The results of all tests: one finding for each cause, the worst first, and how much was tried.
+//! It does not depend on the order in which workers finish their tests.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use reports::facts::Verdict;
+use serde_json::{Value as Json, json};
+use stormglass_syscalls::supervise::printable;
+
+use super::{Accepted, Finding, Severity};
+use crate::text::{field, xml};
+
+/// What the search of one test has found.
+#[derive(Default)]
+pub(crate) struct TestResult {
+    pub(crate) findings: Vec<Finding>,
+    pub(crate) runs: usize,
+    /// The run whose outcome is the test's own.
+    pub(crate) shown_run: usize,
+    pub(crate) fails_without_faults: bool,
+    pub(crate) is_unrepeatable: bool,
+    /// Pairs of a call site and a kind of fault.
+    pub(crate) possible: usize,
+    pub(crate) tried: usize,
+    /// Orders of competing requests.
+    pub(crate) orders: usize,
+}
+
+/// The findings of a test suite.
+#[derive(Default)]
+pub struct Report {
+    accepted: Accepted,
+    expects_faults: bool,
+    /// Several tests may have one name.
+    tests: BTreeMap<String, Vec<TestResult>>,
+}
+
+impl Report {
+    pub(crate) fn new(accepted: Accepted, expects_faults: bool) -> Self {
+        Self { accepted, expects_faults, tests: BTreeMap::new() }
+    }
+
+    fn is_accepted(&self, finding: &Finding) -> bool {
+        self.accepted.takes_all || self.accepted.ids.contains(&finding.id)
+    }
+
+    fn fails(&self, finding: &Finding) -> bool {
+        finding.severity != Severity::Note && !self.is_accepted(finding)
+    }
+
+    /// Returns the message with which the test fails, if it does.
+    pub(crate) fn add(&mut self, name: String, result: TestResult) -> Option<String> {
+        let failing = result.findings.iter().filter(|finding| self.fails(finding));
+        let lines: Vec<_> =
+            failing.map(|finding| format!("{}\n{}", finding.title(), printable(&finding.replay))).collect();
+        self.tests.entry(name).or_default().push(result);
+        (!lines.is_empty()).then(|| lines.join("\n"))
+    }
+
+    fn findings(&self) -> Vec<Finding> {
+        let mut all = Vec::new();
+        for finding in self.tests.values().flatten().flat_map(|test| &test.findings) {
+            finding.clone().merge_into(&mut all);
+        }
+        all.sort_by_key(|finding| (finding.severity, finding.site.clone()));
+        all
+    }
+
+    fn sum(&self, count: fn(&TestResult) -> usize) -> usize {
+        self.tests.values().flatten().map(count).sum()
+    }
+
+    fn names(&self, is_wanted: fn(&TestResult) -> bool) -> Vec<&str> {
+        self.tests.iter().filter(|(_, results)| results.iter().any(is_wanted)).map(|(name, _)| name.as_str()).collect()
+    }
+
+    /// It holds only if something was tried.
+    pub fn verdict(&self) -> Verdict {
+        let has_broken_tests = !self.names(|test| test.fails_without_faults).is_empty();
+        if has_broken_tests || self.findings().iter().any(|finding| self.fails(finding)) {
+            Verdict::Fails
+        } else if self.expects_faults && self.sum(|test| test.tried + test.orders) == 0 {
+            Verdict::Vacuous
+        } else {
+            Verdict::Holds
+        }
+    }
+
+    /// The lines that the file of accepted findings lacks.
+    pub fn new_ids(&self) -> BTreeSet<String> {
+        let findings = self.findings().into_iter().filter(|finding| finding.severity != Severity::Note);
+        findings.map(|finding| finding.id).filter(|id| !self.accepted.ids.contains(id)).collect()
+    }
+
+    fn unused_ids(&self) -> Vec<&str> {
+        let found: BTreeSet<_> = self.findings().into_iter().map(|finding| finding.id).collect();
+        self.accepted.ids.iter().filter(|id| !found.contains(*id)).map(String::as_str).collect()
+    }
+
+    /// For a terminal.
+    pub fn text(&self) -> String {
+        let (accepted, new): (Vec<_>, Vec<_>) =
+            self.findings().into_iter().partition(|finding| self.is_accepted(finding));
+        let (failing, notes): (Vec<_>, Vec<_>) = new.iter().partition(|finding| self.fails(finding));
+        let mut text: String = failing.iter().map(|finding| finding.text() + "\n").collect();
+        for note in notes {
+            text += &format!("{}\n{}\n", note.title(), field("passed", &note.events.join("\n")));
+        }
+        for (heading, names) in [
+            ("Not searched, because they fail without faults:", self.names(|test| test.fails_without_faults)),
+            ("Not fully searched, because equal runs gave different results:", self.names(|test| test.is_unrepeatable)),
+            ("Accepted, but not found in this run:", self.unused_ids()),
+        ] {
+            if !names.is_empty() {
+                let lines: Vec<_> = names.into_iter().map(printable).collect();
+                text += &format!("{heading}\n  {}\n\n", lines.join("\n  "));
+            }
+        }
+        text += &format!(
+            "tests: {}, runs: {}, orders of competing requests: {}\npairs of call site and fault: {} tried of {} possible\n",
+            self.sum(|_| 1),
+            self.sum(|test| test.runs),
+            self.sum(|test| test.orders),
+            self.sum(|test| test.tried),
+            self.sum(|test| test.possible),
+        );
+        if self.verdict() == Verdict::Vacuous {
+            text += "No fault struck. Faults spare the calls that fixtures and tests make themselves:\n\
+                     mark a block with `faults`, or name a package with --storm-app or\n--storm-library.\n";
+        }
+        let verdict = self.verdict().word().to_uppercase();
+        format!("{text}{verdict}  findings: {}, accepted: {}", failing.len(), accepted.len())
+    }
+
+    /// For programs.
+    pub fn json(&self) -> Json {
+        let (accepted, new): (Vec<_>, Vec<_>) =
+            self.findings().into_iter().partition(|finding| self.is_accepted(finding));
+        let (failing, notes): (Vec<_>, Vec<_>) = new.iter().partition(|finding| self.fails(finding));
+        json!({
+            "verdict": self.verdict(),
+            "findings": failing,
+            "notes": notes,
+            "accepted": accepted,
+            "accepted_but_not_found": self.unused_ids(),
+            "failing_without_faults": self.names(|test| test.fails_without_faults),
+            "not_repeatable": self.names(|test| test.is_unrepeatable),
+            "tests": self.sum(|_| 1),
+            "runs": self.sum(|test| test.runs),
+            "orders": self.sum(|test| test.orders),
+            "tried": self.sum(|test| test.tried),
+            "possible": self.sum(|test| test.possible),
+            "text": self.text(),
+        })
+    }
+
+    /// One test case for each finding, and one for each test that has none.
+    pub fn junit(&self) -> String {
+        let case = |name: &str, content: &str| {
+            format!("    <testcase classname=\"storm\" name=\"{}\">{content}</testcase>\n", xml(name))
+        };
+        let mut cases = Vec::new();
+        for finding in self.findings() {
+            let tag = if self.fails(&finding) { "failure" } else { "skipped" };
+            let content = format!("<{tag} message=\"{}\">{}</{tag}>", xml(&finding.title()), xml(&finding.text()));
+            cases.push(case(&finding.id, &content));
+        }
+        for (name, results) in &self.tests {
+            for result in results.iter().filter(|result| result.findings.is_empty()) {
+                cases.push(match result {
+                    TestResult { fails_without_faults: true, .. } => {
+                        case(name, "<failure message=\"fails without faults\"/>")
+                    }
+                    TestResult { is_unrepeatable: true, .. } => case(name, "<skipped message=\"not repeatable\"/>"),
+                    TestResult { tried: 0, orders: 0, .. } => case(name, "<skipped message=\"no fault struck\"/>"),
+                    _ => case(name, ""),
+                });
+            }
+        }
+        let [failures, skipped] =
+            ["<failure", "<skipped"].map(|tag| cases.iter().filter(|case| case.contains(tag)).count());
+        format!(
+            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n  \
+             <testsuite name=\"storm dynamodb\" tests=\"{}\" failures=\"{failures}\" errors=\"0\" skipped=\"{skipped}\">\n\
+             {}  </testsuite>\n</testsuites>\n",
+            cases.len(),
+            cases.concat()
+        )
+    }
+}

@@ -1,0 +1,214 @@
+//! Searches one test for findings, by running it again and again from the same tables.
+//!
+//! ```text
+//!   a clean run ─▶ another, as a control ─▶ orders of competing requests ─▶ faults ─▶ a clean run, whose tables the next test gets
+//! ```
+//!
+//! A failure counts only if its plan repeats it, and runs without the plan pass in between. So a flaky test blames no fault.
+
+mod candidates;
+
+use engine::world::Rng;
+
+use self::candidates::{Candidates, Retried};
+use crate::faults::Faults;
+use crate::findings::{Finding, Run, Test, TestResult};
+use crate::plan::{Order, Plan};
+use crate::shrink::shrink;
+use crate::snapshot::Snapshot;
+use crate::trace::lockstep_order;
+
+const CONFIRMATIONS: usize = 3;
+const SEEDED_ORDERS: u64 = 6;
+
+/// How tests are searched.
+#[derive(Debug, Clone)]
+pub struct SearchOptions {
+    /// The kinds to try.
+    pub faults: Faults,
+    /// Chooses the combinations and the orders.
+    pub seed: u64,
+    /// The most plans with faults for one test.
+    pub plans_max: u64,
+    /// Each test runs once with this plan instead.
+    pub replay: Option<Plan>,
+}
+
+/// What the earlier tests of a world have shown.
+#[derive(Default)]
+pub(crate) struct Experience {
+    retried: Retried,
+    confirmed: Vec<Finding>,
+}
+
+/// Runs the test, and manages its tables.
+pub(crate) trait Bench {
+    /// Runs the test from the tables that it starts with.
+    fn run(&mut self, plan: &Plan) -> Result<Run, String>;
+    /// From now on the test starts without what earlier tests have left. `false` if they have left nothing.
+    fn isolate(&mut self) -> bool;
+    fn snapshot(&mut self) -> Result<Snapshot, String>;
+    fn restore(&mut self, snapshot: &Snapshot) -> Result<(), String>;
+}
+
+pub(crate) fn search(
+    bench: &mut dyn Bench,
+    test: &Test,
+    options: &SearchOptions,
+    experience: &mut Experience,
+) -> Result<TestResult, String> {
+    let Experience { retried, confirmed } = experience;
+    let candidates = Candidates::new(&options.faults, retried, Rng::from_seed(options.seed).fork(&test.name));
+    let mut search = Search { bench, test, options, candidates, confirmed, result: TestResult::default() };
+    match &options.replay {
+        Some(plan) => search.replay(plan)?,
+        None => search.explore()?,
+    }
+    Ok(search.result)
+}
+
+struct Search<'a> {
+    bench: &'a mut dyn Bench,
+    test: &'a Test,
+    options: &'a SearchOptions,
+    candidates: Candidates<'a>,
+    confirmed: &'a mut Vec<Finding>,
+    result: TestResult,
+}
+
+impl Search<'_> {
+    fn replay(&mut self, plan: &Plan) -> Result<(), String> {
+        let run = self.bench.run(plan)?;
+        self.result.findings.extend(Finding::of(self.test, &run));
+        self.result.fails_without_faults = run.failure.is_some() && self.result.findings.is_empty();
+        self.result.tried = run.faults().len();
+        self.result.possible = plan.faults.single().len().max(self.result.tried);
+        self.result.orders = usize::from(plan.order != Order::Arrival && run.is_contended());
+        Ok(())
+    }
+
+    fn explore(&mut self) -> Result<(), String> {
+        let mut clean = self.bench.run(&Plan::clean())?;
+        let mut tables = self.bench.snapshot()?;
+        if clean.failure.is_some() && !self.is_race(&clean)? && !clean.trace.is_empty() && self.bench.isolate() {
+            clean = self.bench.run(&Plan::clean())?;
+            if clean.failure.is_none() {
+                self.result.shown_run = clean.number;
+                tables = self.bench.snapshot()?;
+            } else {
+                self.is_race(&clean)?;
+            }
+        }
+        self.candidates.learn(&clean);
+        let has_work = !self.candidates.possible.is_empty() || (clean.is_contended() && !self.options.faults.is_none());
+        if clean.failure.is_some() {
+            self.result.fails_without_faults = self.result.findings.is_empty();
+            self.bench.restore(&tables)?;
+        } else if has_work && !(self.control()? && self.try_orders(&clean)? && self.try_faults()? && self.control()?) {
+            self.bench.restore(&tables)?;
+        }
+        self.result.possible = self.candidates.possible.len();
+        self.result.tried = self.candidates.tried.len();
+        Ok(())
+    }
+
+    /// Whether the test still passes without faults.
+    fn control(&mut self) -> Result<bool, String> {
+        let run = self.bench.run(&Plan::clean())?;
+        if run.failure.is_some() && !self.is_race(&run)? {
+            self.result.is_unrepeatable = true;
+        }
+        Ok(run.failure.is_none())
+    }
+
+    /// Whether the test passes in every order. If not, no failure could be blamed on a fault.
+    fn try_orders(&mut self, clean: &Run) -> Result<bool, String> {
+        if !clean.is_contended() {
+            return Ok(true);
+        }
+        let first_seed = self.options.seed.wrapping_mul(SEEDED_ORDERS);
+        let seeded = |offset| Plan { seed: first_seed.wrapping_add(offset), ..Plan::ordered(Order::Seeded) };
+        for plan in [Plan::ordered(lockstep_order(&clean.trace))].into_iter().chain((0..SEEDED_ORDERS).map(seeded)) {
+            let run = self.bench.run(&plan)?;
+            self.result.orders += 1;
+            if run.failure.is_some() {
+                self.result.is_unrepeatable = !self.confirm(&run, &clean.plan())? && !self.is_race(&run)?;
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Whether a failure without faults depends on the order of the requests. If so, it is now a finding.
+    fn is_race(&mut self, failed: &Run) -> Result<bool, String> {
+        if !failed.is_contended() || self.options.faults.is_none() {
+            return Ok(false);
+        }
+        // On a busy machine, a slow actor can spoil a serial run.
+        for _ in 0..CONFIRMATIONS {
+            let serial = self.bench.run(&Plan::ordered(Order::Serial))?;
+            self.result.orders += 1;
+            if serial.failure.is_none() && self.confirm(failed, &serial.plan())? {
+                self.result.shown_run = serial.number;
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns `false` if the test has stopped passing without faults.
+    fn try_faults(&mut self) -> Result<bool, String> {
+        for _ in 0..self.options.plans_max {
+            let Some(plan) = self.candidates.next_plan() else { break };
+            let run = self.bench.run(&plan)?;
+            self.candidates.learn(&run);
+            if run.symptom().is_some() && !self.explain(run)? {
+                self.result.is_unrepeatable = true;
+                if !self.control()? {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// Shrinks a run that went wrong, and returns whether it has become part of a finding.
+    fn explain(&mut self, mut run: Run) -> Result<bool, String> {
+        if run.faults().len() > 1 {
+            let symptom = run.symptom();
+            let plan = run.plan();
+            shrink(&mut run, Run::faults, |faults| {
+                let smaller = self.bench.run(&Plan { faults: Faults::only(faults), ..plan.clone() })?;
+                Ok::<_, String>((smaller.symptom() == symptom).then_some(smaller))
+            })?;
+        }
+        let Some((finding, fault)) = Finding::of(self.test, &run).zip(run.faults().pop()) else {
+            return self.is_race(&run);
+        };
+        self.candidates.blame(&fault, finding.severity);
+        if self.result.findings.iter().any(|known| known.has_same_cause(&finding) && known.rank() <= finding.rank()) {
+            finding.merge_into(&mut self.result.findings);
+            return Ok(true);
+        }
+        self.confirm(&run, &Plan::clean())
+    }
+
+    /// Records a finding if the run repeats, and `control` passes. The order varies, so that a test that fails every other run is none.
+    fn confirm(&mut self, run: &Run, control: &Plan) -> Result<bool, String> {
+        let Some(finding) = Finding::of(self.test, run) else { return Ok(false) };
+        let is_known = self.confirmed.iter().any(|known| known.has_same_cause(&finding));
+        let rounds = if is_known { 1 } else { CONFIRMATIONS };
+        for round in 0..rounds {
+            let mut trials = [(&run.plan(), run.symptom()), (control, None)];
+            trials.rotate_left(round % 2);
+            for (plan, symptom) in trials {
+                if self.bench.run(plan)?.symptom() != symptom {
+                    return Ok(false);
+                }
+            }
+        }
+        finding.clone().merge_into(self.confirmed);
+        finding.merge_into(&mut self.result.findings);
+        Ok(true)
+    }
+}

@@ -1,0 +1,250 @@
+//! The faults and the control API of `storm dynamodb`, without sockets. The plugins' tests are in `.ci/dynamodb/plugins`.
+
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+use stormglass_runner::scenario::Scenario;
+use stormglass_sim_dynamodb::{
+    Accepted, Delivery, Fault, FaultKind, Plan, Reply, SearchOptions, Service, Settings, shrink,
+};
+use stormglass_world::Rng;
+
+struct Client(Service);
+
+fn key(name: &str) -> Value {
+    json!({ "TableName": "items", "Key": { "id": { "S": name } } })
+}
+
+fn addition(name: &str) -> Value {
+    let mut update = key(name);
+    update["UpdateExpression"] = "ADD n :one".into();
+    update["ExpressionAttributeValues"] = json!({ ":one": { "N": "1" } });
+    update
+}
+
+fn body(reply: &Reply) -> Value {
+    serde_json::from_slice(&reply.body).unwrap()
+}
+
+impl Client {
+    /// With the table `items`, which is created under this plan.
+    fn start(plan: &str) -> Self {
+        let text = "name: one\nabout: One node.\n\
+            cluster: { nodes: 1, replication: 1, partitions: 4, metadata: true }\nexpect: { converged: true }";
+        let settings = Settings {
+            scenario: Scenario::parse("one", text).unwrap(),
+            plan: plan.parse().unwrap(),
+            search: SearchOptions { faults: "all".parse().unwrap(), seed: 1, plans_max: 100, replay: None },
+            observe: Arc::new(|_| ()),
+        };
+        let client = Self(Service::start(settings, Accepted::default()));
+        assert_eq!(client.create(1).status, 200);
+        client
+    }
+
+    fn create(&self, definitions: usize) -> Reply {
+        let table = json!({
+            "TableName": "items",
+            "BillingMode": "PAY_PER_REQUEST",
+            "KeySchema": [{ "AttributeName": "id", "KeyType": "HASH" }],
+            "AttributeDefinitions": vec![json!({ "AttributeName": "id", "AttributeType": "S" }); definitions],
+        });
+        self.send("CreateTable", &table)
+    }
+
+    fn post(&self, path: &str, headers: &[(&str, &str)], body: &Value) -> Reply {
+        let header = |name: &str| headers.iter().find(|(other, _)| *other == name).map(|(_, value)| value.to_string());
+        self.0.post(path, &header, body.to_string().into()).blocking_recv().unwrap()
+    }
+
+    fn send_with(&self, header: (&str, &str), operation: &str, request: &Value) -> Reply {
+        self.post("/", &[header, ("x-amz-target", &format!("DynamoDB_20120810.{operation}"))], request)
+    }
+
+    fn send(&self, operation: &str, request: &Value) -> Reply {
+        self.send_with(("x-storm-call", "{}"), operation, request)
+    }
+
+    fn control(&self, path: &str, arguments: Value) -> Value {
+        let reply = self.post(&format!("/storm/{path}"), &[], &arguments);
+        assert_eq!(reply.status, 200, "{}", body(&reply));
+        body(&reply)
+    }
+
+    fn begin(&self, plan: &str) {
+        self.control("storm/begin", json!({ "plan": plan }));
+    }
+
+    fn add(&self, name: &str) -> Reply {
+        self.send("UpdateItem", &addition(name))
+    }
+
+    fn count(&self, name: &str) -> u64 {
+        let reply = self.send("GetItem", &key(name));
+        assert_eq!(reply.status, 200);
+        body(&reply)["Item"]["n"]["N"].as_str().map_or(0, |count| count.parse().unwrap())
+    }
+}
+
+#[test]
+fn each_error_applies_its_write_when_it_says() {
+    let client = Client::start("none");
+    for (kind, status, counts) in [
+        ("throttling", 400, [0, 0]),
+        ("unavailable", 503, [0, 0]),
+        ("server-error", 500, [0, 0]),
+        ("lost-response", 500, [1, 1]),
+        ("late-write", 500, [0, 1]),
+        ("reset", 200, [1, 1]),
+        ("late-response", 200, [1, 1]),
+    ] {
+        client.begin(&format!("{kind}@UpdateItem.1"));
+        let reply = client.add(kind);
+        assert_eq!((reply.status, [client.count(kind), client.count(kind)]), (status, counts), "{kind}");
+        assert_eq!(reply.delivery == Delivery::Now, status != 200, "{kind}");
+    }
+    client.begin("reordered-write@DeleteItem.1");
+    assert_eq!([(); 2].map(|()| client.send("DeleteItem", &key("a")).status), [500, 200]);
+    assert_eq!((client.add("a").status, client.count("a")), (200, 0));
+}
+
+#[test]
+fn overlapping_calls_succeed_on_their_second_attempt() {
+    let client = Client::start("none");
+    let mut failures = 0;
+    for seed in 1..=4 {
+        client.begin(&format!("all,seed={seed}"));
+        let fails = |id: &u64| {
+            client.send_with(("amz-sdk-invocation-id", &id.to_string()), "UpdateItem", &addition("a")).status != 200
+        };
+        let failed: Vec<_> = (0..30).filter(fails).collect();
+        assert!(!failed.iter().any(fails));
+        failures += failed.len();
+    }
+    assert!(failures > 10, "{failures}");
+}
+
+#[test]
+fn a_transaction_is_cancelled_only_until_its_token_has_committed() {
+    let client = Client::start("capacity@TransactWriteItems.1,conflict@TransactWriteItems.2");
+    let order = json!({ "ClientRequestToken": "order", "TransactItems": [{ "Update": addition("a") }] });
+    let send = || client.send("TransactWriteItems", &order);
+    assert_eq!(body(&send())["CancellationReasons"][0]["Code"], "ThrottlingError");
+    assert_eq!((send().status, send().status, client.count("a")), (200, 200, 1));
+    client.control("storm/advance", json!({ "seconds": 601 }));
+    assert_eq!((send().status, client.count("a")), (200, 2));
+}
+
+#[test]
+fn time_ends_creation_and_staleness() {
+    let client = Client::start("creating@CreateTable.1,stale-read@GetItem.1,stale-read@GetItem.2");
+    assert_eq!(body(&client.add("a"))["message"], "Requested resource not found");
+    client.control("storm/advance", json!({ "seconds": 2 }));
+    assert_eq!((client.add("a").status, client.count("a")), (200, 0));
+    std::thread::sleep(std::time::Duration::from_millis(1_100));
+    assert_eq!(client.count("a"), 1);
+}
+
+#[test]
+fn an_item_expires_by_the_applications_clock() {
+    let client = Client::start("expiry@GetItem.1,expiry@GetItem.2");
+    let expiry = json!({ "TableName": "items", "TimeToLiveSpecification": { "AttributeName": "n", "Enabled": true } });
+    assert_eq!([client.send("UpdateTimeToLive", &expiry).status, client.add("a").status], [200; 2]);
+    let is_there = |call| body(&client.send_with(("x-storm-call", call), "GetItem", &key("a")))["Item"].is_object();
+    assert_eq!([r#"{"now": 0}"#, r#"{"now": 5}"#].map(is_there), [true, false]);
+}
+
+#[test]
+fn a_reset_restores_a_dropped_table_and_leaves_other_worlds_alone() {
+    let client = Client::start("none");
+    assert_eq!(client.add("a").status, 200);
+    client.control("storm/checkpoint", json!({}));
+    assert_eq!(client.add("a").status, 200);
+    client.control("other/copy", json!({}));
+    assert_eq!(client.send("DeleteTable", &json!({ "TableName": "items" })).status, 200);
+    client.control("storm/reset", json!({}));
+    assert_eq!(client.count("a"), 1);
+    let other = client.send_with(("authorization", "AWS4-HMAC-SHA256 Credential=other/date"), "GetItem", &key("a"));
+    assert_eq!(body(&other)["Item"]["n"]["N"], "2");
+    client.0.finish().unwrap();
+}
+
+#[test]
+fn a_search_finds_a_repeated_write_without_an_assertion_and_keeps_the_clean_runs_tables() {
+    let client = Client::start("none");
+    let mut answer = client.control("storm/search", json!({ "name": "<a> & \u{1b}" }));
+    while answer["again"] == true {
+        assert!((0..2).any(|_| client.add("a").status == 200));
+        answer = client.control("storm/next", json!({}));
+    }
+    let report = client.control("report", json!({}));
+    assert_eq!(report["findings"].as_array().unwrap().len(), 1, "{report}");
+    assert_eq!(report["findings"][0]["kinds"], json!(["late-write", "lost-response"]));
+    assert_eq!(client.count("a"), 1);
+    roxmltree::Document::parse(&client.0.report().junit()).unwrap();
+}
+
+#[test]
+fn invalid_calls_are_refused_and_unknown_operations_pass_through() {
+    let client = Client::start("none");
+    for (path, arguments) in [
+        ("storm", json!({})),
+        ("storm/export", json!({})),
+        ("storm/next", json!({})),
+        ("storm/end", json!({})),
+        ("storm/close", json!({})),
+        ("storm/settle", json!({ "seconds": 1 })),
+        ("storm/advance", json!({ "seconds": -1 })),
+        ("storm/begin", json!({ "plan": "order=1x99999999999" })),
+    ] {
+        assert_eq!(client.post(&format!("/storm/{path}"), &[], &arguments).status, 400, "{path}");
+    }
+    assert_eq!(client.send_with(("x-storm-call", "{"), "GetItem", &key("a")).status, 400);
+    assert!(body(&client.create(2))["message"].as_str().unwrap().contains("Duplicate"));
+    client.begin("all");
+    assert!(body(&client.send("Unheard", &json!({})))["__type"].as_str().unwrap().contains("UnknownOperation"));
+    assert_eq!(client.control("storm/end", json!({}))["trace"][0]["possible"], json!([]));
+}
+
+#[test]
+fn random_plans_are_refused_or_print_as_they_parse() {
+    let pieces =
+        ["reset@Scan", "all", "expiry", "order=", "seed=", ",", ":", ".", ".1", "7", "x", "-", "é", " ", "\n", "#"];
+    let mut rng = Rng::from_seed(1);
+    let mut parsed = 0;
+    for _ in 0..50_000 {
+        let text: String = (0..rng.within(1..7)).map(|_| *rng.pick(&pieces).unwrap()).collect();
+        if let Ok(plan) = text.parse::<Plan>() {
+            assert_eq!(plan.to_string().parse(), Ok(plan), "{text}");
+            parsed += 1;
+        }
+        assert!(text.parse::<Accepted>().err().is_none_or(|error| error.starts_with("line ")));
+    }
+    assert!(parsed > 1_000, "{parsed}");
+}
+
+#[test]
+fn shrinking_keeps_exactly_the_needed_faults() {
+    let fault = |number: u64| format!("stale-read@GetItem.{number}").parse::<Fault>().unwrap();
+    for needed in [&[][..], &[1], &[100], &[7, 8], &[3, 50, 99]] {
+        let needed: Vec<_> = needed.iter().copied().map(fault).collect();
+        let mut faults: Vec<_> = (1..=100).map(fault).collect();
+        let mut runs = 0;
+        let rerun = |fewer: Vec<Fault>| {
+            runs += 1;
+            Ok::<_, ()>(needed.iter().all(|fault| fewer.contains(fault)).then_some(fewer))
+        };
+        shrink(&mut faults, Vec::clone, rerun).unwrap();
+        assert_eq!(faults, needed);
+        assert!(runs <= 1 + 16 * needed.len(), "{runs} runs for {needed:?}");
+    }
+}
+
+#[test]
+fn the_manual_has_every_fault_with_its_source() {
+    let manual = include_str!("../docs/dynamodb-faults.md");
+    for kind in FaultKind::all() {
+        let row = manual.lines().find(|line| line.starts_with(&format!("| `{}` ", kind.name())));
+        assert!(row.is_some_and(|row| row.contains(&kind.source())), "{}", kind.name());
+    }
+}
