@@ -1,10 +1,11 @@
 """Checks what the tutorial of sim/docs/dynamodb.md says.
 
-python3 .ci/dynamodb/tutorial.py STORMGLASS STORM [LAST_SEED]
+python3 .ci/dynamodb/tutorial.py STORMGLASS STORM
 """
 
 import json
 import os
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -12,32 +13,40 @@ from pathlib import Path
 
 from servers import Json, environment, nodes, running
 
-TESTS = [sys.executable, str(Path(__file__).resolve().parents[2] / "sim/dynamodb/examples/test_shop.py")]
-BUGS = {"test_rename": "stale-read", "test_products": "unprocessed", "test_credit": "lost-response"}
+PLUGINS = Path(__file__).resolve().parents[2] / "sim/dynamodb"
+BUGS = [
+    "stale-read GetItem shop.py rename",
+    "unprocessed BatchWriteItem shop.py add_products",
+    "repeated-write UpdateItem shop.py credit",
+]
 
 
-def storm(options: list[str], tests: list[str], shop: str = "") -> Json:
-    command = [sys.argv[2], "dynamodb", "--json", *options, "--", *TESTS, *tests]
-    ended = subprocess.run(command, env=os.environ | {"SHOP": shop}, stdout=subprocess.PIPE, check=False)
-    report: Json = json.loads(ended.stdout)
+def pytest(arguments: list[str], shop: str = "") -> Json:
+    """With the plugin's source. .ci/night tests the installed packages."""
+    own = {"SHOP": shop, "PYTHONPATH": str(PLUGINS / "python"), "STORM_PROGRAM": os.path.abspath(sys.argv[2])}
+    command = [sys.executable, "-m", "pytest", "-p", "stormglass_dynamodb.plugin", "-p", "no:cacheprovider", *arguments]
+    with tempfile.TemporaryDirectory() as out:
+        ended = subprocess.run(
+            [*command, f"--storm-out={out}", "--rootdir=."],
+            env=os.environ | own,
+            cwd=PLUGINS / "examples",
+            stdout=subprocess.PIPE,
+            text=True,
+            check=False,
+        )
+        assert ended.returncode == (0 if shop else 1), ended.stdout
+        report: Json = json.loads(Path(out, "findings.json").read_text())
     return report
 
 
 def main() -> None:
-    last = int(sys.argv[3]) if len(sys.argv) > 3 else 20
     with tempfile.TemporaryDirectory() as folder, running(nodes(sys.argv[1], Path(folder), 1)) as (node,):
-        subprocess.run(TESTS, env=environment(node), check=True)
-    for test, kind in BUGS.items():
-        reports = (storm(["--seeds", str(seed)], ["-k", test]) for seed in range(1, 21))
-        failure = next(failure for report in reports for failure in report["failures"])
-        (fault,) = failure["faults"]
-        assert fault["kind"] == kind, failure
-        replayed = storm(["--seed", str(failure["seed"]), "--faults", fault["fault"]], ["-k", test])
-        assert replayed["verdict"] == "fails", replayed
-        print(f"{test}: seed {failure['seed']}, {fault['fault']}")
-    report = storm(["--seeds", f"1..{last}"], [], "careful")
-    assert report["verdict"] == "holds", report
-    print(f"the corrected shop passes {last} seeds, with {report['faults']}")
+        subprocess.run([sys.executable, PLUGINS / "examples/test_shop.py"], env=environment(node), check=True)
+    report = pytest(["--storm"])
+    assert [finding["id"] for finding in report["findings"]] == BUGS, report["text"]
+    replayed = pytest(shlex.split(report["findings"][-1]["replay"])[1:])
+    assert [finding["id"] for finding in replayed["findings"]] == BUGS[-1:], replayed["text"]
+    print(pytest(["--storm"], "careful")["text"])
 
 
 if __name__ == "__main__":

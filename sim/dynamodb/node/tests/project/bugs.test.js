@@ -1,0 +1,18 @@
+const { faults } = require("stormglass-dynamodb");
+const { address, db, increment, put } = require("./app.js");
+
+describe("bugs (two)", () => {
+  beforeEach(() => put("a", 0));
+
+  test("a lost update", async () => {
+    await Promise.all([increment("a"), increment("a")]);
+    expect((await db.getItem(address("a"))).Item.n.N).toBe("2");
+  });
+
+  test("a marked block", async () => {
+    await put("a", 1);
+    expect((await faults(() => db.getItem(address("a")))).Item.n.N).toBe("1");
+  });
+});
+
+test("broken", () => expect(1).toBe(2));
