@@ -28,9 +28,6 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_FOR: Duration = Duration::from_secs(1);
 const POLL: Duration = Duration::from_millis(2);
 
-/// Longer than the publisher's pause between two appends.
-const PUBLISHING: Duration = Duration::from_millis(250);
-
 /// The tables of a cluster, as one request reaches them through the node in this process.
 pub struct NodeStore {
     node: Node<AnyClusterWorld>,
@@ -296,7 +293,6 @@ impl Store for NodeStore {
 
     fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>> {
         Box::pin(async move {
-            self.sleep(PUBLISHING).await;
             let (_, mut cursor) = self.watch(table, &Watch::new(Start::Now), 1).await?;
             loop {
                 let (page, next) = self.watch(table, &Watch::new(Start::After(cursor)), MAX_SCAN_ROWS).await?;
@@ -320,7 +316,7 @@ impl Store for NodeStore {
         limit: usize,
     ) -> Pending<'a, (Vec<Change>, Cursor)> {
         Box::pin(async move {
-            let (page, cursor) = self.watch(table, &Watch::new(start).of_shard(shard), limit).await?;
+            let (page, cursor) = self.watch(table, &Watch::new(start).of_shard(shard).without_barrier(), limit).await?;
             Ok((page.changes, cursor))
         })
     }

@@ -161,7 +161,7 @@ impl Judge<'_> {
     fn awaits_new_leader(&self, during: &Range<u64>) -> bool {
         let is_recent = |began: u64| began <= during.end && during.start < began + self.within_micros;
         self.plan.workload.target == WorkloadKind::Settings
-            && self.plan.load.checks.iter().any(|check| matches!(check, LoadCheck::GreyFailure { .. }))
+            && self.plan.load_checks().iter().any(|check| matches!(check, LoadCheck::GreyFailure { .. }))
             && self.timeline.disturbances.iter().any(|fault| is_recent(fault.during.start))
     }
 
