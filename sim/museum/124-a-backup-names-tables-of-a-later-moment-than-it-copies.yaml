@@ -10,8 +10,13 @@ edits:
   - item: hold
     replace: |-
       let manifest = core.manifest.lock().await;
+      core.check_writable()?;
       let state = manifest.as_ref().ok_or(Error::ReadOnly)?.state.clone();
       check_prefix(core, &state)?;
+    with: ""
+  - item: hold
+    replace: |-
+      assert_eq!(tables.len() as u64, state.shape.tables(), "the view and the manifest have the same tables");
     with: ""
   - item: hold
     replace: |-

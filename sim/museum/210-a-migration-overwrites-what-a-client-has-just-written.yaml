@@ -14,15 +14,15 @@ edits:
       for (key, (document, _)) in rows
   - item: Backfill::reshape_page
     replace: |-
-      Ok(converted) => old.extend(converted.map(|_| key)),
+      Ok(_) => old.push(key),
     with: |-
       Ok(converted) => {
-          scanned.insert(key.clone(), converted.clone());
-          old.extend(converted.map(|_| key));
+          scanned.insert(key.clone(), converted.or(Some(document)));
+          old.push(key);
       }
   - item: Backfill::reshape_page
     replace: |-
-      let wanted = |rules| Ok(Wanted::Change(conversion(&rules)));
+      let wanted = |rules| Ok(Wanted::Change(conversion(&rules, republishes)));
     with: |-
       let written = Written { value: scanned[&key.clone()].clone(), warnings: Vec::new() };
       let wanted = |_| {

@@ -8,6 +8,6 @@ campaign: storm fuzz swarm
 edits:
   - item: finish
     replace: |-
-      results.into_iter().collect::<Result<(), Error>>()?;
+      resolve(context, (id, status), keys).await?;
     with: |-
-      drop(results);
+      drop(resolve(context, (id, status), keys).await);

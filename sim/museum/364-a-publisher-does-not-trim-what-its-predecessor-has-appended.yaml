@@ -8,6 +8,6 @@ campaign: storm fuzz swarm
 edits:
   - item: publish
     replace: |-
-      version != trimmed
+      version == trimmed
     with: |-
-      version != trimmed && false
+      version == trimmed || true
