@@ -4,6 +4,7 @@
 //!   POST /                     DynamoDB, in the world that the access key names, or else in the world `storm`
 //!   POST /storm/WORLD/ACTION   the control API; the first call creates the world
 //!   POST /storm/report         the findings of all worlds
+//!   POST /storm/fail           the test runner has failed
 //! ```
 
 use std::collections::BTreeMap;
@@ -87,6 +88,10 @@ impl Service {
         let routed = match path.strip_prefix("/storm/") {
             Some(_) if header("origin").is_some() => Err(Reply::control(Err("browsers may not call this".into()))),
             Some("report") => Err(Reply::control(Ok(self.report().json()))),
+            Some("fail") => {
+                self.report().has_runner_failed = true;
+                Err(Reply::control(Ok(json!({}))))
+            }
             Some(path) => self.route_control(path, &body).map_err(|error| Reply::control(Err(error))),
             None => self.route_request(header, body).map_err(|error| Reply::error(ErrorKind::Validation, &error)),
         };
@@ -106,7 +111,8 @@ impl Service {
     }
 
     fn route_control(&self, path: &str, body: &[u8]) -> Result<(Inbox, Message), String> {
-        let (name, action) = path.split_once('/').ok_or("expected /storm/WORLD/ACTION or /storm/report")?;
+        let (name, action) =
+            path.split_once('/').ok_or("expected /storm/WORLD/ACTION, /storm/report or /storm/fail")?;
         let invalid = |error| format!("invalid call of `{action:.40}`: {error}");
         let arguments: Json =
             if body.is_empty() { json!({}) } else { serde_json::from_slice(body).map_err(invalid)? };

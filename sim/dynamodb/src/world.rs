@@ -271,8 +271,13 @@ impl Bench for PluginBench<'_> {
         }
     }
 
-    fn isolate(&mut self) -> bool {
-        std::mem::replace(&mut self.world.start, self.world.checkpoint.clone()) != self.world.checkpoint
+    fn isolate(&mut self) -> Option<Snapshot> {
+        let inherited = std::mem::replace(&mut self.world.start, self.world.checkpoint.clone());
+        (inherited != self.world.checkpoint).then_some(inherited)
+    }
+
+    fn start_from(&mut self, tables: Snapshot) {
+        self.world.start = tables;
     }
 
     fn snapshot(&mut self) -> Result<Snapshot, String> {

@@ -3,6 +3,7 @@
 
 const { spawn } = require("node:child_process");
 const { once } = require("node:events");
+const http = require("node:http");
 const path = require("node:path");
 const readline = require("node:readline");
 
@@ -105,6 +106,11 @@ async function main() {
   const runner = spawn(process.execPath, command, { env, stdio: [0, isJson ? 2 : 1, 2] });
   process.on("SIGINT", () => runner.kill("SIGINT")).on("SIGTERM", () => runner.kill());
   const [code] = await once(runner, "exit");
+  if (code !== 0) {
+    const request = http.request(`${endpoint}/storm/fail`, { method: "POST", agent: false }).end();
+    const [response] = await once(request, "response").catch((error) => fail(3, `the simulator has ended: ${error}`));
+    response.resume();
+  }
   simulator.stdin.end();
   const report = await read();
   console.log(isJson ? JSON.stringify(report) : `\n${report.text}`);

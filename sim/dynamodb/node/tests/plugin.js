@@ -36,12 +36,20 @@ for (const runner of ["vitest", "jest"]) {
 
   test(`${runner}: findings replay, and correct tests have none`, () => {
     const report = storm("project", 1, `npx storm-test ${runner}`);
-    assert.deepEqual(ids(report), ["race PutItem app.js put", "stale-read GetItem bugs.test.js"]);
+    const stale = "stale-read GetItem bugs.test.js";
+    assert.deepEqual(ids(report), ["race PutItem app.js put", stale, stale]);
+    assert.deepEqual(report.not_fully_searched, ["bugs.test.js > bugs (two) > a lost update", "bugs.test.js > cached"]);
     assert.deepEqual(
       [report.tests, report.failing_without_faults, report.not_repeatable],
-      [8, ["bugs.test.js > broken"], []],
+      [11, ["bugs.test.js > broken"], []],
     );
     for (const finding of report.findings) assert.deepEqual(ids(storm("project", 1, finding.replay)), [finding.id]);
+  });
+
+  test(`${runner}: a file that does not load fails the report`, (context) => {
+    fs.writeFileSync("project/unloadable.test.js", 'require("./missing.js");');
+    context.after(() => fs.rmSync("project/unloadable.test.js"));
+    assert.equal(storm("project", 1, `npx storm-test ${runner} unloadable --storm-faults=none`).verdict, "fails");
   });
 }
 

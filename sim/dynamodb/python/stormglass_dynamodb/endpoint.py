@@ -20,6 +20,21 @@ def program() -> str:
     return os.environ.get("STORM_PROGRAM") or str(Path(__file__).with_name("storm"))
 
 
+def post(port: int, path: str, arguments: dict[str, object]) -> dict[str, Any]:
+    connection = HTTPConnection(HOST, port, timeout=None)
+    body = json.dumps(arguments, ensure_ascii=False).encode(errors="replace")
+    try:
+        connection.request("POST", f"/storm/{path}", body)
+        answer: dict[str, Any] = json.load(connection.getresponse())
+    except (OSError, HTTPException, ValueError) as error:
+        raise StormError(f"the simulator does not answer: {error}") from error
+    finally:
+        connection.close()
+    if "error" in answer:
+        raise StormError(answer["error"])
+    return answer
+
+
 class Server:
     def __init__(self, options: list[str], folder: Path) -> None:
         command = [program(), "dynamodb", "--plugin", "--json", *options]
@@ -65,18 +80,7 @@ class World:
         self.url = f"http://{HOST}:{port}"
 
     def call(self, action: str, **arguments: object) -> dict[str, Any]:
-        connection = HTTPConnection(HOST, self.port, timeout=None)
-        body = json.dumps(arguments, ensure_ascii=False).encode(errors="replace")
-        try:
-            connection.request("POST", f"/storm/{self.name}/{action}", body)
-            answer: dict[str, Any] = json.load(connection.getresponse())
-        except (OSError, HTTPException, ValueError) as error:
-            raise StormError(f"the simulator does not answer: {error}") from error
-        finally:
-            connection.close()
-        if "error" in answer:
-            raise StormError(answer["error"])
-        return answer
+        return post(self.port, f"{self.name}/{action}", arguments)
 
     def environment(self) -> dict[str, str]:
         region = os.environ.get("AWS_REGION") or os.environ.get("AWS_DEFAULT_REGION") or "us-east-1"

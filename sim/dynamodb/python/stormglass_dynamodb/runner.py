@@ -7,10 +7,12 @@ import traceback
 from typing import Any, Iterator, cast
 
 import pytest
+from _pytest.junitxml import xml_key
 from _pytest.runner import runtestprotocol
+from _pytest.skipping import evaluate_xfail_marks
 
 from . import callers
-from .endpoint import Server, StormError, World
+from .endpoint import Server, StormError, World, post
 from .transport import Transport
 
 MESSAGE_LENGTH_MAX = 2_000
@@ -24,7 +26,7 @@ class Runner:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_protocol(self, item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
-        if not isinstance(item, pytest.Function) or any(map(item.get_closest_marker, ["storm_skip", "xfail"])):
+        if not isinstance(item, pytest.Function) or item.get_closest_marker("storm_skip") or is_expected_to_fail(item):
             return None
         item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
         try:
@@ -109,6 +111,14 @@ class HeldReports:
         return getattr(self.hooks, name)
 
 
+def is_expected_to_fail(item: pytest.Item) -> bool:
+    try:
+        return not item.config.getoption("runxfail") and evaluate_xfail_marks(item) is not None
+    except pytest.fail.Exception:
+        # The condition is invalid, which pytest reports in the test's setup.
+        return False
+
+
 def describe(error: pytest.ExceptionInfo[BaseException]) -> dict[str, object]:
     _, frame = callers.attribute(callers.frames_of(traceback.walk_tb(error.tb))[::-1])
     return {
@@ -125,11 +135,28 @@ class Summary:
         self.server = server
         self.text = ""
 
+    @pytest.hookimpl(tryfirst=True, specname="pytest_sessionfinish")
+    def pytest_fail_vacuous_junit(self, session: pytest.Session) -> None:
+        """pytest writes its own JUnit report before the simulator ends."""
+        junit = session.config.stash.get(xml_key, None)
+        if junit is None or session.exitstatus != pytest.ExitCode.OK or session.config.getoption("collectonly"):
+            return
+        try:
+            failure = "no fault struck" if post(self.server.port, "report", {})["verdict"] == "vacuous" else None
+        except StormError as error:
+            failure = str(error)
+        if failure:
+            junit.pytest_runtest_logreport(
+                pytest.TestReport("storm::run", ("", None, ""), {}, "failed", failure, "call")
+            )
+
     @pytest.hookimpl(trylast=True)
     def pytest_sessionfinish(self, session: pytest.Session) -> None:
         if session.config.getoption("collectonly"):
             return
         try:
+            if session.exitstatus not in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED):
+                post(self.server.port, "fail", {})
             report = self.server.finish()
         except StormError as error:
             self.text = str(error)

@@ -67,9 +67,30 @@ def test_accepted_findings_fail_no_test():
 
 
 def test_a_run_without_a_fault_does_not_pass_and_bad_options_are_refused():
-    assert storm(1, "test_bugs.py::test_index", "--storm-faults=shuffled")["verdict"] == "vacuous"
+    assert storm(1, "test_bugs.py::test_index", "--storm-faults=shuffled", "--junitxml=own.xml")["verdict"] == "vacuous"
+    for path in ["out/junit.xml", "own.xml"]:
+        assert len(ElementTree.parse(path).findall(".//failure")) == 1
     for option in ["--storm-faults=stale", "--storm-replay=order=?", "--storm-accepted=missing", "--storm-runs=x"]:
         storm(pytest.ExitCode.USAGE_ERROR, option)
+
+
+def test_leftovers_markers_and_caches_hide_nothing():
+    report = storm(1, "test_hidden.py", "--storm-faults=stale-read,short-page,lost-response")
+    assert [found["cause"] for found in report["findings"]] == ["stale-read", "pagination", "repeated-write"]
+    assert report["not_fully_searched"] == ["test_hidden.py::test_cached"]
+
+
+def test_an_accepted_race_is_not_fully_searched():
+    report = storm(0, "test_race.py", "--storm-accept")
+    assert report["not_fully_searched"] == ["test_race.py::test_lost_update"]
+    assert report["tried"] < report["possible"]
+
+
+def test_a_collection_error_fails_the_report():
+    Path("test_broken.py").write_text("import missing")
+    tests = ["test_broken.py", "test_correct.py::test_own_read"]
+    assert storm(1, *tests, "--continue-on-collection-errors")["verdict"] == "fails"
+    assert len(ElementTree.parse("out/junit.xml").findall(".//failure")) == 1
 
 
 def test_no_request_reaches_another_endpoint():

@@ -10,6 +10,10 @@ use stormglass_syscalls::supervise::printable;
 use super::{Accepted, Finding, Severity};
 use crate::text::{field, xml};
 
+const NO_FAULT: &str = "No fault struck. Faults spare the calls that fixtures and tests make themselves:\n\
+                        mark a block with `faults`, or name a package with --storm-app or\n--storm-library.";
+const RUNNER_FAILED: &str = "The test runner has failed outside the searched tests: see its output.";
+
 /// What the search of one test has found.
 #[derive(Default)]
 pub(crate) struct TestResult {
@@ -19,6 +23,8 @@ pub(crate) struct TestResult {
     pub(crate) shown_run: usize,
     pub(crate) fails_without_faults: bool,
     pub(crate) is_unrepeatable: bool,
+    pub(crate) has_race: bool,
+    pub(crate) has_untried_pairs: bool,
     /// Pairs of a call site and a kind of fault.
     pub(crate) possible: usize,
     pub(crate) tried: usize,
@@ -26,18 +32,25 @@ pub(crate) struct TestResult {
     pub(crate) orders: usize,
 }
 
+impl TestResult {
+    fn is_partial(&self) -> bool {
+        self.is_unrepeatable || self.has_race || self.has_untried_pairs
+    }
+}
+
 /// The findings of a test suite.
 #[derive(Default)]
 pub struct Report {
     accepted: Accepted,
     expects_faults: bool,
+    pub(crate) has_runner_failed: bool,
     /// Several tests may have one name.
     tests: BTreeMap<String, Vec<TestResult>>,
 }
 
 impl Report {
     pub(crate) fn new(accepted: Accepted, expects_faults: bool) -> Self {
-        Self { accepted, expects_faults, tests: BTreeMap::new() }
+        Self { accepted, expects_faults, ..Self::default() }
     }
 
     fn is_accepted(&self, finding: &Finding) -> bool {
@@ -74,10 +87,23 @@ impl Report {
         self.tests.iter().filter(|(_, results)| results.iter().any(is_wanted)).map(|(name, _)| name.as_str()).collect()
     }
 
+    fn has_failed_tests(&self) -> bool {
+        let has_broken_tests = !self.names(|test| test.fails_without_faults).is_empty();
+        has_broken_tests || self.findings().iter().any(|finding| self.fails(finding))
+    }
+
+    /// Why the run does not hold, if no test shows that.
+    fn run_failure(&self) -> Option<&'static str> {
+        match self.verdict() {
+            Verdict::Vacuous => Some(NO_FAULT),
+            Verdict::Fails if !self.has_failed_tests() => Some(RUNNER_FAILED),
+            _ => None,
+        }
+    }
+
     /// It holds only if something was tried.
     pub fn verdict(&self) -> Verdict {
-        let has_broken_tests = !self.names(|test| test.fails_without_faults).is_empty();
-        if has_broken_tests || self.findings().iter().any(|finding| self.fails(finding)) {
+        if self.has_runner_failed || self.has_failed_tests() {
             Verdict::Fails
         } else if self.expects_faults && self.sum(|test| test.tried + test.orders) == 0 {
             Verdict::Vacuous
@@ -109,6 +135,11 @@ impl Report {
         for (heading, names) in [
             ("Not searched, because they fail without faults:", self.names(|test| test.fails_without_faults)),
             ("Not fully searched, because equal runs gave different results:", self.names(|test| test.is_unrepeatable)),
+            ("Not fully searched, because a race ends the search:", self.names(|test| test.has_race)),
+            (
+                "Not fully searched, because calls did not recur or --storm-runs was reached:",
+                self.names(|test| test.has_untried_pairs && !test.has_race && !test.is_unrepeatable),
+            ),
             ("Accepted, but not found in this run:", self.unused_ids()),
         ] {
             if !names.is_empty() {
@@ -124,10 +155,7 @@ impl Report {
             self.sum(|test| test.tried),
             self.sum(|test| test.possible),
         );
-        if self.verdict() == Verdict::Vacuous {
-            text += "No fault struck. Faults spare the calls that fixtures and tests make themselves:\n\
-                     mark a block with `faults`, or name a package with --storm-app or\n--storm-library.\n";
-        }
+        text.extend(self.run_failure().map(|reason| format!("{reason}\n")));
         let verdict = self.verdict().word().to_uppercase();
         format!("{text}{verdict}  findings: {}, accepted: {}", failing.len(), accepted.len())
     }
@@ -145,6 +173,7 @@ impl Report {
             "accepted_but_not_found": self.unused_ids(),
             "failing_without_faults": self.names(|test| test.fails_without_faults),
             "not_repeatable": self.names(|test| test.is_unrepeatable),
+            "not_fully_searched": self.names(TestResult::is_partial),
             "tests": self.sum(|_| 1),
             "runs": self.sum(|test| test.runs),
             "orders": self.sum(|test| test.orders),
@@ -154,7 +183,7 @@ impl Report {
         })
     }
 
-    /// One test case for each finding, and one for each test that has none.
+    /// One test case for each finding, one for each test that has none or was not fully searched, and one for a failure of the run.
     pub fn junit(&self) -> String {
         let case = |name: &str, content: &str| {
             format!("    <testcase classname=\"storm\" name=\"{}\">{content}</testcase>\n", xml(name))
@@ -166,17 +195,19 @@ impl Report {
             cases.push(case(&finding.id, &content));
         }
         for (name, results) in &self.tests {
-            for result in results.iter().filter(|result| result.findings.is_empty()) {
+            for result in results.iter().filter(|result| result.findings.is_empty() || result.is_partial()) {
                 cases.push(match result {
                     TestResult { fails_without_faults: true, .. } => {
                         case(name, "<failure message=\"fails without faults\"/>")
                     }
                     TestResult { is_unrepeatable: true, .. } => case(name, "<skipped message=\"not repeatable\"/>"),
+                    _ if result.is_partial() => case(name, "<skipped message=\"not fully searched\"/>"),
                     TestResult { tried: 0, orders: 0, .. } => case(name, "<skipped message=\"no fault struck\"/>"),
                     _ => case(name, ""),
                 });
             }
         }
+        cases.extend(self.run_failure().map(|reason| case("run", &format!("<failure message=\"{}\"/>", xml(reason)))));
         let [failures, skipped] =
             ["<failure", "<skipped"].map(|tag| cases.iter().filter(|case| case.contains(tag)).count());
         format!(

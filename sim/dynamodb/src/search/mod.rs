@@ -45,8 +45,9 @@ pub(crate) struct Experience {
 pub(crate) trait Bench {
     /// Runs the test from the tables that it starts with.
     fn run(&mut self, plan: &Plan) -> Result<Run, String>;
-    /// From now on the test starts without what earlier tests have left. `false` if they have left nothing.
-    fn isolate(&mut self) -> bool;
+    /// From now on the test starts without what earlier tests have left. Returns its former tables, if they differ.
+    fn isolate(&mut self) -> Option<Snapshot>;
+    fn start_from(&mut self, tables: Snapshot);
     fn snapshot(&mut self) -> Result<Snapshot, String>;
     fn restore(&mut self, snapshot: &Snapshot) -> Result<(), String>;
 }
@@ -59,7 +60,7 @@ pub(crate) fn search(
 ) -> Result<TestResult, String> {
     let Experience { retried, confirmed } = experience;
     let candidates = Candidates::new(&options.faults, retried, Rng::from_seed(options.seed).fork(&test.name));
-    let mut search = Search { bench, test, options, candidates, confirmed, result: TestResult::default() };
+    let mut search = Search { bench, test, options, candidates, confirmed, plans: 0, result: TestResult::default() };
     match &options.replay {
         Some(plan) => search.replay(plan)?,
         None => search.explore()?,
@@ -73,6 +74,8 @@ struct Search<'a> {
     options: &'a SearchOptions,
     candidates: Candidates<'a>,
     confirmed: &'a mut Vec<Finding>,
+    /// How many plans with faults have run.
+    plans: u64,
     result: TestResult,
 }
 
@@ -90,7 +93,11 @@ impl Search<'_> {
     fn explore(&mut self) -> Result<(), String> {
         let mut clean = self.bench.run(&Plan::clean())?;
         let mut tables = self.bench.snapshot()?;
-        if clean.failure.is_some() && !self.is_race(&clean)? && !clean.trace.is_empty() && self.bench.isolate() {
+        if clean.failure.is_some()
+            && !self.is_race(&clean)?
+            && !clean.trace.is_empty()
+            && self.bench.isolate().is_some()
+        {
             clean = self.bench.run(&Plan::clean())?;
             if clean.failure.is_none() {
                 self.result.shown_run = clean.number;
@@ -99,17 +106,40 @@ impl Search<'_> {
                 self.is_race(&clean)?;
             }
         }
-        self.candidates.learn(&clean);
-        let has_work = !self.candidates.possible.is_empty() || (clean.is_contended() && !self.options.faults.is_none());
+        let is_exposed = clean.is_contended() || clean.trace.iter().any(|exchange| exchange.request.is_exposed());
+        let has_work = is_exposed && !self.options.faults.is_none();
         if clean.failure.is_some() {
             self.result.fails_without_faults = self.result.findings.is_empty();
             self.bench.restore(&tables)?;
-        } else if has_work && !(self.control()? && self.try_orders(&clean)? && self.try_faults()? && self.control()?) {
+        } else if has_work && !(self.control()? && self.try_both_starts(&clean)? && self.control()?) {
             self.bench.restore(&tables)?;
         }
-        self.result.possible = self.candidates.possible.len();
-        self.result.tried = self.candidates.tried.len();
+        // A search that has ended early still counts what it could have tried.
+        self.candidates.learn(&clean);
+        let Candidates { possible, tried, .. } = &self.candidates;
+        self.result.has_untried_pairs = possible.keys().any(|pair| !tried.contains(pair));
+        self.result.possible = possible.len();
+        self.result.tried = tried.len();
         Ok(())
+    }
+
+    /// What earlier tests have left can hide a stale read, so the search starts without it if the test passes that way.
+    /// The pairs that only those items offer, such as a second page, follow.
+    fn try_both_starts(&mut self, clean: &Run) -> Result<bool, String> {
+        let mut has_tried_orders = false;
+        if let Some(inherited) = self.bench.isolate() {
+            let alone = self.bench.run(&Plan::clean())?;
+            if alone.failure.is_none() {
+                self.candidates.learn(&alone);
+                if !(self.try_orders(&alone)? && self.try_faults()?) {
+                    return Ok(false);
+                }
+                has_tried_orders = alone.is_contended();
+            }
+            self.bench.start_from(inherited);
+        }
+        self.candidates.learn(clean);
+        Ok((has_tried_orders || self.try_orders(clean)?) && self.try_faults()?)
     }
 
     /// Whether the test still passes without faults.
@@ -150,6 +180,7 @@ impl Search<'_> {
             self.result.orders += 1;
             if serial.failure.is_none() && self.confirm(failed, &serial.plan())? {
                 self.result.shown_run = serial.number;
+                self.candidates.learn(&serial);
                 return Ok(true);
             }
         }
@@ -158,8 +189,9 @@ impl Search<'_> {
 
     /// Returns `false` if the test has stopped passing without faults.
     fn try_faults(&mut self) -> Result<bool, String> {
-        for _ in 0..self.options.plans_max {
+        while self.plans < self.options.plans_max {
             let Some(plan) = self.candidates.next_plan() else { break };
+            self.plans += 1;
             let run = self.bench.run(&plan)?;
             self.candidates.learn(&run);
             if run.symptom().is_some() && !self.explain(run)? {
@@ -207,6 +239,7 @@ impl Search<'_> {
                 }
             }
         }
+        self.result.has_race |= run.faults().is_empty();
         finding.clone().merge_into(self.confirmed);
         finding.merge_into(&mut self.result.findings);
         Ok(true)

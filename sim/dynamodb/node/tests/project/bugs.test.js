@@ -15,4 +15,16 @@ describe("bugs (two)", () => {
   });
 });
 
+test("leaves an item", () => put("left", 1));
+
+test("writes the same item", async () => {
+  await put("left", 1);
+  expect((await faults(() => db.getItem(address("left")))).Item).toBeDefined();
+});
+
+let cached;
+test("cached", async () => {
+  if (!cached) cached = await put("cached", 1);
+});
+
 test("broken", () => expect(1).toBe(2));
