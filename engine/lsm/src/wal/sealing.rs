@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 
 use super::names::{provisional_name, segment_name};
 use crate::erased::{AnyDisk, AnyFile};
-use crate::world::{Disk, DiskError, DiskErrorKind, File};
+use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
 
 /// The result of a writer's latest background rotation. It is locked while one is in progress.
 #[derive(Debug, Clone, Default)]
@@ -55,7 +55,13 @@ impl Rotation {
         let Self { disk, directory, old, new, number } = self;
         old.sync().await?;
         disk.rename(&directory.join(provisional_name(number)), &directory.join(segment_name(number))).await?;
-        new.sync().await?;
+        match new.sync().await {
+            // An append has failed meanwhile. If it only lacked space, the writer waits for this rotation and then undoes it.
+            Err(error) if error.kind == DiskErrorKind::Poisoned => {
+                disk.open(&directory.join(segment_name(number)), Access::Append).await?.sync().await?;
+            }
+            synced => synced?,
+        }
         disk.sync_dir(&directory).await
     }
 }
