@@ -142,8 +142,14 @@ impl Recorder {
         let Request::Change(Command::AcceptLoss { node } | Command::RemoveNode { node }) = request else {
             return answer.await;
         };
-        let before = self.snapshot(cluster);
+        let is_too_early = || {
+            matches!(request, Request::Change(Command::RemoveNode { .. }))
+                && cluster.placement().members().contains(node)
+        };
+        let before = (!is_too_early()).then(|| self.snapshot(cluster));
         let answer = answer.await;
+        // A removal takes effect only once the node owns no partition, so it abandons none of the rows that move first.
+        let Some(before) = before.or_else(|| (!is_too_early()).then(|| self.snapshot(cluster))) else { return answer };
         if !matches!(&answer, Some(Err(failure)) if !failure.unknown) {
             self.keep(Snapshot { loss: Some((*node, Cause::Operator, None)), ..before });
         }
