@@ -185,7 +185,9 @@ fn an_accepted_loss_does_not_skip_the_rebuild_and_ends_with_it() {
     log.apply(Command::AcceptLoss { node });
     assert!(log.placement().is_filling(node, 2) && log.metadata.handover().unwrap().abandoned.contains(&node));
     log.apply(Command::DiskFilled { node, disk: 2, epoch: log.placement().epoch(), unread: Vec::new() });
-    assert_eq!(log.metadata.handover(), Some(Handover::default().at_version(CLUSTER_VERSION)));
+    let mut expected = Handover::default().at_version(CLUSTER_VERSION);
+    expected.given_up.insert(node, 2);
+    assert_eq!(log.metadata.handover(), Some(expected));
 }
 
 #[test]
