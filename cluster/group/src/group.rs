@@ -10,6 +10,7 @@
 //! A change is applied at most once, however often it is retried. If the request times out after a leader may have accepted it,
 //! the outcome is `unknown`.
 
+mod elections;
 mod identity;
 mod keyspaces;
 mod rollback;
@@ -412,12 +413,6 @@ impl Group {
     pub fn read_addresses(&self, addresses: BTreeMap<NodeId, String>) {
         let _ = self.shared.inbox.try_send(Event::Addresses(addresses));
         self.shared.addresses_sent.fetch_add(1, Ordering::AcqRel);
-    }
-
-    /// Starts an election although `leader` is alive, unless another node leads by now.
-    #[doc(hidden)]
-    pub fn depose(&self, leader: NodeId) {
-        let _ = self.shared.inbox.try_send(Event::Depose(leader));
     }
 
     /// Makes this node's configured address replace the one in the metadata, whatever that is.
