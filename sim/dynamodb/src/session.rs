@@ -50,7 +50,7 @@ impl Deferred {
     }
 }
 
-/// What starts anew with each plan.
+/// The state that is reset for each plan.
 #[derive(Default)]
 struct Progress {
     calls: Calls,

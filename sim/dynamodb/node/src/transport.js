@@ -46,7 +46,7 @@ function redirect({ method, headers, signal }, callback) {
     if (fault || event === "error") hooks.onFault();
     if (fault !== "late-response") return emit(event, ...values);
     emit("error", late());
-    // Node discards a response that nobody has taken.
+    // Node discards a response that has no listener.
     return false;
   };
   return Object.assign(request, { emit: watch });

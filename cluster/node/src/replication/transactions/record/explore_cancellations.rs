@@ -13,7 +13,7 @@ const TRANSFERS: u8 = 2;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Rule {
     FailureHoldsKey,
-    /// Before it replies, the coordinator checks that nobody has aborted the attempt: through the record, or by wounding it.
+    /// Before it replies, the coordinator checks that no other request has aborted the attempt: through the record, or by wounding it.
     ChecksRecord,
     ChecksOwnPhase,
 }
