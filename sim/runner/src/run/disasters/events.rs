@@ -6,6 +6,7 @@ use std::path::Path;
 use cluster::world::NodeId;
 use engine::world::{Disk, Rng, TaskHandle as _, World};
 
+use super::constraints::FeedCopy;
 use super::{Drill, SECOND, Step};
 use crate::fault::dice::one_of;
 use crate::run::setup::{DATA, settings};
@@ -27,17 +28,19 @@ pub(super) enum Disaster {
     DeadNodes,
     /// The operator accepts the loss of a node that then returns.
     FalseAlarm,
+    /// A node returns after it was given up and drained, and after applications have gone on without its rows.
+    LateReturn,
     /// Every disk is full, and the operator truncates a keyspace.
     FullDisks,
 }
 
 impl Disaster {
     pub(super) fn draw(rng: &mut Rng) -> Self {
-        use Disaster::{Copy, DeadNodes, FalseAlarm, FullDisks, LostDisks, LostMetadata, Rollback};
+        use Disaster::{Copy, DeadNodes, FalseAlarm, FullDisks, LateReturn, LostDisks, LostMetadata, Rollback};
         match rng.below(10) {
             0..3 => LostDisks,
             3..5 => Rollback,
-            _ => one_of(rng, &[LostMetadata, Copy, DeadNodes, FalseAlarm, FullDisks]),
+            _ => one_of(rng, &[LostMetadata, Copy, DeadNodes, FalseAlarm, LateReturn, FullDisks]),
         }
     }
 
@@ -49,13 +52,14 @@ impl Disaster {
             Self::Copy => "copy",
             Self::DeadNodes => "dead nodes",
             Self::FalseAlarm => "false alarm",
+            Self::LateReturn => "late return",
             Self::FullDisks => "full disks",
         }
     }
 }
 
 impl Drill<'_> {
-    pub(super) async fn strike(&mut self, disaster: Disaster) -> Step {
+    pub(super) async fn strike(&mut self, disaster: Disaster, copy: &mut FeedCopy) -> Step {
         self.write(8).await;
         let mut nodes = self.nodes.clone();
         self.rng.shuffle(&mut nodes);
@@ -65,6 +69,7 @@ impl Drill<'_> {
             Disaster::Rollback => self.roll_back(nodes).await,
             Disaster::Copy => self.run_copy(nodes[0]).await,
             Disaster::FalseAlarm => self.give_up_too_early(nodes[0]).await,
+            Disaster::LateReturn => self.return_before_removal(nodes[0], copy).await,
             Disaster::FullDisks => self.fill_disks().await,
         }
     }
@@ -155,6 +160,21 @@ impl Drill<'_> {
         }
         self.write(8).await;
         self.make_mistakes().await
+    }
+
+    async fn return_before_removal(&mut self, node: NodeId, copy: &mut FeedCopy) -> Step {
+        self.go_on_without(node).await?;
+        self.stop(node).await;
+        self.note(format!("{node} is taken for dead"));
+        let members = self.nodes.clone();
+        self.nodes.retain(|other| *other != node);
+        self.round.dead.insert(node);
+        self.drain_dead_nodes().await?;
+        self.check_constraints(copy).await?;
+        self.round.dead.clear();
+        self.nodes = members;
+        self.start(node);
+        self.wait(WITNESS_MICROS).await
     }
 
     async fn voters(&self) -> Step<Vec<NodeId>> {

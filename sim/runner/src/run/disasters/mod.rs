@@ -161,7 +161,7 @@ impl Drill<'_> {
             self.round = Round::default();
             let disaster = Disaster::draw(&mut self.rng);
             outcome.disasters.push(disaster);
-            self.strike(disaster).await?;
+            self.strike(disaster, &mut copy).await?;
             self.follow_runbooks().await?;
             self.write(8).await;
             outcome.writes_checked += self.check_rows().await?;

@@ -140,6 +140,32 @@ impl Drill<'_> {
                 self.command(Command::ResumeNode { node }).await;
             }
         }
+        for node in self.begin_drains(metadata).await {
+            self.command(Command::RemoveNode { node }).await;
+        }
+    }
+
+    /// Follows "Without a spare machine" up to its last step, so the dead nodes stay members.
+    pub(super) async fn drain_dead_nodes(&mut self) -> Step {
+        let deadline = self.simulator.now_micros() + PATIENCE_MICROS;
+        while self.simulator.now_micros() < deadline {
+            self.wait(SECOND / 2).await?;
+            let metadata = self.metadata().await?;
+            let dead = self.begin_drains(&metadata).await;
+            let is_drained = metadata.placement().is_some_and(|placement| {
+                let holds_data = dead.iter().any(|node| placement.members().contains(node));
+                !holds_data && !placement.is_moving() && placement.pending_sources().is_empty()
+            });
+            if is_drained && metadata.replication_changes().is_empty() {
+                return Ok(());
+            }
+        }
+        Err("the dead nodes are not drained".to_string())
+    }
+
+    /// Lowers the replication factors to the number of survivors, and gives up and drains the dead members. Returns those.
+    async fn begin_drains(&mut self, metadata: &Metadata) -> Vec<NodeId> {
+        let members = metadata.members();
         let dead: Vec<NodeId> = self.round.dead.iter().copied().filter(|node| members.contains_key(node)).collect();
         let keyspaces = metadata.keyspaces();
         let named = keyspaces.names().filter_map(|name| Some((name, keyspaces.get(name)?.replication)));
@@ -150,15 +176,15 @@ impl Drill<'_> {
                 self.command(Command::SetReplication { keyspace: name.to_string(), replication }).await;
             }
         }
-        for node in dead {
+        for node in dead.iter().copied() {
             if !self.round.given_up.contains(&node) && self.accept_loss(node).await {
                 self.round.given_up.insert(node);
             }
             if !members[&node].is_draining {
                 self.command(Command::DrainNode { node }).await;
             }
-            self.command(Command::RemoveNode { node }).await;
         }
+        dead
     }
 
     /// Why the cluster is not whole yet.
