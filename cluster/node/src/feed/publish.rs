@@ -17,6 +17,7 @@ use crate::Feature;
 use crate::api::{RegisterCommand, RegisterReply};
 use crate::context::NodeContext;
 use crate::coordinator::{Backlog, Shard, ShardLimits};
+use crate::metrics::Metrics;
 use crate::outcome::Error;
 use crate::register::{Condition, Upkeep};
 use crate::replication::{Store, unexpected};
@@ -63,7 +64,10 @@ pub(crate) async fn publish(
         match expire(&mut publisher.shard, limits, trimming.is_ok()).await {
             Ok(true) => publisher.rows.target.coordinator.note_retention_check(partition, limits),
             Ok(false) => {}
-            Err(_) => probe("feed: retention fails"),
+            Err(_) => {
+                probe("feed: retention fails");
+                Metrics::add(&context.flow.counters.feed_retention_failures, 1);
+            }
         }
     }
     trimming?;

@@ -13,7 +13,9 @@ pub(crate) struct Counters {
     pub(crate) slow_nodes_found: AtomicU64,
     pub(crate) elided_bytes: AtomicU64,
     pub(crate) feed_segments_evicted: AtomicU64,
+    pub(crate) feed_retention_failures: AtomicU64,
     logged_evicted: AtomicU64,
+    logged_retention_failures: AtomicU64,
     logged_shed: AtomicU64,
     logged_dropped: AtomicU64,
 }
@@ -54,6 +56,11 @@ impl Counters {
                 "Segments that a feed's size limit removed before their retention.",
                 self.feed_segments_evicted.load(Relaxed),
             ),
+            (
+                "feed_retention_failures",
+                "Failed attempts to remove the old segments of a feed shard.",
+                self.feed_retention_failures.load(Relaxed),
+            ),
             ("frames_dropped", "Frames that expired in a send queue, or did not fit.", frames_dropped),
         ]
     }
@@ -68,6 +75,12 @@ impl Counters {
         let evicted = since(&self.logged_evicted, self.feed_segments_evicted.load(Relaxed));
         if evicted > 0 {
             tracing::info!("change feeds at their size limits removed {evicted} segments before their retention");
+        }
+        let failures = since(&self.logged_retention_failures, self.feed_retention_failures.load(Relaxed));
+        if failures > 0 {
+            tracing::warn!(
+                "{failures} attempts to remove old changes from a feed failed; check that its replicas are up and have space"
+            );
         }
         let dropped = since(&self.logged_dropped, frames_dropped);
         if dropped > 0 {
