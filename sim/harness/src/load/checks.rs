@@ -77,6 +77,8 @@ type Outcome = Result<Finding, String>;
 struct Tally {
     all: u64,
     served: u64,
+    /// The served requests that end their operations. How many requests an operation needs may depend on the data.
+    completed: u64,
     unknown: u64,
     p90_micros: u64,
 }
@@ -88,6 +90,7 @@ impl Tally {
         for attempt in attempts {
             tally.all += 1;
             tally.served += u64::from(attempt.ending == Ending::Served);
+            tally.completed += u64::from(attempt.ending == Ending::Served && !attempt.is_continued);
             tally.unknown += u64::from(attempt.ending == Ending::Unknown);
             latencies.push(attempt.during.end - attempt.during.start);
         }
@@ -221,12 +224,14 @@ impl Subject<'_> {
         let control = Tally::of(twin.begun(&during)).into_control()?;
         twin.check_room(&during)?;
         let own = Tally::of(self.record.begun(&during));
-        let what =
-            format!("goodput stays low: {} requests are served, against {} in the twin,", own.served, control.served);
+        let what = format!(
+            "goodput stays low: {} operations succeed, against {} in the twin,",
+            own.completed, control.completed
+        );
         Ok(Finding {
-            observed: format!("{}% of the twin", own.served * 100 / control.served),
+            observed: format!("{}% of the twin", own.completed * 100 / control.completed.max(1)),
             examined: own.all,
-            violation: (own.served * 100 < control.served * 95).then_some((what, during)),
+            violation: (own.completed * 100 < control.completed * 95).then_some((what, during)),
         })
     }
 

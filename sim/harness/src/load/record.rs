@@ -31,6 +31,8 @@ pub struct Attempt {
     pub during: Range<u64>,
     pub node: NodeId,
     pub ending: Ending,
+    /// Whether a further request of the same operation follows, as the write of a read-modify-write does.
+    pub is_continued: bool,
 }
 
 /// An injected fault.

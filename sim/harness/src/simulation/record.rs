@@ -68,7 +68,7 @@ impl Call {
         };
         // A failed comparison cannot be told from a refusal.
         let counts = !matches!(self.operation.request, Request::Cas { .. });
-        counts.then_some(Attempt { during: self.invoked_micros..*micros, node: self.node, ending })
+        counts.then_some(Attempt { during: self.invoked_micros..*micros, node: self.node, ending, is_continued: false })
     }
 
     /// The function's name in a history, and its argument.

@@ -57,10 +57,10 @@ pub(super) async fn finish(
         let sent = arrivals.get(&client_id(operation.session)).map_or(&[][..], Vec::as_slice);
         let sent = sent[sent.partition_point(|micros| *micros < zero + start)..].iter().map(|micros| micros - zero);
         for next in sent.take_while(|micros| *micros < end).skip(1) {
-            attempts.push(Attempt { during: start..next, node, ending: Ending::Served });
+            attempts.push(Attempt { during: start..next, node, ending: Ending::Served, is_continued: true });
             start = next;
         }
-        attempts.push(Attempt { during: start..end, node, ending });
+        attempts.push(Attempt { during: start..end, node, ending, is_continued: false });
     }
     metering.finish(attempts, injected.iter().filter_map(|fault| fault.episode.clone()).collect()).await
 }
