@@ -11,7 +11,7 @@ use cluster::client::{self, back_up_cluster};
 use cluster::interceptor::WorkerKind;
 use cluster::maintenance::MaintenanceTask;
 use cluster::metadata::command::Command;
-use cluster::metadata::{Conflict, Keyspace, Kind};
+use cluster::metadata::{Conflict, Keyspace, Kind, TARGETS};
 use cluster::node::Node;
 use cluster::world::{NodeId, Peer};
 use stormglass_client::{Bytes, Client, Level};
@@ -250,12 +250,10 @@ impl Drilled<'_, '_> {
         }
         let name = format!("{}-later", self.keyspace);
         let client = self.calm.session.client_of(other, &name);
+        // A client's `replication_changes` leaves out the internal keyspaces, such as that of the transaction records.
         let is_settled = async || {
-            client
-                .requester()
-                .topology(TIMEOUT, false)
-                .await
-                .is_ok_and(|topology| topology.replication_changes().is_empty())
+            let topology = client.requester().topology(TIMEOUT, false).await;
+            topology.is_ok_and(|topology| topology.documents(TARGETS, "").next().is_none())
         };
         self.calm.within(60, "the replication factors settle", is_settled).await?;
         let others = cluster.nodes().filter(|node| *node != self.node).map(Peer::Node).collect();
