@@ -198,8 +198,11 @@ impl NodeContext {
     pub(crate) async fn stall(&self, site: &'static str) {
         let buggify = self.world.buggify();
         if buggify.fires_one_in(4, site) {
-            // The longer pause outlasts another task's stall.
-            let millis = if buggify.fires_one_in(3, site) { 80 } else { 20 };
+            // A longer pause outlasts another task's stall, and the longest the build of an index.
+            let mut millis = 20;
+            while millis < 320 && buggify.fires_one_in(3, site) {
+                millis *= 4;
+            }
             Box::pin(self.sleep(Duration::from_millis(millis))).await;
         }
     }

@@ -155,7 +155,7 @@ impl Driver {
             && changed.has_documents
             && changed.is_linearizable
             && kind == Kind::Transact
-            && session.rng.chance(1, 6)
+            && session.rng.chance(1, 4)
         {
             definitions[keyspace].uniqueness = Enforced::Perhaps;
             changed.renew_unique(session).await;
@@ -193,11 +193,16 @@ impl Driver {
         let rng = &mut session.rng;
         let banks = self.banks.filter(|_| kind == Kind::Transact && rng.chance(1, 4));
         let group = self.groups.len() - 1;
+        let copies = kind == Kind::Transact
+            && grammar.has(Rule::UniqueIndexes)
+            && keyspaces[keyspace].is_linearizable
+            && rng.chance(1, 3);
         let mut generator = ItemGenerator { grammar, keyspaces, recent, group, prefers_new: rng.chance(1, 2), rng };
         let items = match banks {
             // Truncating one keyspace must leave the sum as it is.
             Some([bank, _]) if grammar.has(Rule::Truncation) => generator.transfer([bank; 2]),
             Some(banks) => generator.transfer(banks),
+            None if copies => generator.copy(keyspace),
             None => generator.draw(kind, keyspace, slots),
         };
         let may_repeat = keyspaces[items.first()?.item.key.keyspace].is_linearizable && CONCURRENT[1..].contains(&kind);

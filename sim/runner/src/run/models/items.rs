@@ -122,6 +122,16 @@ impl ItemGenerator<'_> {
         vec![add(0, amount), add(1, -amount)]
     }
 
+    /// Reads one document, and writes another that often has the same unique value.
+    pub(super) fn copy(&mut self, keyspace: usize) -> Vec<DrawnItem> {
+        let mut slots: Vec<usize> = (0..ACCOUNTS[0]).collect();
+        self.rng.shuffle(&mut slots);
+        let source = self.encode(Item::new(Key { keyspace, slot: slots[0] }, Action::Read));
+        let key = Key { keyspace, slot: slots[1] };
+        let put = Action::Put(self.entry(key, Some(&source)));
+        vec![source, self.encode(Item::new(key, put))]
+    }
+
     fn migrates(&self, key: Key) -> bool {
         let keyspace = &self.keyspaces[key.keyspace];
         self.grammar.has(Rule::Migrations) && keyspace.has_documents && keyspace.is_linearizable
