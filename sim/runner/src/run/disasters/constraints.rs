@@ -22,6 +22,7 @@ use crate::world::NodeWorld;
 const KEYSPACE: &str = "constraints";
 const INDEX: &str = "by-email";
 const EMAILS: usize = 6;
+const LATER_WRITES: usize = 32;
 
 /// The pages after which a copy must have caught up.
 const PAGES_MAX: usize = 120;
@@ -40,7 +41,7 @@ impl FeedCopy {
 
 impl Drill<'_> {
     pub(super) async fn create_constraints(&mut self, metadata: &Metadata) -> Step<FeedCopy> {
-        if metadata.supports(Feature::LossTracking) && self.rng.chance(1, 2) {
+        if metadata.supports(Feature::LossTracking) && self.rng.chance(3, 4) {
             let name = || KEYSPACE.to_string();
             let replication = one_of(&mut self.rng, &[1, 1, 2, 3]);
             let keyspace = Keyspace { replication, conflict: Conflict::Linearizable, ..Keyspace::default() };
@@ -66,12 +67,18 @@ impl Drill<'_> {
         // Builds end, and every node learns of them.
         self.wait(2 * SECOND).await?;
         let catalog = self.catalog().await?;
-        for email in 0..EMAILS {
+        let mut documents: Vec<String> = (0..EMAILS).map(|email| format!(r#"{{"email":{email}}}"#)).collect();
+        if self.round.has_accepted_loss {
+            // A shard that has lost changes grows past the reader's cursor again.
+            let name = self.obligations.next_name("name");
+            documents.extend((0..LATER_WRITES).map(|number| format!(r#"{{"{name}":{number}}}"#)));
+        }
+        for document in documents {
             let node = self.any_node();
             let Some(mut client) = self.client(node).map(|client| client.in_keyspace(KEYSPACE)) else { continue };
             let key = self.obligations.next_name("user");
-            // The judge sees the result, which is mostly a refusal.
-            let writing = client.put(key.into(), format!(r#"{{"email":{email}}}"#).into(), Level::Quorum, TIMEOUT);
+            // The judge sees the result, which for an email is mostly a refusal.
+            let writing = client.put(key.into(), document.into(), Level::Quorum, TIMEOUT);
             self.cluster.unless_it_dies(writing, TIMEOUT).await;
         }
         let rows = self.constrained_rows().await?;

@@ -40,7 +40,7 @@ impl Disaster {
         match rng.below(10) {
             0..3 => LostDisks,
             3..5 => Rollback,
-            _ => one_of(rng, &[LostMetadata, Copy, DeadNodes, FalseAlarm, LateReturn, FullDisks]),
+            _ => one_of(rng, &[LostMetadata, Copy, DeadNodes, FalseAlarm, LateReturn, LateReturn, FullDisks]),
         }
     }
 

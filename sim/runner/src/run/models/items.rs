@@ -212,13 +212,14 @@ impl ItemGenerator<'_> {
             item.keeps_ttl =
                 is_linearizable && !matches!(kind, Kind::PutBatch | Kind::WriteBatch) && self.rng.chance(1, 5);
         }
-        let is_conditional = is_linearizable && self.grammar.has(Rule::Conditions) && self.rng.chance(1, 4);
-        // How many conditions, from how many of the kinds in `condition`.
+        let one_in = if self.keyspaces[item.key.keyspace].is_migrating { 2 } else { 4 };
+        let is_conditional = is_linearizable && self.grammar.has(Rule::Conditions) && self.rng.chance(1, one_in);
+        // How many conditions, from how many of the kinds in `condition`. All after the sixth are on a field.
         let (count, kinds) = match kind {
             Kind::Change => (1, 3),
             Kind::WriteBatch if is_conditional => (1, 3),
             Kind::Register if is_conditional && self.recent.versions.contains_key(&item.key) => (1, 1),
-            Kind::Transact if is_conditional => (self.rng.within(1..3), 9),
+            Kind::Transact if is_conditional => (self.rng.within(1..3), one_of(self.rng, &[9, 30])),
             _ => (0, 0),
         };
         for _ in 0..count {
