@@ -27,6 +27,9 @@ pub struct ReadFeed {
     /// Whether the end of what is published counts as the end.
     #[prost(bool, tag = "6")]
     pub skips_barrier: bool,
+    /// Without a cursor: whether to begin after every change that was committed before. Only a node's own endpoint sets it.
+    #[prost(bool, tag = "7")]
+    pub starts_with_barrier: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

@@ -41,6 +41,7 @@ pub struct Watch {
     rows_from: Option<Bytes>,
     shard: Option<u16>,
     skips_barrier: bool,
+    starts_with_barrier: bool,
     /// Tells the shard of a row, if only one is wanted.
     placement: Option<Arc<Placement>>,
 }
@@ -55,6 +56,7 @@ impl Watch {
             start,
             shard: None,
             skips_barrier: false,
+            starts_with_barrier: false,
             placement: None,
         }
     }
@@ -69,6 +71,14 @@ impl Watch {
     #[must_use]
     pub fn without_barrier(self) -> Self {
         Self { skips_barrier: true, ..self }
+    }
+
+    /// Like [`Start::Now`], but after every change that was committed before. It needs [`Feature::FeedBarrier`].
+    ///
+    /// [`Feature::FeedBarrier`]: stormglass_protocol::Feature::FeedBarrier
+    #[doc(hidden)]
+    pub fn after_barrier() -> Self {
+        Self { starts_with_barrier: true, ..Self::new(Start::Now) }
     }
 
     /// The place after the last page. `None` before the first, and until all rows have been read.
@@ -133,6 +143,7 @@ impl Requester {
                 limit: u32::try_from(limit).unwrap_or(u32::MAX),
                 shard: watch.shard.map(Into::into),
                 skips_barrier: watch.skips_barrier,
+                starts_with_barrier: watch.starts_with_barrier,
             };
             let FeedPage { changes, next, is_at_end, is_built } =
                 self.execute(request, timeout).await.result.map_err(of_read)?;

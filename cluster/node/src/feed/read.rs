@@ -72,7 +72,14 @@ pub(crate) async fn read(
     let feed = feed.ok_or_else(gone)?;
     let is_wanted = |shard: &u16| request.shard.is_none_or(|wanted| wanted == u32::from(*shard));
     let shards = Vec::from_iter(placement.all().map(|partition| partition.0).filter(is_wanted));
+    let shard = request.shard.map(|shard| PartitionId(shard as u16));
     let Some(after) = request.after else {
+        if request.starts_with_barrier {
+            let rows = Store::numbered(context, placement.keyspace(), Some(deadline)).await?.ok_or_else(gone)?;
+            if !Box::pin(Barrier { context, rows, feed: feed.id(), shard, deadline }.pass()).await? {
+                return Err(Error::not_applied(ErrorCode::Timeout, "the feed still lacks committed changes"));
+            }
+        }
         let mut positions = vec![0; placement.partitions() as usize];
         for (shard, end) in shards.iter().zip(ends(&feed, &shards, request.is_from_oldest).await?) {
             positions[usize::from(*shard)] = end;
@@ -106,7 +113,6 @@ pub(crate) async fn read(
         return Ok(page);
     }
     let rows = Store::numbered(context, placement.keyspace(), Some(deadline)).await?.ok_or_else(gone)?;
-    let shard = request.shard.map(|shard| PartitionId(shard as u16));
     match Box::pin(Barrier { context, rows, feed: feed.id(), shard, deadline }.pass()).await {
         Ok(true) => fill(&feed, page, &shards, limit).await,
         Err(error) if page.changes.is_empty() => Err(error),
