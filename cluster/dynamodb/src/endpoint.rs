@@ -140,7 +140,7 @@ impl Endpoint {
         Box::pin(async move {
             let store = || NodeStore::new(node, Credential::Node.into());
             for name in store().map(|store| store.table_names()).unwrap_or_default() {
-                if let Err(error) = async { definition::settle_streams(self.call(&store()?), &name).await }.await {
+                if let Err(error) = async { definition::settle(self.call(&store()?), &name).await }.await {
                     tracing::debug!("cannot update the streams of `{name}` now: {}", error.message);
                 }
                 let mut next = Some(None);

@@ -1,5 +1,7 @@
 //! Where a stream begins and ends, and what names it.
 
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
@@ -76,4 +78,38 @@ fn a_label_is_the_time_of_creation_and_the_local_mode_has_one_shard_without_chil
     let [shard]: [Value; 1] = shards(&node, arn).try_into().unwrap();
     let children = json!({ "StreamArn": arn, "ShardFilter": { "Type": "CHILD_SHARDS", "ShardId": shard["ShardId"] } });
     assert_eq!(node.must("DescribeStream", children)["StreamDescription"]["Shards"], json!([]));
+}
+
+#[test]
+fn a_stream_that_begins_and_ends_among_transactions_has_each_whole_or_not_at_all() {
+    const KEYS: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
+    const WRITERS: u32 = 3;
+    let (node, _folder) = &single();
+    let transact = |number: u32| {
+        let puts = KEYS.map(|partition| json!({ "Put": things(json!({ "Item": item(partition, number) })) }));
+        node.must("TransactWriteItems", json!({ "TransactItems": puts }));
+    };
+    let is_done = &AtomicBool::new(false);
+    let streams = std::thread::scope(|scope| {
+        for writer in 0..WRITERS {
+            let numbers = (1_000 + writer..10_000).step_by(WRITERS as usize);
+            scope.spawn(move || numbers.take_while(|_| !is_done.load(Ordering::Relaxed)).for_each(transact));
+        }
+        let streams = [0, 1, 2, 3].map(|number| {
+            transact(number);
+            let arn = switch(node, false);
+            switch(node, true);
+            arn
+        });
+        is_done.store(true, Ordering::Relaxed);
+        streams
+    });
+    for (number, arn) in (0..).zip(streams) {
+        let mut records = BTreeMap::<u32, usize>::new();
+        for transaction in read(node, &arn) {
+            *records.entry(transaction).or_default() += 1;
+        }
+        assert!(records.contains_key(&number), "{records:?}");
+        assert!(records.values().all(|count| *count == KEYS.len()), "{records:?}");
+    }
 }

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use stormglass_dynamodb::Error;
 use stormglass_dynamodb::store::{
-    Address, Effect, NodeStore, Page, Pending, Range, Store, Stored, Token, Transacted, Write,
+    Address, Cut, Effect, NodeStore, Page, Pending, Range, Store, Stored, Token, Transacted, Write,
 };
 use stormglass_node::access::Need;
 use stormglass_node::client::{Change, Cursor, Start};
@@ -211,8 +211,8 @@ impl Store for FaultyStore {
         self.node.supports(feature)
     }
 
-    fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>> {
-        self.node.feed_ends(table)
+    fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut> {
+        self.node.cut_feed(table)
     }
 
     fn shards(&self) -> usize {

@@ -7,7 +7,7 @@ use stormglass_node::access::Need;
 
 use super::Call;
 use crate::error::Result;
-use crate::table::{Description, Table};
+use crate::table::{Cut, Description, Stream, Table};
 
 /// Returns the table as it was created.
 pub(super) async fn create(call: Call<'_>, mut table: Table) -> Result<Table> {
@@ -18,10 +18,10 @@ pub(super) async fn create(call: Call<'_>, mut table: Table) -> Result<Table> {
         call.store.catch_up().await?;
     }
     if has_stream && call.is_extended() {
-        description.open_stream(None, None, Vec::new(), description.created_micros);
+        description.open_stream(None, None, Cut::default(), description.created_micros);
     }
     call.store.define(&table.name, table.definition(), has_stream.then_some(true)).await?;
-    Ok(with_current_feed(call, table).await)
+    Ok(settled(call, table).await)
 }
 
 /// Returns the table before and after.
@@ -37,7 +37,7 @@ pub(super) async fn change_table(
         change(&mut after.description)?;
         let has_feed = switch_stream(call, &before, &mut after.description).await?;
         if call.store.define(name, after.definition(), has_feed).await? {
-            return Ok((before, with_current_feed(call, after).await));
+            return Ok((before, settled(call, after).await));
         }
     }
 }
@@ -48,44 +48,63 @@ async fn switch_stream(call: Call<'_>, before: &Table, after: &mut Description) 
     if is_enabled == before.description.enabled_stream().is_some() {
         return Ok(None);
     }
-    if call.is_extended() {
-        let ends = if before.feed.is_some() { call.store.feed_ends(&before.name).await? } else { Vec::new() };
-        if !is_enabled {
-            after.close_stream(before.feed, ends, call.now_seconds());
-            return Ok(None);
-        }
-        after.open_stream(before.description.stream.as_ref(), before.feed, ends, call.store.now_micros());
+    if !call.is_extended() {
+        return Ok(Some(is_enabled));
     }
-    Ok(Some(is_enabled))
+    if is_enabled {
+        let start = cut(call, before).await?;
+        after.open_stream(before.description.stream.as_ref(), before.feed, start, call.store.now_micros());
+    } else if let Some(stream) = &mut after.stream {
+        stream.disable(before.feed, call.now_seconds());
+    }
+    Ok(is_enabled.then_some(true))
+}
+
+async fn cut(call: Call<'_>, table: &Table) -> Result<Cut> {
+    if table.feed.is_some() { call.store.cut_feed(&table.name).await } else { Ok(Cut::default()) }
 }
 
 fn lacks_feed_id(description: &Description) -> bool {
     description.enabled_stream().and_then(|stream| stream.span.as_ref()).is_some_and(|span| span.feed.is_none())
 }
 
-async fn with_current_feed(call: Call<'_>, table: Table) -> Table {
+fn is_unsettled(description: &Description) -> bool {
+    lacks_feed_id(description) || description.stream.as_ref().is_some_and(Stream::is_ending)
+}
+
+/// Takes the steps that follow a change.
+async fn settled(call: Call<'_>, table: Table) -> Table {
     // The request has succeeded either way, and the next sweep tries again.
-    if lacks_feed_id(&table.description)
-        && let Err(error) = settle_streams(call, &table.name).await
+    if is_unsettled(&table.description)
+        && let Err(error) = settle(call, &table.name).await
     {
-        tracing::debug!("cannot record the feed of `{}` now: {}", table.name, error.message);
+        tracing::debug!("cannot update the streams of `{}` now: {}", table.name, error.message);
     }
     let feed = call.store.feed(&table.name);
     table.with_feed(feed)
 }
 
-/// Records the id of a new stream's feed, forgets expired streams, and with the last of them disables the feed.
-pub(crate) async fn settle_streams(call: Call<'_>, name: &str) -> Result<()> {
-    let Some(definition) = call.store.table(name) else { return Ok(()) };
-    let stored = Table::of(name, &definition)?;
-    let has_expired = stored.description.streams().any(|stream| stream.has_expired(call.now_seconds()));
-    if !has_expired && !lacks_feed_id(&stored.description) {
-        return Ok(());
+/// Records the id of a new stream's feed and the end of a disabled stream. Forgets expired streams, and with the last of them the feed.
+pub(crate) async fn settle(call: Call<'_>, name: &str) -> Result<()> {
+    while let Some(definition) = call.store.table(name) {
+        let stored = Table::of(name, &definition)?;
+        let has_expired = stored.description.streams().any(|stream| stream.has_expired(call.now_seconds()));
+        if !has_expired && !is_unsettled(&stored.description) {
+            break;
+        }
+        let mut table = stored.with_feed(call.store.feed(name));
+        if has_expired {
+            table.description.forget_expired_streams(call.store.agreed_micros().await / 1_000_000);
+        }
+        if let Some(mut stream) = table.description.stream.take_if(|stream| stream.is_ending()) {
+            stream.finish(&cut(call, &table).await?);
+            table.description.stream = Some(stream);
+        }
+        let ends_feed = has_expired && !table.description.needs_feed();
+        if call.store.define(name, table.definition(), ends_feed.then_some(false)).await? {
+            break;
+        }
+        call.store.catch_up().await?;
     }
-    let mut table = stored.with_feed(call.store.feed(name));
-    if has_expired {
-        table.description.forget_expired_streams(call.store.agreed_micros().await / 1_000_000);
-    }
-    let ends_feed = has_expired && !table.description.needs_feed();
-    call.store.define(name, table.definition(), ends_feed.then_some(false)).await.map(drop)
+    Ok(())
 }

@@ -4,6 +4,8 @@
 //!   iterator   the stream's ARN | shard | when it was issued | the feed's cursor        sequence number   1 │ position (20) │ shard (5)
 //! ```
 
+use std::sync::Arc;
+
 use serde_json::{Value as Json, json};
 use stormglass_node::client::{Change, Cursor, Start};
 
@@ -33,6 +35,27 @@ fn iterator(call: Call<'_>, arn: &str, shard: u16, cursor: &Cursor) -> String {
     format!("{arn}|{shard}|{}|{cursor}", call.now_seconds())
 }
 
+/// The parts of what [`iterator`] returns.
+struct ShardIterator<'r> {
+    arn: &'r str,
+    shard: u16,
+    issued_seconds: u64,
+    cursor: Cursor,
+}
+
+impl<'r> ShardIterator<'r> {
+    fn parse(text: &'r str) -> Option<Self> {
+        let parts: Vec<&str> = text.splitn(5, '|').collect();
+        let [arn, shard, issued, cursor] = parts[..] else { return None };
+        Some(Self {
+            arn,
+            shard: shard.parse().ok()?,
+            issued_seconds: issued.parse().ok()?,
+            cursor: cursor.parse().ok()?,
+        })
+    }
+}
+
 fn listed<'t>(call: Call<'_>, table: &'t Table) -> impl Iterator<Item = &'t Stream> + use<'t> {
     let now_seconds = call.now_seconds();
     table.description.streams().filter(move |stream| !stream.has_expired(now_seconds))
@@ -42,10 +65,10 @@ fn no_shard() -> Error {
     Error::new(ErrorKind::ResourceNotFound, "Requested resource not found: Shard does not exist")
 }
 
-async fn find(call: Call<'_>, arn: &str) -> Result<(std::sync::Arc<Table>, Stream)> {
+async fn find(call: Call<'_>, arn: &str) -> Result<(Arc<Table>, Stream)> {
     let (name, label) = stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))?;
     let missing = || Error::not_found(Some(format!("Stream: {arn}")));
-    let of = |table: std::sync::Arc<Table>| {
+    let of = |table: Arc<Table>| {
         let stream = listed(call, &table).find(|stream| stream.label == label)?.clone();
         Some((table, stream))
     };
@@ -54,6 +77,29 @@ async fn find(call: Call<'_>, arn: &str) -> Result<(std::sync::Arc<Table>, Strea
         Some(found) => Ok(found),
         None => of(call.latest_table(name).await.map_err(if_missing)?).ok_or_else(missing),
     }
+}
+
+/// Changes of a shard, with their stream as it is known after they were read.
+struct Page {
+    table: Arc<Table>,
+    stream: Stream,
+    changes: Vec<Change>,
+    next: Cursor,
+}
+
+async fn read(call: Call<'_>, arn: &str, shard: u16, start: Start, limit: usize) -> Result<Page> {
+    let (before, stream) = find(call, arn).await?;
+    if !stream.is_in(before.feed) {
+        return Err(no_shard());
+    }
+    let (changes, next) = call.store.changes(&before.name, shard, start, limit).await?;
+    // Another node may have ended the stream before this transaction, whose other records would then never be read.
+    if stream.is_enabled && call.is_extended() && changes.iter().any(|change| change.transaction.is_some()) {
+        call.store.catch_up().await?;
+    }
+    let (table, stream) = find(call, arn).await?;
+    // The feed may have been replaced meanwhile.
+    if table.feed == before.feed { Ok(Page { table, stream, changes, next }) } else { Err(no_shard()) }
 }
 
 pub(super) async fn list(call: Call<'_>, request: Members<'_>) -> Result<Json> {
@@ -113,10 +159,15 @@ pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Jso
         ]);
         json!({ "ShardId": shard_id(shard), "SequenceNumberRange": range })
     };
+    let status = match (stream.is_enabled, stream.is_ending()) {
+        (true, _) => "ENABLED",
+        (false, true) => "DISABLING",
+        (false, false) => "DISABLED",
+    };
     let description = object([
         ("StreamArn", Some(table.stream_arn(&stream).into())),
         ("StreamLabel", Some(stream.label.as_str().into())),
-        ("StreamStatus", Some(if stream.is_enabled { "ENABLED" } else { "DISABLED" }.into())),
+        ("StreamStatus", Some(status.into())),
         ("StreamViewType", Some(stream.view.as_str().into())),
         ("CreationRequestDateTime", Some(stream.created_seconds.into())),
         ("TableName", Some(table.name.as_str().into())),
@@ -152,12 +203,8 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
             Some(position.ok_or_else(|| Error::invalid("Invalid SequenceNumber: it is not one of this shard"))?)
         }
     };
-    let (_, mut cursor) =
-        call.store.changes(&table.name, shard, if kind == "LATEST" { Start::Now } else { Start::Oldest }, 1).await?;
-    // The feed may have been replaced meanwhile.
-    if find(call, arn).await?.0.feed != table.feed {
-        return Err(no_shard());
-    }
+    let start = if kind == "LATEST" { Start::Now } else { Start::Oldest };
+    let mut cursor = read(call, arn, shard, start, 1).await?.next;
     let position = match position {
         // Position 0 has no record. It stands for the start of the shard, whatever has been trimmed.
         None | Some(0) => position_in(&cursor, shard),
@@ -210,36 +257,32 @@ pub(super) async fn records(call: Call<'_>, request: Members<'_>) -> Result<Json
     let given = constraints.required("shardIterator", request.text("ShardIterator")?).unwrap_or_default();
     let limit = constraints.within("limit", request.integer("Limit")?, 1..=1_000).unwrap_or(1_000) as usize;
     constraints.finish()?;
-    let parsed = match Vec::from_iter(given.splitn(5, '|'))[..] {
-        [arn, shard, issued, cursor] => {
-            Some(arn).zip(shard.parse().ok()).zip(issued.parse::<u64>().ok()).zip(cursor.parse().ok())
-        }
-        _ => None,
-    };
-    let (((arn, shard), issued), cursor) = parsed.ok_or_else(|| Error::invalid("Invalid ShardIterator"))?;
-    if call.now_seconds().saturating_sub(issued) > ITERATOR_SECONDS {
+    let ShardIterator { arn, shard, issued_seconds, cursor } =
+        ShardIterator::parse(given).ok_or_else(|| Error::invalid("Invalid ShardIterator"))?;
+    if call.now_seconds().saturating_sub(issued_seconds) > ITERATOR_SECONDS {
         return Err(Error::new(
             ErrorKind::ExpiredIterator,
             "The shard iterator has expired: it is valid for 15 minutes",
         ));
     }
     let (table, stream) = find(call, arn).await?;
-    if !stream.is_in(table.feed) {
-        return Err(no_shard());
-    }
     let from = position_in(&cursor, shard);
-    let end = stream.end(shard);
-    if end.is_some_and(|end| from >= end) {
+    if stream.is_in(table.feed) && stream.end(shard).is_some_and(|end| from >= end) {
         return Ok(json!({ "Records": [] }));
     }
-    let (changes, cursor) = call.store.changes(&table.name, shard, Start::After(cursor), limit).await?;
-    let own = changes.iter().filter(|change| end.is_none_or(|end| change.sequence < end));
+    let Page { table, stream: latest, changes, next } =
+        read(call, arn, shard, Start::After(cursor.clone()), limit).await?;
+    // The page counts only if the stream was enabled, or had ended, both before and after it was read.
+    if latest.is_ending() || latest.end(shard) != stream.end(shard) {
+        return Ok(json!({ "Records": [], "NextShardIterator": iterator(call, arn, shard, &cursor) }));
+    }
+    let own = changes.iter().filter(|change| stream.has(shard, change.sequence));
     let records = own.filter_map(|change| record(&table, &stream, change).transpose()).collect::<Result<Vec<_>>>()?;
     // Everything before the end has been published, so a cursor that stands still has it all.
-    let next = position_in(&cursor, shard);
-    let continues = end.is_none_or(|end| from < next && next < end);
+    let until = position_in(&next, shard);
+    let continues = stream.end(shard).is_none_or(|end| from < until && until < end);
     Ok(object([
         ("Records", Some(records.into())),
-        ("NextShardIterator", continues.then(|| iterator(call, arn, shard, &cursor).into())),
+        ("NextShardIterator", continues.then(|| iterator(call, arn, shard, &next).into())),
     ]))
 }

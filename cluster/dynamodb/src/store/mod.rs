@@ -18,6 +18,7 @@ use stormglass_node::versioning::Stamp;
 
 pub use self::node::NodeStore;
 use crate::Error;
+pub use crate::table::Cut;
 
 /// A call in progress.
 pub type Pending<'a, T> = BoxFuture<'a, Result<T, Error>>;
@@ -102,7 +103,7 @@ pub struct Page {
     pub next: Option<Bytes>,
 }
 
-/// See the module. Every call ends by the request's deadline, and is authorized for its caller.
+/// A node, as one request uses it. Every call ends by the request's deadline, and is authorized for its caller.
 pub trait Store: Send + Sync {
     /// The node's wall clock.
     fn now_micros(&self) -> u64;
@@ -143,8 +144,8 @@ pub trait Store: Send + Sync {
 
     /// Whether the cluster's version has a feature.
     fn supports(&self, feature: Feature) -> bool;
-    /// For each shard of a table's feed, the position after the changes that were committed before this call.
-    fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>>;
+    /// A cut of a table's feed that has the changes that were committed before this call.
+    fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut>;
     /// The number of shards of every stream.
     fn shards(&self) -> usize;
     /// The next changes in one shard of a table's feed, and the cursor after them. Only a start after a cursor returns any.

@@ -21,8 +21,9 @@ use stormglass_node::tables::index_name;
 use stormglass_node::world::ClusterWorld;
 use stormglass_world::AnyClusterWorld;
 
-use super::{Address, Effect, Page, Pending, Range, Store, Stored, Token, Transacted, Write};
+use super::{Address, Cut, Effect, Page, Pending, Range, Store, Stored, Token, Transacted, Write};
 use crate::error::{Error, ErrorKind, Result};
+use crate::table::Entry;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_FOR: Duration = Duration::from_secs(1);
@@ -95,6 +96,21 @@ impl NodeStore {
         });
         let (page, cursor) = read.await?;
         Ok((page, cursor.ok_or_else(|| Error::new(ErrorKind::InternalServerError, "the feed has no cursor"))?))
+    }
+
+    /// Returns the positions after all that was committed before this call, and reads a feed at least that far.
+    async fn read_committed(&self, table: &str, cursor: &mut Cursor, entries: &mut Vec<Entry>) -> Result<Vec<u64>> {
+        let (_, end) = self.watch(table, &Watch::after_barrier(), 1).await?;
+        while cursor.positions.iter().zip(&end.positions).any(|(position, end)| position < end) {
+            let watch = Watch::new(Start::After(cursor.clone())).without_barrier();
+            let (page, next) = self.watch(table, &watch, MAX_SCAN_ROWS).await?;
+            *cursor = next;
+            for Change { shard, sequence, key, transaction, .. } in page.changes {
+                // A shared key would keep the values of its segment in memory.
+                entries.push(Entry { shard, sequence, key: Bytes::copy_from_slice(&key), transaction });
+            }
+        }
+        Ok(end.positions)
     }
 
     /// Sends a request to the metadata group, and waits until this node has applied everything that it has seen or done.
@@ -291,16 +307,18 @@ impl Store for NodeStore {
         self.node.group().is_some_and(|group| group.placement().supports(feature))
     }
 
-    fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>> {
+    fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut> {
         Box::pin(async move {
+            // A transaction with a change before `cursor` is whole after the first barrier, so only later ones can be split.
             let (_, mut cursor) = self.watch(table, &Watch::new(Start::Now), 1).await?;
-            loop {
-                let (page, next) = self.watch(table, &Watch::new(Start::After(cursor)), MAX_SCAN_ROWS).await?;
-                if page.is_at_end {
-                    return Ok(next.positions);
-                }
-                cursor = next;
+            let mut recent = Vec::new();
+            let cut = Cut::at(self.read_committed(table, &mut cursor, &mut recent).await?);
+            if recent.iter().all(|entry| entry.transaction.is_none()) {
+                return Ok(cut);
             }
+            // Each transaction in the cut has committed by now, so it is whole after a second barrier.
+            self.read_committed(table, &mut cursor, &mut recent).await?;
+            Ok(cut.complete(&recent))
         })
     }
 

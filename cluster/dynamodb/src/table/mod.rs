@@ -2,10 +2,11 @@
 //!
 //! ```text
 //!   description   what CreateTable and UpdateTable have said; it is stored in the cluster's metadata
-//!   stream        which part of the change feed each stream is
+//!   stream        which part of the change feed each stream is          cut      where it begins and ends
 //!   keys          checks keys and items against it          ranges   turns a key condition into a range of keys
 //! ```
 
+mod cut;
 mod description;
 mod keys;
 mod ranges;
@@ -14,6 +15,8 @@ mod stream;
 use stormglass_node::metadata::TableDefinition;
 use stormglass_node::tables::KeyAttribute;
 
+pub use self::cut::Cut;
+pub(crate) use self::cut::Entry;
 pub(crate) use self::description::{Description, Index, KeySchema, OnDemand, Throughput, Warm};
 pub(crate) use self::keys::{Refusal, mismatch};
 pub(crate) use self::ranges::{Bounds, View};

@@ -4,12 +4,15 @@
 //!   a shard of the feed   ├── disabled stream ──┤ in no stream ├── enabled stream ──▶
 //! ```
 //!
+//! A stream ends in two steps. It is first marked as disabled, which stops its readers. Its end is cut after that, and therefore covers
+//! all that they have received.
+//!
 //! The feed runs until the last disabled stream has expired. Below cluster version 5 a stream has no span, and ends with its feed.
 
 use serde::{Deserialize, Serialize};
 use stormglass_node::metadata::TableDefinition;
 
-use super::Description;
+use super::{Cut, Description};
 
 /// The disabled streams that a table keeps beside its latest one.
 const EARLIER_MAX: usize = 8;
@@ -30,10 +33,10 @@ pub(crate) struct Stream {
 pub(crate) struct Span {
     /// `None` in the command that creates the feed, which cannot know its id.
     pub(crate) feed: Option<u32>,
-    /// The first position in each shard; empty for the start of the feed.
-    starts: Vec<u64>,
-    /// The position after the last; empty while the stream is enabled.
-    ends: Vec<u64>,
+    /// The changes before the stream.
+    start: Cut,
+    /// The changes before the stream and in it; `None` until it has ended.
+    end: Option<Cut>,
     disabled_seconds: Option<u64>,
 }
 
@@ -58,12 +61,40 @@ impl Stream {
         }
     }
 
+    /// No record of a shard is before this position.
     pub(crate) fn start(&self, shard: u16) -> u64 {
-        self.span.as_ref().and_then(|span| span.starts.get(usize::from(shard))).copied().unwrap_or(0)
+        self.span.as_ref().map_or(0, |span| span.start.position(shard))
     }
 
+    /// The position after the last record of a shard, once the stream has ended.
     pub(crate) fn end(&self, shard: u16) -> Option<u64> {
-        self.span.as_ref()?.ends.get(usize::from(shard)).copied()
+        Some(self.span.as_ref()?.end.as_ref()?.end(shard))
+    }
+
+    /// Whether a change of the feed belongs to it.
+    pub(crate) fn has(&self, shard: u16, sequence: u64) -> bool {
+        let has = |cut: &Cut| cut.has(shard, sequence);
+        self.span.as_ref().is_none_or(|span| !has(&span.start) && span.end.as_ref().is_none_or(has))
+    }
+
+    /// Whether it is disabled, and its end is not known yet.
+    pub(crate) fn is_ending(&self) -> bool {
+        !self.is_enabled && self.span.as_ref().is_some_and(|span| span.end.is_none())
+    }
+
+    /// The first step of its end.
+    pub(crate) fn disable(&mut self, feed: Option<u32>, now_seconds: u64) {
+        self.is_enabled = false;
+        let span = self.span.get_or_insert_default();
+        span.feed = feed;
+        span.disabled_seconds = Some(now_seconds);
+    }
+
+    /// The second step, if it has taken the first.
+    pub(crate) fn finish(&mut self, end: &Cut) {
+        if let Some(span) = self.span.as_mut().filter(|_| !self.is_enabled) {
+            span.end.get_or_insert_with(|| end.clone());
+        }
     }
 
     pub(crate) fn has_expired(&self, now_seconds: u64) -> bool {
@@ -91,32 +122,19 @@ impl Description {
     }
 
     /// Gives the new stream its label and its span. `previous` is the one that it has replaced as the latest.
-    pub(crate) fn open_stream(
-        &mut self,
-        previous: Option<&Stream>,
-        feed: Option<u32>,
-        starts: Vec<u64>,
-        now_micros: u64,
-    ) {
+    pub(crate) fn open_stream(&mut self, previous: Option<&Stream>, feed: Option<u32>, start: Cut, now_micros: u64) {
         let mut milliseconds = now_micros / 1_000;
         while self.earlier_streams.iter().chain(previous).any(|stream| stream.label == label(milliseconds)) {
             milliseconds += 1;
         }
         self.earlier_streams.extend(previous.cloned());
         self.earlier_streams.retain(|stream| stream.is_in(feed));
+        self.earlier_streams.iter_mut().for_each(|stream| stream.finish(&start));
         self.earlier_streams.drain(..self.earlier_streams.len().saturating_sub(EARLIER_MAX));
         if let Some(stream) = &mut self.stream {
             stream.label = label(milliseconds);
             stream.created_seconds = milliseconds / 1_000;
-            stream.span = Some(Span { feed, starts, ..Span::default() });
-        }
-    }
-
-    /// Ends the span of the stream that has just been disabled.
-    pub(crate) fn close_stream(&mut self, feed: Option<u32>, ends: Vec<u64>, now_seconds: u64) {
-        if let Some(stream) = &mut self.stream {
-            let starts = stream.span.take().unwrap_or_default().starts;
-            stream.span = Some(Span { feed, starts, ends, disabled_seconds: Some(now_seconds) });
+            stream.span = Some(Span { feed, start, ..Span::default() });
         }
     }
 
@@ -149,10 +167,12 @@ mod tests {
         let mut description = Description::default();
         for round in 0..20 {
             let previous = description.stream.replace(released());
-            description.open_stream(previous.as_ref(), Some(7), vec![round], round / 2 * 1_000_000);
+            description.open_stream(previous.as_ref(), Some(7), Cut::at(vec![round]), round / 2 * 1_000_000);
             assert!(previous.is_none_or(|previous| previous.label < description.stream.as_ref().unwrap().label));
-            description.stream.as_mut().unwrap().is_enabled = false;
-            description.close_stream(Some(7), vec![round + 1], round);
+            let stream = description.stream.as_mut().unwrap();
+            stream.disable(Some(7), round);
+            assert!(stream.is_ending());
+            stream.finish(&Cut::at(vec![round + 1]));
         }
         assert_eq!(description.streams().count(), EARLIER_MAX + 1);
         description.forget_expired_streams(86_419);
