@@ -30,7 +30,7 @@ fn a_signature_proves_a_principal_and_its_grants_apply() {
     };
     let (owner, reader) =
         (access_key("owner", "--admin things --read things --write things"), access_key("reader", "--read things"));
-    let error_of = |user: &str, operation: &str, request: &Value| {
+    let answer_to = |user: &str, operation: &str, request: &Value| {
         std::fs::write(node.folder.path().join("request.json"), request.to_string()).unwrap();
         let mut curl = Command::new("curl");
         curl.current_dir(&node.folder).args([
@@ -52,7 +52,10 @@ fn a_signature_proves_a_principal_and_its_grants_apply() {
             ["--aws-sigv4", "aws:amz:eu-west-1:dynamodb", "--user", user].into_iter().filter(|_| !user.is_empty()),
         );
         let answer = printed(curl.arg(format!("https://127.0.0.1:{port}/?via=proxy")).output().unwrap()).out;
-        let answer: Value = serde_json::from_str(&answer).unwrap();
+        serde_json::from_str::<Value>(&answer).unwrap()
+    };
+    let error_of = |user: &str, operation: &str, request: &Value| {
+        let answer = answer_to(user, operation, request);
         answer["__type"].as_str().unwrap_or_default().rsplit('#').next().unwrap().to_string()
     };
     let (put, get) =
@@ -95,6 +98,14 @@ fn a_signature_proves_a_principal_and_its_grants_apply() {
     };
     assert_eq!(connections_of(&owner), 1);
     assert!(connections_of(&wrong_secret) > 1, "a wrong signature has lifted the limit on a connection's input");
+    assert_eq!(error_of(&owner, "DeleteTable", &things(json!({}))), "");
+    let arn = answer_to(&reader, "ListStreams", &json!({}))["Streams"][0]["StreamArn"].take();
+    let start =
+        json!({ "StreamArn": arn, "ShardId": "shardId-00000000000000000001-00000000", "ShardIteratorType": "LATEST" });
+    assert_eq!(error_of(&reader, "GetShardIterator", &start), "");
+    assert_eq!(error_of(&writer, "GetShardIterator", &start), "AccessDeniedException");
+    let stranger = access_key("stranger", "--read others");
+    assert_eq!(answer_to(&stranger, "ListStreams", &json!({}))["Streams"], json!([]));
     node.revoke("reader");
     assert_eq!(error_of(&reader, "GetItem", &get), "UnrecognizedClientException");
 }

@@ -6,8 +6,8 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
 
-use super::{Endpoint, describe, in_memory, item, single, things};
-use crate::support::wait_until;
+use super::{Endpoint, describe, in_memory, item, single, table, things};
+use crate::support::{ClusterFiles, stormglass, wait_until};
 
 fn shards(node: &Endpoint, arn: &Value) -> Vec<Value> {
     node.must("DescribeStream", json!({ "StreamArn": arn }))["StreamDescription"]["Shards"].as_array().unwrap().clone()
@@ -112,4 +112,56 @@ fn a_stream_that_begins_and_ends_among_transactions_has_each_whole_or_not_at_all
         assert!(records.contains_key(&number), "{records:?}");
         assert!(records.values().all(|count| *count == KEYS.len()), "{records:?}");
     }
+}
+
+#[test]
+fn the_streams_of_a_deleted_table_outlast_a_new_table_of_its_name_and_the_loss_of_a_node() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = ClusterFiles::new(folder.path(), 3, "");
+    let [node, other, third] = [1, 2, 3].map(|node| Endpoint::start(&files, node));
+    node.must("CreateTable", table("things"));
+    node.put(item("a", 1));
+    let first = switch(&node, false);
+    let second = switch(&node, true);
+    node.put(item("a", 2));
+    node.put(item("b", 3));
+    node.must("DeleteTable", things(json!({})));
+    wait_until("the table is gone", || other.must("ListTables", json!({}))["TableNames"] == json!([]));
+    assert_eq!(other.must("ListStreams", things(json!({})))["Streams"][1]["StreamArn"], second);
+    other.must("CreateTable", table("things"));
+    other.put(item("a", 4));
+    node.server.kill();
+    let description = third.must("DescribeStream", json!({ "StreamArn": second }))["StreamDescription"].take();
+    assert_eq!([&description["StreamStatus"], &description["TableName"]], ["DISABLED", "things"]);
+    assert_eq!(read(&third, &first), [1]);
+    assert_eq!(read(&third, &second), [2, 3]);
+    assert_eq!(third.must("ListStreams", json!({}))["Streams"].as_array().unwrap().len(), 3);
+}
+
+#[test]
+fn an_iterator_outlasts_the_deletion_of_its_table() {
+    let node = in_memory();
+    let arn = describe(&node, "things")["LatestStreamArn"].take();
+    let start =
+        json!({ "StreamArn": arn, "ShardId": shards(&node, &arn)[0]["ShardId"], "ShardIteratorType": "LATEST" });
+    let iterator = node.must("GetShardIterator", start)["ShardIterator"].take();
+    node.put(item("a", 1));
+    node.must("DeleteTable", things(json!({})));
+    node.refuses("ResourceNotFoundException", "DescribeTable", things(json!({})));
+    let page = node.must("GetRecords", json!({ "ShardIterator": iterator }));
+    assert_eq!(page["Records"][0]["dynamodb"]["NewImage"], item("a", 1));
+    assert_eq!(page["NextShardIterator"], Value::Null);
+}
+
+#[test]
+fn dropping_a_keyspace_deletes_the_streams_of_a_table_or_an_archive_at_once() {
+    let (node, _folder) = single();
+    node.must("CreateTable", table("archived"));
+    node.must("DeleteTable", json!({ "TableName": "archived" }));
+    let listed = stormglass(&["keyspace", "list", "--node", &node.address]).out;
+    let archive = listed.split(['/', ' ']).find(|word| word.starts_with("archived#deleted-")).expect(&listed);
+    for keyspace in ["things", archive] {
+        node.command(&format!("keyspace drop {keyspace}"));
+    }
+    assert_eq!(node.must("ListStreams", json!({}))["Streams"], json!([]));
 }

@@ -144,6 +144,12 @@ impl Store for FaultyStore {
         self.node.drop_table(name)
     }
 
+    fn archive_table<'a>(&'a self, name: &'a str, archive: TableDefinition) -> Pending<'a, bool> {
+        self.injector().recent.retain(|write| write.address.table != name);
+        self.injector().creating.remove(name);
+        self.node.archive_table(name, archive)
+    }
+
     fn unbuilt_indexes<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<String>> {
         self.node.unbuilt_indexes(table)
     }

@@ -3,13 +3,14 @@
 
 use serde_json::{Value as Json, json};
 use stormglass_node::access::Need;
+use stormglass_node::metadata::TableDefinition;
 use stormglass_node::tables::index_name;
 
 use super::create::await_indexes;
 use super::echoed::{encryption_json, warm_json};
 use super::schema::on_demand_json;
 use super::sizes::{self, Sizes};
-use super::{Call, object};
+use super::{Call, definition, object};
 use crate::error::{Error, Result};
 use crate::request::{Constraints, Members};
 use crate::table::{Index, Table, Throughput};
@@ -122,20 +123,24 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String], size
 pub(super) async fn describe_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let table = call.latest_table(table_name(request)?).await?;
     let sizes = sizes::of(call, &table).await?;
-    Ok(json!({ "Table": table_json(&table, Status::Active, &await_indexes(call, &table, 1).await, &sizes) }))
+    let status = if table.description.is_deleting { Status::Deleting } else { Status::Active };
+    Ok(json!({ "Table": table_json(&table, status, &await_indexes(call, &table, 1).await, &sizes) }))
 }
 
 pub(super) async fn delete_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let name = table_name(request)?;
     call.store.authorize(Need::Admin(name))?;
-    let table = call.latest_table(name).await?;
-    if table.description.is_protected {
-        let reason = "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
-        return Err(Error::invalid(reason));
+    loop {
+        let table = call.latest_table(name).await?;
+        if table.description.is_protected {
+            let reason = "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
+            return Err(Error::invalid(reason));
+        }
+        let sizes = sizes::of(call, &table).await.unwrap_or_default();
+        if definition::delete(call, &table).await? {
+            return Ok(json!({ "TableDescription": table_json(&table, Status::Deleting, &[], &sizes) }));
+        }
     }
-    let sizes = sizes::of(call, &table).await.unwrap_or_default();
-    call.store.drop_table(name).await?;
-    Ok(json!({ "TableDescription": table_json(&table, Status::Deleting, &[], &sizes) }))
 }
 
 pub(super) async fn list_tables(call: Call<'_>, request: Members<'_>) -> Result<Json> {
@@ -146,7 +151,7 @@ pub(super) async fn list_tables(call: Call<'_>, request: Members<'_>) -> Result<
     constraints.finish()?;
     call.store.catch_up().await?;
     let mut names = call.store.table_names();
-    names.retain(|name| Some(name.as_str()) > after);
+    names.retain(|name| Some(name.as_str()) > after && !TableDefinition::is_archive(name));
     let last = names.get(limit - 1).filter(|_| names.len() > limit).cloned();
     names.truncate(limit);
     Ok(object([("TableNames", Some(names.into())), ("LastEvaluatedTableName", last.map(Json::from))]))

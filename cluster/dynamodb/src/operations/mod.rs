@@ -141,11 +141,12 @@ impl Call<'_> {
     /// For an operation on items. It asks the metadata leader only about a table that this node does not know.
     async fn table(self, name: &str) -> Result<Arc<Table>> {
         self.store.authorize(Need::Describe(name))?;
-        if let Some(table) = self.known_table(name)? {
+        let is_usable = |table: &Arc<Table>| !table.description.is_deleting;
+        if let Some(table) = self.known_table(name)?.filter(is_usable) {
             return Ok(table);
         }
         self.store.catch_up().await?;
-        self.known_table(name)?.ok_or_else(|| Error::not_found(None))
+        self.known_table(name)?.filter(is_usable).ok_or_else(|| Error::not_found(None))
     }
 
     /// For an operation on the table itself: with every change that was made before.

@@ -1,13 +1,17 @@
 //! DynamoDB Streams, on the table's change feed. A stream has one shard for each partition, and its shards end when it is disabled.
+//! The streams of a deleted table are in its archive.
 //!
 //! ```text
 //!   iterator   the stream's ARN | shard | when it was issued | the feed's cursor        sequence number   1 │ position (20) │ shard (5)
 //! ```
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_json::{Value as Json, json};
+use stormglass_node::access::Need;
 use stormglass_node::client::{Change, Cursor, Start};
+use stormglass_node::metadata::TableDefinition;
 
 use super::{Call, object};
 use crate::error::{Error, ErrorKind, Result};
@@ -65,18 +69,36 @@ fn no_shard() -> Error {
     Error::new(ErrorKind::ResourceNotFound, "Requested resource not found: Shard does not exist")
 }
 
-async fn find(call: Call<'_>, arn: &str) -> Result<(Arc<Table>, Stream)> {
-    let (name, label) = stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))?;
-    let missing = || Error::not_found(Some(format!("Stream: {arn}")));
-    let of = |table: Arc<Table>| {
+/// The archives of the deleted tables of this name.
+fn archives(call: Call<'_>, name: &str) -> Result<Vec<Arc<Table>>> {
+    let prefix = TableDefinition::archive_prefix(name);
+    let mut archives = Vec::new();
+    for archive in call.store.table_names().iter().filter(|archive| archive.starts_with(&prefix)) {
+        archives.extend(call.known_table(archive)?.filter(|archive| archive.public_name() == name));
+    }
+    Ok(archives)
+}
+
+fn known_stream(call: Call<'_>, name: &str, label: &str) -> Result<Option<(Arc<Table>, Stream)>> {
+    let stream_of = |table: Arc<Table>| {
         let stream = listed(call, &table).find(|stream| stream.label == label)?.clone();
         Some((table, stream))
     };
-    let if_missing = |error: Error| if error.kind == ErrorKind::ResourceNotFound { missing() } else { error };
-    match of(call.table(name).await.map_err(if_missing)?) {
-        Some(found) => Ok(found),
-        None => of(call.latest_table(name).await.map_err(if_missing)?).ok_or_else(missing),
+    match call.known_table(name)?.and_then(stream_of) {
+        Some(found) => Ok(Some(found)),
+        None => Ok(archives(call, name)?.into_iter().find_map(stream_of)),
     }
+}
+
+/// A stream, and the table or the archive that has it.
+async fn find(call: Call<'_>, arn: &str) -> Result<(Arc<Table>, Stream)> {
+    let (name, label) = stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))?;
+    call.store.authorize(Need::Describe(name))?;
+    if let Some(found) = known_stream(call, name, label)? {
+        return Ok(found);
+    }
+    call.store.catch_up().await?;
+    known_stream(call, name, label)?.ok_or_else(|| Error::not_found(Some(format!("Stream: {arn}"))))
 }
 
 /// Changes of a shard, with their stream as it is known after they were read.
@@ -88,45 +110,62 @@ struct Page {
 }
 
 async fn read(call: Call<'_>, arn: &str, shard: u16, start: Start, limit: usize) -> Result<Page> {
-    let (before, stream) = find(call, arn).await?;
-    if !stream.is_in(before.feed) {
-        return Err(no_shard());
+    loop {
+        let (before, stream) = find(call, arn).await?;
+        if !stream.is_in(before.feed) {
+            return Err(no_shard());
+        }
+        let read = call.store.changes(&before.name, shard, start.clone(), limit).await;
+        let may_be_outdated = match &read {
+            // Another node may have ended the stream before this transaction, whose other records would then never be read.
+            Ok((changes, _)) => stream.is_enabled && changes.iter().any(|change| change.transaction.is_some()),
+            Err(error) => error.status() == 400 && !error.is_transient(),
+        };
+        if may_be_outdated && call.is_extended() {
+            call.store.catch_up().await?;
+        }
+        let (table, stream) = find(call, arn).await?;
+        // Otherwise the feed has moved to an archive meanwhile.
+        if table.name == before.name {
+            let (changes, next) = read?;
+            let is_same_feed = table.feed == before.feed;
+            return if is_same_feed { Ok(Page { table, stream, changes, next }) } else { Err(no_shard()) };
+        }
     }
-    let (changes, next) = call.store.changes(&before.name, shard, start, limit).await?;
-    // Another node may have ended the stream before this transaction, whose other records would then never be read.
-    if stream.is_enabled && call.is_extended() && changes.iter().any(|change| change.transaction.is_some()) {
-        call.store.catch_up().await?;
-    }
-    let (table, stream) = find(call, arn).await?;
-    // The feed may have been replaced meanwhile.
-    if table.feed == before.feed { Ok(Page { table, stream, changes, next }) } else { Err(no_shard()) }
+}
+
+/// The table and the archives of this name, or else all.
+async fn owners(call: Call<'_>, name: Option<&str>) -> Result<Vec<Arc<Table>>> {
+    call.store.catch_up().await?;
+    let Some(name) = name else {
+        return call.store.table_names().iter().filter_map(|name| call.known_table(name).transpose()).collect();
+    };
+    call.store.authorize(Need::Describe(name))?;
+    let table = call.known_table(name)?;
+    let mut owners = archives(call, name)?;
+    owners.extend(table);
+    if owners.is_empty() { Err(Error::not_found(Some(format!("Table: {name}")))) } else { Ok(owners) }
 }
 
 pub(super) async fn list(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let mut constraints = Constraints::default();
     let limit = constraints.within("limit", request.integer("Limit")?, 1..=i64::MAX).unwrap_or(100).min(100) as usize;
     constraints.finish()?;
-    call.store.catch_up().await?;
-    let names = match request.table_name()? {
-        Some(name) => vec![call.latest_table(name).await?.name.clone()],
-        None => call.store.table_names(),
-    };
+    let owners = owners(call, request.table_name()?).await?;
     let after = request.text("ExclusiveStartStreamArn")?;
     let after = after.map(|arn| stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))).transpose()?;
-    let mut streams = Vec::new();
-    for name in &names {
-        let Some(table) = call.known_table(name)? else { continue };
-        let mut own: Vec<_> =
-            listed(call, &table).filter(|stream| Some((name.as_str(), stream.label.as_str())) > after).collect();
-        own.sort_by_key(|stream| &stream.label);
-        for stream in own {
-            streams
-                .push(json!({ "StreamArn": table.stream_arn(stream), "StreamLabel": stream.label, "TableName": name }));
+    let mut arns = BTreeMap::new();
+    for table in &owners {
+        for stream in listed(call, table) {
+            arns.insert((table.public_name(), stream.label.as_str()), table.stream_arn(stream));
         }
     }
-    let last = streams.get(limit - 1).filter(|_| streams.len() > limit).map(|last| last["StreamArn"].clone());
-    streams.truncate(limit);
-    Ok(object([("Streams", Some(streams.into())), ("LastEvaluatedStreamArn", last)]))
+    arns.retain(|name_and_label, _| Some(*name_and_label) > after);
+    let last = arns.values().nth(limit - 1).filter(|_| arns.len() > limit).map(|arn| arn.as_str().into());
+    let streams = arns.iter().take(limit);
+    let streams =
+        streams.map(|((name, label), arn)| json!({ "StreamArn": arn, "StreamLabel": label, "TableName": name }));
+    Ok(object([("Streams", Some(streams.collect())), ("LastEvaluatedStreamArn", last)]))
 }
 
 pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Json> {
@@ -170,7 +209,7 @@ pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Jso
         ("StreamStatus", Some(status.into())),
         ("StreamViewType", Some(stream.view.as_str().into())),
         ("CreationRequestDateTime", Some(stream.created_seconds.into())),
-        ("TableName", Some(table.name.as_str().into())),
+        ("TableName", Some(table.public_name().into())),
         ("KeySchema", Some(table.description.key.json())),
         ("Shards", Some(shards.into_iter().map(shard).collect())),
         ("LastEvaluatedShardId", last),

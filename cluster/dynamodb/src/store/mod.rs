@@ -122,12 +122,14 @@ pub trait Store: Send + Sync {
     fn table(&self, name: &str) -> Option<Arc<TableDefinition>>;
     /// Identifies a table's change feed, as far as this node knows. A restore or a recovery of the cluster rewinds its feeds, and so changes this.
     fn feed(&self, name: &str) -> Option<u32>;
-    /// The tables that the caller may see, sorted.
+    /// The tables that the caller may see, sorted. They include the archives of deleted ones.
     fn table_names(&self) -> Vec<String>;
     /// Creates a table or replaces its definition, and waits until this node knows. `false` if its definition has changed meanwhile.
     fn define<'a>(&'a self, name: &'a str, table: TableDefinition, has_feed: Option<bool>) -> Pending<'a, bool>;
     /// Drops a table, and waits until this node knows.
     fn drop_table<'a>(&'a self, name: &'a str) -> Pending<'a, ()>;
+    /// The same, and moves its feed to an archive with this definition. `false` if the table's definition has changed meanwhile.
+    fn archive_table<'a>(&'a self, name: &'a str, archive: TableDefinition) -> Pending<'a, bool>;
     /// The names in the node of the indexes that it is still building.
     fn unbuilt_indexes<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<String>>;
 

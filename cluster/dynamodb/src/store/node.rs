@@ -8,7 +8,7 @@ use bytes::Bytes;
 use engine::world::{Clock, Instant, World};
 use futures_util::future::BoxFuture;
 use stormglass_node::Feature;
-use stormglass_node::access::{Caller, Need, Origin};
+use stormglass_node::access::{Caller, Credential, Need, Origin};
 use stormglass_node::client::{
     Change, Changed, Client, Condition, Cursor, Events, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
 };
@@ -23,7 +23,7 @@ use stormglass_world::AnyClusterWorld;
 
 use super::{Address, Cut, Effect, Page, Pending, Range, Store, Stored, Token, Transacted, Write};
 use crate::error::{Error, ErrorKind, Result};
-use crate::table::Entry;
+use crate::table::{Entry, Table};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_FOR: Duration = Duration::from_secs(1);
@@ -86,6 +86,12 @@ impl NodeStore {
             self.sleep(pause).await;
             pause = (2 * pause).min(RETRY_FOR / 10);
         }
+    }
+
+    /// The deleted table whose grants apply to an archive.
+    fn former_name(&self, archive: &str) -> Option<String> {
+        let definition = self.table(archive).filter(|_| TableDefinition::is_archive(archive))?;
+        Table::of(archive, &definition).ok()?.former_name().map(str::to_string)
     }
 
     /// One page of a feed, and the cursor after it.
@@ -178,7 +184,11 @@ impl Store for NodeStore {
 
     fn table_names(&self) -> Vec<String> {
         let catalog = self.node.keyspaces();
-        let is_shown = |name: &&str| catalog.table(name).is_some() && self.caller.may(Need::Describe(name));
+        let may_describe = |name: &str| self.caller.may(Need::Describe(name));
+        let is_shown = |name: &&str| {
+            catalog.table(name).is_some()
+                && (may_describe(name) || self.former_name(name).is_some_and(|former| may_describe(&former)))
+        };
         catalog.names().filter(is_shown).map(str::to_string).collect()
     }
 
@@ -204,6 +214,16 @@ impl Store for NodeStore {
     fn drop_table<'a>(&'a self, name: &'a str) -> Pending<'a, ()> {
         Box::pin(async {
             Ok(self.administer(Request::Change(Command::DropKeyspace { name: name.to_string() })).await?)
+        })
+    }
+
+    fn archive_table<'a>(&'a self, name: &'a str, archive: TableDefinition) -> Pending<'a, bool> {
+        let command = Command::ArchiveTable { name: name.to_string(), archive };
+        Box::pin(async {
+            match self.administer(Request::Change(command)).await {
+                Err(error) if error.code == ErrorCode::Conflict && !error.is_unknown() => Ok(false),
+                result => Ok(result.map(|()| true)?),
+            }
         })
     }
 
@@ -334,7 +354,15 @@ impl Store for NodeStore {
         limit: usize,
     ) -> Pending<'a, (Vec<Change>, Cursor)> {
         Box::pin(async move {
-            let (page, cursor) = self.watch(table, &Watch::new(start).of_shard(shard).without_barrier(), limit).await?;
+            let watch = Watch::new(start).of_shard(shard).without_barrier();
+            let (page, cursor) = if let Some(former) = self.former_name(table) {
+                // No grant names an archive, so the node reads it for those who may read its table.
+                self.authorize(Need::Read(&former))?;
+                let node = Self { began: self.began, ..Self::new(&self.node, Credential::Node.into())? };
+                node.watch(table, &watch, limit).await?
+            } else {
+                self.watch(table, &watch, limit).await?
+            };
             Ok((page.changes, cursor))
         })
     }

@@ -92,6 +92,12 @@ pub(crate) struct Description {
     /// Extended.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) echoed: Echoed,
+    /// Extended: whether the table is to be dropped as soon as its stream has ended.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) is_deleting: bool,
+    /// Extended: in an archive, the name of the deleted table.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) former_name: Option<String>,
 }
 
 impl KeySchema {

@@ -75,11 +75,47 @@ impl Table {
         self.description.time_to_live.clone().map(|name| KeyAttribute { name, kind: 'N' })
     }
 
+    /// What remains of it after its deletion.
+    pub(crate) fn archive(self) -> Self {
+        let Description { key, stream, earlier_streams, .. } = self.description;
+        let former_name = Some(self.name.clone());
+        let description = Description { key, stream, earlier_streams, former_name, ..Description::default() };
+        Self { description, ..self }
+    }
+
+    /// `None` unless this is the archive of a deleted table.
+    pub(crate) fn former_name(&self) -> Option<&str> {
+        // The metadata chooses an archive's name, but whoever deletes a table chooses the description.
+        let is_own = |former: &&str| self.name.starts_with(&TableDefinition::archive_prefix(former));
+        self.description.former_name.as_deref().filter(is_own)
+    }
+
+    /// Its name in responses.
+    pub(crate) fn public_name(&self) -> &str {
+        self.former_name().unwrap_or(&self.name)
+    }
+
     pub(crate) fn arn(&self) -> String {
-        format!("arn:aws:dynamodb:{REGION}:{ACCOUNT}:table/{}", self.name)
+        format!("arn:aws:dynamodb:{REGION}:{ACCOUNT}:table/{}", self.public_name())
     }
 
     pub(crate) fn stream_arn(&self, stream: &Stream) -> String {
         format!("{}/stream/{}", self.arn(), stream.label)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_archive_has_the_name_only_of_the_table_that_it_came_from() {
+        let archive = |name: &str, keyspace: String| {
+            let table = Table { name: name.to_string(), revision: 0, feed: None, description: Description::default() };
+            Table::of(&keyspace, &table.archive().definition()).unwrap()
+        };
+        let long = "n".repeat(255);
+        assert_eq!(archive(&long, TableDefinition::archive_prefix(&long) + "7").public_name(), long);
+        assert_eq!(archive("orders", "others#deleted-7".to_string()).former_name(), None);
     }
 }

@@ -84,6 +84,8 @@ pub enum Command {
     CreateKeyspaceOfModel { name: String, keyspace: Keyspace, model: String },
     /// Creates a table, or replaces its definition. `has_feed` enables or disables its change feed.
     DefineTable { name: String, table: TableDefinition, replication: Option<usize>, has_feed: Option<bool> },
+    /// Drops a table, and gives its change feed to a new, empty one. The `id` of `archive` is that of the dropped definition.
+    ArchiveTable { name: String, archive: TableDefinition },
     /// Adds column families to a wide keyspace, or changes their retention. The former limits apply until `at_micros`.
     AlterFamilies { keyspace: String, families: BTreeMap<String, Family>, at_micros: Option<u64> },
     /// Creates a secondary index on every replica, covering existing documents too.
@@ -149,6 +151,7 @@ impl Command {
             Self::ReportLoss { .. } => Some(Feature::LossTracking),
             Self::EnableTransactions => Some(Feature::Transactions),
             Self::DefineTable { .. } => Some(Feature::Tables),
+            Self::ArchiveTable { .. } => Some(Feature::ExtendedTables),
             _ => None,
         }
     }
@@ -161,6 +164,7 @@ impl Command {
             | Self::CreateKeyspaceOfKind { name, .. }
             | Self::CreateKeyspaceOfModel { name, .. }
             | Self::DefineTable { name, .. }
+            | Self::ArchiveTable { name, .. }
             | Self::AlterKeyspace { name, .. }
             | Self::DropKeyspace { name } => Some(name),
             Self::AlterFamilies { keyspace, .. }

@@ -222,6 +222,17 @@ impl Metadata {
         Ok(Done::KeyspaceChanged(keyspace.to_string()))
     }
 
+    /// Gives a feed with all its changes to a keyspace that has no rows.
+    pub(super) fn move_feed(&mut self, from: &str, to: &str) {
+        let Some(feed) = self.keyspaces().feed(from) else { return };
+        let Some(store) = self.table.get::<Keyspace>(&format!("internal/feed/{from}")) else { return };
+        self.table.remove(&format!("feed/{from}"));
+        self.table.remove(&format!("internal/feed/{from}"));
+        self.table.put(format!("feed/{to}"), &Feed { is_built: true, ..feed });
+        self.table.put(format!("internal/feed/{to}"), &store);
+        self.refresh_caches();
+    }
+
     pub(super) fn limit_feed(&mut self, keyspace: &str, max_bytes: Option<u64>) -> Result<Done, Refused> {
         self.linearizable(keyspace)?;
         let feed = self.keyspaces().feed(keyspace).filter(|feed| feed.store.is_some());

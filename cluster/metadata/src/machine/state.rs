@@ -361,6 +361,7 @@ impl Metadata {
             Command::DefineTable { name, table, replication, has_feed } => {
                 self.define_table(index, name, table, (*replication, *has_feed))
             }
+            Command::ArchiveTable { name, archive } => self.archive_table(index, name, archive),
             Command::AlterFamilies { keyspace, families, at_micros: None } => self.alter_families(keyspace, families),
             Command::AlterFamilies { keyspace, families, at_micros: Some(at) } => {
                 self.alter_families_at(keyspace, families, *at)

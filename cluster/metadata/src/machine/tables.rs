@@ -4,6 +4,8 @@
 //!   table/orders                {"id":41,"key":[{"name":"id","type":"S"}],"indexes":[..],"description":".."}
 //!   index/orders/key-9f3a..     {"id":41,"on":"/customer/S ~ /total/N","range":true}        one for each of `indexes`
 //! ```
+//!
+//! The feed of a deleted table can live on in an archive: an empty table with a name such as `orders#deleted-57`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,6 +28,9 @@ const DESCRIPTION_BYTES_MAX: usize = 256 << 10;
 const INDEXES_MAX: usize = 32;
 const INDEX_ATTRIBUTES_MAX: usize = 8;
 
+/// No table of DynamoDB can have this in its name.
+const ARCHIVE_MARK: &str = "#deleted-";
+
 /// The definition of a table.
 #[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +48,16 @@ pub struct TableDefinition {
 impl TableDefinition {
     /// How long a table's feed keeps its changes.
     pub const RETENTION: Duration = Duration::from_secs(86_400);
+
+    /// How the names of a table's archives begin. It is short enough for a log index to follow.
+    pub fn archive_prefix(table: &str) -> String {
+        format!("{table:.200}{ARCHIVE_MARK}")
+    }
+
+    /// Whether this is the name of an archive.
+    pub fn is_archive(name: &str) -> bool {
+        name.contains(ARCHIVE_MARK)
+    }
 
     fn check(&self) -> Result<(), Refused> {
         let is_valid =
@@ -99,6 +114,24 @@ impl Metadata {
         self.table.put(format!("table/{name}"), &TableDefinition { id: index, ..table.clone() });
         Ok(done)
     }
+
+    /// Drops a table. If it has a feed, that moves to a new archive.
+    pub(super) fn archive_table(&mut self, index: u64, name: &str, archive: &TableDefinition) -> Result<Done, Refused> {
+        let Keyspace { id, replication, .. } = self.existing(name)?;
+        let current = self.keyspaces().table(name).ok_or_else(|| Refused::NoSuchKeyspace(name.to_string()))?.id;
+        if current != archive.id {
+            return Err(Refused::StalePlan { plan: archive.id, epoch: current });
+        }
+        if self.keyspaces().feed(name).is_some() {
+            let archive_name = format!("{}{index}", TableDefinition::archive_prefix(name));
+            // A replication factor that is being lowered stays low.
+            let replication = self.targets().get(&id).map_or(replication, |target| replication.min(*target));
+            let archive = TableDefinition { id: 0, ..archive.clone() };
+            self.define_table(index, &archive_name, &archive, (Some(replication), None))?;
+            self.move_feed(name, &archive_name);
+        }
+        self.drop_keyspace(name)
+    }
 }
 
 #[cfg(test)]
@@ -107,6 +140,7 @@ mod tests {
 
     use stormglass_world::NodeId;
 
+    use super::super::keyspaces::Keyspaces;
     use super::*;
     use crate::command::Command;
     use crate::{Founding, Member};
@@ -134,5 +168,26 @@ mod tests {
         assert!(define(7, 4, &[]).is_err());
         let second = define(8, 5, &["b", "c"]).unwrap();
         assert_eq!((second.len(), second.intersection(&first).count()), (2, 1));
+    }
+
+    #[test]
+    fn an_archive_keeps_the_feed_of_its_table_until_it_is_dropped() {
+        let members = [(NodeId(1), Member { address: "h:1".into(), speaks: 5, ..Member::default() })].into();
+        let mut metadata = Metadata::found(&Founding { cluster: 7, members, replication: 1, partitions: 4 }).unwrap();
+        let mut apply = |index, command: Command| {
+            metadata.change(index, &command)?;
+            metadata.refresh_caches();
+            Ok::<_, Refused>(Keyspaces::clone(metadata.keyspaces()))
+        };
+        let table = |id| TableDefinition { id, key: key("id"), indexes: Vec::new(), description: String::new() };
+        let create =
+            Command::DefineTable { name: "t".into(), table: table(0), replication: None, has_feed: Some(true) };
+        let feed = apply(5, create).unwrap().feed("t").unwrap().id().unwrap();
+        assert!(apply(6, Command::ArchiveTable { name: "t".into(), archive: table(4) }).is_err());
+        let archived = apply(7, Command::ArchiveTable { name: "t".into(), archive: table(5) }).unwrap();
+        assert_eq!(archived.names().collect::<Vec<_>>(), ["t#deleted-7"]);
+        assert_eq!(archived.feed("t#deleted-7").unwrap().id(), Some(feed));
+        assert!(!archived.is_removed(feed));
+        assert!(apply(8, Command::DropKeyspace { name: "t#deleted-7".into() }).unwrap().is_removed(feed));
     }
 }

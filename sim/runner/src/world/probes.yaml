@@ -26,6 +26,7 @@
 "command: AddReplacement": 8
 "command: AlterFamilies": 299
 "command: AlterKeyspace": 500
+"command: ArchiveTable": "only the seeds from 2000000000000000 on have tables"
 "command: Balance": 1156
 "command: CaughtUp": 151
 "command: Compare": 1819

@@ -239,6 +239,7 @@ fn episode_of(request: &Request) -> Option<Episode> {
         command::Request::Change(
             Command::Truncate { .. }
             | Command::DropKeyspace { .. }
+            | Command::ArchiveTable { .. }
             | Command::DropIndex { .. }
             | Command::SetFeed { retention_micros: None, .. },
         ) => Some(Episode::Removal),
