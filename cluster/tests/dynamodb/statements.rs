@@ -75,6 +75,8 @@ fn invalid_statements_are_refused() {
         "UPDATE things SET r = 2 WHERE p = 'a' AND r = 1",
         "UPDATE things SET a.b = 2 REMOVE a WHERE p = 'a' AND r = 1",
         "INSERT INTO things VALUE {'p': 'a', 'r': 1, 's': <<1, 'a'>>}",
+        "SELECT a.x, b.x FROM things",
+        "SELECT x, a['x'] FROM things WHERE p = 'a' AND r = 1",
         "SELECT * FROM things WHERE p = ?",
         "SELECT * FROM things WHERE p = 'a",
         "SELECT * FROM things ORDER BY r",

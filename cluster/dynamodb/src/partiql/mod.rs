@@ -12,8 +12,6 @@ mod parser;
 pub(crate) mod plan;
 mod statement;
 
-use std::collections::BTreeMap;
-
 pub(crate) use self::statement::parse;
 use crate::error::Error;
 use crate::expression::{Condition, Path, Step, Update};
@@ -64,10 +62,7 @@ impl Statement {
         if self.columns.is_empty() {
             return item;
         }
-        // A repeated column is copied once.
-        let columns: BTreeMap<_, _> =
-            self.columns.iter().filter_map(|path| Some((column_name(path), path.find(&item)?))).collect();
-        columns.into_iter().map(|(name, value)| (name, value.clone())).collect()
+        self.columns.iter().filter_map(|path| Some((column_name(path), path.find(&item)?.clone()))).collect()
     }
 
     /// The columns of an item, if it matches.

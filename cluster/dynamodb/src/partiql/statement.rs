@@ -6,11 +6,12 @@
 //!   UPDATE table {SET path = sum, ... | REMOVE paths} WHERE condition [RETURNING (ALL | MODIFIED) (OLD | NEW) *]
 //! ```
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::condition::{condition, wrong_operand};
 use super::parser::Parser;
-use super::{Kind, Statement, malformed};
+use super::{Kind, Statement, column_name, malformed};
 use crate::error::{Error, Result};
 use crate::expression::{Action, Path, Term, Update};
 use crate::request::{Constraints, table_of_arn};
@@ -57,6 +58,10 @@ fn target(parser: &mut Parser<'_>) -> Result<Statement> {
 
 fn select(parser: &mut Parser<'_>) -> Result<Statement> {
     let columns = if parser.take("*") { Vec::new() } else { parser.separated(",", Parser::path)? };
+    let mut names = BTreeSet::new();
+    if let Some(name) = columns.iter().map(column_name).find(|name| !names.insert(name.clone())) {
+        return Err(Error::invalid(format!("Duplicate identifiers in select clause: {name}")));
+    }
     parser.expect("FROM")?;
     let mut statement = Statement { columns, ..target(parser)? };
     statement.condition = parser.take("WHERE").then(|| condition(parser)).transpose()?;
