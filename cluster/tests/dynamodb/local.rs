@@ -38,6 +38,15 @@ fn a_database_on_disk_outlasts_its_process_and_has_only_one() {
 }
 
 #[test]
+fn a_second_instance_on_one_directory_fails_before_it_prints_a_url() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = ["-dbPath", folder.path().to_str().unwrap()];
+    let _first = Endpoint::local(&options);
+    let second = stormglass(&[&["local", "-port", "0", "--end-with-input"], &options[..]].concat());
+    assert_eq!((second.code, second.out.as_str()), (3, ""), "{second:?}");
+}
+
+#[test]
 fn wrong_options_are_refused() {
     for options in ["-inMemory -dbPath .", "-dbPath /nonexistent", "-inMemory -cors nowhere", "-delayTransientStatuses"]
     {

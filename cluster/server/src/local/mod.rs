@@ -11,16 +11,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use engine::world::real::RealWorld;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use stormglass_dynamodb::{Endpoint, Error, ErrorKind};
 use stormglass_node::config::NodeConfig;
 use stormglass_node::metadata::{Founding, Member};
 use stormglass_node::node::Node;
 use stormglass_node::wire::SPEAK_VERSION;
-use stormglass_world::{AnyClusterWorld, World};
+use stormglass_world::{AnyClusterWorld, Disk, World};
 use tokio::sync::Mutex;
 
 const SHARED: &str = "shared-local-instance";
+const LOCK_FILE: &str = "stormglass-local.lock";
 const DATABASES_MAX: usize = 256;
 const NAME_BYTES_MAX: usize = 240;
 
@@ -43,6 +45,8 @@ pub(crate) struct Database {
 pub struct Databases {
     /// `None` keeps them in memory.
     directory: Option<PathBuf>,
+    /// Keeps other processes out of the directory. A database's own lock would be found only by its first request.
+    _lock: Option<<<RealWorld as World>::Disk as Disk>::Lock>,
     shared: Option<Arc<Database>>,
     separate: Arc<Mutex<BTreeMap<String, Arc<Database>>>>,
 }
@@ -52,10 +56,17 @@ impl Databases {
     ///
     /// # Errors
     ///
-    /// Why the shared database cannot be opened.
+    /// Why the directory cannot be locked, or the shared database cannot be opened.
     pub async fn new(directory: Option<PathBuf>, is_shared: bool) -> Result<Self, String> {
+        let mut lock = None;
+        if let Some(directory) = &directory {
+            let locked = RealWorld::new().disk().lock(&directory.join(LOCK_FILE)).await;
+            lock = Some(
+                locked.map_err(|error| format!("{error}; give each instance its own --db-path, or use --in-memory"))?,
+            );
+        }
         let shared = if is_shared { Some(open(directory.as_deref(), SHARED).await?) } else { None };
-        Ok(Self { directory, shared, separate: Arc::default() })
+        Ok(Self { directory, _lock: lock, shared, separate: Arc::default() })
     }
 
     /// The database of an access key and a region. Unsigned requests have one of their own.
