@@ -58,7 +58,9 @@ fn wrong_options_are_refused() {
 #[test]
 fn a_page_needs_its_origin_among_the_allowed_ones() {
     let preflight = "Origin: http://localhost:3000\r\nAccess-Control-Request-Method: POST\r\n";
-    assert_eq!(in_memory().exchange("OPTIONS /", preflight, b"").0, 403);
+    let (status, _, refusal) = in_memory().exchange("OPTIONS /", preflight, b"");
+    assert_eq!(status, 403);
+    assert!(String::from_utf8(refusal).unwrap().contains("`local --cors`"));
     for (allowed, expected) in
         [("*", 204), ("http://localhost:1,http://localhost:3000", 204), ("http://localhost:1", 403)]
     {

@@ -81,7 +81,8 @@ pub async fn serve_dynamodb<W: ClusterWorld>(
     }
 }
 
-pub(super) async fn serve_local(listener: Listener, databases: Arc<Databases>, stop: impl Future<Output = ()>) {
+pub(super) async fn serve_local(mut listener: Listener, databases: Arc<Databases>, stop: impl Future<Output = ()>) {
+    listener.site.origin_option = "local --cors";
     run(listener, Backend::Local(databases), None, LOCAL_BODIES_BYTES, stop).await;
 }
 

@@ -150,7 +150,7 @@ pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<Node
     }
     Ok(Listener {
         socket,
-        site: Site { origins, admits_any_origin: false, security },
+        site: Site { origins, admits_any_origin: false, origin_option: "serve --http-origin", security },
         connections_max: CONNECTIONS_MAX,
     })
 }

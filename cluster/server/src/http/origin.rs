@@ -69,6 +69,8 @@ impl Origin {
 pub(super) struct Site {
     pub(super) origins: Vec<Origin>,
     pub(super) admits_any_origin: bool,
+    /// The option that admits an origin, for the message of a refusal.
+    pub(super) origin_option: &'static str,
     pub(super) security: Option<Arc<NodeSecurity>>,
 }
 
@@ -148,7 +150,9 @@ fn admit(request: &Request, site: &Site, connection: &Connection) -> Result<Opti
             _ if site.admits_any_origin => shared = Some(value.clone()),
             Ok(origin) if site.origins.contains(&origin) => shared = Some(value.clone()),
             Ok(origin) if site.is_own(&origin, connection) => {}
-            _ => return Err(format!("requests from the origin `{text}` are not allowed; see `serve --http-origin`")),
+            _ => {
+                return Err(format!("requests from the origin `{text}` are not allowed; see `{}`", site.origin_option));
+            }
         }
     }
     // An image or a link has no Origin. Other sites may only link to the dashboard, whose own requests are then same-origin.
