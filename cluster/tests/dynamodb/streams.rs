@@ -165,3 +165,24 @@ fn dropping_a_keyspace_deletes_the_streams_of_a_table_or_an_archive_at_once() {
     }
     assert_eq!(node.must("ListStreams", json!({}))["Streams"], json!([]));
 }
+
+#[test]
+fn an_iterator_at_a_timestamp_begins_with_the_first_record_of_that_time() {
+    let now = || SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
+    let node = in_memory();
+    (1..=3).for_each(|sort| node.put(item("a", sort)));
+    let second = now() + 1;
+    wait_until("the next second begins", || now() >= second);
+    node.put(item("a", 4));
+    let arn = switch(&node, false);
+    let shard = shards(&node, &arn)[0]["ShardId"].take();
+    let start = |seconds: Option<u64>| json!({ "StreamArn": arn, "ShardId": shard, "ShardIteratorType": "AT_TIMESTAMP", "Timestamp": seconds });
+    for (seconds, expected) in [(0, 1), (second, 4)] {
+        let iterator = node.must("GetShardIterator", start(Some(seconds)))["ShardIterator"].take();
+        let page = node.must("GetRecords", json!({ "ShardIterator": iterator, "Limit": 1 }));
+        assert_eq!(page["Records"][0]["dynamodb"]["NewImage"], item("a", expected));
+    }
+    for seconds in [None, Some(second + 3_600)] {
+        node.refuses("ValidationException", "GetShardIterator", start(seconds));
+    }
+}

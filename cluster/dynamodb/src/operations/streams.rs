@@ -2,7 +2,8 @@
 //! The streams of a deleted table are in its archive.
 //!
 //! ```text
-//!   iterator   the stream's ARN | shard | when it was issued | the feed's cursor        sequence number   1 │ position (20) │ shard (5)
+//!   iterator          the stream's ARN | shard | when it was issued | the feed's cursor [| the time that it still seeks]
+//!   sequence number   1 │ position (20) │ shard (5)
 //! ```
 
 use std::collections::BTreeMap;
@@ -35,29 +36,46 @@ fn position_in(cursor: &Cursor, shard: u16) -> u64 {
     cursor.positions.get(usize::from(shard)).copied().unwrap_or(0)
 }
 
-fn iterator(call: Call<'_>, arn: &str, shard: u16, cursor: &Cursor) -> String {
-    format!("{arn}|{shard}|{}|{cursor}", call.now_seconds())
-}
-
-/// The parts of what [`iterator`] returns.
 struct ShardIterator<'r> {
     arn: &'r str,
     shard: u16,
     issued_seconds: u64,
     cursor: Cursor,
+    /// It skips records until it finds one of this time or later.
+    sought_seconds: Option<u64>,
 }
 
 impl<'r> ShardIterator<'r> {
     fn parse(text: &'r str) -> Option<Self> {
-        let parts: Vec<&str> = text.splitn(5, '|').collect();
-        let [arn, shard, issued, cursor] = parts[..] else { return None };
+        let mut parts = text.splitn(5, '|');
         Some(Self {
-            arn,
-            shard: shard.parse().ok()?,
-            issued_seconds: issued.parse().ok()?,
-            cursor: cursor.parse().ok()?,
+            arn: parts.next()?,
+            shard: parts.next()?.parse().ok()?,
+            issued_seconds: parts.next()?.parse().ok()?,
+            cursor: parts.next()?.parse().ok()?,
+            sought_seconds: parts.next().map(str::parse).transpose().ok()?,
         })
     }
+
+    fn json(&self) -> Json {
+        let Self { arn, shard, issued_seconds, cursor, sought_seconds } = self;
+        let sought = sought_seconds.map(|seconds| format!("|{seconds}")).unwrap_or_default();
+        format!("{arn}|{shard}|{issued_seconds}|{cursor}{sought}").into()
+    }
+}
+
+fn created_seconds(change: &Change) -> u64 {
+    change.version.wall_micros() / 1_000_000
+}
+
+/// The first whole second from the request's `Timestamp` on, because the times of records are rounded down.
+fn read_timestamp(call: Call<'_>, request: Members<'_>) -> Result<u64> {
+    let seconds = request.get("Timestamp").and_then(Json::as_f64);
+    let seconds = seconds.ok_or_else(|| Error::parameter("Timestamp is required for this iterator type"))?;
+    if seconds * 1e6 > call.store.now_micros() as f64 {
+        return Err(Error::parameter("Timestamp must not be in the future"));
+    }
+    Ok(seconds.ceil() as u64)
 }
 
 fn listed<'t>(call: Call<'_>, table: &'t Table) -> impl Iterator<Item = &'t Stream> + use<'t> {
@@ -222,7 +240,8 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
     let arn = constraints.required("streamArn", request.text("StreamArn")?).unwrap_or_default();
     let id = constraints.required("shardId", request.text("ShardId")?).unwrap_or_default();
     let kind = constraints.required("shardIteratorType", request.text("ShardIteratorType")?);
-    let kind = constraints.one_of("shardIteratorType", kind, &ITERATOR_TYPES).unwrap_or_default();
+    constraints.one_of("shardIteratorType", kind.filter(|kind| *kind != "AT_TIMESTAMP"), &ITERATOR_TYPES);
+    let kind = kind.unwrap_or_default();
     let sequence = request.text("SequenceNumber")?;
     if let Some(rule) = sequence.and_then(|it| Constraints::bound("length", it.len() as i64, 21..=40)) {
         constraints.violate_unquoted("sequenceNumber", rule);
@@ -242,6 +261,7 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
             Some(position.ok_or_else(|| Error::invalid("Invalid SequenceNumber: it is not one of this shard"))?)
         }
     };
+    let sought_seconds = (kind == "AT_TIMESTAMP").then(|| read_timestamp(call, request)).transpose()?;
     let start = if kind == "LATEST" { Start::Now } else { Start::Oldest };
     let mut cursor = read(call, arn, shard, start, 1).await?.next;
     let position = match position {
@@ -250,7 +270,8 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
         Some(position) => position.saturating_add((kind == "AFTER_SEQUENCE_NUMBER").into()),
     };
     cursor.seek(shard, position.max(stream.start(shard)));
-    Ok(json!({ "ShardIterator": iterator(call, arn, shard, &cursor) }))
+    let iterator = ShardIterator { arn, shard, issued_seconds: call.now_seconds(), cursor, sought_seconds };
+    Ok(json!({ "ShardIterator": iterator.json() }))
 }
 
 /// `None` for a write that has changed nothing.
@@ -269,7 +290,7 @@ fn record(table: &Table, stream: &Stream, change: &Change) -> Result<Option<Json
     let sequence = sequence_number(change.shard, change.sequence);
     let id = xxhash_rust::xxh3::xxh3_128(format!("{}{sequence}", table.stream_arn(stream)).as_bytes());
     let data = object([
-        ("ApproximateCreationDateTime", Some((change.version.wall_micros() / 1_000_000).into())),
+        ("ApproximateCreationDateTime", Some(created_seconds(change).into())),
         ("SizeBytes", Some([&keys].into_iter().chain(&old).chain(&new).map(value::size).sum::<usize>().into())),
         ("Keys", Some(item_json(&keys))),
         ("OldImage", old.as_ref().map(item_json)),
@@ -296,32 +317,48 @@ pub(super) async fn records(call: Call<'_>, request: Members<'_>) -> Result<Json
     let given = constraints.required("shardIterator", request.text("ShardIterator")?).unwrap_or_default();
     let limit = constraints.within("limit", request.integer("Limit")?, 1..=1_000).unwrap_or(1_000) as usize;
     constraints.finish()?;
-    let ShardIterator { arn, shard, issued_seconds, cursor } =
-        ShardIterator::parse(given).ok_or_else(|| Error::invalid("Invalid ShardIterator"))?;
-    if call.now_seconds().saturating_sub(issued_seconds) > ITERATOR_SECONDS {
+    let mut iterator = ShardIterator::parse(given).ok_or_else(|| Error::invalid("Invalid ShardIterator"))?;
+    if call.now_seconds().saturating_sub(iterator.issued_seconds) > ITERATOR_SECONDS {
         return Err(Error::new(
             ErrorKind::ExpiredIterator,
             "The shard iterator has expired: it is valid for 15 minutes",
         ));
     }
-    let (table, stream) = find(call, arn).await?;
-    let from = position_in(&cursor, shard);
-    if stream.is_in(table.feed) && stream.end(shard).is_some_and(|end| from >= end) {
-        return Ok(json!({ "Records": [] }));
+    iterator.issued_seconds = call.now_seconds();
+    loop {
+        let from = iterator.cursor.clone();
+        let (records, continues) = advance(call, &mut iterator, limit).await?;
+        let is_seeking = continues && iterator.sought_seconds.is_some() && iterator.cursor != from;
+        if !is_seeking || call.store.is_late() {
+            let next = continues.then(|| iterator.json());
+            return Ok(object([("Records", Some(records.into())), ("NextShardIterator", next)]));
+        }
     }
-    let Page { table, stream: latest, changes, next } =
-        read(call, arn, shard, Start::After(cursor.clone()), limit).await?;
+}
+
+/// Moves an iterator past one page. Returns its records, and whether the shard may have more.
+async fn advance(call: Call<'_>, iterator: &mut ShardIterator<'_>, limit: usize) -> Result<(Vec<Json>, bool)> {
+    let ShardIterator { arn, shard, .. } = *iterator;
+    let (table, before) = find(call, arn).await?;
+    let from = position_in(&iterator.cursor, shard);
+    let end = before.end(shard);
+    if before.is_in(table.feed) && end.is_some_and(|end| from >= end) {
+        return Ok((Vec::new(), false));
+    }
+    let page = read(call, arn, shard, Start::After(iterator.cursor.clone()), limit).await?;
     // The page counts only if the stream was enabled, or had ended, both before and after it was read.
-    if latest.is_ending() || latest.end(shard) != stream.end(shard) {
-        return Ok(json!({ "Records": [], "NextShardIterator": iterator(call, arn, shard, &cursor) }));
+    if page.stream.is_ending() || page.stream.end(shard) != end {
+        return Ok((Vec::new(), true));
     }
-    let own = changes.iter().filter(|change| stream.has(shard, change.sequence));
-    let records = own.filter_map(|change| record(&table, &stream, change).transpose()).collect::<Result<Vec<_>>>()?;
+    let mut records = Vec::new();
+    for change in page.changes.iter().filter(|change| page.stream.has(shard, change.sequence)) {
+        iterator.sought_seconds.take_if(|sought| created_seconds(change) >= *sought);
+        if iterator.sought_seconds.is_none() {
+            records.extend(record(&page.table, &page.stream, change)?);
+        }
+    }
+    let until = position_in(&page.next, shard);
+    iterator.cursor = page.next;
     // Everything before the end has been published, so a cursor that stands still has it all.
-    let until = position_in(&next, shard);
-    let continues = stream.end(shard).is_none_or(|end| from < until && until < end);
-    Ok(object([
-        ("Records", Some(records.into())),
-        ("NextShardIterator", continues.then(|| iterator(call, arn, shard, &next).into())),
-    ]))
+    Ok((records, end.is_none_or(|end| from < until && until < end)))
 }
