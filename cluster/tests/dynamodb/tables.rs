@@ -147,6 +147,7 @@ fn members_outside_the_constraints_of_the_api_are_refused() {
         ("PutItem", things(json!({ "Item": with(key("a", 1), json!({ long: { "N": "1" } })) }))),
         ("CreateTable", repeated),
         ("CreateTable", with(table("others"), json!({ "GlobalTableSourceArn": made["TableArn"] }))),
+        ("UpdateTable", things(json!({ "TableClass": "STANDARD", "DisassociationProtectionEnabled": true }))),
         ("TagResource", json!({ "ResourceArn": made["TableArn"], "Tags": [{ "Key": "a" }] })),
         ("DescribeStream", json!({ "StreamArn": made["LatestStreamArn"], "ShardFilter": { "Type": "OTHERS" } })),
     ] {

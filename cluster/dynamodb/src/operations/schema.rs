@@ -201,6 +201,7 @@ pub(super) fn refuse_unsupported(request: Members<'_>) -> Result<()> {
         "GlobalTableWitnessUpdates",
         "MultiRegionConsistency",
         "GlobalTableSourceArn",
+        "DisassociationProtectionEnabled",
     ])
 }
 
