@@ -38,7 +38,7 @@ impl Capacity {
             request.text("ReturnConsumedCapacity")?,
             &["INDEXES", "TOTAL", "NONE"],
         );
-        Ok(Self { detail: asked.filter(|it| *it != "NONE").map(str::to_string), ..Self::default() })
+        Ok(Self { detail: asked.filter(|detail| *detail != "NONE").map(str::to_string), ..Self::default() })
     }
 
     /// From now on, the table's own units count twice.
@@ -77,7 +77,8 @@ impl Capacity {
                 [old, new].map(|item| index.key.payloads(item.filter(|item| index.key.covers(item))?));
             let old = old.filter(|_| old_key.is_some()).map(|item| table.project(index, item));
             let new = new.filter(|_| new_key.is_some()).map(|item| table.project(index, item));
-            let (removed, added) = (write_units(old.as_ref()), write_units(new.as_ref()));
+            let removed = write_units(old.as_ref());
+            let added = write_units(new.as_ref());
             if old != new {
                 self.add(table, Some(index), if old_key == new_key { removed.max(added) } else { removed + added });
             }

@@ -143,7 +143,9 @@ impl Error {
         let mut body = Map::from_iter([("__type".into(), format!("{namespace}#{:?}{suffix}", self.kind).into())]);
         let name =
             if matches!(self.kind, Kind::Serialization | Kind::TransactionCanceled) { "Message" } else { "message" };
-        body.extend((!self.message.is_empty()).then(|| (name.to_string(), self.message.into())));
+        if !self.message.is_empty() {
+            body.insert(name.to_string(), self.message.into());
+        }
         body.extend(self.detail.map(|detail| (detail.0.to_string(), detail.1)));
         body.into()
     }

@@ -74,8 +74,9 @@ impl<'a> Members<'a> {
 
     /// A fraction is cut off.
     pub(crate) fn integer(self, name: &str) -> Result<Option<i64>> {
-        let read =
-            |json: &Json| json.as_i64().or(json.as_f64().map(|it| it as i64)).ok_or_else(|| mistyped(json, "Integer"));
+        let read = |json: &Json| {
+            json.as_i64().or(json.as_f64().map(|number| number as i64)).ok_or_else(|| mistyped(json, "Integer"))
+        };
         self.get(name).map(read).transpose()
     }
 

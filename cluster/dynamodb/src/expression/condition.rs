@@ -229,9 +229,9 @@ impl Condition {
                     }
                     Some(order) => order.is_gt().then_some("upper bound to be greater than or equal to lower bound"),
                 };
-                needed
-                    .into_iter()
-                    .for_each(|it| parser.note(format!("The BETWEEN operator requires {it}; {}", bounds())));
+                if let Some(needed) = needed {
+                    parser.note(format!("The BETWEEN operator requires {needed}; {}", bounds()));
+                }
             }
             require_ordered(parser, "BETWEEN", [&low, &high]);
             return Ok(Self::Between(left, low, high));
@@ -265,10 +265,12 @@ impl Condition {
         };
         match self {
             Self::Compare(one, comparator, other) => compare(one, *comparator, other),
-            Self::Between(it, low, high) => {
-                compare(it, Comparator::AtLeast, low) && compare(it, Comparator::AtMost, high)
+            Self::Between(subject, low, high) => {
+                compare(subject, Comparator::AtLeast, low) && compare(subject, Comparator::AtMost, high)
             }
-            Self::In(it, candidates) => candidates.iter().any(|candidate| compare(it, Comparator::Equal, candidate)),
+            Self::In(subject, candidates) => {
+                candidates.iter().any(|candidate| compare(subject, Comparator::Equal, candidate))
+            }
             Self::Exists(path, is_wanted) => path.find(item).is_some() == *is_wanted,
             Self::HasType(subject, kind) => {
                 both(subject, kind, |value, kind| matches!(kind, Value::String(kind) if value.type_name() == kind))
@@ -287,8 +289,8 @@ impl Condition {
             Self::Compare(one, _, other) | Self::BeginsWith(one, other) | Self::Contains(one, other) => {
                 (None, vec![one, other])
             }
-            Self::Between(it, low, high) => (None, vec![it, low, high]),
-            Self::In(it, candidates) => (None, [it].into_iter().chain(candidates).collect()),
+            Self::Between(subject, low, high) => (None, vec![subject, low, high]),
+            Self::In(subject, candidates) => (None, [subject].into_iter().chain(candidates).collect()),
             Self::Exists(path, _) => (Some(path), Vec::new()),
             Self::HasType(subject, kind) => (None, vec![subject, kind]),
             Self::All(parts) | Self::Any(parts) => return parts.iter().flat_map(Self::paths).collect(),

@@ -72,7 +72,8 @@ impl KeyCondition {
             Condition::Compare(_, NotEqual, _) => return refuse("<>"),
             Condition::Compare(Operand::Value(value), comparator, subject) => {
                 let mirrored = [(Less, Greater), (Greater, Less), (AtMost, AtLeast), (AtLeast, AtMost)];
-                let mirrored = mirrored.into_iter().find(|(given, _)| *given == comparator).map_or(Equal, |(_, it)| it);
+                let mirrored =
+                    mirrored.into_iter().find(|(given, _)| *given == comparator).map_or(Equal, |(_, mirror)| mirror);
                 (subject, KeyTest::Compare(mirrored, value))
             }
             Condition::Compare(subject, comparator, other) => (subject, KeyTest::Compare(comparator, constant(other)?)),

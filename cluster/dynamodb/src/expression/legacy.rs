@@ -42,7 +42,7 @@ fn test(name: &str, operator: &str, values: Vec<Arc<Value>>) -> Result<Condition
     if !count.contains(&values.len()) {
         return Err(Error::parameter(format!("Invalid number of argument(s) for the {operator} ComparisonOperator")));
     }
-    let kinds = Vec::from_iter(values.iter().map(|value| value.type_name()));
+    let kinds: Vec<_> = values.iter().map(|value| value.type_name()).collect();
     if let Some(kind) = kinds.iter().find(|kind| !types.is_empty() && !types.contains(kind)) {
         return Err(Error::parameter(format!(
             "ComparisonOperator {operator} is not valid for {kind} AttributeValue type"
@@ -56,7 +56,8 @@ fn test(name: &str, operator: &str, values: Vec<Arc<Value>>) -> Result<Condition
             "The BETWEEN condition was provided a range where the lower bound is greater than the upper bound",
         ));
     }
-    let (path, operands) = (Operand::Path(Path::of(name)), Vec::from_iter(values.into_iter().map(Operand::Value)));
+    let path = Operand::Path(Path::of(name));
+    let operands: Vec<_> = values.into_iter().map(Operand::Value).collect();
     let comparator = match operator {
         "NULL" | "NOT_NULL" => return Ok(Condition::Exists(Path::of(name), operator == "NOT_NULL")),
         "IN" => return Ok(Condition::In(path, operands)),
@@ -142,7 +143,8 @@ fn expectation(name: &str, entry: Members<'_>) -> Result<Condition> {
             format!("Value or AttributeValueList must be used with ComparisonOperator: {operator}")
         }
         (Some(operator), _, single, list) => {
-            let test = test(name, operator, list.unwrap_or(Vec::from_iter(single))).map_err(Error::of_request)?;
+            let test = test(name, operator, list.unwrap_or_else(|| single.into_iter().collect()))
+                .map_err(Error::of_request)?;
             if operator == "NOT_CONTAINS" {
                 return Ok(Condition::All(vec![Condition::Exists(Path::of(name), true), test]));
             }

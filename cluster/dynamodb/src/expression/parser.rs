@@ -38,7 +38,8 @@ pub(super) struct Parser<'p, 'a> {
 
 /// Any character that begins no token is a token of its own, which no rule accepts.
 fn tokenize(text: &str) -> Vec<Range<usize>> {
-    let (mut tokens, mut start) = (Vec::new(), 0);
+    let mut tokens = Vec::new();
+    let mut start = 0;
     while let Some(first) = text[start..].chars().next() {
         let rest = &text[start + first.len_utf8()..];
         let run = |is_part: fn(&u8) -> bool| rest.bytes().take_while(is_part).count();
@@ -50,7 +51,9 @@ fn tokenize(text: &str) -> Vec<Range<usize>> {
             _ => 0,
         };
         let end = start + first.len_utf8() + more;
-        tokens.extend((!first.is_ascii_whitespace()).then_some(start..end));
+        if !first.is_ascii_whitespace() {
+            tokens.push(start..end);
+        }
         start = end;
     }
     tokens
@@ -161,7 +164,8 @@ impl<'p, 'a> Parser<'p, 'a> {
 
     /// Fails if a pair of parentheses holds nothing but another pair.
     pub(super) fn check_parentheses(&self) -> Parsed<()> {
-        let (mut open, mut last_closed) = (Vec::new(), None);
+        let mut open = Vec::new();
+        let mut last_closed = None;
         for at in 0..self.tokens.len() {
             match self.token(at) {
                 "(" => open.push(at),

@@ -16,7 +16,7 @@ pub(crate) struct Projection(Vec<Path>);
 impl Projection {
     pub(super) fn parse(parser: &mut Parser<'_, '_>) -> Parsed<Self> {
         let paths = parser.list(Parser::path)?;
-        parser.note_overlap(&Vec::from_iter(&paths));
+        parser.note_overlap(&paths.iter().collect::<Vec<_>>());
         Ok(Self::of_paths(paths))
     }
 
@@ -53,7 +53,8 @@ fn select(value: &Value, paths: &[Path], depth: usize) -> Option<Value> {
     if paths[0].steps.len() == depth {
         return Some(value.clone());
     }
-    let (mut members, mut elements) = (Item::new(), Vec::new());
+    let mut members = Item::new();
+    let mut elements = Vec::new();
     for paths in paths.chunk_by(|one, other| one.steps[depth] == other.steps[depth]) {
         let step = &paths[0].steps[depth];
         match (step, step.of(value).and_then(|inner| select(inner, paths, depth + 1))) {
@@ -61,8 +62,5 @@ fn select(value: &Value, paths: &[Path], depth: usize) -> Option<Value> {
             (_, part) => elements.extend(part),
         }
     }
-    match members.is_empty() {
-        true => (!elements.is_empty()).then_some(Value::List(elements)),
-        false => Some(Value::Map(members)),
-    }
+    if members.is_empty() { (!elements.is_empty()).then_some(Value::List(elements)) } else { Some(Value::Map(members)) }
 }

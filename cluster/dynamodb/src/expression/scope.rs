@@ -32,8 +32,10 @@ fn invalid(message: String) -> Error {
 impl<'a> Scope<'a> {
     /// `legacy` and `expressions` are the members that the operation has.
     pub(crate) fn new(request: Members<'a>, legacy: &[&str], expressions: &[&str], dialect: Dialect) -> Result<Self> {
-        let present = |names: &[&str]| Vec::from_iter(names.iter().copied().filter(|it| request.has(it))).join(", ");
-        let (legacy, given) = (present(legacy), present(expressions));
+        let present =
+            |names: &[&str]| names.iter().copied().filter(|member| request.has(member)).collect::<Vec<_>>().join(", ");
+        let legacy = present(legacy);
+        let given = present(expressions);
         let is_compatible = legacy == "KeyConditions" && !request.has("KeyConditionExpression");
         if !legacy.is_empty() && !given.is_empty() && !is_compatible {
             return Err(invalid(format!(
@@ -42,11 +44,13 @@ impl<'a> Scope<'a> {
             )));
         }
         let takes_values = expressions != ["ProjectionExpression"];
-        let (names, values) = (request.object(NAMES)?, request.object(VALUES)?.filter(|_| takes_values));
+        let names = request.object(NAMES)?;
+        let values = request.object(VALUES)?.filter(|_| takes_values);
         if given.is_empty() && (names.is_some() || values.is_some()) {
-            let of_search =
-                ["FilterExpression", "KeyConditionExpression"].into_iter().filter(|it| expressions.contains(it));
-            let missing = Vec::from_iter(of_search.map(|it| format!("{it} is null"))).join(" and ");
+            let of_search = ["FilterExpression", "KeyConditionExpression"]
+                .into_iter()
+                .filter(|member| expressions.contains(member));
+            let missing = of_search.map(|member| format!("{member} is null")).collect::<Vec<_>>().join(" and ");
             let missing = if names.is_some() || missing.is_empty() { String::new() } else { format!(": {missing}") };
             let member = if names.is_some() { NAMES } else { VALUES };
             return Err(invalid(format!("{member} can only be specified when using expressions{missing}")));
@@ -102,8 +106,8 @@ impl<'a> Scope<'a> {
 
     /// Fails if a placeholder was not used.
     pub(crate) fn finish(self) -> Result<()> {
-        let names = Vec::from_iter(self.names.iter().filter(|(_, (_, is_used))| !is_used).map(|(name, _)| *name));
-        let values = Vec::from_iter(self.values.iter().filter(|(_, (_, is_used))| !is_used).map(|(name, _)| *name));
+        let names: Vec<_> = self.names.iter().filter(|(_, (_, is_used))| !is_used).map(|(name, _)| *name).collect();
+        let values: Vec<_> = self.values.iter().filter(|(_, (_, is_used))| !is_used).map(|(name, _)| *name).collect();
         match [(NAMES, names), (VALUES, values)].into_iter().find(|(_, unused)| !unused.is_empty()) {
             Some((member, unused)) => Err(invalid(format!(
                 "Value provided in {member} unused in expressions: keys: {{{}}}",

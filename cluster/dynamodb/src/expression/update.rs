@@ -119,7 +119,8 @@ impl Term {
             Self::Append(terms) => (terms, None),
             Self::Sum(terms, subtracts) => (terms, Some(*subtracts)),
         };
-        let (one, other) = (terms[0].evaluate(item, arithmetic)?, terms[1].evaluate(item, arithmetic)?);
+        let one = terms[0].evaluate(item, arithmetic)?;
+        let other = terms[1].evaluate(item, arithmetic)?;
         match (&*one, &*other, subtracts) {
             (Value::Number(one), Value::Number(other), Some(subtracts)) => {
                 Ok(Cow::Owned(arithmetic.add(one, other, subtracts)))
@@ -219,7 +220,7 @@ impl Update {
             sections[place] = parser.list(|parser| Ok((parser.path()?, Action::parse(parser, section)?)))?;
         }
         let update = Self { actions: sections.into_iter().flatten().collect(), is_legacy: false };
-        parser.note_overlap(&Vec::from_iter(update.paths()));
+        parser.note_overlap(&update.paths().collect::<Vec<_>>());
         Ok(update)
     }
 
@@ -269,7 +270,9 @@ impl Update {
                 wrong_type()
             });
         }
-        let (mut results, mut bytes, mut arithmetic) = (Vec::new(), 0, Arithmetic::default());
+        let mut results = Vec::new();
+        let mut bytes = 0;
+        let mut arithmetic = Arithmetic::default();
         for (path, action) in &self.actions {
             let result = action.result(path, before, &mut arithmetic)?;
             // Each action may copy the whole item.

@@ -33,10 +33,13 @@ fn table_name(given: &str) -> &str {
 
 /// A violated constraint of the whole map. DynamoDB quotes all its items, and this only counts them.
 fn violate(constraints: &mut Constraints, sizes: &[(&str, usize)], rule: &str) {
-    let shown = Vec::from_iter(sizes.iter().map(|(name, size)| match size {
-        0 => format!("{name}=[]"),
-        _ => format!("{name}=[{size} requests]"),
-    }));
+    let shown: Vec<_> = sizes
+        .iter()
+        .map(|(name, size)| match size {
+            0 => format!("{name}=[]"),
+            _ => format!("{name}=[{size} requests]"),
+        })
+        .collect();
     constraints.add(format!("Value '{{{}}}' at 'requestItems' failed to satisfy constraint: {rule}", shown.join(", ")));
 }
 
@@ -76,19 +79,19 @@ fn read_gets(request: Members<'_>) -> Result<(Vec<Reads<'_>>, Capacity)> {
     let mut constraints = Constraints::default();
     let mut tables = Vec::new();
     for (name, asked) in
-        constraints.required("requestItems", request.object("RequestItems")?).into_iter().flat_map(|it| it.0)
+        constraints.required("requestItems", request.object("RequestItems")?).into_iter().flat_map(|tables| tables.0)
     {
         let asked = Members::of(asked)?;
         let keys = constraints.required(&format!("requestItems.{name}.member.keys"), asked.objects("Keys")?);
         tables.push((name.as_str(), asked, keys.unwrap_or_default()));
     }
     constraints.finish()?;
-    let sizes = Vec::from_iter(tables.iter().map(|(name, _, keys)| (*name, keys.len())));
+    let sizes: Vec<_> = tables.iter().map(|(name, _, keys)| (*name, keys.len())).collect();
     let path = |name: &str| format!("RequestItems.{name}.member.Keys");
-    match (sizes.iter().min_by_key(|it| it.1), sizes.iter().max_by_key(|it| it.1)) {
+    match (sizes.iter().min_by_key(|(_, size)| *size), sizes.iter().max_by_key(|(_, size)| *size)) {
         (None, _) => constraints.violate_unquoted("RequestItems", "have length greater than or equal to 1"),
         (Some((name, 0)), _) => constraints.violate_unquoted(&path(name), "have length greater than or equal to 1"),
-        (_, Some((name, _))) if sizes.iter().map(|it| it.1).sum::<usize>() > KEYS_MAX => {
+        (_, Some((name, _))) if sizes.iter().map(|(_, size)| size).sum::<usize>() > KEYS_MAX => {
             constraints.violate_unquoted(&path(name), format!("have length less than or equal to {KEYS_MAX}"));
         }
         _ => {}
@@ -126,7 +129,8 @@ fn read_gets(request: Members<'_>) -> Result<(Vec<Reads<'_>>, Capacity)> {
 pub(super) async fn get(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let (tables, mut capacity) = read_gets(request)?;
     let mut gets: Vec<(&Reads<'_>, Arc<Table>, Members<'_>, Address)> = Vec::new();
-    let (mut responses, mut unprocessed) = (json!({}), json!({}));
+    let mut responses = json!({});
+    let mut unprocessed = json!({});
     for reads in &tables {
         let table = call.table(table_name(reads.name)).await?;
         for (given, key) in &reads.keys {
@@ -159,7 +163,7 @@ pub(super) async fn get(call: Call<'_>, request: Members<'_>) -> Result<Json> {
                 .0
                 .iter()
                 .filter(|(name, _)| *name != "Keys")
-                .map(|(name, it)| (name.clone(), it.clone()))
+                .map(|(name, value)| (name.clone(), value.clone()))
                 .collect();
         }
         push(&mut rest["Keys"], given.0.clone().into());
@@ -187,14 +191,14 @@ fn read_write(table: &str, place: usize, entry: &Json) -> Result<Draft> {
 }
 
 pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> {
-    let tables = request.object("RequestItems")?.into_iter().flat_map(|it| it.0);
+    let tables = request.object("RequestItems")?.into_iter().flat_map(|tables| tables.0);
     let tables = tables.map(|(name, list)| Ok((name.as_str(), request::list(list)?))).collect::<Result<Vec<_>>>()?;
     if tables.is_empty() {
         return Err(Error::invalid("The requestItems parameter is required for BatchWriteItem"));
     }
-    let sizes = Vec::from_iter(tables.iter().map(|(name, list)| (*name, list.len())));
+    let sizes: Vec<_> = tables.iter().map(|(name, list)| (*name, list.len())).collect();
     let mut constraints = Constraints::default();
-    if sizes.iter().map(|it| it.1).sum::<usize>() > WRITES_MAX || sizes.iter().any(|it| it.1 == 0) {
+    if sizes.iter().map(|(_, size)| size).sum::<usize>() > WRITES_MAX || sizes.iter().any(|(_, size)| *size == 0) {
         let rule = "Map value must satisfy constraint: [Member must have length less than or equal to 25, \
                     Member must have length greater than or equal to 1]";
         violate(&mut constraints, &sizes, rule);
@@ -204,7 +208,7 @@ pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> 
     constraints.finish()?;
     check_names(&mut constraints, &sizes);
     constraints.finish()?;
-    let entries = Vec::from_iter(tables.iter().flat_map(|(name, list)| list.iter().map(|entry| (*name, entry))));
+    let entries: Vec<_> = tables.iter().flat_map(|(name, list)| list.iter().map(|entry| (*name, entry))).collect();
     let drafts =
         tables.iter().flat_map(|(name, list)| (1..).zip(*list).map(|(place, entry)| read_write(name, place, entry)));
     let drafts = drafts.collect::<Result<Vec<_>>>()?;
@@ -242,7 +246,7 @@ pub(super) async fn write(call: Call<'_>, request: Members<'_>) -> Result<Json> 
 /// The metrics of each item collection that is written, by table.
 pub(super) fn metrics(mutations: &[Mutation]) -> Option<Json> {
     let mut all = Json::Null;
-    for Mutation { table, draft, .. } in mutations.iter().filter(|it| it.draft.verb != Verb::Check) {
+    for Mutation { table, draft, .. } in mutations.iter().filter(|mutation| mutation.draft.verb != Verb::Check) {
         if let Some(metrics) = collection_metrics(table, &draft.given)
             && all[&table.name].as_array().is_none_or(|known| !known.contains(&metrics))
         {

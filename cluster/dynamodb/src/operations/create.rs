@@ -35,7 +35,7 @@ fn read_indexes<'r>(
 }
 
 fn primary_key(elements: &Elements<'_>, definitions: &[KeyAttribute]) -> Result<KeySchema> {
-    let is_defined = |(name, _): &(&str, bool)| definitions.iter().any(|it| it.name == *name);
+    let is_defined = |(name, _): &(&str, bool)| definitions.iter().any(|attribute| attribute.name == *name);
     match elements[..] {
         [one, other] if one.0 == other.0 || !is_defined(&one) || !is_defined(&other) => {
             Err(Error::invalid(NO_DEFINITION))
@@ -43,7 +43,7 @@ fn primary_key(elements: &Elements<'_>, definitions: &[KeyAttribute]) -> Result<
         [only] if !is_defined(&only) && !definitions.is_empty() => Err(Error::parameter(format!(
             "Some index key attributes are not defined in AttributeDefinitions. Keys: [{}], AttributeDefinitions: [{}]",
             only.0,
-            Vec::from_iter(definitions.iter().map(|it| it.name.as_str())).join(", ")
+            definitions.iter().map(|attribute| attribute.name.as_str()).collect::<Vec<_>>().join(", ")
         ))),
         _ => schema::key_schema(elements, definitions).and_then(|key| schema::check_simple_key(elements).map(|()| key)),
     }
@@ -69,7 +69,7 @@ pub(super) fn check_limits(indexes: &[Index]) -> Result<()> {
 
 fn check_all_used(description: &Description) -> Result<()> {
     let keys = [&description.key].into_iter().chain(description.indexes.iter().map(|index| &index.key));
-    let used = Vec::from_iter(keys.flat_map(KeySchema::attributes).map(|it| it.name.as_str()));
+    let used: Vec<_> = keys.flat_map(KeySchema::attributes).map(|attribute| attribute.name.as_str()).collect();
     if std::collections::BTreeSet::from_iter(&used).len() == description.defined.len() {
         return Ok(());
     }
@@ -77,13 +77,15 @@ fn check_all_used(description: &Description) -> Result<()> {
     if let Some(name) = description.defined.iter().find(|name| !seen.insert(*name)) {
         return Err(Error::parameter(format!("Duplicate AttributeName in AttributeDefinitions: {name}")));
     }
-    Err(Error::parameter(match description.indexes.is_empty() {
-        true => "Number of attributes in KeySchema does not exactly match number of attributes defined in AttributeDefinitions".to_string(),
-        false => format!(
+    Err(Error::parameter(if description.indexes.is_empty() {
+        "Number of attributes in KeySchema does not exactly match number of attributes defined in AttributeDefinitions"
+            .to_string()
+    } else {
+        format!(
             "Some AttributeDefinitions are not used. AttributeDefinitions: [{}], keys used: [{}]",
             in_java_order(description.defined.iter().map(String::as_str), 1),
             in_java_order(used, 16)
-        ),
+        )
     }))
 }
 
@@ -139,13 +141,16 @@ fn read(request: Members<'_>, now_micros: u64) -> Result<Table> {
     let mut description = Description {
         created_micros: now_micros,
         key,
-        defined: definitions.into_iter().map(|it| it.name).collect(),
+        defined: definitions.into_iter().map(|attribute| attribute.name).collect(),
         indexes,
         throughput,
         on_demand: schema::read_on_demand(request)?,
         class,
         is_protected: request.flag("DeletionProtectionEnabled")?.unwrap_or(false),
-        stream: stream.filter(|it| it.0).map(|(_, view)| schema::new_stream(view, now_micros)).transpose()?,
+        stream: stream
+            .filter(|(is_enabled, _)| *is_enabled)
+            .map(|(_, view)| schema::new_stream(view, now_micros))
+            .transpose()?,
         ..Description::default()
     };
     check_all_used(&description)?;

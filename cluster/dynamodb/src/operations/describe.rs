@@ -53,7 +53,7 @@ fn index_json(table: &Table, index: &Index, status: Status, unbuilt: &[String], 
         Some([]) => json!({ "ProjectionType": "KEYS_ONLY" }),
         Some(names) => json!({ "ProjectionType": "INCLUDE", "NonKeyAttributes": names }),
     };
-    let is_backfilling = unbuilt.contains(&index_name(&Vec::from_iter(index.key.attributes().cloned())));
+    let is_backfilling = unbuilt.contains(&index_name(&index.key.attributes().cloned().collect::<Vec<_>>()));
     let status = if is_backfilling || status == Status::Creating { "CREATING" } else { "ACTIVE" };
     let if_global = |value: Json| (!index.is_local).then_some(value);
     object([
@@ -76,12 +76,13 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String], size
     let description = &table.description;
     let indexes = |is_local| {
         let own = description.indexes.iter().filter(|index| index.is_local == is_local);
-        Some(Vec::from_iter(own.map(|index| index_json(table, index, status, unbuilt, sizes))))
+        Some(own.map(|index| index_json(table, index, status, unbuilt, sizes)).collect::<Vec<_>>())
             .filter(|all| !all.is_empty())
             .map(Json::from)
     };
     let definitions = description.defined.iter().filter_map(|name| description.attribute(name));
-    let definitions = definitions.map(|it| json!({ "AttributeName": it.name, "AttributeType": it.kind }));
+    let definitions =
+        definitions.map(|attribute| json!({ "AttributeName": attribute.name, "AttributeType": attribute.kind }));
     let created_seconds = description.created_micros / 1_000_000;
     let mode = |member: &str| {
         let summary = || json!({ member: "PAY_PER_REQUEST", "LastUpdateToPayPerRequestDateTime": created_seconds });
@@ -93,7 +94,8 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String], size
             ("LastUpdateDateTime", description.class_changed_seconds.map(Json::from)),
         ])
     };
-    let (stream, enabled) = (description.stream.as_ref(), description.enabled_stream());
+    let stream = description.stream.as_ref();
+    let enabled = description.enabled_stream();
     object([
         ("TableName", Some(table.name.as_str().into())),
         ("TableId", Some(table.id().into())),

@@ -22,7 +22,8 @@ const DELETED_AT_ONCE: usize = 50;
 pub(super) async fn update(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let mut constraints = Constraints::default();
     let name = table_name(request)?;
-    let (mut attribute, mut is_enabled) = ("", false);
+    let mut attribute = "";
+    let mut is_enabled = false;
     if let Some(given) = constraints.required("timeToLiveSpecification", request.object("TimeToLiveSpecification")?) {
         let path = "timeToLiveSpecification.attributeName";
         is_enabled = constraints.required("timeToLiveSpecification.enabled", given.flag("Enabled")?) == Some(true);

@@ -38,7 +38,10 @@ impl Locks {
         addresses.sort();
         let wanted = {
             let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            Vec::from_iter(addresses.into_iter().map(|it| (it.clone(), all.entry(it).or_default().clone())))
+            addresses
+                .into_iter()
+                .map(|address| (address.clone(), all.entry(address).or_default().clone()))
+                .collect::<Vec<_>>()
         };
         let mut turn = Turn { locks: self, wanted, held: Vec::new() };
         let take_all = async {

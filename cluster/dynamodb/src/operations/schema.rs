@@ -31,7 +31,7 @@ pub(super) struct IndexDraft<'r> {
 /// DynamoDB lists some names in the order of a Java hash set with at least this many buckets.
 pub(super) fn in_java_order<'n>(names: impl IntoIterator<Item = &'n str>, buckets: usize) -> String {
     let mut seen = BTreeSet::new();
-    let mut names = Vec::from_iter(names.into_iter().filter(|name| seen.insert(*name)));
+    let mut names: Vec<_> = names.into_iter().filter(|name| seen.insert(*name)).collect();
     let buckets = buckets.max((names.len() * 4).div_ceil(3)).next_power_of_two();
     names.sort_by_key(|name| {
         let hash = name.encode_utf16().fold(0u32, |hash, unit| hash.wrapping_mul(31).wrapping_add(unit.into()));
@@ -82,7 +82,7 @@ pub(super) fn read_elements<'r>(
             ["AttributeName", "KeyType"].map(|member| entry.text(member).ok().flatten().unwrap_or_default());
         format!("KeySchemaElement(attributeName={name}, keyType={kind})")
     };
-    let shown = format!("[{}]", Vec::from_iter(entries.iter().map(quote)).join(", "));
+    let shown = format!("[{}]", entries.iter().map(quote).collect::<Vec<_>>().join(", "));
     constraints.length(if entries.is_empty() { &path } else { "keySchema" }, shown, entries.len(), 1..=most);
     let mut elements = Vec::new();
     for (place, entry) in (1..).zip(entries) {
@@ -107,8 +107,8 @@ pub(super) fn read_throughput(
         let units = constraints.required(&path, given.integer(member)?);
         Ok::<_, Error>(constraints.within(&path, units, 1..=i64::MAX).unwrap_or_default())
     };
-    let (write, read) =
-        (units("WriteCapacityUnits", "writeCapacityUnits")?, units("ReadCapacityUnits", "readCapacityUnits")?);
+    let write = units("WriteCapacityUnits", "writeCapacityUnits")?;
+    let read = units("ReadCapacityUnits", "readCapacityUnits")?;
     Ok(Some(Throughput { read, write, ..Throughput::default() }))
 }
 
@@ -240,14 +240,15 @@ fn check_global_key(elements: &Elements<'_>) -> Result<()> {
 pub(super) fn key_schema(elements: &Elements<'_>, definitions: &[KeyAttribute]) -> Result<KeySchema> {
     let mut key = KeySchema::default();
     for (name, is_hash) in elements {
-        let Some(attribute) = definitions.iter().find(|it| it.name == *name) else {
-            return Err(match definitions.len() < elements.len() {
-                true => Error::invalid(NO_DEFINITION),
-                false => Error::parameter(format!(
+        let Some(attribute) = definitions.iter().find(|attribute| attribute.name == *name) else {
+            return Err(if definitions.len() < elements.len() {
+                Error::invalid(NO_DEFINITION)
+            } else {
+                Error::parameter(format!(
                     "Some index key attributes are not defined in AttributeDefinitions. Keys: [{}], AttributeDefinitions: [{}]",
                     in_java_order(elements.iter().map(|(name, _)| *name), 1),
-                    in_java_order(definitions.iter().map(|it| it.name.as_str()), 1)
-                )),
+                    in_java_order(definitions.iter().map(|attribute| attribute.name.as_str()), 1)
+                ))
             });
         };
         if *is_hash { &mut key.hash } else { &mut key.range }.push(attribute.clone());
@@ -268,7 +269,8 @@ impl<'r> IndexDraft<'r> {
         let name_path = format!("{prefix}indexName");
         let local_name = if is_local { constraints.name(&name_path, given.text("IndexName")?) } else { "" };
         let elements = read_elements(given, prefix, if is_local { 2 } else { 8 }, constraints)?;
-        let (mut projection, mut included) = (None, None);
+        let mut projection = None;
+        let mut included = None;
         if let Some(given) = constraints.required(&format!("{prefix}projection"), given.object("Projection")?) {
             let path = format!("{prefix}projection.projectionType");
             projection = constraints.one_of(&path, given.text("ProjectionType")?, &["ALL", "INCLUDE", "KEYS_ONLY"]);
@@ -289,7 +291,8 @@ impl<'r> IndexDraft<'r> {
 
     /// `table_key` is given for a local index.
     pub(super) fn finish(&self, definitions: &[KeyAttribute], table_key: Option<&KeySchema>) -> Result<Index> {
-        let (name, key) = (self.name, key_schema(&self.elements, definitions)?);
+        let name = self.name;
+        let key = key_schema(&self.elements, definitions)?;
         match table_key.map(|key| &key.hash[0].name) {
             None => check_global_key(&self.elements)?,
             Some(table_hash) => {
@@ -323,7 +326,8 @@ impl<'r> IndexDraft<'r> {
                 )));
             }
         };
-        let (is_local, throughput) = (table_key.is_some(), self.throughput.unwrap_or_default());
+        let is_local = table_key.is_some();
+        let throughput = self.throughput.unwrap_or_default();
         Ok(Index {
             name: name.to_string(),
             is_local,

@@ -85,9 +85,12 @@ fn check_select(request: Members<'_>) -> Result<()> {
 }
 
 fn read_start(key: Members<'_>) -> Result<Item> {
-    read_key(key, Dialect::Single).map_err(|error| match error.message.starts_with("Supplied AttributeValue") {
-        true => Error::invalid(format!("The provided starting key is invalid: {}", error.message)),
-        false => error,
+    read_key(key, Dialect::Single).map_err(|error| {
+        if error.message.starts_with("Supplied AttributeValue") {
+            Error::invalid(format!("The provided starting key is invalid: {}", error.message))
+        } else {
+            error
+        }
     })
 }
 
@@ -342,7 +345,7 @@ pub(super) async fn scan(call: Call<'_>, request: Members<'_>) -> Result<Json> {
         view.check_types(start)?;
         bounds.pass(view.position(start)?, false);
         if let Some((segment, total)) =
-            search.segment.filter(|it| view.index.is_none() && view.segment_of(start, it.1) != it.0)
+            search.segment.filter(|&(segment, total)| view.index.is_none() && view.segment_of(start, total) != segment)
         {
             return Err(Error::invalid(format!(
                 "The provided starting key is invalid: Invalid ExclusiveStartKey. Please use ExclusiveStartKey with correct Segment. \

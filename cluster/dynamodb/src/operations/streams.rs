@@ -205,7 +205,7 @@ pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Jso
     let (table, stream) = find(call, arn).await?;
     // No shard has children.
     let count = if stream.is_in(table.feed) && !request.has("ShardFilter") { call.store.shards() } else { 0 };
-    let mut shards = Vec::from_iter((0..count).filter(|shard| Some(shard_id(*shard).as_str()) > after));
+    let mut shards: Vec<_> = (0..count).filter(|shard| Some(shard_id(*shard).as_str()) > after).collect();
     let last = shards.get(limit - 1).filter(|_| shards.len() > limit).map(|last| shard_id(*last).into());
     shards.truncate(limit);
     let shard = |shard: usize| {
@@ -243,7 +243,7 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
     constraints.one_of("shardIteratorType", kind.filter(|kind| *kind != "AT_TIMESTAMP"), &ITERATOR_TYPES);
     let kind = kind.unwrap_or_default();
     let sequence = request.text("SequenceNumber")?;
-    if let Some(rule) = sequence.and_then(|it| Constraints::bound("length", it.len() as i64, 21..=40)) {
+    if let Some(rule) = sequence.and_then(|sequence| Constraints::bound("length", sequence.len() as i64, 21..=40)) {
         constraints.violate_unquoted("sequenceNumber", rule);
     }
     constraints.finish()?;
@@ -256,8 +256,10 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
         (false, Some(_)) => return Err(Error::parameter("SequenceNumber should not be passed for this iterator type")),
         (true, None) => return Err(Error::parameter("SequenceNumber is required for this iterator type")),
         (true, Some(given)) => {
-            let position =
-                given.get(1..21).and_then(|it| it.parse().ok()).filter(|it| sequence_number(shard, *it) == given);
+            let position = given
+                .get(1..21)
+                .and_then(|position| position.parse().ok())
+                .filter(|position| sequence_number(shard, *position) == given);
             Some(position.ok_or_else(|| Error::invalid("Invalid SequenceNumber: it is not one of this shard"))?)
         }
     };
@@ -277,7 +279,8 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
 /// `None` for a write that has changed nothing.
 fn record(table: &Table, stream: &Stream, change: &Change) -> Result<Option<Json>> {
     let [old, new] = [&change.old_value, &change.value].map(|image| image.as_deref().map(decode).transpose());
-    let (old, new) = (old?, new?);
+    let old = old?;
+    let new = new?;
     let (name, any) = match (&old, &new) {
         (None, Some(item)) => ("INSERT", item),
         (Some(item), None) => ("REMOVE", item),

@@ -28,7 +28,8 @@ pub(super) fn read(request: Members<'_>) -> Result<Vec<(&str, &str)>> {
     let mut constraints = Constraints::default();
     for (place, tag) in (1..).zip(request.objects("Tags")?.unwrap_or_default()) {
         constraints.required(&format!("tags.{place}.member.value"), tag.get("Value"));
-        let (key, value) = (tag.text("Key")?.unwrap_or_default(), tag.text("Value")?.unwrap_or_default());
+        let key = tag.text("Key")?.unwrap_or_default();
+        let value = tag.text("Value")?.unwrap_or_default();
         if !(1..=128).contains(&key.chars().count()) {
             return Err(Error::parameter("Tag key must be between 1 and 128 characters"));
         } else if key.starts_with("aws:") {

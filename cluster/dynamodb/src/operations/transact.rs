@@ -38,9 +38,9 @@ const ACTIONS: [(&str, &str, Verb); 4] = [
 ];
 
 fn cancelled(faults: impl IntoIterator<Item = Option<Error>>) -> Error {
-    let reasons =
-        Vec::from_iter(faults.into_iter().map(|it| it.map_or_else(|| json!({ "Code": "None" }), Error::into_reason)));
-    let codes = Vec::from_iter(reasons.iter().filter_map(|reason| reason["Code"].as_str())).join(", ");
+    let reasons: Vec<_> =
+        faults.into_iter().map(|fault| fault.map_or_else(|| json!({ "Code": "None" }), Error::into_reason)).collect();
+    let codes = reasons.iter().filter_map(|reason| reason["Code"].as_str()).collect::<Vec<_>>().join(", ");
     let message = format!("Transaction cancelled, please refer cancellation reasons for specific reasons [{codes}]");
     Error::new(ErrorKind::TransactionCanceled, message).with("CancellationReasons", Some(reasons.into()))
 }
@@ -121,11 +121,12 @@ pub(super) async fn read_together(
     if addresses.iter().any(Result::is_err) {
         return Err(cancelled(addresses.into_iter().map(Result::err)));
     }
-    let addresses = Vec::from_iter(addresses.into_iter().flatten());
+    let addresses: Vec<_> = addresses.into_iter().flatten().collect();
     check_distinct(addresses.iter())?;
     let stored = call.store.get_together(&addresses).await;
-    let stored =
-        stored.map_err(|it| if it.kind == ErrorKind::TransactionConflict { conflict(keys.len(), &[0]) } else { it })?;
+    let stored = stored.map_err(|error| {
+        if error.kind == ErrorKind::TransactionConflict { conflict(keys.len(), &[0]) } else { error }
+    })?;
     capacity.begin_transaction(false);
     let mut items = Vec::new();
     for ((table, _), stored) in keys.iter().zip(stored) {
@@ -239,14 +240,13 @@ pub(super) async fn write_together(
     actions.iter().flatten().try_for_each(|mutation| call.store.authorize(mutation.need()))?;
     let (is_replay, images) =
         Attempts { call, actions: &actions, token, needs_old: capacity.is_wanted() }.run().await?;
-    let mutations = Vec::from_iter(actions.into_iter().flatten());
+    let mutations: Vec<_> = actions.into_iter().flatten().collect();
     capacity.begin_transaction(!is_replay);
     for (Mutation { table, .. }, Images { old, new }) in mutations.iter().zip(&images) {
-        match is_replay {
-            true => {
-                capacity.read(table, None, [old, new].into_iter().flatten().map(value::size).max().unwrap_or(0), true)
-            }
-            false => capacity.write(table, old.as_ref(), new.as_ref()),
+        if is_replay {
+            capacity.read(table, None, [old, new].into_iter().flatten().map(value::size).max().unwrap_or(0), true)
+        } else {
+            capacity.write(table, old.as_ref(), new.as_ref())
         }
     }
     Ok(mutations)
@@ -264,7 +264,7 @@ impl Attempts<'_> {
     /// Returns whether an earlier request has committed it, and each item's images.
     async fn run(&self) -> Result<(bool, Vec<Images>)> {
         let store = self.call.store;
-        let addresses = Vec::from_iter(self.actions.iter().flatten().map(|mutation| mutation.address.clone()));
+        let addresses: Vec<_> = self.actions.iter().flatten().map(|mutation| mutation.address.clone()).collect();
         let _turn =
             self.call.shared.locks.take(store, addresses).await.map_err(|_| conflict(self.actions.len(), &[0]))?;
         let mut attempt = 0;
@@ -275,18 +275,15 @@ impl Attempts<'_> {
             }
             let decided = join_all(pending).await.into_iter().collect::<Result<Vec<_>>>()?;
             if decided.iter().any(Result::is_err) {
-                return match self.was_committed().await? {
-                    true => Ok((
-                        true,
-                        decided.into_iter().map(|it| it.map(|(images, _)| images).unwrap_or_default()).collect(),
-                    )),
-                    false => Err(cancelled(decided.into_iter().map(Result::err))),
-                };
+                if !self.was_committed().await? {
+                    return Err(cancelled(decided.into_iter().map(Result::err)));
+                }
+                let images = decided.into_iter().map(|decision| decision.map(|(images, _)| images).unwrap_or_default());
+                return Ok((true, images.collect()));
             }
             let (images, writes): (Vec<Images>, Vec<Write>) = decided.into_iter().flatten().unzip();
-            if images.iter().filter(|it| it.old != it.new).flat_map(|it| &it.new).map(value::size).sum::<usize>()
-                > MAX_TRANSACTION_BYTES
-            {
+            let written = images.iter().filter(|images| images.old != images.new).flat_map(|images| &images.new);
+            if written.map(value::size).sum::<usize>() > MAX_TRANSACTION_BYTES {
                 return Err(too_large());
             }
             match store.transact(writes, self.token.clone()).await? {
@@ -307,9 +304,10 @@ impl Attempts<'_> {
             Ok(mutation) => mutation,
             Err(reason) => return Ok(Err(reason.clone())),
         };
-        let read: Option<Stored> = match mutation.reads() || self.needs_old {
-            true => Some(self.call.store.get(&mutation.address, true).await?),
-            false => None,
+        let read: Option<Stored> = if mutation.reads() || self.needs_old {
+            Some(self.call.store.get(&mutation.address, true).await?)
+        } else {
+            None
         };
         let decided = reason(mutation.decide(read.as_ref().unwrap_or(&None)))?;
         Ok(decided.map(|images| {
@@ -320,7 +318,9 @@ impl Attempts<'_> {
 
     /// Asks with a transaction that cannot commit: no item has the version that it expects.
     async fn was_committed(&self) -> Result<bool> {
-        let Some((token, first)) = self.token.clone().zip(self.actions.iter().flatten().find(|it| it.reads())) else {
+        let Some((token, first)) =
+            self.token.clone().zip(self.actions.iter().flatten().find(|mutation| mutation.reads()))
+        else {
             return Ok(false);
         };
         let expected = Some(Some(Stamp { time: 1, node: NodeId(1) }));

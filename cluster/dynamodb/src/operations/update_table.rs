@@ -76,8 +76,10 @@ impl<'r> IndexChange<'r> {
             (Self::Create(_), Some(_)) => return Err(Error::parameter(format!("Index already exists: {name}"))),
             (Self::Create(draft), None) => {
                 let index = draft.finish(definitions, None)?;
-                if let Some(other) =
-                    index.key.attributes().find(|it| description.attribute(&it.name).is_some_and(|known| known != *it))
+                if let Some(other) = index
+                    .key
+                    .attributes()
+                    .find(|attribute| description.attribute(&attribute.name).is_some_and(|known| known != *attribute))
                 {
                     return Err(Error::parameter(format!(
                         "Attributes cannot be redefined. Please check that your attribute has the same type as previously defined. \
@@ -90,9 +92,10 @@ impl<'r> IndexChange<'r> {
                         format!("Both ReadCapacityUnits and WriteCapacityUnits must be specified for index: {name}");
                     return Err(Error::parameter(problem));
                 }
-                let new =
-                    definitions.iter().filter(|it| index.key.has(&it.name) && !description.defined.contains(&it.name));
-                let new = Vec::from_iter(new.map(|it| it.name.clone()));
+                let new = definitions.iter().filter(|attribute| {
+                    index.key.has(&attribute.name) && !description.defined.contains(&attribute.name)
+                });
+                let new: Vec<_> = new.map(|attribute| attribute.name.clone()).collect();
                 description.defined.extend(new);
                 description.indexes.push(index);
             }

@@ -77,7 +77,8 @@ pub(super) async fn write_item(call: Call<'_>, verb: Verb, request: Members<'_>)
         if verb == Verb::Update { of_update(request) } else { of_put_or_delete(verb, request) }?;
     let draft = Draft::read(verb, request, Dialect::Single).map_err(Error::of_single_write)?;
     let mutation = draft.on(call.table(table).await?)?;
-    let (table, update) = (&mutation.table, &mutation.draft.update);
+    let table = &mutation.table;
+    let update = &mutation.draft.update;
     update.check_size()?;
     let images = mutation.apply(call, values != "NONE" || capacity.is_wanted()).await?;
     capacity.write(table, images.old.as_ref(), images.new.as_ref());

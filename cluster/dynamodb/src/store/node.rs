@@ -72,7 +72,8 @@ impl NodeStore {
     where
         F: Future<Output = std::result::Result<T, outcome::Error>>,
     {
-        let (until, mut pause) = ((self.elapsed() + RETRY_FOR).min(TIMEOUT / 2), POLL);
+        let until = (self.elapsed() + RETRY_FOR).min(TIMEOUT / 2);
+        let mut pause = POLL;
         loop {
             let Some(left) = TIMEOUT.checked_sub(self.elapsed()).filter(|left| *left > POLL) else {
                 return Err(outcome::Error::not_applied(ErrorCode::Timeout, "the request has timed out"));
@@ -231,7 +232,8 @@ impl Store for NodeStore {
         Box::pin(async move {
             let states =
                 self.call(table, |mut client, left| async move { client.indexes(table, left).await.map_err(of_read) });
-            Ok(states.await?.into_iter().filter(|it| it.partitions_to_build > 0).map(|it| it.name).collect())
+            let unbuilt = states.await?.into_iter().filter(|state| state.partitions_to_build > 0);
+            Ok(unbuilt.map(|state| state.name).collect())
         })
     }
 
@@ -247,7 +249,8 @@ impl Store for NodeStore {
 
     fn get_together<'a>(&'a self, addresses: &'a [Address]) -> Pending<'a, Vec<Option<Bytes>>> {
         Box::pin(async move {
-            let reads = &Transaction::new(addresses.iter().map(|it| Item::get(&it.table, it.key.clone())));
+            let reads =
+                &Transaction::new(addresses.iter().map(|address| Item::get(&address.table, address.key.clone())));
             let items =
                 self.call("", |mut client, left| async move { client.transact(reads, left).await?.committed() });
             Ok(items.await?.into_iter().map(|item| item.value).collect())
@@ -256,7 +259,8 @@ impl Store for NodeStore {
 
     fn page<'a>(&'a self, range: &'a Range<'a>) -> Pending<'a, Page> {
         Box::pin(async move {
-            let (from, until) = (range.from.clone(), range.until.clone());
+            let from = range.from.clone();
+            let until = range.until.clone();
             let search = match &range.index {
                 Some(key) => Search::positions(&index_name(key), from, until),
                 None => Search::keys(from, until),
@@ -312,7 +316,8 @@ impl Store for NodeStore {
                 return Ok(if ended.is_replay { Transacted::Replayed } else { Transacted::Committed });
             }
             let mut outdated = Vec::new();
-            for (place, reason) in ended.items.into_iter().enumerate().filter_map(|(at, it)| Some((at, it.reason?))) {
+            for (place, reason) in ended.items.into_iter().enumerate().filter_map(|(at, item)| Some((at, item.reason?)))
+            {
                 match reason.code {
                     ErrorCode::ConditionFailed => outdated.push(place),
                     ErrorCode::Conflict => return Ok(Transacted::Conflict(vec![place])),

@@ -110,7 +110,8 @@ impl KeySchema {
     }
 
     pub(crate) fn json(&self) -> Json {
-        let kinds = self.hash.iter().map(|it| (it, "HASH")).chain(self.range.iter().map(|it| (it, "RANGE")));
+        let hash = self.hash.iter().map(|attribute| (attribute, "HASH"));
+        let kinds = hash.chain(self.range.iter().map(|attribute| (attribute, "RANGE")));
         kinds.map(|(attribute, kind)| json!({ "AttributeName": attribute.name, "KeyType": kind })).collect()
     }
 }

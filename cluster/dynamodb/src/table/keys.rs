@@ -46,7 +46,9 @@ pub(super) fn empty(attribute: &KeyAttribute, before: &str, after: &str) -> Refu
 impl KeySchema {
     /// `None` unless the item has every attribute, with its type.
     pub(crate) fn payloads<'i>(&self, item: &'i Item) -> Option<Vec<&'i [u8]>> {
-        self.attributes().map(|it| payload(it, item.get(&it.name)?).filter(|payload| !payload.is_empty())).collect()
+        self.attributes()
+            .map(|attribute| payload(attribute, item.get(&attribute.name)?).filter(|payload| !payload.is_empty()))
+            .collect()
     }
 
     /// Whether an index with this key has the item. One from before the index may have a value that is too long for it.
@@ -56,8 +58,9 @@ impl KeySchema {
 
     /// The problem with the size of an item's key, if any.
     fn oversize(&self, item: &Item) -> Option<Error> {
-        let bytes =
-            |part: &[KeyAttribute]| part.iter().filter_map(|it| item.get(&it.name)).map(Value::size).sum::<usize>();
+        let bytes = |part: &[KeyAttribute]| {
+            part.iter().filter_map(|attribute| item.get(&attribute.name)).map(Value::size).sum::<usize>()
+        };
         if bytes(&self.hash) > HASH_BYTES_MAX {
             Some(Error::parameter("Size of hashkey has exceeded the maximum size limit of2048 bytes"))
         } else {
@@ -106,7 +109,7 @@ impl Table {
 
     /// An update may keep a value that was there before the index.
     pub(crate) fn check_index_keys(&self, item: &Item, before: Option<&Item>) -> Result<(), Refusal> {
-        let mut indexes = Vec::from_iter(&self.description.indexes);
+        let mut indexes: Vec<_> = self.description.indexes.iter().collect();
         indexes.sort_by_key(|index| &index.name);
         for Index { name: index, key, .. } in indexes {
             for attribute @ KeyAttribute { name, kind } in key.attributes() {
@@ -146,7 +149,7 @@ impl Table {
     }
 
     pub(crate) fn is_projected(&self, index: &Index, name: &str) -> bool {
-        let is_included = index.included.as_ref().is_none_or(|included| included.iter().any(|it| it == name));
+        let is_included = index.included.as_ref().is_none_or(|included| included.iter().any(|other| other == name));
         is_included || index.key.has(name) || self.description.key.has(name)
     }
 }

@@ -60,7 +60,7 @@ impl Table {
     /// What the node must know to store and index the items.
     pub(crate) fn definition(&self) -> TableDefinition {
         let description = &self.description;
-        let attributes = |key: &KeySchema| Vec::from_iter(key.attributes().cloned());
+        let attributes = |key: &KeySchema| key.attributes().cloned().collect::<Vec<_>>();
         let indexes = description.indexes.iter().map(|index| attributes(&index.key));
         TableDefinition {
             id: self.revision,

@@ -21,9 +21,10 @@ pub(crate) struct Bounds {
 impl Bounds {
     /// Leaves out everything up to and including `position`.
     pub(crate) fn pass(&mut self, position: Bytes, is_descending: bool) {
-        match is_descending {
-            true => self.until = position,
-            false => self.from = [&position[..], &[0]].concat().into(),
+        if is_descending {
+            self.until = position;
+        } else {
+            self.from = [&position[..], &[0]].concat().into();
         }
     }
 
@@ -47,7 +48,7 @@ fn after(mut prefix: Vec<u8>) -> Vec<u8> {
 }
 
 fn names<'a>(attributes: impl Iterator<Item = &'a KeyAttribute>) -> String {
-    Vec::from_iter(attributes.map(|it| it.name.as_str())).join(", ")
+    attributes.map(|attribute| attribute.name.as_str()).collect::<Vec<_>>().join(", ")
 }
 
 impl<'t> View<'t> {
@@ -75,9 +76,9 @@ impl<'t> View<'t> {
         let mut attributes = primary.attributes().chain(self.key().attributes());
         attributes
             .clone()
-            .try_for_each(|it| start.get(&it.name).and_then(|value| payload(it, value)).map(drop))
+            .try_for_each(|attribute| start.get(&attribute.name).and_then(|value| payload(attribute, value)).map(drop))
             .ok_or_else(invalid)?;
-        if let Some(attribute) = attributes.find(|it| start[&it.name].size() == 0) {
+        if let Some(attribute) = attributes.find(|attribute| start[&attribute.name].size() == 0) {
             return Err(empty(attribute, "", &format!(" Key: {}", attribute.name)).into());
         }
         let key = tables::key(&primary.payloads(start).ok_or_else(invalid)?);
@@ -96,9 +97,11 @@ impl<'t> View<'t> {
             return Ok(());
         };
         for attribute @ KeyAttribute { name, kind } in
-            description.defined.iter().filter_map(|it| description.attribute(it))
+            description.defined.iter().filter_map(|name| description.attribute(name))
         {
-            if let Some(actual) = start.get(name).filter(|it| payload(attribute, it).is_none()).map(Value::type_name) {
+            if let Some(actual) =
+                start.get(name).filter(|value| payload(attribute, value).is_none()).map(Value::type_name)
+            {
                 let problem = format!(
                     "Type mismatch for Index Key {name} Expected: {kind} Actual: {actual} IndexName: {}",
                     index.name
@@ -112,11 +115,11 @@ impl<'t> View<'t> {
     /// The range of a query.
     pub(crate) fn bounds(self, condition: &KeyCondition) -> Result<Bounds> {
         self.check(condition)?;
-        let tests = Vec::from_iter(self.key().attributes().map_while(|it| condition.of(&it.name)));
+        let tests: Vec<_> = self.key().attributes().map_while(|attribute| condition.of(&attribute.name)).collect();
         fn bytes(value: &Value) -> &[u8] {
             value.sort_bytes().unwrap_or_default()
         }
-        let equal = Vec::from_iter(tests.iter().map_while(|test| test.equal_to()).map(bytes));
+        let equal: Vec<_> = tests.iter().map_while(|test| test.equal_to()).map(bytes).collect();
         let all = if self.index.is_some() { tables::index_value(&equal) } else { tables::key(&equal) };
         let with = |value: &Value, write: fn(&[u8], &mut Vec<u8>)| {
             let mut prefix = all.clone();
@@ -141,11 +144,14 @@ impl<'t> View<'t> {
 
     fn check(self, condition: &KeyCondition) -> Result<()> {
         let key @ KeySchema { hash, range } = self.key();
-        let (given, defined) = (condition.0.len(), key.attributes().count());
-        let is_open = |it: &&KeyAttribute| condition.of(&it.name).and_then(KeyTest::equal_to).is_none();
-        let missed = |it: &KeyAttribute| format!("Query condition missed key schema element: {}", it.name);
-        let last = range.iter().rposition(|it| condition.of(&it.name).is_some()).unwrap_or(0);
-        let (open_hash, open_range) = (names(hash.iter().filter(is_open)), names(range[..last].iter().filter(is_open)));
+        let given = condition.0.len();
+        let defined = key.attributes().count();
+        let is_open = |attribute: &&KeyAttribute| condition.of(&attribute.name).and_then(KeyTest::equal_to).is_none();
+        let missed =
+            |attribute: &KeyAttribute| format!("Query condition missed key schema element: {}", attribute.name);
+        let last = range.iter().rposition(|attribute| condition.of(&attribute.name).is_some()).unwrap_or(0);
+        let open_hash = names(hash.iter().filter(is_open));
+        let open_range = names(range[..last].iter().filter(is_open));
         let needed = "must have equality conditions specified in the query";
         let problem = if given > defined {
             format!(
@@ -158,17 +164,17 @@ impl<'t> View<'t> {
                 None => missed(&hash[0]),
             }
         } else if condition.0.iter().any(|(name, _)| !key.has(name)) {
-            range.iter().find(|it| condition.of(&it.name).is_none()).map(missed).unwrap_or_default()
+            range.iter().find(|attribute| condition.of(&attribute.name).is_none()).map(missed).unwrap_or_default()
         } else if !open_range.is_empty() {
             format!(
                 "RANGE key attributes {open_range} {needed} because a condition is present on key attribute {}",
                 range[last].name
             )
         } else {
-            return key.attributes().try_for_each(|it| {
-                match condition.of(&it.name).map(|test| payload(it, test.constant())) {
+            return key.attributes().try_for_each(|attribute| {
+                match condition.of(&attribute.name).map(|test| payload(attribute, test.constant())) {
                     Some(None) => Err(Error::parameter("Condition parameter type does not match schema type")),
-                    Some(Some([])) => Err(empty(it, "", &format!(" Key: {}", it.name)).into()),
+                    Some(Some([])) => Err(empty(attribute, "", &format!(" Key: {}", attribute.name)).into()),
                     _ => Ok(()),
                 }
             });
@@ -179,7 +185,9 @@ impl<'t> View<'t> {
     /// Fails unless a query can continue after this key.
     pub(crate) fn check_start(self, start: &Item, condition: &KeyCondition) -> Result<()> {
         let KeySchema { hash, range } = self.key();
-        let fails = |it: &KeyAttribute| condition.of(&it.name).is_some_and(|test| !test.holds(&start[&it.name]));
+        let fails = |attribute: &KeyAttribute| {
+            condition.of(&attribute.name).is_some_and(|test| !test.holds(&start[&attribute.name]))
+        };
         let one_row = "The query can return at most one row and cannot be restarted";
         Err(Error::invalid(match hash.iter().position(fails) {
             Some(place) if place + 1 < hash.len() => one_row,

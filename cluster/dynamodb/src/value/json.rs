@@ -115,9 +115,9 @@ fn read(json: &Json, dialect: Dialect, depth: usize) -> Result<Value, Problem> {
         "S" | "N" | "B" => read_scalar(kind, json, dialect)?,
         "BOOL" => Value::Boolean(request::flag(json)?),
         "NULL" => request::flag(json)?.then_some(Value::Null).ok_or(Problem::NullIsFalse)?,
-        "L" => {
-            Value::List(request::list(json)?.iter().map(|it| read(it, dialect, depth + 1)).collect::<Result<_, _>>()?)
-        }
+        "L" => Value::List(
+            request::list(json)?.iter().map(|element| read(element, dialect, depth + 1)).collect::<Result<_, _>>()?,
+        ),
         "M" => Value::Map(read_map(Members::of(json)?, dialect, depth + 1)?),
         _ => read_set(&kind[..1], request::list(json)?, dialect)?,
     })
@@ -146,9 +146,11 @@ fn read_set(kind: &str, members: &[Json], dialect: Dialect) -> Result<Value, Pro
         if !set.insert(read_scalar(kind, member, dialect)?) {
             let sorted = set.iter().map(scalar_json);
             return Err(Problem::Other(match dialect {
-                Dialect::Single => {
-                    duplicates(kind, sorted.chain(members[place..].iter().cloned()).map(|it| it.to_string()), dialect)
-                }
+                Dialect::Single => duplicates(
+                    kind,
+                    sorted.chain(members[place..].iter().cloned()).map(|member| member.to_string()),
+                    dialect,
+                ),
                 Dialect::Multiple => {
                     duplicates(kind, members.iter().filter_map(Json::as_str).map(str::to_string), dialect)
                 }
@@ -165,7 +167,7 @@ fn read_set(kind: &str, members: &[Json], dialect: Dialect) -> Result<Value, Pro
 }
 
 fn duplicates(kind: &str, shown: impl Iterator<Item = String>, dialect: Dialect) -> Error {
-    let shown = Vec::from_iter(shown).join(if (kind, dialect) == ("B", Dialect::Single) { "," } else { ", " });
+    let shown = shown.collect::<Vec<_>>().join(if (kind, dialect) == ("B", Dialect::Single) { "," } else { ", " });
     match (kind, dialect) {
         ("S", _) => Error::parameter(format!("Input collection [{shown}] contains duplicates.")),
         ("B", _) => Error::parameter(format!("Input collection [{shown}]of type BS contains duplicates.")),

@@ -34,7 +34,7 @@ impl Number {
         let (mantissa, power) = unsigned.split_once(['e', 'E']).unwrap_or((unsigned, "0"));
         let power: i64 = power.parse().map_err(|_| malformed())?;
         let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-        let digits = Vec::from_iter(whole.bytes().chain(fraction.bytes()).map(|digit| digit.wrapping_sub(b'0')));
+        let digits: Vec<_> = whole.bytes().chain(fraction.bytes()).map(|digit| digit.wrapping_sub(b'0')).collect();
         if digits.is_empty() || digits.iter().any(|digit| *digit > 9) {
             return Err(malformed());
         }
@@ -58,9 +58,10 @@ impl Number {
         let exponent = check_exponent(exponent.saturating_sub(first as i64))?;
         let pairs = digits[first..=last].chunks(2).map(|pair| pair[0] * 10 + pair.get(1).unwrap_or(&0) + 1);
         let magnitude = [(exponent - EXPONENT_MIN) as u8].into_iter().chain(pairs);
-        Ok(Self(match is_negative {
-            false => [POSITIVE].into_iter().chain(magnitude).collect(),
-            true => [NEGATIVE].into_iter().chain(magnitude.map(|byte| !byte)).chain([u8::MAX]).collect(),
+        Ok(Self(if is_negative {
+            [NEGATIVE].into_iter().chain(magnitude.map(|byte| !byte)).chain([u8::MAX]).collect()
+        } else {
+            [POSITIVE].into_iter().chain(magnitude).collect()
         }))
     }
 
@@ -96,7 +97,8 @@ impl Number {
 
     /// The exact sum, or the difference, if it is a valid number.
     pub(crate) fn add(&self, other: &Self, subtracts: bool) -> Result<Self, String> {
-        let (one, other) = (self.parts(), other.parts());
+        let one = self.parts();
+        let other = other.parts();
         let unit = |parts: &Parts| parts.exponent - parts.digits.len() as i64;
         let finest = unit(&one).min(unit(&other));
         let scaled = |parts: &Parts| {

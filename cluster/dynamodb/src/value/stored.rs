@@ -67,7 +67,8 @@ fn read(mut rest: &[u8], depth: usize) -> Option<Vec<(String, Value)>> {
 
 /// The members of a set are no level of their own.
 fn read_members(payload: &[u8]) -> Option<Vec<Value>> {
-    let (mut rest, mut kinds) = (payload, Vec::new());
+    let mut rest = payload;
+    let mut kinds = Vec::new();
     while !rest.is_empty() {
         kinds.push(Attribute::read(&mut rest)?.kind);
     }

@@ -46,15 +46,16 @@ impl AccessKeys {
         use std::io::Read as _;
         let mut content = Vec::new();
         let read =
-            std::fs::File::open(file).and_then(|it| it.take(2 * *KEY_BYTES.end() as u64).read_to_end(&mut content));
+            std::fs::File::open(file).and_then(|file| file.take(2 * *KEY_BYTES.end() as u64).read_to_end(&mut content));
         read.map_err(|error| format!("cannot read the DynamoDB key {}: {error}", file.display()))?;
         let key = content.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&content).trim_ascii();
-        match KEY_BYTES.contains(&key.len()) {
-            true => Ok(Self(hmac::Key::new(hmac::HMAC_SHA256, key))),
-            false => Err(format!(
+        if KEY_BYTES.contains(&key.len()) {
+            Ok(Self(hmac::Key::new(hmac::HMAC_SHA256, key)))
+        } else {
+            Err(format!(
                 "invalid DynamoDB key {}: expected 32 to 4096 random bytes, such as those of `openssl rand -hex 32`",
                 file.display()
-            )),
+            ))
         }
     }
 
@@ -104,7 +105,7 @@ impl<'h> Signature<'h> {
     pub(crate) fn of(headers: &'h HeaderMap) -> Result<Self, Error> {
         let header = |name| headers.get(name).and_then(|value| value.to_str().ok());
         let missing = || Error::new(ErrorKind::MissingAuthenticationToken, "Request is missing Authentication Token");
-        let fields = header("authorization").and_then(|it| it.strip_prefix(ALGORITHM)).ok_or_else(missing)?;
+        let fields = header("authorization").and_then(|value| value.strip_prefix(ALGORITHM)).ok_or_else(missing)?;
         let incomplete =
             |what: &str| Error::new(ErrorKind::IncompleteSignature, format!("Authorization header requires {what}."));
         let field = |name: &str| {
@@ -113,7 +114,8 @@ impl<'h> Signature<'h> {
         };
         let (key_id, scope) =
             field("Credential")?.split_once('/').ok_or_else(|| incomplete("a scope in its 'Credential'"))?;
-        let (signed_headers, signature) = (field("SignedHeaders")?, field("Signature")?);
+        let signed_headers = field("SignedHeaders")?;
+        let signature = field("Signature")?;
         if !["host", "x-amz-target"].iter().all(|needed| signed_headers.split(';').any(|name| name == *needed)) {
             return Err(incomplete("'host' and 'x-amz-target' among its 'SignedHeaders'"));
         }
@@ -132,14 +134,14 @@ impl<'h> Signature<'h> {
     pub(crate) fn verify(&self, keys: &AccessKeys, query: &str, body: &[u8], now_seconds: i64) -> Result<(), Error> {
         let invalid = |reason: String| Error::new(ErrorKind::InvalidSignature, reason);
         let signed = jiff::fmt::strtime::parse("%Y%m%dT%H%M%SZ%z", format!("{}+0000", self.date))
-            .and_then(|it| it.to_timestamp());
+            .and_then(|time| time.to_timestamp());
         if !signed.is_ok_and(|signed| signed.as_second().abs_diff(now_seconds) <= SKEW_SECONDS_MAX) {
             return Err(invalid(format!(
                 "Signature expired: {:.20} is more than 15 minutes from the node's time",
                 self.date
             )));
         }
-        if !matches!(Vec::from_iter(self.scope.split('/'))[..], [day, _, "dynamodb", "aws4_request"] if self.date.get(..8) == Some(day))
+        if !matches!(self.scope.split('/').collect::<Vec<_>>()[..], [day, _, "dynamodb", "aws4_request"] if self.date.get(..8) == Some(day))
         {
             return Err(invalid(
                 "Credential should be scoped to the day of the request, and to the service 'dynamodb'.".to_string(),
@@ -159,9 +161,9 @@ impl<'h> Signature<'h> {
     fn signed_text(&self, secret: &str, query: &str, body: &[u8]) -> (hmac::Key, String) {
         let line = |name: &str| {
             let values = self.headers.get_all(name).iter().map(|value| {
-                Vec::from_iter(String::from_utf8_lossy(value.as_bytes()).split_ascii_whitespace()).join(" ")
+                String::from_utf8_lossy(value.as_bytes()).split_ascii_whitespace().collect::<Vec<_>>().join(" ")
             });
-            format!("{name}:{}\n", Vec::from_iter(values).join(","))
+            format!("{name}:{}\n", values.collect::<Vec<_>>().join(","))
         };
         let sha256 = |bytes: &[u8]| hex(digest(&SHA256, bytes).as_ref());
         let lines = String::from_iter(self.signed_headers.split(';').take(100).map(line));
