@@ -17,9 +17,9 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   stop_grace_period: 30s
-  # It fails without a majority.
+  # It fails until tables can be created, and without a majority.
   healthcheck:
-    test: [CMD, stormglass, health, --certs, /certs]
+    test: [CMD, curl, --fail, --silent, --cacert, /certs/ca.crt, "https://127.0.0.1:8000/ready"]
     interval: 10s
     start_period: 30s
 
