@@ -5,6 +5,7 @@
 //! ```
 //!
 //! A statement has at most 8,192 characters and 64 levels of nesting, and parsing never backtracks. Nothing here does I/O.
+//! The parser of the PartiQL project for Rust does not fit, because it lacks INSERT, UPDATE and DELETE.
 
 mod condition;
 mod lexer;
