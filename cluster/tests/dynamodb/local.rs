@@ -38,6 +38,15 @@ fn a_database_on_disk_outlasts_its_process_and_has_only_one() {
 }
 
 #[test]
+fn a_second_instance_on_one_directory_fails_before_it_prints_a_url() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = ["-dbPath", folder.path().to_str().unwrap()];
+    let _first = Endpoint::local(&options);
+    let second = stormglass(&[&["local", "-port", "0", "--end-with-input"], &options[..]].concat());
+    assert_eq!((second.code, second.out.as_str()), (3, ""), "{second:?}");
+}
+
+#[test]
 fn wrong_options_are_refused() {
     for options in ["-inMemory -dbPath .", "-dbPath /nonexistent", "-inMemory -cors nowhere", "-delayTransientStatuses"]
     {
@@ -49,7 +58,9 @@ fn wrong_options_are_refused() {
 #[test]
 fn a_page_needs_its_origin_among_the_allowed_ones() {
     let preflight = "Origin: http://localhost:3000\r\nAccess-Control-Request-Method: POST\r\n";
-    assert_eq!(in_memory().exchange("OPTIONS /", preflight, b"").0, 403);
+    let (status, _, refusal) = in_memory().exchange("OPTIONS /", preflight, b"");
+    assert_eq!(status, 403);
+    assert!(String::from_utf8(refusal).unwrap().contains("`local --cors`"));
     for (allowed, expected) in
         [("*", 204), ("http://localhost:1,http://localhost:3000", 204), ("http://localhost:1", 403)]
     {

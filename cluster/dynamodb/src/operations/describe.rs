@@ -3,13 +3,14 @@
 
 use serde_json::{Value as Json, json};
 use stormglass_node::access::Need;
+use stormglass_node::metadata::TableDefinition;
 use stormglass_node::tables::index_name;
 
 use super::create::await_indexes;
 use super::echoed::{encryption_json, warm_json};
 use super::schema::on_demand_json;
 use super::sizes::{self, Sizes};
-use super::{Call, object};
+use super::{Call, definition, object};
 use crate::error::{Error, Result};
 use crate::request::{Constraints, Members};
 use crate::table::{Index, Table, Throughput};
@@ -52,7 +53,7 @@ fn index_json(table: &Table, index: &Index, status: Status, unbuilt: &[String], 
         Some([]) => json!({ "ProjectionType": "KEYS_ONLY" }),
         Some(names) => json!({ "ProjectionType": "INCLUDE", "NonKeyAttributes": names }),
     };
-    let is_backfilling = unbuilt.contains(&index_name(&Vec::from_iter(index.key.attributes().cloned())));
+    let is_backfilling = unbuilt.contains(&index_name(&index.key.attributes().cloned().collect::<Vec<_>>()));
     let status = if is_backfilling || status == Status::Creating { "CREATING" } else { "ACTIVE" };
     let if_global = |value: Json| (!index.is_local).then_some(value);
     object([
@@ -75,12 +76,13 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String], size
     let description = &table.description;
     let indexes = |is_local| {
         let own = description.indexes.iter().filter(|index| index.is_local == is_local);
-        Some(Vec::from_iter(own.map(|index| index_json(table, index, status, unbuilt, sizes))))
+        Some(own.map(|index| index_json(table, index, status, unbuilt, sizes)).collect::<Vec<_>>())
             .filter(|all| !all.is_empty())
             .map(Json::from)
     };
     let definitions = description.defined.iter().filter_map(|name| description.attribute(name));
-    let definitions = definitions.map(|it| json!({ "AttributeName": it.name, "AttributeType": it.kind }));
+    let definitions =
+        definitions.map(|attribute| json!({ "AttributeName": attribute.name, "AttributeType": attribute.kind }));
     let created_seconds = description.created_micros / 1_000_000;
     let mode = |member: &str| {
         let summary = || json!({ member: "PAY_PER_REQUEST", "LastUpdateToPayPerRequestDateTime": created_seconds });
@@ -92,7 +94,8 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String], size
             ("LastUpdateDateTime", description.class_changed_seconds.map(Json::from)),
         ])
     };
-    let (stream, enabled) = (description.stream.as_ref(), description.enabled_stream());
+    let stream = description.stream.as_ref();
+    let enabled = description.enabled_stream();
     object([
         ("TableName", Some(table.name.as_str().into())),
         ("TableId", Some(table.id().into())),
@@ -122,20 +125,24 @@ pub(super) fn table_json(table: &Table, status: Status, unbuilt: &[String], size
 pub(super) async fn describe_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let table = call.latest_table(table_name(request)?).await?;
     let sizes = sizes::of(call, &table).await?;
-    Ok(json!({ "Table": table_json(&table, Status::Active, &await_indexes(call, &table, 1).await, &sizes) }))
+    let status = if table.description.is_deleting { Status::Deleting } else { Status::Active };
+    Ok(json!({ "Table": table_json(&table, status, &await_indexes(call, &table, 1).await, &sizes) }))
 }
 
 pub(super) async fn delete_table(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let name = table_name(request)?;
     call.store.authorize(Need::Admin(name))?;
-    let table = call.latest_table(name).await?;
-    if table.description.is_protected {
-        let reason = "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
-        return Err(Error::invalid(reason));
+    loop {
+        let table = call.latest_table(name).await?;
+        if table.description.is_protected {
+            let reason = "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
+            return Err(Error::invalid(reason));
+        }
+        let sizes = sizes::of(call, &table).await.unwrap_or_default();
+        if definition::delete(call, &table).await? {
+            return Ok(json!({ "TableDescription": table_json(&table, Status::Deleting, &[], &sizes) }));
+        }
     }
-    let sizes = sizes::of(call, &table).await.unwrap_or_default();
-    call.store.drop_table(name).await?;
-    Ok(json!({ "TableDescription": table_json(&table, Status::Deleting, &[], &sizes) }))
 }
 
 pub(super) async fn list_tables(call: Call<'_>, request: Members<'_>) -> Result<Json> {
@@ -146,7 +153,7 @@ pub(super) async fn list_tables(call: Call<'_>, request: Members<'_>) -> Result<
     constraints.finish()?;
     call.store.catch_up().await?;
     let mut names = call.store.table_names();
-    names.retain(|name| Some(name.as_str()) > after);
+    names.retain(|name| Some(name.as_str()) > after && !TableDefinition::is_archive(name));
     let last = names.get(limit - 1).filter(|_| names.len() > limit).cloned();
     names.truncate(limit);
     Ok(object([("TableNames", Some(names.into())), ("LastEvaluatedTableName", last.map(Json::from))]))

@@ -1,11 +1,18 @@
 //! DynamoDB Streams, on the table's change feed. A stream has one shard for each partition, and its shards end when it is disabled.
+//! The streams of a deleted table are in its archive.
 //!
 //! ```text
-//!   iterator   the stream's ARN | shard | when it was issued | the feed's cursor        sequence number   1 │ position (20) │ shard (5)
+//!   iterator          the stream's ARN | shard | when it was issued | the feed's cursor [| the time that it still seeks]
+//!   sequence number   1 │ position (20) │ shard (5)
 //! ```
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use serde_json::{Value as Json, json};
+use stormglass_node::access::Need;
 use stormglass_node::client::{Change, Cursor, Start};
+use stormglass_node::metadata::TableDefinition;
 
 use super::{Call, object};
 use crate::error::{Error, ErrorKind, Result};
@@ -29,8 +36,46 @@ fn position_in(cursor: &Cursor, shard: u16) -> u64 {
     cursor.positions.get(usize::from(shard)).copied().unwrap_or(0)
 }
 
-fn iterator(call: Call<'_>, arn: &str, shard: u16, cursor: &Cursor) -> String {
-    format!("{arn}|{shard}|{}|{cursor}", call.now_seconds())
+struct ShardIterator<'r> {
+    arn: &'r str,
+    shard: u16,
+    issued_seconds: u64,
+    cursor: Cursor,
+    /// It skips records until it finds one of this time or later.
+    sought_seconds: Option<u64>,
+}
+
+impl<'r> ShardIterator<'r> {
+    fn parse(text: &'r str) -> Option<Self> {
+        let mut parts = text.splitn(5, '|');
+        Some(Self {
+            arn: parts.next()?,
+            shard: parts.next()?.parse().ok()?,
+            issued_seconds: parts.next()?.parse().ok()?,
+            cursor: parts.next()?.parse().ok()?,
+            sought_seconds: parts.next().map(str::parse).transpose().ok()?,
+        })
+    }
+
+    fn json(&self) -> Json {
+        let Self { arn, shard, issued_seconds, cursor, sought_seconds } = self;
+        let sought = sought_seconds.map(|seconds| format!("|{seconds}")).unwrap_or_default();
+        format!("{arn}|{shard}|{issued_seconds}|{cursor}{sought}").into()
+    }
+}
+
+fn created_seconds(change: &Change) -> u64 {
+    change.version.wall_micros() / 1_000_000
+}
+
+/// The first whole second from the request's `Timestamp` on, because the times of records are rounded down.
+fn read_timestamp(call: Call<'_>, request: Members<'_>) -> Result<u64> {
+    let seconds = request.get("Timestamp").and_then(Json::as_f64);
+    let seconds = seconds.ok_or_else(|| Error::parameter("Timestamp is required for this iterator type"))?;
+    if seconds * 1e6 > call.store.now_micros() as f64 {
+        return Err(Error::parameter("Timestamp must not be in the future"));
+    }
+    Ok(seconds.ceil() as u64)
 }
 
 fn listed<'t>(call: Call<'_>, table: &'t Table) -> impl Iterator<Item = &'t Stream> + use<'t> {
@@ -42,45 +87,103 @@ fn no_shard() -> Error {
     Error::new(ErrorKind::ResourceNotFound, "Requested resource not found: Shard does not exist")
 }
 
-async fn find(call: Call<'_>, arn: &str) -> Result<(std::sync::Arc<Table>, Stream)> {
-    let (name, label) = stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))?;
-    let missing = || Error::not_found(Some(format!("Stream: {arn}")));
-    let of = |table: std::sync::Arc<Table>| {
+/// The archives of the deleted tables of this name.
+fn archives(call: Call<'_>, name: &str) -> Result<Vec<Arc<Table>>> {
+    let prefix = TableDefinition::archive_prefix(name);
+    let mut archives = Vec::new();
+    for archive in call.store.table_names().iter().filter(|archive| archive.starts_with(&prefix)) {
+        archives.extend(call.known_table(archive)?.filter(|archive| archive.public_name() == name));
+    }
+    Ok(archives)
+}
+
+fn known_stream(call: Call<'_>, name: &str, label: &str) -> Result<Option<(Arc<Table>, Stream)>> {
+    let stream_of = |table: Arc<Table>| {
         let stream = listed(call, &table).find(|stream| stream.label == label)?.clone();
         Some((table, stream))
     };
-    let if_missing = |error: Error| if error.kind == ErrorKind::ResourceNotFound { missing() } else { error };
-    match of(call.table(name).await.map_err(if_missing)?) {
-        Some(found) => Ok(found),
-        None => of(call.latest_table(name).await.map_err(if_missing)?).ok_or_else(missing),
+    match call.known_table(name)?.and_then(stream_of) {
+        Some(found) => Ok(Some(found)),
+        None => Ok(archives(call, name)?.into_iter().find_map(stream_of)),
     }
+}
+
+/// A stream, and the table or the archive that has it.
+async fn find(call: Call<'_>, arn: &str) -> Result<(Arc<Table>, Stream)> {
+    let (name, label) = stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))?;
+    call.store.authorize(Need::Describe(name))?;
+    if let Some(found) = known_stream(call, name, label)? {
+        return Ok(found);
+    }
+    call.store.catch_up().await?;
+    known_stream(call, name, label)?.ok_or_else(|| Error::not_found(Some(format!("Stream: {arn}"))))
+}
+
+/// Changes of a shard, with their stream as it is known after they were read.
+struct Page {
+    table: Arc<Table>,
+    stream: Stream,
+    changes: Vec<Change>,
+    next: Cursor,
+}
+
+async fn read(call: Call<'_>, arn: &str, shard: u16, start: Start, limit: usize) -> Result<Page> {
+    loop {
+        let (before, stream) = find(call, arn).await?;
+        if !stream.is_in(before.feed) {
+            return Err(no_shard());
+        }
+        let read = call.store.changes(&before.name, shard, start.clone(), limit).await;
+        let may_be_outdated = match &read {
+            // Another node may have ended the stream before this transaction, whose other records would then never be read.
+            Ok((changes, _)) => stream.is_enabled && changes.iter().any(|change| change.transaction.is_some()),
+            Err(error) => error.status() == 400 && !error.is_transient(),
+        };
+        if may_be_outdated && call.is_extended() {
+            call.store.catch_up().await?;
+        }
+        let (table, stream) = find(call, arn).await?;
+        // Otherwise the feed has moved to an archive meanwhile.
+        if table.name == before.name {
+            let (changes, next) = read?;
+            let is_same_feed = table.feed == before.feed;
+            return if is_same_feed { Ok(Page { table, stream, changes, next }) } else { Err(no_shard()) };
+        }
+    }
+}
+
+/// The table and the archives of this name, or else all.
+async fn owners(call: Call<'_>, name: Option<&str>) -> Result<Vec<Arc<Table>>> {
+    call.store.catch_up().await?;
+    let Some(name) = name else {
+        return call.store.table_names().iter().filter_map(|name| call.known_table(name).transpose()).collect();
+    };
+    call.store.authorize(Need::Describe(name))?;
+    let table = call.known_table(name)?;
+    let mut owners = archives(call, name)?;
+    owners.extend(table);
+    if owners.is_empty() { Err(Error::not_found(Some(format!("Table: {name}")))) } else { Ok(owners) }
 }
 
 pub(super) async fn list(call: Call<'_>, request: Members<'_>) -> Result<Json> {
     let mut constraints = Constraints::default();
     let limit = constraints.within("limit", request.integer("Limit")?, 1..=i64::MAX).unwrap_or(100).min(100) as usize;
     constraints.finish()?;
-    call.store.catch_up().await?;
-    let names = match request.table_name()? {
-        Some(name) => vec![call.latest_table(name).await?.name.clone()],
-        None => call.store.table_names(),
-    };
+    let owners = owners(call, request.table_name()?).await?;
     let after = request.text("ExclusiveStartStreamArn")?;
     let after = after.map(|arn| stream_of_arn(arn).ok_or_else(|| Error::invalid("Invalid StreamArn"))).transpose()?;
-    let mut streams = Vec::new();
-    for name in &names {
-        let Some(table) = call.known_table(name)? else { continue };
-        let mut own: Vec<_> =
-            listed(call, &table).filter(|stream| Some((name.as_str(), stream.label.as_str())) > after).collect();
-        own.sort_by_key(|stream| &stream.label);
-        for stream in own {
-            streams
-                .push(json!({ "StreamArn": table.stream_arn(stream), "StreamLabel": stream.label, "TableName": name }));
+    let mut arns = BTreeMap::new();
+    for table in &owners {
+        for stream in listed(call, table) {
+            arns.insert((table.public_name(), stream.label.as_str()), table.stream_arn(stream));
         }
     }
-    let last = streams.get(limit - 1).filter(|_| streams.len() > limit).map(|last| last["StreamArn"].clone());
-    streams.truncate(limit);
-    Ok(object([("Streams", Some(streams.into())), ("LastEvaluatedStreamArn", last)]))
+    arns.retain(|name_and_label, _| Some(*name_and_label) > after);
+    let last = arns.values().nth(limit - 1).filter(|_| arns.len() > limit).map(|arn| arn.as_str().into());
+    let streams = arns.iter().take(limit);
+    let streams =
+        streams.map(|((name, label), arn)| json!({ "StreamArn": arn, "StreamLabel": label, "TableName": name }));
+    Ok(object([("Streams", Some(streams.collect())), ("LastEvaluatedStreamArn", last)]))
 }
 
 pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Json> {
@@ -102,7 +205,7 @@ pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Jso
     let (table, stream) = find(call, arn).await?;
     // No shard has children.
     let count = if stream.is_in(table.feed) && !request.has("ShardFilter") { call.store.shards() } else { 0 };
-    let mut shards = Vec::from_iter((0..count).filter(|shard| Some(shard_id(*shard).as_str()) > after));
+    let mut shards: Vec<_> = (0..count).filter(|shard| Some(shard_id(*shard).as_str()) > after).collect();
     let last = shards.get(limit - 1).filter(|_| shards.len() > limit).map(|last| shard_id(*last).into());
     shards.truncate(limit);
     let shard = |shard: usize| {
@@ -113,13 +216,18 @@ pub(super) async fn describe(call: Call<'_>, request: Members<'_>) -> Result<Jso
         ]);
         json!({ "ShardId": shard_id(shard), "SequenceNumberRange": range })
     };
+    let status = match (stream.is_enabled, stream.is_ending()) {
+        (true, _) => "ENABLED",
+        (false, true) => "DISABLING",
+        (false, false) => "DISABLED",
+    };
     let description = object([
         ("StreamArn", Some(table.stream_arn(&stream).into())),
         ("StreamLabel", Some(stream.label.as_str().into())),
-        ("StreamStatus", Some(if stream.is_enabled { "ENABLED" } else { "DISABLED" }.into())),
+        ("StreamStatus", Some(status.into())),
         ("StreamViewType", Some(stream.view.as_str().into())),
         ("CreationRequestDateTime", Some(stream.created_seconds.into())),
-        ("TableName", Some(table.name.as_str().into())),
+        ("TableName", Some(table.public_name().into())),
         ("KeySchema", Some(table.description.key.json())),
         ("Shards", Some(shards.into_iter().map(shard).collect())),
         ("LastEvaluatedShardId", last),
@@ -132,9 +240,10 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
     let arn = constraints.required("streamArn", request.text("StreamArn")?).unwrap_or_default();
     let id = constraints.required("shardId", request.text("ShardId")?).unwrap_or_default();
     let kind = constraints.required("shardIteratorType", request.text("ShardIteratorType")?);
-    let kind = constraints.one_of("shardIteratorType", kind, &ITERATOR_TYPES).unwrap_or_default();
+    constraints.one_of("shardIteratorType", kind.filter(|kind| *kind != "AT_TIMESTAMP"), &ITERATOR_TYPES);
+    let kind = kind.unwrap_or_default();
     let sequence = request.text("SequenceNumber")?;
-    if let Some(rule) = sequence.and_then(|it| Constraints::bound("length", it.len() as i64, 21..=40)) {
+    if let Some(rule) = sequence.and_then(|sequence| Constraints::bound("length", sequence.len() as i64, 21..=40)) {
         constraints.violate_unquoted("sequenceNumber", rule);
     }
     constraints.finish()?;
@@ -147,30 +256,31 @@ pub(super) async fn shard_iterator(call: Call<'_>, request: Members<'_>) -> Resu
         (false, Some(_)) => return Err(Error::parameter("SequenceNumber should not be passed for this iterator type")),
         (true, None) => return Err(Error::parameter("SequenceNumber is required for this iterator type")),
         (true, Some(given)) => {
-            let position =
-                given.get(1..21).and_then(|it| it.parse().ok()).filter(|it| sequence_number(shard, *it) == given);
+            let position = given
+                .get(1..21)
+                .and_then(|position| position.parse().ok())
+                .filter(|position| sequence_number(shard, *position) == given);
             Some(position.ok_or_else(|| Error::invalid("Invalid SequenceNumber: it is not one of this shard"))?)
         }
     };
-    let (_, mut cursor) =
-        call.store.changes(&table.name, shard, if kind == "LATEST" { Start::Now } else { Start::Oldest }, 1).await?;
-    // The feed may have been replaced meanwhile.
-    if find(call, arn).await?.0.feed != table.feed {
-        return Err(no_shard());
-    }
+    let sought_seconds = (kind == "AT_TIMESTAMP").then(|| read_timestamp(call, request)).transpose()?;
+    let start = if kind == "LATEST" { Start::Now } else { Start::Oldest };
+    let mut cursor = read(call, arn, shard, start, 1).await?.next;
     let position = match position {
         // Position 0 has no record. It stands for the start of the shard, whatever has been trimmed.
         None | Some(0) => position_in(&cursor, shard),
         Some(position) => position.saturating_add((kind == "AFTER_SEQUENCE_NUMBER").into()),
     };
     cursor.seek(shard, position.max(stream.start(shard)));
-    Ok(json!({ "ShardIterator": iterator(call, arn, shard, &cursor) }))
+    let iterator = ShardIterator { arn, shard, issued_seconds: call.now_seconds(), cursor, sought_seconds };
+    Ok(json!({ "ShardIterator": iterator.json() }))
 }
 
 /// `None` for a write that has changed nothing.
 fn record(table: &Table, stream: &Stream, change: &Change) -> Result<Option<Json>> {
     let [old, new] = [&change.old_value, &change.value].map(|image| image.as_deref().map(decode).transpose());
-    let (old, new) = (old?, new?);
+    let old = old?;
+    let new = new?;
     let (name, any) = match (&old, &new) {
         (None, Some(item)) => ("INSERT", item),
         (Some(item), None) => ("REMOVE", item),
@@ -183,7 +293,7 @@ fn record(table: &Table, stream: &Stream, change: &Change) -> Result<Option<Json
     let sequence = sequence_number(change.shard, change.sequence);
     let id = xxhash_rust::xxh3::xxh3_128(format!("{}{sequence}", table.stream_arn(stream)).as_bytes());
     let data = object([
-        ("ApproximateCreationDateTime", Some((change.version.wall_micros() / 1_000_000).into())),
+        ("ApproximateCreationDateTime", Some(created_seconds(change).into())),
         ("SizeBytes", Some([&keys].into_iter().chain(&old).chain(&new).map(value::size).sum::<usize>().into())),
         ("Keys", Some(item_json(&keys))),
         ("OldImage", old.as_ref().map(item_json)),
@@ -210,36 +320,48 @@ pub(super) async fn records(call: Call<'_>, request: Members<'_>) -> Result<Json
     let given = constraints.required("shardIterator", request.text("ShardIterator")?).unwrap_or_default();
     let limit = constraints.within("limit", request.integer("Limit")?, 1..=1_000).unwrap_or(1_000) as usize;
     constraints.finish()?;
-    let parsed = match Vec::from_iter(given.splitn(5, '|'))[..] {
-        [arn, shard, issued, cursor] => {
-            Some(arn).zip(shard.parse().ok()).zip(issued.parse::<u64>().ok()).zip(cursor.parse().ok())
-        }
-        _ => None,
-    };
-    let (((arn, shard), issued), cursor) = parsed.ok_or_else(|| Error::invalid("Invalid ShardIterator"))?;
-    if call.now_seconds().saturating_sub(issued) > ITERATOR_SECONDS {
+    let mut iterator = ShardIterator::parse(given).ok_or_else(|| Error::invalid("Invalid ShardIterator"))?;
+    if call.now_seconds().saturating_sub(iterator.issued_seconds) > ITERATOR_SECONDS {
         return Err(Error::new(
             ErrorKind::ExpiredIterator,
             "The shard iterator has expired: it is valid for 15 minutes",
         ));
     }
-    let (table, stream) = find(call, arn).await?;
-    if !stream.is_in(table.feed) {
-        return Err(no_shard());
+    iterator.issued_seconds = call.now_seconds();
+    loop {
+        let from = iterator.cursor.clone();
+        let (records, continues) = advance(call, &mut iterator, limit).await?;
+        let is_seeking = continues && iterator.sought_seconds.is_some() && iterator.cursor != from;
+        if !is_seeking || call.store.is_late() {
+            let next = continues.then(|| iterator.json());
+            return Ok(object([("Records", Some(records.into())), ("NextShardIterator", next)]));
+        }
     }
-    let from = position_in(&cursor, shard);
-    let end = stream.end(shard);
-    if end.is_some_and(|end| from >= end) {
-        return Ok(json!({ "Records": [] }));
+}
+
+/// Moves an iterator past one page. Returns its records, and whether the shard may have more.
+async fn advance(call: Call<'_>, iterator: &mut ShardIterator<'_>, limit: usize) -> Result<(Vec<Json>, bool)> {
+    let ShardIterator { arn, shard, .. } = *iterator;
+    let (table, before) = find(call, arn).await?;
+    let from = position_in(&iterator.cursor, shard);
+    let end = before.end(shard);
+    if before.is_in(table.feed) && end.is_some_and(|end| from >= end) {
+        return Ok((Vec::new(), false));
     }
-    let (changes, cursor) = call.store.changes(&table.name, shard, Start::After(cursor), limit).await?;
-    let own = changes.iter().filter(|change| end.is_none_or(|end| change.sequence < end));
-    let records = own.filter_map(|change| record(&table, &stream, change).transpose()).collect::<Result<Vec<_>>>()?;
+    let page = read(call, arn, shard, Start::After(iterator.cursor.clone()), limit).await?;
+    // The page counts only if the stream was enabled, or had ended, both before and after it was read.
+    if page.stream.is_ending() || page.stream.end(shard) != end {
+        return Ok((Vec::new(), true));
+    }
+    let mut records = Vec::new();
+    for change in page.changes.iter().filter(|change| page.stream.has(shard, change.sequence)) {
+        iterator.sought_seconds.take_if(|sought| created_seconds(change) >= *sought);
+        if iterator.sought_seconds.is_none() {
+            records.extend(record(&page.table, &page.stream, change)?);
+        }
+    }
+    let until = position_in(&page.next, shard);
+    iterator.cursor = page.next;
     // Everything before the end has been published, so a cursor that stands still has it all.
-    let next = position_in(&cursor, shard);
-    let continues = end.is_none_or(|end| from < next && next < end);
-    Ok(object([
-        ("Records", Some(records.into())),
-        ("NextShardIterator", continues.then(|| iterator(call, arn, shard, &cursor).into())),
-    ]))
+    Ok((records, end.is_none_or(|end| from < until && until < end)))
 }

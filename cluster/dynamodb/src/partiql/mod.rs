@@ -5,14 +5,13 @@
 //! ```
 //!
 //! A statement has at most 8,192 characters and 64 levels of nesting, and parsing never backtracks. Nothing here does I/O.
+//! The parser of the PartiQL project for Rust does not fit, because it lacks INSERT, UPDATE and DELETE.
 
 mod condition;
 mod lexer;
 mod parser;
 pub(crate) mod plan;
 mod statement;
-
-use std::collections::BTreeMap;
 
 pub(crate) use self::statement::parse;
 use crate::error::Error;
@@ -64,10 +63,7 @@ impl Statement {
         if self.columns.is_empty() {
             return item;
         }
-        // A repeated column is copied once.
-        let columns: BTreeMap<_, _> =
-            self.columns.iter().filter_map(|path| Some((column_name(path), path.find(&item)?))).collect();
-        columns.into_iter().map(|(name, value)| (name, value.clone())).collect()
+        self.columns.iter().filter_map(|path| Some((column_name(path), path.find(&item)?.clone()))).collect()
     }
 
     /// The columns of an item, if it matches.

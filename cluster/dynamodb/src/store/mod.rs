@@ -18,6 +18,7 @@ use stormglass_node::versioning::Stamp;
 
 pub use self::node::NodeStore;
 use crate::Error;
+pub use crate::table::Cut;
 
 /// A call in progress.
 pub type Pending<'a, T> = BoxFuture<'a, Result<T, Error>>;
@@ -102,7 +103,7 @@ pub struct Page {
     pub next: Option<Bytes>,
 }
 
-/// See the module. Every call ends by the request's deadline, and is authorized for its caller.
+/// A node, as one request uses it. Every call ends by the request's deadline, and is authorized for its caller.
 pub trait Store: Send + Sync {
     /// The node's wall clock.
     fn now_micros(&self) -> u64;
@@ -121,12 +122,14 @@ pub trait Store: Send + Sync {
     fn table(&self, name: &str) -> Option<Arc<TableDefinition>>;
     /// Identifies a table's change feed, as far as this node knows. A restore or a recovery of the cluster rewinds its feeds, and so changes this.
     fn feed(&self, name: &str) -> Option<u32>;
-    /// The tables that the caller may see, sorted.
+    /// The tables that the caller may see, sorted. They include the archives of deleted ones.
     fn table_names(&self) -> Vec<String>;
     /// Creates a table or replaces its definition, and waits until this node knows. `false` if its definition has changed meanwhile.
     fn define<'a>(&'a self, name: &'a str, table: TableDefinition, has_feed: Option<bool>) -> Pending<'a, bool>;
     /// Drops a table, and waits until this node knows.
     fn drop_table<'a>(&'a self, name: &'a str) -> Pending<'a, ()>;
+    /// The same, and moves its feed to an archive with this definition. `false` if the table's definition has changed meanwhile.
+    fn archive_table<'a>(&'a self, name: &'a str, archive: TableDefinition) -> Pending<'a, bool>;
     /// The names in the node of the indexes that it is still building.
     fn unbuilt_indexes<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<String>>;
 
@@ -143,8 +146,8 @@ pub trait Store: Send + Sync {
 
     /// Whether the cluster's version has a feature.
     fn supports(&self, feature: Feature) -> bool;
-    /// For each shard of a table's feed, the position after the changes that were committed before this call.
-    fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>>;
+    /// A cut of a table's feed that has the changes that were committed before this call.
+    fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut>;
     /// The number of shards of every stream.
     fn shards(&self) -> usize;
     /// The next changes in one shard of a table's feed, and the cursor after them. Only a start after a cursor returns any.

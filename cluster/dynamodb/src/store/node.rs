@@ -8,7 +8,7 @@ use bytes::Bytes;
 use engine::world::{Clock, Instant, World};
 use futures_util::future::BoxFuture;
 use stormglass_node::Feature;
-use stormglass_node::access::{Caller, Need, Origin};
+use stormglass_node::access::{Caller, Credential, Need, Origin};
 use stormglass_node::client::{
     Change, Changed, Client, Condition, Cursor, Events, Expiry, Item, Requirement, Search, Start, Transaction, Watch,
 };
@@ -21,8 +21,9 @@ use stormglass_node::tables::index_name;
 use stormglass_node::world::ClusterWorld;
 use stormglass_world::AnyClusterWorld;
 
-use super::{Address, Effect, Page, Pending, Range, Store, Stored, Token, Transacted, Write};
+use super::{Address, Cut, Effect, Page, Pending, Range, Store, Stored, Token, Transacted, Write};
 use crate::error::{Error, ErrorKind, Result};
+use crate::table::{Entry, Table};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_FOR: Duration = Duration::from_secs(1);
@@ -71,7 +72,8 @@ impl NodeStore {
     where
         F: Future<Output = std::result::Result<T, outcome::Error>>,
     {
-        let (until, mut pause) = ((self.elapsed() + RETRY_FOR).min(TIMEOUT / 2), POLL);
+        let until = (self.elapsed() + RETRY_FOR).min(TIMEOUT / 2);
+        let mut pause = POLL;
         loop {
             let Some(left) = TIMEOUT.checked_sub(self.elapsed()).filter(|left| *left > POLL) else {
                 return Err(outcome::Error::not_applied(ErrorCode::Timeout, "the request has timed out"));
@@ -87,6 +89,12 @@ impl NodeStore {
         }
     }
 
+    /// The deleted table whose grants apply to an archive.
+    fn former_name(&self, archive: &str) -> Option<String> {
+        let definition = self.table(archive).filter(|_| TableDefinition::is_archive(archive))?;
+        Table::of(archive, &definition).ok()?.former_name().map(str::to_string)
+    }
+
     /// One page of a feed, and the cursor after it.
     async fn watch(&self, table: &str, watch: &Watch, limit: usize) -> Result<(Events, Cursor)> {
         let read = self.call(table, |mut client, left| async move {
@@ -95,6 +103,21 @@ impl NodeStore {
         });
         let (page, cursor) = read.await?;
         Ok((page, cursor.ok_or_else(|| Error::new(ErrorKind::InternalServerError, "the feed has no cursor"))?))
+    }
+
+    /// Returns the positions after all that was committed before this call, and reads a feed at least that far.
+    async fn read_committed(&self, table: &str, cursor: &mut Cursor, entries: &mut Vec<Entry>) -> Result<Vec<u64>> {
+        let (_, end) = self.watch(table, &Watch::after_barrier(), 1).await?;
+        while cursor.positions.iter().zip(&end.positions).any(|(position, end)| position < end) {
+            let watch = Watch::new(Start::After(cursor.clone())).without_barrier();
+            let (page, next) = self.watch(table, &watch, MAX_SCAN_ROWS).await?;
+            *cursor = next;
+            for Change { shard, sequence, key, transaction, .. } in page.changes {
+                // A shared key would keep the values of its segment in memory.
+                entries.push(Entry { shard, sequence, key: Bytes::copy_from_slice(&key), transaction });
+            }
+        }
+        Ok(end.positions)
     }
 
     /// Sends a request to the metadata group, and waits until this node has applied everything that it has seen or done.
@@ -162,7 +185,11 @@ impl Store for NodeStore {
 
     fn table_names(&self) -> Vec<String> {
         let catalog = self.node.keyspaces();
-        let is_shown = |name: &&str| catalog.table(name).is_some() && self.caller.may(Need::Describe(name));
+        let may_describe = |name: &str| self.caller.may(Need::Describe(name));
+        let is_shown = |name: &&str| {
+            catalog.table(name).is_some()
+                && (may_describe(name) || self.former_name(name).is_some_and(|former| may_describe(&former)))
+        };
         catalog.names().filter(is_shown).map(str::to_string).collect()
     }
 
@@ -191,11 +218,22 @@ impl Store for NodeStore {
         })
     }
 
+    fn archive_table<'a>(&'a self, name: &'a str, archive: TableDefinition) -> Pending<'a, bool> {
+        let command = Command::ArchiveTable { name: name.to_string(), archive };
+        Box::pin(async {
+            match self.administer(Request::Change(command)).await {
+                Err(error) if error.code == ErrorCode::Conflict && !error.is_unknown() => Ok(false),
+                result => Ok(result.map(|()| true)?),
+            }
+        })
+    }
+
     fn unbuilt_indexes<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<String>> {
         Box::pin(async move {
             let states =
                 self.call(table, |mut client, left| async move { client.indexes(table, left).await.map_err(of_read) });
-            Ok(states.await?.into_iter().filter(|it| it.partitions_to_build > 0).map(|it| it.name).collect())
+            let unbuilt = states.await?.into_iter().filter(|state| state.partitions_to_build > 0);
+            Ok(unbuilt.map(|state| state.name).collect())
         })
     }
 
@@ -211,7 +249,8 @@ impl Store for NodeStore {
 
     fn get_together<'a>(&'a self, addresses: &'a [Address]) -> Pending<'a, Vec<Option<Bytes>>> {
         Box::pin(async move {
-            let reads = &Transaction::new(addresses.iter().map(|it| Item::get(&it.table, it.key.clone())));
+            let reads =
+                &Transaction::new(addresses.iter().map(|address| Item::get(&address.table, address.key.clone())));
             let items =
                 self.call("", |mut client, left| async move { client.transact(reads, left).await?.committed() });
             Ok(items.await?.into_iter().map(|item| item.value).collect())
@@ -220,7 +259,8 @@ impl Store for NodeStore {
 
     fn page<'a>(&'a self, range: &'a Range<'a>) -> Pending<'a, Page> {
         Box::pin(async move {
-            let (from, until) = (range.from.clone(), range.until.clone());
+            let from = range.from.clone();
+            let until = range.until.clone();
             let search = match &range.index {
                 Some(key) => Search::positions(&index_name(key), from, until),
                 None => Search::keys(from, until),
@@ -276,7 +316,8 @@ impl Store for NodeStore {
                 return Ok(if ended.is_replay { Transacted::Replayed } else { Transacted::Committed });
             }
             let mut outdated = Vec::new();
-            for (place, reason) in ended.items.into_iter().enumerate().filter_map(|(at, it)| Some((at, it.reason?))) {
+            for (place, reason) in ended.items.into_iter().enumerate().filter_map(|(at, item)| Some((at, item.reason?)))
+            {
                 match reason.code {
                     ErrorCode::ConditionFailed => outdated.push(place),
                     ErrorCode::Conflict => return Ok(Transacted::Conflict(vec![place])),
@@ -291,16 +332,18 @@ impl Store for NodeStore {
         self.node.group().is_some_and(|group| group.placement().supports(feature))
     }
 
-    fn feed_ends<'a>(&'a self, table: &'a str) -> Pending<'a, Vec<u64>> {
+    fn cut_feed<'a>(&'a self, table: &'a str) -> Pending<'a, Cut> {
         Box::pin(async move {
+            // A transaction with a change before `cursor` is whole after the first barrier, so only later ones can be split.
             let (_, mut cursor) = self.watch(table, &Watch::new(Start::Now), 1).await?;
-            loop {
-                let (page, next) = self.watch(table, &Watch::new(Start::After(cursor)), MAX_SCAN_ROWS).await?;
-                if page.is_at_end {
-                    return Ok(next.positions);
-                }
-                cursor = next;
+            let mut recent = Vec::new();
+            let cut = Cut::at(self.read_committed(table, &mut cursor, &mut recent).await?);
+            if recent.iter().all(|entry| entry.transaction.is_none()) {
+                return Ok(cut);
             }
+            // Each transaction in the cut has committed by now, so it is whole after a second barrier.
+            self.read_committed(table, &mut cursor, &mut recent).await?;
+            Ok(cut.complete(&recent))
         })
     }
 
@@ -316,7 +359,15 @@ impl Store for NodeStore {
         limit: usize,
     ) -> Pending<'a, (Vec<Change>, Cursor)> {
         Box::pin(async move {
-            let (page, cursor) = self.watch(table, &Watch::new(start).of_shard(shard).without_barrier(), limit).await?;
+            let watch = Watch::new(start).of_shard(shard).without_barrier();
+            let (page, cursor) = if let Some(former) = self.former_name(table) {
+                // No grant names an archive, so the node reads it for those who may read its table.
+                self.authorize(Need::Read(&former))?;
+                let node = Self { began: self.began, ..Self::new(&self.node, Credential::Node.into())? };
+                node.watch(table, &watch, limit).await?
+            } else {
+                self.watch(table, &watch, limit).await?
+            };
             Ok((page.changes, cursor))
         })
     }

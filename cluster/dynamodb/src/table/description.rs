@@ -92,6 +92,12 @@ pub(crate) struct Description {
     /// Extended.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) echoed: Echoed,
+    /// Extended: whether the table is to be dropped as soon as its stream has ended.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) is_deleting: bool,
+    /// Extended: in an archive, the name of the deleted table.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) former_name: Option<String>,
 }
 
 impl KeySchema {
@@ -104,7 +110,8 @@ impl KeySchema {
     }
 
     pub(crate) fn json(&self) -> Json {
-        let kinds = self.hash.iter().map(|it| (it, "HASH")).chain(self.range.iter().map(|it| (it, "RANGE")));
+        let hash = self.hash.iter().map(|attribute| (attribute, "HASH"));
+        let kinds = hash.chain(self.range.iter().map(|attribute| (attribute, "RANGE")));
         kinds.map(|(attribute, kind)| json!({ "AttributeName": attribute.name, "KeyType": kind })).collect()
     }
 }
